@@ -1,5 +1,19 @@
 import type { SourceFile } from "./source-tree.ts";
 
+const BELOW_SERVER = [
+  "base",
+  "protocol",
+  "core",
+  "config",
+  "storage",
+  "transport",
+  "metrics",
+  "admin",
+  "dashboard",
+  "history",
+  "backup",
+];
+
 /** Who may import whom: ARCHITECTURE.md. A room may always import itself. */
 const MAY_IMPORT: Record<string, readonly string[]> = {
   base: [],
@@ -10,7 +24,10 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   transport: ["base", "protocol"],
   metrics: ["base", "protocol", "core"],
   admin: ["base", "protocol", "core"],
-  server: ["base", "protocol", "core", "config", "storage", "transport", "metrics", "admin", "dashboard"],
+  history: ["base", "protocol", "core", "storage"],
+  backup: ["base", "protocol", "core", "storage", "history"],
+  server: BELOW_SERVER,
+  tools: [...BELOW_SERVER, "server", "client", "recipes"],
   dashboard: ["base", "protocol", "core", "transport", "admin", "client"],
   client: ["base", "protocol", "transport"],
   recipes: ["base", "protocol", "client"],
@@ -26,7 +43,8 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "server",
     "client",
   ],
-  cli: [
+  cli: [...BELOW_SERVER, "server", "client", "recipes", "testing", "tools"],
+  sim: [
     "base",
     "protocol",
     "core",
@@ -34,14 +52,11 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "storage",
     "transport",
     "metrics",
-    "admin",
+    "history",
+    "backup",
     "server",
     "client",
-    "recipes",
-    "testing",
-    "dashboard",
   ],
-  sim: ["base", "protocol", "core", "config", "storage", "transport", "server", "client"],
 };
 
 /** The folders of storage: the log and the snapshots do not know each other, recovery reads both. */
@@ -66,7 +81,7 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   {
     modules: /^node:fs(\/promises)?$/,
     homes:
-      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|claim-system)\.ts|config\/load\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|testing\/temporary-directory\.ts|cli\/)/,
+      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|claim-system)\.ts|config\/load\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)/,
   },
 ];
 
