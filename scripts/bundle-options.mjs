@@ -25,3 +25,6 @@ export const NODE_BUNDLE = {
   plugins: [nodeModulesOfTheProcess],
   logLevel: "warning",
 };
+
+/** Minifies, but keeps lines short, because Node prints the whole source line of an uncaught error. */
+export const SMALL = { minifySyntax: true, minifyWhitespace: true, lineLimit: 400, legalComments: "none" };
