@@ -70,7 +70,8 @@ function siteOf(options: StandaloneOptions): Site {
   };
 }
 
-function memberAt(server: RemoteServer, { tls }: ConnectOptions): Member {
+/** The two ways to ask a server that runs elsewhere. */
+export function memberAt(server: RemoteServer, { tls }: ConnectOptions): Member {
   const { host, port } = server;
   const address = formatAddress({ host, port });
   return {

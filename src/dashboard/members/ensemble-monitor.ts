@@ -13,16 +13,18 @@ const SAMPLING_MS = 3_600_000;
 const BEHIND_MS = 10_000;
 const EVENTS_MAX = 300;
 
+type MonitoredSite = Pick<Site, "members" | "isEmbedded" | "log">;
+
 /** Reads all members while somebody is looking. */
 export class EnsembleMonitor {
-  readonly #site: Site;
+  readonly #site: MonitoredSite;
   #monitors: MemberMonitor[] = [];
   #sampler: NodeJS.Timeout | undefined;
   #lastVisit = 0;
   /** The leader's recent zxids, oldest first. */
   #leaderZxids: { readonly time: number; readonly zxid: bigint }[] = [];
 
-  constructor(site: Site) {
+  constructor(site: MonitoredSite) {
     this.#site = site;
   }
 
