@@ -83,6 +83,11 @@ export class MemberNetwork {
     this.#updatePorts();
   }
 
+  /** Sends a notification that does not come from the state machine. */
+  notify(to: number, payload: Uint8Array): void {
+    this.#election.send(to, payload);
+  }
+
   /** Closes all links and ports. */
   async close(): Promise<void> {
     this.links.closeAll();

@@ -14,6 +14,8 @@ export interface SkippedSnapshot {
   readonly reason: string;
   /** Whether the file appears to have been written completely, which means that it holds data we cannot read. */
   readonly wasComplete: boolean;
+  /** Set if the operating system failed to read the file. Its contents may be sound in that case. */
+  readonly diskError?: DiskError;
 }
 
 export interface LoadedSnapshot<T> {
@@ -58,6 +60,7 @@ export async function loadNewestSnapshot<T extends RecoveryTarget>(
         zxid: snapshot.zxid,
         reason,
         wasComplete: await looksComplete(disk, file, snapshot),
+        ...(error instanceof DiskError ? { diskError: error } : {}),
       });
     }
   }
