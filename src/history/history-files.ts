@@ -1,0 +1,39 @@
+import { type Disk, DiskError, type DiskReader } from "../base/ports.ts";
+import { pathIn } from "../storage/directory/file-names.ts";
+import { PastUnknown } from "./past-unknown.ts";
+
+/** The files from which history is read. */
+export interface HistoryFiles {
+  readonly disk: Disk;
+  /** The two `version-2` directories. */
+  readonly directory: { readonly snapDir: string; readonly logDir: string };
+  /** Where the index is. The default is {@link historyDirectory}. */
+  readonly indexDir?: string | undefined;
+  /** Whether missing parts of the index are saved. By default nothing is ever written. */
+  readonly savesIndex?: boolean;
+  /** Is told why a part of the index could not be saved. Answers stay right without it. */
+  readonly onSaveFailed?: (error: DiskError) => void;
+  /** Is told how many of the log files have been looked through. */
+  readonly onProgress?: (done: number, total: number) => void;
+}
+
+/** The directory of the index. Apache ZooKeeper ignores it, because it looks only for `log.*` and `snapshot.*`. */
+export function historyDirectory(logDir: string): string {
+  return pathIn(logDir, "history");
+}
+
+/** Lists a directory that need not exist. */
+export function listIfThere(disk: Disk, directory: string): Promise<string[]> {
+  return disk.list(directory).catch((error) => {
+    if (error instanceof DiskError) return [];
+    throw error;
+  });
+}
+
+/** Opens a log file that was listed a moment ago. @throws PastUnknown if it has been purged since */
+export function openLog(disk: Disk, path: string): Promise<DiskReader> {
+  return disk.openRead(path).catch((error) => {
+    if (!(error instanceof DiskError) || error.code !== "ENOENT") throw error;
+    throw new PastUnknown(`${path} was removed while it was being read. Ask again`);
+  });
+}

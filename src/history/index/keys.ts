@@ -1,0 +1,82 @@
+import { Buffer } from "node:buffer";
+import { OpCode } from "../../protocol/opcode.ts";
+import { decodeTxn } from "../../protocol/txn.ts";
+import { PAYLOAD_BYTES_MIN } from "../../storage/log/log-format.ts";
+import type { Scope } from "../past.ts";
+import { RECORD_BYTES_MAX } from "./read-records.ts";
+
+/**
+ * The keys of the index are 32-bit FNV-1a hashes. A txn that changes `/a/b` is filed under `/a/b`, and under `/a/` and
+ * `/`, which stand for "something below". A collision only makes a query read a block in vain.
+ */
+
+/** Every txn that sets an ACL. */
+export const ACL_KEY = 1;
+/** Every end of a session that does not list its ephemerals, and so may have deleted any of them. */
+const UNLISTED_KEY = 2;
+
+const HASH_START = 0x811c9dc5 | 0;
+const HASH_PRIME = 0x01000193;
+const SLASH = 0x2f;
+
+type AddKey = (key: number) => void;
+
+/** The keys under which all txns that change something in the scope are filed. */
+export function keysOfScope({ path, depth }: Scope): number[] {
+  return [UNLISTED_KEY, keyOf(path), ...(depth > 0 && path !== "/" ? [keyOf(`${path}/`)] : [])];
+}
+
+function keyOf(text: string): number {
+  return Buffer.from(text).reduce((hash, byte) => Math.imul(hash ^ byte, HASH_PRIME), HASH_START);
+}
+
+/** Reports the keys of a log record. Writes are not decoded, because this runs for every txn of a server. */
+export function addKeysOfTxn(payload: Buffer, add: AddKey): void {
+  const type = payload.readInt32BE(PAYLOAD_BYTES_MIN - 4);
+  if (type === OpCode.multi) addKeysOfMulti(payload, add);
+  else if (type === OpCode.closeSession) addKeysOfSessionEnd(payload, add);
+  else addKeysOfOperation(type, payload, PAYLOAD_BYTES_MIN, add);
+}
+
+/** Whether a log record is filed under one of the keys. */
+export function hasKey(payload: Buffer, keys: readonly number[]): boolean {
+  let isFound = false;
+  addKeysOfTxn(payload, (key) => {
+    isFound ||= keys.includes(key);
+  });
+  return isFound;
+}
+
+function addKeysOfMulti(payload: Buffer, add: AddKey): void {
+  let at = PAYLOAD_BYTES_MIN + 4;
+  for (let left = payload.readInt32BE(PAYLOAD_BYTES_MIN); left > 0; left--) {
+    addKeysOfOperation(payload.readInt32BE(at), payload, at + 8, add);
+    at += 8 + Math.max(0, payload.readInt32BE(at + 4));
+  }
+}
+
+function addKeysOfSessionEnd(payload: Buffer, add: AddKey): void {
+  const { body } = decodeTxn(payload, RECORD_BYTES_MAX);
+  const paths = body.type === OpCode.closeSession ? body.paths2Delete : null;
+  if (paths === null) add(UNLISTED_KEY);
+  for (const path of paths ?? []) {
+    const bytes = Buffer.from(path ?? "");
+    addKeysOfPath(bytes, 0, bytes.length, add);
+  }
+}
+
+/** The body of every txn that changes one znode begins with its path. */
+function addKeysOfOperation(type: number, payload: Buffer, at: number, add: AddKey): void {
+  if (type === OpCode.error || type === OpCode.createSession || type === OpCode.check) return;
+  if (type === OpCode.setACL) add(ACL_KEY);
+  addKeysOfPath(payload, at + 4, Math.min(payload.length, at + 4 + payload.readInt32BE(at)), add);
+}
+
+function addKeysOfPath(bytes: Buffer, start: number, end: number, add: AddKey): void {
+  let hash = HASH_START;
+  for (let at = start; at < end; at++) {
+    hash = Math.imul(hash ^ bytes[at]!, HASH_PRIME);
+    if (bytes[at] === SLASH) add(hash);
+  }
+  add(hash);
+}

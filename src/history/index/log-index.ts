@@ -1,0 +1,194 @@
+import type { Buffer } from "node:buffer";
+import type { DiskReader } from "../../base/ports.ts";
+import { JuteError } from "../../protocol/jute-reader.ts";
+import { logNames, pathIn } from "../../storage/directory/file-names.ts";
+import {
+  LOG_HEADER_BYTES,
+  LOG_MAGIC,
+  LOG_VERSION,
+  type LogRecord,
+  RECORD_HEAD_BYTES,
+} from "../../storage/log/log-format.ts";
+import { type HistoryFiles, openLog } from "../history-files.ts";
+import { PastUnknown } from "../past-unknown.ts";
+import { BLOCK_BYTES, crcOf, findBlocks, type StretchSummary, summaryOf } from "./index-format.ts";
+import { IndexStore, indexName } from "./index-store.ts";
+import { endOf, readAt, readRecords } from "./read-records.ts";
+import { type Pace, SLICE_BYTES, STRETCH_BYTES, scanStretch } from "./scan-stretch.ts";
+
+/** A shorter stretch is scanned as quickly as its index is read, so it gets no file. */
+const SAVED_BYTES_MIN = 32 * 1024;
+
+/** A stretch whose index has been compared with the log. */
+export interface Stretch extends StretchSummary {
+  readonly logName: string;
+  readonly head: Buffer;
+  /** Whether anything but zeros follows it in the file. */
+  readonly isFollowed: boolean;
+}
+
+/**
+ * Finds and reads the parts of the log that concern a path. The index only says where to look: every answer is made of
+ * log records with verified checksums. An index is used only while the log has the same record at its end, so a log
+ * that was truncated or replaced is scanned again.
+ */
+export class LogIndex {
+  readonly #files: HistoryFiles;
+  readonly #store: IndexStore;
+  /** The finished log files that {@link update} has been through, with the names of their indexes. */
+  readonly #updated = new Map<string, string[]>();
+
+  constructor(files: HistoryFiles) {
+    this.#files = files;
+    this.#store = new IndexStore(files);
+  }
+
+  /**
+   * The stretches of a log file, as far as it is intact. Missing indexes are built.
+   *
+   * @param pace given by work in the background, which leaves out a stretch that is still growing
+   */
+  async stretches(logName: string, isNewest: boolean, pace?: Pace): Promise<Stretch[]> {
+    const log = await this.#open(logName);
+    const found: Stretch[] = [];
+    try {
+      for (let start = LOG_HEADER_BYTES; found.at(-1)?.isFollowed !== false; ) {
+        if (pace && isNewest && isBlank(await readAt(log, start + STRETCH_BYTES + SLICE_BYTES, SLICE_BYTES)))
+          break;
+        const stretch = await this.#stretchAt(log, logName, start, pace);
+        if (stretch === undefined) break;
+        const isFinished = !isNewest || (stretch.isFollowed && stretch.end - start >= STRETCH_BYTES);
+        if (isFinished && stretch.end - start >= SAVED_BYTES_MIN)
+          await this.#store.save(indexName(logName, start));
+        found.push(stretch);
+        start = stretch.end;
+      }
+      return found;
+    } finally {
+      await log.close();
+    }
+  }
+
+  /** Indexes every finished stretch, newest file first, and removes the indexes of purged logs. */
+  async update(pace: Pace): Promise<void> {
+    const { disk, directory } = this.#files;
+    const names = logNames(await disk.list(directory.logDir)).map(({ name }) => name);
+    await this.#store.prune(new Set(names));
+    for (const [name, indexes] of this.#updated) {
+      if (!indexes.every((index) => this.#store.has(index))) this.#updated.delete(name);
+    }
+    for (const [age, name] of names.reverse().entries()) {
+      if (this.#updated.has(name)) continue;
+      const indexes = (await this.stretches(name, age === 0, pace)).map(({ start }) =>
+        indexName(name, start),
+      );
+      if (age > 0 && indexes.length > 0) this.#updated.set(name, indexes);
+    }
+  }
+
+  /** The blocks of a stretch that may have txns with one of the keys. A damaged index is rebuilt. */
+  async blocks(stretch: Stretch, keys: readonly number[]): Promise<number[]> {
+    const { logName, start, end, head } = stretch;
+    const name = indexName(logName, start);
+    const known = await this.#store.blocks(name, head, keys);
+    if (known !== undefined) return known;
+    const log = await this.#open(logName);
+    const index = await scan(log, logName, start).finally(() => log.close());
+    const reached = index === undefined ? start : summaryOf(index)!.end;
+    if (index === undefined || reached < end) throw damaged(logName, reached);
+    this.#store.put(name, index);
+    if (reached === end) await this.#store.save(name);
+    return (await findBlocks(index, async (at, length) => index.subarray(at, at + length), keys))!;
+  }
+
+  /** Reads the given blocks of a stretch, or all of it. @throws PastUnknown if the log is damaged there */
+  async *read(stretch: Stretch, blocks?: readonly number[]): AsyncGenerator<LogRecord[]> {
+    if (blocks?.length === 0) return;
+    const log = await this.#open(stretch.logName);
+    try {
+      for (const [start, end] of rangesOf(stretch, blocks)) {
+        for (let at = start; at < end; ) {
+          const records = await readRecords(log, at, Math.min(end, at + SLICE_BYTES));
+          const last = records.at(-1);
+          if (last === undefined || last.zxid > stretch.last) throw damaged(stretch.logName, at);
+          at = endOf(last);
+          yield records;
+        }
+      }
+    } finally {
+      await log.close();
+    }
+  }
+
+  async #stretchAt(
+    log: DiskReader,
+    logName: string,
+    start: number,
+    pace?: Pace,
+  ): Promise<Stretch | undefined> {
+    const name = indexName(logName, start);
+    const known = await verified(log, logName, await this.#store.head(name));
+    if (known?.start === start && !(await hasGrown(log, known))) return known;
+    const index = await scan(log, logName, start, pace);
+    return index && verified(log, logName, this.#store.put(name, index));
+  }
+
+  #open(logName: string): Promise<DiskReader> {
+    return openLog(this.#files.disk, pathIn(this.#files.directory.logDir, logName));
+  }
+}
+
+async function scan(
+  log: DiskReader,
+  logName: string,
+  start: number,
+  pace?: Pace,
+): Promise<Buffer | undefined> {
+  const header = await readAt(log, 0, LOG_HEADER_BYTES);
+  if (header.length < LOG_HEADER_BYTES) return undefined;
+  if (header.readUInt32BE(0) !== LOG_MAGIC || header.readUInt32BE(4) !== LOG_VERSION) return undefined;
+  return scanStretch(log, start, pace).catch((error) => {
+    if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
+    throw new PastUnknown(`${logName} has a txn that cannot be decoded: ${error.message}`);
+  });
+}
+
+/** Returns the stretch that a head describes, if the log still has its last record. */
+async function verified(
+  log: DiskReader,
+  logName: string,
+  head: Buffer | undefined,
+): Promise<Stretch | undefined> {
+  const summary = head && summaryOf(head);
+  if (head === undefined || summary === undefined) return undefined;
+  const length = summary.end - summary.lastOffset;
+  const bytes = await readAt(log, summary.lastOffset, length + RECORD_HEAD_BYTES);
+  if (crcOf(bytes.subarray(RECORD_HEAD_BYTES, length - 1)) !== summary.lastCrc) return undefined;
+  return { ...summary, logName, head, isFollowed: !isBlank(bytes.subarray(length)) };
+}
+
+async function hasGrown(log: DiskReader, { isFollowed, start, end, last }: Stretch): Promise<boolean> {
+  if (!isFollowed || end - start >= STRETCH_BYTES) return false;
+  return (await readRecords(log, end, end + 1))[0]?.zxid === last + 1;
+}
+
+function isBlank(bytes: Buffer): boolean {
+  return bytes.every((byte) => byte === 0);
+}
+
+/** Turns blocks into ranges of file offsets. Neighbours are joined, so that they are read together. */
+function rangesOf({ start, end }: Stretch, blocks: readonly number[] | undefined): [number, number][] {
+  if (blocks === undefined) return [[start, end]];
+  const ranges: [number, number][] = [];
+  for (const block of blocks) {
+    const previous = ranges.at(-1);
+    const to = Math.min(end, start + block + BLOCK_BYTES);
+    if (previous !== undefined && start + block < previous[1] + BLOCK_BYTES) previous[1] = to;
+    else ranges.push([start + block, to]);
+  }
+  return ranges;
+}
+
+function damaged(logName: string, offset: number): PastUnknown {
+  return new PastUnknown(`${logName} is damaged at offset ${offset}`);
+}

@@ -1,0 +1,84 @@
+import type { Buffer } from "node:buffer";
+import type { DiskReader } from "../../base/ports.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import { DIGEST_VERSION, decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
+import type { LogRecord } from "../../storage/log/log-format.ts";
+import { BLOCK_BYTES, crcOf, IndexWriter } from "./index-format.ts";
+import { addKeysOfTxn } from "./keys.ts";
+import { endOf, RECORD_BYTES_MAX, readRecords, timeOf } from "./read-records.ts";
+
+/** A stretch ends at about this size. It bounds what a query has to scan at the growing end of the log. */
+export const STRETCH_BYTES = 32 * 1024 * 1024;
+/** How much of a log is handled between two turns of the event loop. */
+export const SLICE_BYTES = 128 * 1024;
+
+/** Runs after each slice of a scan. It can slow the scan down, or end it by throwing. */
+export type Pace = () => Promise<void>;
+
+/** Builds the index of the stretch that begins at `start`. Returns undefined if no intact record begins there. */
+export async function scanStretch(log: DiskReader, start: number, pace?: Pace): Promise<Buffer | undefined> {
+  const scan = new StretchScan(start);
+  for (let isOpen = true; isOpen && scan.end - start < STRETCH_BYTES; await pace?.()) {
+    isOpen = scan.take(await readRecords(log, scan.end, scan.end + SLICE_BYTES));
+  }
+  return scan.finish();
+}
+
+class StretchScan {
+  readonly #start: number;
+  readonly #writer = new IndexWriter();
+  readonly #add = (key: number): void => this.#writer.add(key, this.#block);
+  #block = 0;
+  #first: LogRecord | undefined;
+  #last: LogRecord | undefined;
+  #timeMsMax = Number.NEGATIVE_INFINITY;
+
+  constructor(start: number) {
+    this.#start = start;
+  }
+
+  get end(): number {
+    return this.#last === undefined ? this.#start : endOf(this.#last);
+  }
+
+  /** Returns false if the stretch has ended. */
+  take(records: readonly LogRecord[]): boolean {
+    this.#first ??= records[0];
+    for (const record of records) {
+      if (this.#last !== undefined && record.zxid !== this.#last.zxid + 1) return false;
+      const offset = record.offset - this.#start;
+      if (offset >= this.#block + BLOCK_BYTES) this.#block = offset;
+      addKeysOfTxn(record.bytes, this.#add);
+      this.#timeMsMax = Math.max(this.#timeMsMax, timeOf(record));
+      this.#last = record;
+    }
+    return records.length > 0;
+  }
+
+  finish(): Buffer | undefined {
+    const [first, last] = [this.#first, this.#last];
+    if (first === undefined || last === undefined) return undefined;
+    const opening = decodeTxn(first.bytes, RECORD_BYTES_MAX);
+    return this.#writer.finish({
+      start: this.#start,
+      end: this.end,
+      first: first.zxid,
+      last: last.zxid,
+      firstTimeMs: timeOf(first),
+      timeMsMax: this.#timeMsMax,
+      lastOffset: last.offset,
+      lastCrc: crcOf(last.bytes),
+      digestBefore: leavesTreeAlone(opening) ? digestOf(opening) : undefined,
+      digestAfter: digestOf(decodeTxn(last.bytes, RECORD_BYTES_MAX)),
+    });
+  }
+}
+
+function leavesTreeAlone({ body }: LoggedTxn): boolean {
+  if (body.type === OpCode.closeSession) return body.paths2Delete?.length === 0;
+  return body.type === OpCode.createSession || body.type === OpCode.error;
+}
+
+function digestOf({ digest }: LoggedTxn): string | undefined {
+  return digest?.version === DIGEST_VERSION ? digest.treeDigest.key : undefined;
+}

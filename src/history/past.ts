@@ -1,0 +1,44 @@
+import type { Int64 } from "../protocol/int64.ts";
+import type { ACL, Stat } from "../protocol/records/data.ts";
+import type { Zxid } from "../protocol/zxid.ts";
+
+/** A znode and its descendants down to `depth` levels: 0 is the znode alone, and Infinity the whole subtree. */
+export interface Scope {
+  readonly path: string;
+  readonly depth: number;
+}
+
+/** A znode as it was at one moment. */
+export interface PastZnode {
+  readonly data: Uint8Array | null;
+  readonly acl: readonly ACL[];
+  readonly stat: Stat;
+  readonly mode: "persistent" | "ephemeral" | "container" | "ttl";
+  /** Present if the mode is `ttl`. */
+  readonly ttlMs?: number;
+}
+
+/** What one operation of a txn did to one znode. */
+export interface PastChange {
+  readonly zxid: Zxid;
+  readonly timeMs: number;
+  /** Zero if the server itself made the change. */
+  readonly session: Int64;
+  readonly path: string;
+  readonly kind: "create" | "delete" | "setData" | "setACL";
+  /** Present unless a client asked for exactly this change. `expiry` is the removal of a container or a TTL znode. */
+  readonly cause?: "sessionEnd" | "expiry" | "reconfig";
+  readonly before: PastZnode | undefined;
+  readonly after: PastZnode | undefined;
+}
+
+/** Whether `path` lies in the scope. */
+export function isInScope({ path: top, depth }: Scope, path: string): boolean {
+  if (path === top) return true;
+  const start = top === "/" ? 0 : top.length;
+  if (path[start] !== "/" || !path.startsWith(top)) return false;
+  if (depth === Number.POSITIVE_INFINITY) return true;
+  let levels = 0;
+  for (let at = start; at >= 0 && levels <= depth; at = path.indexOf("/", at + 1)) levels++;
+  return levels <= depth;
+}

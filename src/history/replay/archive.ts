@@ -1,0 +1,170 @@
+import { counterOf, follows, nextZxid, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import {
+  type LogName,
+  logNames,
+  type SnapshotName,
+  snapshotNames,
+} from "../../storage/directory/file-names.ts";
+import type { LogRecord } from "../../storage/log/log-format.ts";
+import { filesFrom } from "../../storage/log/log-reader.ts";
+import type { HistoryFiles } from "../history-files.ts";
+import { hasKey } from "../index/keys.ts";
+import type { LogIndex, Stretch } from "../index/log-index.ts";
+import { PastUnknown } from "../past-unknown.ts";
+import { EMPTY_SNAPSHOT, loadSnapshot } from "./load-snapshot.ts";
+
+/** So many files are read at once. Node has four threads for files, and a server needs one for writing its log. */
+const FILES_AT_ONCE = 3;
+
+/** A zxid, and the digest of the tree after it if that is known. */
+interface Mark {
+  readonly zxid: Zxid;
+  readonly digest?: string | undefined;
+}
+
+/** A part of the log in which no txn is missing. */
+export interface Span {
+  readonly stretches: readonly Stretch[];
+  readonly end: Zxid;
+}
+
+/** The snapshots and logs as they were listed for one question. It knows where the log has gaps. */
+export class Archive {
+  readonly files: HistoryFiles;
+  readonly index: LogIndex;
+  /** Newest first. */
+  readonly snapshots: readonly SnapshotName[];
+  /** Oldest first. */
+  readonly logs: readonly LogName[];
+  /** The last zxid that answers may show. */
+  present: Zxid = ZXID_ZERO;
+  /** The last zxid in the files. */
+  stored: Zxid = ZXID_ZERO;
+  readonly #stretches = new Map<string, Stretch[]>();
+
+  private constructor(files: HistoryFiles, index: LogIndex, snapshots: SnapshotName[], logs: LogName[]) {
+    this.files = files;
+    this.index = index;
+    this.snapshots = logs[0]?.zxid === 1 ? [...snapshots, EMPTY_SNAPSHOT] : snapshots;
+    this.logs = logs;
+  }
+
+  /** Lists the files. Without `committed`, everything in them counts as committed. */
+  static async open(files: HistoryFiles, index: LogIndex, committed: Zxid | undefined): Promise<Archive> {
+    const { disk, directory } = files;
+    const snapshots = snapshotNames(await disk.list(directory.snapDir));
+    const archive = new Archive(files, index, snapshots, logNames(await disk.list(directory.logDir)));
+    let newest: Stretch | undefined;
+    for (const log of archive.logs.toReversed()) newest ??= (await archive.stretchesOf(log)).at(-1);
+    archive.stored = Math.max(newest?.last ?? 0, snapshots[0]?.zxid ?? 0) as Zxid;
+    archive.present = committed ?? archive.stored;
+    return archive;
+  }
+
+  /** The stretches of one log file. */
+  async stretchesOf(log: LogName): Promise<Stretch[]> {
+    const known = this.#stretches.get(log.name);
+    if (known !== undefined) return known;
+    const found = await this.index.stretches(log.name, log === this.logs.at(-1));
+    this.#stretches.set(log.name, found);
+    this.files.onProgress?.(this.#stretches.size, this.logs.length);
+    return found;
+  }
+
+  /** Yields the stretches of the log file that has `from`, and of all later files. */
+  async *stretchesFrom(from: Zxid): AsyncGenerator<Stretch> {
+    const logs = filesFrom(this.logs, from);
+    for (let at = 0; at < logs.length; at += FILES_AT_ONCE) {
+      yield* (
+        await Promise.all(logs.slice(at, at + FILES_AT_ONCE).map((log) => this.stretchesOf(log)))
+      ).flat();
+    }
+  }
+
+  /** The stretch that has this txn. */
+  async stretchWith(zxid: Zxid): Promise<Stretch | undefined> {
+    const [log] = filesFrom(this.logs, zxid);
+    return log && (await this.stretchesOf(log)).find(({ first, last }) => first <= zxid && zxid <= last);
+  }
+
+  /** Follows the log from a mark until `through` or the first gap. */
+  async span(from: Mark, through: Zxid): Promise<Span> {
+    const stretches: Stretch[] = [];
+    let end = from.zxid;
+    // A new epoch can only be joined to a zxid that a file vouches for. Any other may have had successors.
+    let mark = this.snapshots.some(({ zxid }) => zxid === end) ? from : undefined;
+    for await (const stretch of this.stretchesFrom(end)) {
+      refuseReusedZxids(stretches.at(-1), stretch);
+      if (end >= through) break;
+      if (stretch.last > end) {
+        const isJoined =
+          stretch.first <= end + 1 || (await this.#joins(mark, stretch.first, stretch.digestBefore));
+        if (!isJoined) return { stretches, end };
+        stretches.push(stretch);
+        end = stretch.last;
+      }
+      if (stretch.last >= (mark?.zxid ?? 0)) mark = { zxid: stretch.last, digest: stretch.digestAfter };
+    }
+    // After an election, the present is the start of an epoch that has no txn yet.
+    const isReached = end >= through || (await this.#joins(mark, nextZxid(this.present), undefined));
+    return { stretches, end: isReached ? through : end };
+  }
+
+  /** Yields each record of a span above `after` once. With `keys`, txns that have none of them are skipped. */
+  async *records(
+    { stretches, end }: Span,
+    after: Zxid,
+    keys?: readonly number[],
+  ): AsyncGenerator<LogRecord[]> {
+    const wanted = stretches.filter(({ first, last }) => last > after && first <= end);
+    let passed = after;
+    for (let at = 0; at < wanted.length && passed < end; at += FILES_AT_ONCE) {
+      const group = wanted.slice(at, at + FILES_AT_ONCE);
+      const blocks = await Promise.all(group.map((stretch) => keys && this.index.blocks(stretch, keys)));
+      for (const [number, stretch] of group.entries()) {
+        for await (const read of this.index.read(stretch, blocks[number])) {
+          const records = read.filter(
+            ({ zxid, bytes }) => zxid > passed && zxid <= end && (keys === undefined || hasKey(bytes, keys)),
+          );
+          passed = records.at(-1)?.zxid ?? passed;
+          if (records.length > 0) yield records;
+          if (read.at(-1)!.zxid >= end) return;
+        }
+      }
+    }
+  }
+
+  /**
+   * Whether a new epoch that begins with `next` directly follows the mark. Zxids alone cannot tell, because Apache
+   * keeps its old log when it receives a snapshot from its leader. So the digests must agree where they are known, and
+   * a snapshot between the two counts as a gap unless a digest shows that the tree is the same.
+   */
+  async #joins(mark: Mark | undefined, next: Zxid, digestBefore: string | undefined): Promise<boolean> {
+    if (mark === undefined || !follows(mark.zxid, next)) return false;
+    const isBetween = ({ zxid }: { zxid: Zxid }) => zxid > mark.zxid && zxid < next;
+    const between = this.snapshots.filter(isBetween);
+    if (between.some(({ zxid }) => counterOf(zxid) !== 0)) return false;
+    if (mark.digest !== undefined && digestBefore !== undefined) return mark.digest === digestBefore;
+    if (await this.#isDamagedAfter(mark.zxid, this.logs.filter(isBetween))) return false;
+    if (between[0] === undefined) return true;
+    const loaded = await loadSnapshot(this.files, between[0], { path: "/", depth: 0 });
+    if (mark.zxid === 0) return loaded?.tree.znode("/")?.stat.pzxid === 0;
+    return mark.digest !== undefined && loaded?.digest === mark.digest;
+  }
+
+  /** Whether unreadable bytes follow this txn, in its own file or in the given ones. */
+  async #isDamagedAfter(zxid: Zxid, unreadable: readonly LogName[]): Promise<boolean> {
+    const [log] = filesFrom(this.logs, zxid);
+    const last = log && (await this.stretchesOf(log)).at(-1);
+    // The newest file may end with a record that is being written.
+    return unreadable.length > 0 || (last?.last === zxid && last.isFollowed && log !== this.logs.at(-1));
+  }
+}
+
+/** A learner may log the same txns twice. If the second ones are younger, they are different txns. */
+function refuseReusedZxids(previous: Stretch | undefined, next: Stretch): void {
+  if (previous === undefined || next.first > previous.last || next.firstTimeMs <= previous.timeMsMax) return;
+  throw new PastUnknown(
+    `${next.logName} uses the zxid ${zxidText(next.first)} for a second txn, so the files mix two different histories`,
+  );
+}

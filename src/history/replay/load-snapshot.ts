@@ -1,0 +1,72 @@
+import { DiskError } from "../../base/ports.ts";
+import { plantSystemZnodes } from "../../core/tree/system-znodes.ts";
+import { JuteError } from "../../protocol/jute-reader.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
+import { DIGEST_VERSION, type ZxidDigest } from "../../protocol/txn.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import type { SnapshotName } from "../../storage/directory/file-names.ts";
+import { NewerSnapshot } from "../../storage/snapshot/snapshot-decoder.ts";
+import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
+import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
+import type { HistoryFiles } from "../history-files.ts";
+import { SLICE_BYTES } from "../index/scan-stretch.ts";
+import type { Scope } from "../past.ts";
+import { PartialTree } from "./partial-tree.ts";
+
+/** Stands for the tree before the very first txn, which needs no file. */
+export const EMPTY_SNAPSHOT: SnapshotName = { name: "", zxid: ZXID_ZERO, compression: "" };
+
+/** A part of a snapshot. */
+export interface LoadedSnapshot {
+  readonly tree: PartialTree;
+  /** The highest zxid that the file mentions. A snapshot is fuzzy: it may show effects of the txns up to this one. */
+  readonly zxidMax: Zxid;
+  /** Whether the file says at which zxid it was finished. */
+  readonly statesItsEnd: boolean;
+  /** The digest of the whole tree, if the file has one and is not fuzzy. */
+  readonly digest: string | undefined;
+}
+
+/** Loads the znodes of a scope. Returns undefined if the snapshot is damaged, unfinished or gone. */
+export async function loadSnapshot(
+  { disk, directory }: HistoryFiles,
+  file: SnapshotName,
+  held: Scope,
+): Promise<LoadedSnapshot | undefined> {
+  const tree = new PartialTree(held);
+  if (file === EMPTY_SNAPSHOT) {
+    plantSystemZnodes(tree);
+    tree.loaded();
+    return { tree, zxidMax: ZXID_ZERO, statesItsEnd: true, digest: undefined };
+  }
+  let seen: number = file.zxid;
+  let end: ZxidDigest | undefined;
+  const sink: SnapshotSink = {
+    session() {},
+    acl: (id, acl) => tree.acl(id, acl),
+    node(path, data, aclId, stat) {
+      // The mzxid of the configuration is its version, and need not belong to a txn.
+      if (path !== CONFIG_PATH) seen = Math.max(seen, stat.mzxid, stat.pzxid);
+      tree.node(path, data, aclId, stat);
+    },
+    digest(digest) {
+      end = digest;
+    },
+  };
+  try {
+    const { lastZxid } = await readSnapshot(file, sink, {
+      disk,
+      directory: directory.snapDir,
+      chunkBytes: SLICE_BYTES,
+    });
+    tree.loaded();
+    const zxidMax = Math.max(seen, lastZxid ?? 0, end?.zxid ?? 0) as Zxid;
+    const hasDigest = end?.version === DIGEST_VERSION && end.zxid > 0 && zxidMax === file.zxid;
+    const digest = hasDigest ? end?.treeDigest.key : undefined;
+    return { tree, zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };
+  } catch (error) {
+    const isGone = error instanceof DiskError && error.code === "ENOENT";
+    if (isGone || error instanceof JuteError || error instanceof NewerSnapshot) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,134 @@
+import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
+import { DataTree } from "../../core/tree/data-tree.ts";
+import { ZERO_STAT } from "../../core/tree/system-znodes.ts";
+import { NO_CHANGE_SINK, NO_NODE } from "../../core/tree/tree-types.ts";
+import { Int64 } from "../../protocol/int64.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import { CONFIG_PATH, childOf } from "../../protocol/path.ts";
+import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
+import type { TxnHeader } from "../../protocol/records/txn.ts";
+import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
+import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
+import { isInScope, type PastChange, type PastZnode, type Scope } from "../past.ts";
+
+const EFFECTS: Readonly<Record<number, Pick<PastChange, "kind" | "cause">>> = {
+  [OpCode.create]: { kind: "create" },
+  [OpCode.create2]: { kind: "create" },
+  [OpCode.createContainer]: { kind: "create" },
+  [OpCode.createTTL]: { kind: "create" },
+  [OpCode.delete]: { kind: "delete" },
+  [OpCode.deleteContainer]: { kind: "delete", cause: "expiry" },
+  [OpCode.closeSession]: { kind: "delete", cause: "sessionEnd" },
+  [OpCode.setData]: { kind: "setData" },
+  [OpCode.reconfig]: { kind: "setData", cause: "reconfig" },
+  [OpCode.setACL]: { kind: "setACL" },
+};
+
+/** The part of the tree that a question is about. Txns are applied to it by the same code as on a server. */
+export class PartialTree {
+  /** The znodes that are kept. */
+  readonly held: Scope;
+  /** The last txn that did not fit, such as the deletion of a missing znode. The tree was not exact before it. */
+  lastMisfit: Zxid = ZXID_NONE;
+  // The writer's settings are unknown. Without extended types no owner is refused, and `znode` recognizes a TTL itself.
+  readonly #tree = new DataTree({ hasDigest: false, hasExtendedTypes: false, emulate353TTLNodes: false });
+
+  constructor(held: Scope) {
+    this.held = held;
+    const { loader } = this.#tree;
+    loader.begin();
+    // The ancestors are placeholders that always exist, so that their own txns need not be read.
+    for (let end = 0; end >= 0; end = held.path.indexOf("/", end + 1)) {
+      loader.node(held.path.slice(0, end), null, OPEN_ACL_ID, ZERO_STAT);
+    }
+  }
+
+  /** Loads a row of a snapshot's ACL map. */
+  acl(aclId: number, acl: readonly ACL[]): void {
+    this.#tree.loader.acl(aclId, acl);
+  }
+
+  /** Adds an ACL for the next call of {@link node}. */
+  internAcl(acl: readonly ACL[]): number {
+    return this.#tree.loader.internAcl(acl);
+  }
+
+  /** Loads a znode of a snapshot, if it is held. */
+  node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void {
+    if (isInScope(this.held, path || "/")) this.#tree.loader.node(path, data, aclId, stat);
+  }
+
+  /** Ends the loading of a snapshot. */
+  loaded(): void {
+    this.#tree.loader.finish();
+  }
+
+  /** Applies a txn, and returns what it changed in the scope `shown`. */
+  apply({ header, body }: LoggedTxn, shown?: Scope): PastChange[] {
+    const changes: PastChange[] = [];
+    for (const part of this.#operationsOf(header, body)) {
+      const effect = EFFECTS[body.type] ?? EFFECTS[part.type];
+      const path = "path" in part ? part.path : null;
+      if (effect === undefined || path === null || !isInScope(this.held, path)) continue;
+      const isShown = shown !== undefined && isInScope(shown, path);
+      const before = isShown ? this.znode(path) : undefined;
+      const isNext = this.#hasNextVersion(path, part);
+      if (this.#tree.apply(header, part, NO_CHANGE_SINK).err !== 0 || !isNext) this.lastMisfit = header.zxid;
+      const { zxid, time: timeMs, clientId: session } = header;
+      if (isShown) changes.push({ zxid, timeMs, session, path, ...effect, before, after: this.znode(path) });
+    }
+    return changes;
+  }
+
+  /** A copy of a znode, or undefined if it does not exist. */
+  znode(path: string): PastZnode | undefined {
+    const tree = this.#tree;
+    const row = tree.lookup(path);
+    if (row === NO_NODE) return undefined;
+    const view = tree.data(row);
+    const znode = { data: view && new Uint8Array(view), acl: tree.acl(row), stat: tree.stat(row) };
+    if (tree.isStrandedTtlOwner(tree.ephemeralOwner(row))) {
+      return {
+        ...znode,
+        stat: { ...znode.stat, ephemeralOwner: Int64.ZERO },
+        mode: "ttl",
+        ttlMs: tree.ttlMs(row),
+      };
+    }
+    const kind = tree.ownerKind(row);
+    return { ...znode, mode: kind === "none" ? "persistent" : kind === "session" ? "ephemeral" : kind };
+  }
+
+  /** Yields the znodes of a scope depth first, with parents before their children and siblings sorted by name. */
+  *walk(scope: Scope): Generator<[string, PastZnode]> {
+    const pending = [scope];
+    for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+      const { path, depth } = next;
+      const znode = this.znode(path);
+      if (znode === undefined) continue;
+      yield [path, znode];
+      const names = depth > 0 ? [...this.#tree.childNames(this.#tree.lookup(path))] : [];
+      for (const name of names.sort().reverse())
+        pending.push({ path: childOf(path, name), depth: depth - 1 });
+    }
+  }
+
+  #operationsOf(header: TxnHeader, body: TxnBody): readonly TxnBody[] {
+    if (body.type === OpCode.multi)
+      return body.txns.some(({ type }) => type === OpCode.error) ? [] : body.txns;
+    if (body.type !== OpCode.closeSession) return [body];
+    const paths = new Set([...(body.paths2Delete ?? []), ...this.#tree.ephemeralsOf(header.clientId)]);
+    return [...paths].map((path) => ({ type: OpCode.delete, path }));
+  }
+
+  #hasNextVersion(path: string, part: TxnBody): boolean {
+    // A server resets the versions of the configuration without a txn.
+    if ((part.type !== OpCode.setData && part.type !== OpCode.setACL) || path === CONFIG_PATH) return true;
+    const row = this.#tree.lookup(path);
+    if (row === NO_NODE) return false;
+    const next =
+      ((part.type === OpCode.setData ? this.#tree.version(row) : this.#tree.aversion(row)) + 1) | 0;
+    // A version that wraps around may skip -1, which means "any version".
+    return part.version === next || next === -1;
+  }
+}

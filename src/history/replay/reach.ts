@@ -1,0 +1,102 @@
+import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { timeOf } from "../index/read-records.ts";
+import type { Scope } from "../past.ts";
+import { PastUnknown } from "../past-unknown.ts";
+import type { Archive, Span } from "./archive.ts";
+import { Replay } from "./replay.ts";
+
+/** Returns the tree at `zxid`, ready to move on to `through`. @throws PastUnknown, which says how far history reaches */
+export async function replayAt(archive: Archive, held: Scope, zxid: Zxid, through: Zxid): Promise<Replay> {
+  refuseFuture(archive, Math.max(zxid, through) as Zxid);
+  const replay = await Replay.before(archive, held, zxid, through);
+  if (replay === undefined) {
+    const oldest = await replayAfter(archive, held, -1, archive.present);
+    const reach = oldest && `History reaches back to ${zxidText(oldest.exactFrom)}`;
+    throw new PastUnknown(`The state at ${zxidText(zxid)} is not known. ${reach ?? NO_SNAPSHOT}`);
+  }
+  if (replay.end < through) throw gapAfter(replay.end);
+  await replay.skipTo(zxid);
+  return replay;
+}
+
+/** The log above `after` up to `through`. @throws PastUnknown if a txn is missing */
+export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<Span> {
+  refuseFuture(archive, Math.max(after, through) as Zxid);
+  const span = await archive.span({ zxid: after }, through);
+  if (span.end < through) throw gapAfter(span.end);
+  return span;
+}
+
+/** Why no state at all is known. */
+export const NO_SNAPSHOT = "There is no intact snapshot with the log that follows it";
+
+/** Starts at the oldest usable snapshot above `zxid`. */
+export async function replayAfter(
+  archive: Archive,
+  held: Scope,
+  zxid: number,
+  through: Zxid,
+): Promise<Replay | undefined> {
+  for (const file of archive.snapshots.toReversed()) {
+    if (file.zxid <= zxid || file.zxid > through) continue;
+    const replay = await Replay.from(archive, file, held, through);
+    if (replay !== undefined && replay.exactFrom <= replay.end) return replay;
+  }
+  return undefined;
+}
+
+/** @throws PastUnknown if the txn has not happened yet */
+export function refuseFuture({ present }: Archive, zxid: Zxid): void {
+  if (zxid > present)
+    throw new PastUnknown(`There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`);
+}
+
+/** The error for a log that does not go on after `zxid`. */
+export function gapAfter(zxid: Zxid): PastUnknown {
+  return new PastUnknown(
+    `The txns after ${zxidText(zxid)} are missing from the log. They were purged or damaged, or the server received a snapshot in their place`,
+  );
+}
+
+/** The last zxid before the first txn that is stamped later than `timeMs`. @throws PastUnknown */
+export async function zxidAtTime(archive: Archive, timeMs: number): Promise<Zxid> {
+  let previous: Zxid | undefined;
+  for await (const stretch of archive.stretchesFrom(ZXID_ZERO)) {
+    if (stretch.firstTimeMs > timeMs) {
+      const zxid = previous ?? ZXID_ZERO;
+      if ((await archive.span({ zxid }, stretch.first)).end === stretch.first)
+        return upToPresent(archive, zxid);
+      if (previous !== undefined) throw gapAfter(previous);
+      const start = `${new Date(stretch.firstTimeMs).toISOString()} (${zxidText(stretch.first)})`;
+      throw new PastUnknown(
+        `The state at ${new Date(timeMs).toISOString()} is not known. The log begins at ${start}`,
+      );
+    }
+    for await (const records of stretch.timeMsMax > timeMs ? archive.index.read(stretch) : []) {
+      const later = records.find((record) => timeOf(record) > timeMs);
+      if (later !== undefined) return upToPresent(archive, later.zxid - 1);
+    }
+    previous = stretch.last;
+  }
+  const { end } = await archive.span({ zxid: previous ?? ZXID_ZERO }, archive.present);
+  if (end === archive.present) return end;
+  throw new PastUnknown(
+    `No log tells when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
+  );
+}
+
+function upToPresent({ present }: Archive, zxid: number): Zxid {
+  return Math.min(zxid, present) as Zxid;
+}
+
+/** The time of a txn, or undefined if it is not in the log. */
+export async function timeOfZxid(archive: Archive, zxid: Zxid): Promise<number | undefined> {
+  const stretch = await archive.stretchWith(zxid);
+  if (stretch === undefined) return undefined;
+  const blocks = zxid === stretch.last ? [stretch.lastOffset - stretch.start] : undefined;
+  for await (const records of archive.index.read(stretch, blocks)) {
+    const record = records.find((each) => each.zxid === zxid);
+    if (record !== undefined) return timeOf(record);
+  }
+  return undefined;
+}
