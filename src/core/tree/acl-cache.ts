@@ -115,6 +115,11 @@ export class AclCache {
     return slot;
   }
 
+  /** Whether the content of the ACL with this id is known. */
+  knows(id: number): boolean {
+    return this.aclById(id) !== UNKNOWN_ACL;
+  }
+
   isUnknown(slot: number): boolean {
     return slot !== OPEN_ACL_SLOT && this.#entries[slot]!.acl === UNKNOWN_ACL;
   }

@@ -37,6 +37,8 @@ export class ChildIndex {
   readonly #arena: PayloadArena;
   readonly #seed: number;
   #directory: Segment[] = [newSegment(0, SLOTS)];
+  /** The slots that the last split has left over. */
+  #spare: Int32Array = new Int32Array(0);
   #count = 0;
   #depth = 0;
   #depthMask = 0;
@@ -79,7 +81,7 @@ export class ChildIndex {
     const { slots, mask } = segment;
     let hole = hash & mask;
     while (slots[hole * 2 + 1] !== row + 1) {
-      invariant(slots[hole * 2 + 1] !== 0, `row ${row} is not in the child index`);
+      invariant(slots[hole * 2 + 1] !== 0, () => `row ${row} is not in the child index`);
       hole = (hole + 1) & mask;
     }
     segment.used--;
@@ -97,12 +99,11 @@ export class ChildIndex {
   }
 
   #is(row: NodeRef, parent: NodeRef, path: string, start: number, end: number): boolean {
-    const ints = this.#rows.intsOf(row);
-    const at = this.#rows.intsAt(row);
-    if (ints[at + IntField.parent] !== parent) return false;
-    const length = ints[at + IntField.nameLength]!;
+    const rows = this.#rows;
+    if (rows.fixed(row, IntField.parent) !== parent) return false;
+    const length = rows.int(row, IntField.nameLength);
     if (length === 0) return start === end;
-    const ref = ints[at + IntField.nameRef]!;
+    const ref = rows.fixed(row, IntField.nameRef);
     return nameEquals(this.#arena.bytesOf(ref), this.#arena.offsetOf(ref), length, path, start, end);
   }
 
@@ -114,20 +115,20 @@ export class ChildIndex {
       this.#depthMask = (1 << this.#depth) - 1;
     }
     const bit = 1 << segment.depth;
-    const slotCount = segment.mask + 1;
-    const halves = [
-      newSegment(segment.depth + 1, slotCount),
-      newSegment(segment.depth + 1, slotCount),
-    ] as const;
-    for (let slot = 0; slot < slotCount; slot++) {
-      const row = segment.slots[slot * 2 + 1]! - 1;
-      if (row < 0) continue;
-      const rowHash = segment.slots[slot * 2]!;
-      put((rowHash >>> SLOT_BITS) & bit ? halves[1] : halves[0], rowHash, row);
+    const upper = newSegment(++segment.depth, segment.mask + 1);
+    // The segment stays as the lower half. Discarding it would leave as much garbage as the index is large.
+    if (this.#spare.length !== segment.slots.length) this.#spare = new Int32Array(segment.slots.length);
+    const old = segment.slots;
+    segment.slots = this.#spare.fill(0);
+    segment.used = 0;
+    this.#spare = old;
+    for (let at = 0; at < old.length; at += 2) {
+      const row = old[at + 1]! - 1;
+      if (row >= 0) put((old[at]! >>> SLOT_BITS) & bit ? upper : segment, old[at]!, row);
     }
-    // Update every directory entry that pointed to the old segment: all indexes with the same low `depth` bits.
-    const first = (hash >>> SLOT_BITS) & (bit - 1);
-    for (let i = first; i <= this.#depthMask; i += bit) this.#directory[i] = i & bit ? halves[1] : halves[0];
+    // The directory entries of the upper half have the segment's low bits, and the new bit.
+    const first = ((hash >>> SLOT_BITS) & (bit - 1)) | bit;
+    for (let i = first; i <= this.#depthMask; i += 2 * bit) this.#directory[i] = upper;
   }
 }
 

@@ -1,5 +1,7 @@
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 
+const BLOCK_BYTES = 16 * 1024;
+
 /** A committed txn in its serialized log form. */
 export interface CommittedTxn {
   readonly zxid: Zxid;
@@ -14,6 +16,9 @@ export interface CommittedTxn {
 export class CommittedLog {
   readonly #ring: (CommittedTxn | undefined)[];
   #before: Zxid | undefined;
+  /** Copies share a block, because an allocation outside the heap for each txn slows down the replay of the log. */
+  #block = new Uint8Array(0);
+  #blockUsed = 0;
   #start = 0;
   #count = 0;
 
@@ -42,8 +47,14 @@ export class CommittedLog {
 
   /** Appends a copy of `bytes`. A txn whose zxid is not above the newest one is a duplicate and is ignored. */
   append(zxid: Zxid, bytes: Uint8Array, previous: Zxid): void {
-    // Copy the bytes. `slice()` would not do, because on a Buffer it returns a view.
-    this.appendOwned(zxid, new Uint8Array(bytes), previous);
+    if (this.#blockUsed + bytes.length > this.#block.length) {
+      this.#block = new Uint8Array(Math.max(BLOCK_BYTES, bytes.length));
+      this.#blockUsed = 0;
+    }
+    const start = this.#blockUsed;
+    this.#block.set(bytes, start);
+    this.#blockUsed += bytes.length;
+    this.appendOwned(zxid, this.#block.subarray(start, this.#blockUsed), previous);
   }
 
   /** Appends without copying, so `bytes` must not be modified afterwards. `previous` is the preceding txn's zxid. */

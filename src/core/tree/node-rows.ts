@@ -1,63 +1,86 @@
 import { invariant } from "../../base/invariant.ts";
+import { CHUNK_BITS, CHUNK_MASK, RowTable } from "./row-table.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
+
+/** Fields that need more than 32 bits. Those from `mzxid` on are in the extension. */
+export const DoubleField = { czxid: 0, ctime: 1, mzxid: 2, mtime: 3, pzxid: 4 } as const;
+export type DoubleField = (typeof DoubleField)[keyof typeof DoubleField];
+
+/** The 32-bit fields. Those from `dataLength` on are in the extension. */
+export const IntField = {
+  nextSibling: 0,
+  /** The previous sibling. In a first child, this points to the last child, so that appending needs no search. */
+  prevSibling: 1,
+  /** Row of the parent, -1 for the root, -2 for a row that is not in use. */
+  parent: 2,
+  /** Where the name is in the arena; meaningless while nameLength is 0. */
+  nameRef: 3,
+  /** Where the data is in the arena; meaningless while dataLength <= 0. */
+  dataRef: 4,
+  /** The znode's contribution to the tree digest, to be read as unsigned. 0 if it contributes nothing. */
+  digest: 5,
+  /** The length of the data in bytes, or -1 for null data. */
+  dataLength: 7,
+  /** Bytes of the name in UTF-8. */
+  nameLength: 8,
+  /** Slot in the ACL cache, -1 = world:anyone:cdrwa. */
+  aclSlot: 9,
+  firstChild: 10,
+  numChildren: 11,
+  version: 12,
+  /** How many children were ever created: what snapshots call cversion. */
+  cversion: 13,
+  aversion: 14,
+  ownerHi: 15,
+  ownerLo: 16,
+} as const;
+export type IntField = (typeof IntField)[keyof typeof IntField];
+/** The ints of the row itself. */
+type FixedField = 0 | 1 | 2 | 3 | 4 | 5 | typeof REST;
+
+const ROW_DOUBLES = 2;
+const ROW_INTS = 7;
+const EXTENSION_DOUBLES = 3;
+const EXTENSION_INTS = 10;
+/** The last int of a row. If it is negative, its complement is the row's extension. Otherwise it holds packed fields. */
+const REST = 6;
+const FREE = -2;
+
+/**
+ * How the ints of the extension are packed while there is none: a field is `((rest >> SHIFT) & MASK) + EMPTY`. The data
+ * length has 12 bits, the name length 8 and the ACL slot 11. The other fields have no bits, so they must be empty.
+ */
+const SHIFT = Int32Array.of(0, 12, 20, 0, 0, 0, 0, 0, 0, 0);
+const MASK = Int32Array.of(0xfff, 0xff, 0x7ff, 0, 0, 0, 0, 0, 0, 0);
+const EMPTY = Int32Array.of(-1, 0, -1, NO_NODE, 0, 0, 0, 0, 0, 0);
+
+/** The fields of a znode's stored stat, in an object that can be filled again and again without allocating. */
+export class RowStat {
+  czxid = 0;
+  mzxid = 0;
+  pzxid = 0;
+  ctime = 0;
+  mtime = 0;
+  version = 0;
+  cversion = 0;
+  aversion = 0;
+  ownerHi = 0;
+  ownerLo = 0;
+}
 
 /**
  * Each znode is a row of numbers in typed arrays rather than an object, so even a million znodes give the garbage
- * collector nothing to trace. A row is 13 doubles (104 bytes) wide. Its fields are adjacent, because a request usually
- * reads many fields of one znode. Rows are allocated in chunks that never move, so growing copies nothing.
+ * collector nothing to trace.
  *
- * The first five fields are read through `doubles` and the rest as int32 through `ints`. Both are views of the same
- * memory, indexed by {@link DoubleField} and {@link IntField}.
+ * A persistent leaf that was never changed has a stat that follows from its czxid and ctime, so its row has only 44
+ * bytes. A row gets an extension of 64 bytes when a field is first set to a value that the row cannot express. That
+ * saves a fifth of a server's memory for a large tree of small znodes (docs/decisions/0005).
  */
-const CHUNK_BITS = 12;
-const CHUNK_ROWS = 1 << CHUNK_BITS;
-const CHUNK_MASK = CHUNK_ROWS - 1;
-const ROW_DOUBLES = 13;
-const ROW_INTS = ROW_DOUBLES * 2;
-
-/** Fields that need more than 32 bits. */
-export const DoubleField = { czxid: 0, mzxid: 1, pzxid: 2, ctime: 3, mtime: 4 } as const;
-export type DoubleField = (typeof DoubleField)[keyof typeof DoubleField];
-
-/** The 32-bit fields. They start at 10 because the five doubles occupy the first ten words of a row. */
-export const IntField = {
-  version: 10,
-  /** How many children were ever created: what snapshots call cversion. */
-  cversion: 11,
-  aversion: 12,
-  ownerHi: 13,
-  ownerLo: 14,
-  /** The znode's contribution to the tree digest, to be read as unsigned. 0 if it contributes nothing. */
-  digest: 15,
-  /** Slot in the ACL cache, -1 = world:anyone:cdrwa. */
-  aclSlot: 16,
-  /** Where the data is in the arena; meaningless while dataLength <= 0. */
-  dataRef: 17,
-  /** The length of the data in bytes, or -1 for null data. */
-  dataLength: 18,
-  /** Row of the parent, -1 for the root, -2 for a row that is not in use. */
-  parent: 19,
-  firstChild: 20,
-  /** The next sibling. In a free row, this links to the next free row. */
-  nextSibling: 21,
-  /** The previous sibling. In a first child, this points to the last child, so that appending needs no search. */
-  prevSibling: 22,
-  numChildren: 23,
-  /** Where the name is in the arena; meaningless while nameLength is 0. */
-  nameRef: 24,
-  /** Bytes of the name in UTF-8. */
-  nameLength: 25,
-} as const;
-export type IntField = (typeof IntField)[keyof typeof IntField];
-
-const FREE = -2;
-
 export class NodeRows {
-  readonly #doubles: Float64Array[] = [];
-  readonly #ints: Int32Array[] = [];
-  #freeHead: NodeRef = NO_NODE;
-  /** The first row that has never been used. */
-  #fresh = 0;
+  readonly #rows = new RowTable(ROW_DOUBLES, ROW_INTS);
+  readonly #extensions = new RowTable(EXTENSION_DOUBLES, EXTENSION_INTS);
+  readonly #ints = this.#rows.ints;
+  readonly #doubles = this.#rows.doubles;
   #count = 0;
 
   /** Rows in use. */
@@ -65,70 +88,168 @@ export class NodeRows {
     return this.#count;
   }
 
+  /** The bytes of all rows and extensions, including those that wait to be reused. */
+  get bytes(): number {
+    return this.#rows.bytes + this.#extensions.bytes;
+  }
+
   /** Allocates a row with no links, null data, the open ACL, and 0 in all other fields. */
   allocate(): NodeRef {
-    let row = this.#freeHead;
-    if (row !== NO_NODE) {
-      this.#freeHead = this.int(row, IntField.nextSibling);
-      const at = (row & CHUNK_MASK) * ROW_DOUBLES;
-      this.#doubles[row >> CHUNK_BITS]!.fill(0, at, at + ROW_DOUBLES);
-    } else {
-      row = this.#fresh++;
-      if (row >> CHUNK_BITS === this.#ints.length) this.#addChunk();
-    }
+    const row = this.#rows.allocate();
     this.#count++;
     const ints = this.#ints[row >> CHUNK_BITS]!;
     const at = (row & CHUNK_MASK) * ROW_INTS;
-    ints[at + IntField.parent] = NO_NODE;
-    ints[at + IntField.firstChild] = NO_NODE;
-    ints[at + IntField.nextSibling] = NO_NODE;
-    ints[at + IntField.prevSibling] = NO_NODE;
-    ints[at + IntField.aclSlot] = -1;
-    ints[at + IntField.dataLength] = -1;
+    for (let field = 0; field < ROW_INTS; field++) ints[at + field] = field <= IntField.parent ? NO_NODE : 0;
+    this.#setCreation(row, 0, 0);
     return row;
   }
 
   free(row: NodeRef): void {
-    invariant(this.isInUse(row), `row ${row} is freed twice`);
-    this.setInt(row, IntField.parent, FREE);
-    this.setInt(row, IntField.nextSibling, this.#freeHead);
-    this.#freeHead = row;
+    invariant(this.isInUse(row), () => `row ${row} is freed twice`);
+    const rest = this.fixed(row, REST);
+    if (rest < 0) this.#extensions.free(~rest);
+    this.setFixed(row, IntField.parent, FREE);
+    this.#rows.free(row);
     this.#count--;
   }
 
   isInUse(row: NodeRef): boolean {
-    return row >= 0 && row < this.#fresh && this.int(row, IntField.parent) !== FREE;
+    return row >= 0 && row < this.#rows.end && this.fixed(row, IntField.parent) !== FREE;
   }
 
-  /** The chunk that holds the row, for reading several fields at once with {@link intsAt}. */
-  intsOf(row: NodeRef): Int32Array {
-    return this.#ints[row >> CHUNK_BITS]!;
-  }
-
-  /** Where the row begins in {@link intsOf}; add an {@link IntField}. */
-  intsAt(row: NodeRef): number {
-    return (row & CHUNK_MASK) * ROW_INTS;
-  }
-
-  int(row: NodeRef, field: IntField): number {
+  /** A faster {@link int} for the fields that are never in the extension. */
+  fixed(row: NodeRef, field: FixedField): number {
     return this.#ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_INTS + field]!;
   }
 
-  setInt(row: NodeRef, field: IntField, value: number): void {
+  /** A faster {@link setInt} for the fields that are never in the extension. */
+  setFixed(row: NodeRef, field: FixedField, value: number): void {
     this.#ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_INTS + field] = value;
   }
 
+  int(row: NodeRef, field: IntField): number {
+    const value =
+      this.#ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_INTS + (field < REST ? field : REST)]!;
+    if (field < REST) return value;
+    const column = field - ROW_INTS;
+    if (value >= 0) return ((value >> SHIFT[column]!) & MASK[column]!) + EMPTY[column]!;
+    return this.#extensions.ints[~value >> CHUNK_BITS]![(~value & CHUNK_MASK) * EXTENSION_INTS + column]!;
+  }
+
+  setInt(row: NodeRef, field: IntField, value: number): void {
+    const ints = this.#ints[row >> CHUNK_BITS]!;
+    const at = (row & CHUNK_MASK) * ROW_INTS;
+    if (field < REST) {
+      ints[at + field] = value;
+      return;
+    }
+    const column = field - ROW_INTS;
+    const rest = ints[at + REST]!;
+    if (rest >= 0 && (value - EMPTY[column]!) >>> 0 <= MASK[column]!) {
+      const shift = SHIFT[column]!;
+      ints[at + REST] = (rest & ~(MASK[column]! << shift)) | ((value - EMPTY[column]!) << shift);
+      return;
+    }
+    const extension = rest < 0 ? ~rest : this.#extend(row);
+    this.#extensions.ints[extension >> CHUNK_BITS]![(extension & CHUNK_MASK) * EXTENSION_INTS + column] =
+      value;
+  }
+
   double(row: NodeRef, field: DoubleField): number {
-    return this.#doubles[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_DOUBLES + field]!;
+    const rest = field < ROW_DOUBLES ? 0 : this.fixed(row, REST);
+    if (rest >= 0)
+      return this.#doubles[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_DOUBLES + originOf(field)]!;
+    const at = (~rest & CHUNK_MASK) * EXTENSION_DOUBLES - ROW_DOUBLES;
+    return this.#extensions.doubles[~rest >> CHUNK_BITS]![at + field]!;
   }
 
+  /** Sets a field. Set czxid before mzxid and pzxid, and ctime before mtime, because those may change along with it. */
   setDouble(row: NodeRef, field: DoubleField, value: number): void {
-    this.#doubles[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_DOUBLES + field] = value;
+    if (field < ROW_DOUBLES) {
+      this.#doubles[row >> CHUNK_BITS]![(row & CHUNK_MASK) * ROW_DOUBLES + field] = value;
+      return;
+    }
+    const rest = this.fixed(row, REST);
+    if (rest >= 0 && value === this.double(row, field)) return;
+    const extension = rest < 0 ? ~rest : this.#extend(row);
+    const at = (extension & CHUNK_MASK) * EXTENSION_DOUBLES - ROW_DOUBLES;
+    this.#extensions.doubles[extension >> CHUNK_BITS]![at + field] = value;
   }
 
-  #addChunk(): void {
-    const memory = new ArrayBuffer(CHUNK_ROWS * ROW_DOUBLES * 8);
-    this.#doubles.push(new Float64Array(memory));
-    this.#ints.push(new Int32Array(memory));
+  /** Reads the whole stat, which is faster than reading it field by field. */
+  readStat(row: NodeRef, stat: RowStat): void {
+    const creation = this.#doubles[row >> CHUNK_BITS]!;
+    stat.czxid = creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.czxid]!;
+    stat.ctime = creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.ctime]!;
+    const rest = this.fixed(row, REST);
+    if (rest >= 0) {
+      stat.mzxid = stat.pzxid = stat.czxid;
+      stat.mtime = stat.ctime;
+      stat.version = stat.cversion = stat.aversion = stat.ownerHi = stat.ownerLo = 0;
+      return;
+    }
+    const doubles = this.#extensions.doubles[~rest >> CHUNK_BITS]!;
+    const doublesAt = (~rest & CHUNK_MASK) * EXTENSION_DOUBLES - ROW_DOUBLES;
+    stat.mzxid = doubles[doublesAt + DoubleField.mzxid]!;
+    stat.mtime = doubles[doublesAt + DoubleField.mtime]!;
+    stat.pzxid = doubles[doublesAt + DoubleField.pzxid]!;
+    const ints = this.#extensions.ints[~rest >> CHUNK_BITS]!;
+    const at = (~rest & CHUNK_MASK) * EXTENSION_INTS - ROW_INTS;
+    stat.version = ints[at + IntField.version]!;
+    stat.cversion = ints[at + IntField.cversion]!;
+    stat.aversion = ints[at + IntField.aversion]!;
+    stat.ownerHi = ints[at + IntField.ownerHi]!;
+    stat.ownerLo = ints[at + IntField.ownerLo]!;
   }
+
+  /** Sets the whole stat. */
+  setStat(row: NodeRef, stat: RowStat): void {
+    this.#setCreation(row, stat.czxid, stat.ctime);
+    if (this.fixed(row, REST) >= 0 && isAsCreated(stat)) return;
+    this.setDouble(row, DoubleField.mzxid, stat.mzxid);
+    this.setDouble(row, DoubleField.mtime, stat.mtime);
+    this.setDouble(row, DoubleField.pzxid, stat.pzxid);
+    this.setInt(row, IntField.version, stat.version);
+    this.setInt(row, IntField.cversion, stat.cversion);
+    this.setInt(row, IntField.aversion, stat.aversion);
+    this.setInt(row, IntField.ownerHi, stat.ownerHi);
+    this.setInt(row, IntField.ownerLo, stat.ownerLo);
+  }
+
+  #setCreation(row: NodeRef, czxid: number, ctime: number): void {
+    const creation = this.#doubles[row >> CHUNK_BITS]!;
+    creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.czxid] = czxid;
+    creation[(row & CHUNK_MASK) * ROW_DOUBLES + DoubleField.ctime] = ctime;
+  }
+
+  /** Gives the row an extension with the values that its fields have now, and returns it. */
+  #extend(row: NodeRef): number {
+    const extension = this.#extensions.allocate();
+    const ints = this.#extensions.ints[extension >> CHUNK_BITS]!;
+    const doubles = this.#extensions.doubles[extension >> CHUNK_BITS]!;
+    const index = extension & CHUNK_MASK;
+    for (let i = 0; i < EXTENSION_INTS; i++) {
+      ints[index * EXTENSION_INTS + i] = this.int(row, (ROW_INTS + i) as IntField);
+    }
+    for (let i = 0; i < EXTENSION_DOUBLES; i++) {
+      doubles[index * EXTENSION_DOUBLES + i] = this.double(row, (ROW_DOUBLES + i) as DoubleField);
+    }
+    this.setFixed(row, REST, ~extension);
+    return extension;
+  }
+}
+
+/** Returns czxid for a zxid and ctime for a time. The zxids are the even fields, and the times are the odd ones. */
+function originOf(field: number): number {
+  return field & 1;
+}
+
+/** Whether this is the stat of a persistent znode that has not changed since it was created. */
+function isAsCreated(stat: RowStat): boolean {
+  return (
+    stat.mzxid === stat.czxid &&
+    stat.pzxid === stat.czxid &&
+    stat.mtime === stat.ctime &&
+    (stat.version | stat.cversion | stat.aversion | stat.ownerHi | stat.ownerLo) === 0
+  );
 }

@@ -1,4 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
+import { bytesAt, copyBytes } from "./copy-bytes.ts";
 import { CLASS_COUNT, classOfLength, SLOT_BYTES_MAX, slotBytesOf } from "./size-class.ts";
 
 /** An opaque handle to a payload: a slot in a slab if >= 0, or a separately allocated block if < 0. */
@@ -13,6 +14,9 @@ const NONE = -1;
 /** A block of memory divided into slots of one size. */
 interface Slab {
   readonly bytes: Uint8Array;
+  /** The same memory. The buffer is kept here because asking a typed array for it is a slow call. */
+  readonly buffer: ArrayBuffer;
+  readonly view: DataView;
   readonly sizeClass: number;
   readonly slotBytes: number;
   readonly slots: number;
@@ -104,7 +108,19 @@ export class PayloadArena {
   view(ref: PayloadRef, length: number): Uint8Array {
     if (ref < 0) return this.#large[~ref]!;
     const slab = this.#slabs[ref >> SLOT_BITS]!;
-    return new Uint8Array(slab.bytes.buffer, (ref & SLOT_MASK) * slab.slotBytes, length);
+    return new Uint8Array(slab.buffer, (ref & SLOT_MASK) * slab.slotBytes, length);
+  }
+
+  /** Fills the payload with `length` bytes from offset `from` of `source`. */
+  copyIn(ref: PayloadRef, length: number, source: DataView, from: number): void {
+    if (ref < 0) this.#large[~ref]!.set(bytesAt(source, from, length));
+    else copyBytes(source, from, this.#slabs[ref >> SLOT_BITS]!.view, this.offsetOf(ref), length);
+  }
+
+  /** Copies the payload, which has `length` bytes, to offset `to` of `target`. */
+  copyOut(ref: PayloadRef, length: number, target: DataView, to: number): void {
+    if (ref < 0) bytesAt(target, to, length).set(this.#large[~ref]!);
+    else copyBytes(this.#slabs[ref >> SLOT_BITS]!.view, this.offsetOf(ref), target, to, length);
   }
 
   #allocateLarge(length: number): PayloadRef {
@@ -127,8 +143,11 @@ export class PayloadArena {
     invariant(number < SLABS_MAX, `more than ${SLABS_MAX} slabs of ${SLAB_BYTES} bytes of small payloads`);
     const slotBytes = slotBytesOf(sizeClass);
     const room = this.#withRoom[sizeClass]!;
+    const buffer = new ArrayBuffer(SLAB_BYTES);
     this.#slabs[number] = {
-      bytes: new Uint8Array(new ArrayBuffer(SLAB_BYTES)),
+      bytes: new Uint8Array(buffer),
+      buffer,
+      view: new DataView(buffer),
       sizeClass,
       slotBytes,
       slots: Math.floor(SLAB_BYTES / slotBytes),
@@ -158,21 +177,13 @@ function takeSlot(slab: Slab): number {
   slab.used++;
   const slot = slab.freeHead;
   if (slot === NONE) return slab.fresh++;
-  const b = slab.bytes;
-  const at = slot * slab.slotBytes;
-  slab.freeHead = b[at]! | (b[at + 1]! << 8) | (b[at + 2]! << 16) | (b[at + 3]! << 24);
+  slab.freeHead = slab.view.getInt32(slot * slab.slotBytes, true);
   return slot;
 }
 
 function putSlot(slab: Slab, slot: number): void {
   invariant(slab.used > 0 && slot < slab.fresh, () => `slot ${slot} is not in use`);
-  const b = slab.bytes;
-  const at = slot * slab.slotBytes;
-  const next = slab.freeHead;
-  b[at] = next;
-  b[at + 1] = next >> 8;
-  b[at + 2] = next >> 16;
-  b[at + 3] = next >> 24;
+  slab.view.setInt32(slot * slab.slotBytes, slab.freeHead, true);
   slab.freeHead = slot;
   slab.used--;
 }

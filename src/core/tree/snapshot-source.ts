@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { vector } from "../../protocol/record.ts";
 import { ACL } from "../../protocol/records/data.ts";
@@ -7,6 +6,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclCache, AclMapRow } from "./acl-cache.ts";
 import type { ZxidDigest } from "./tree-types.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
+import { ZnodeEncoder } from "./znode-encoder.ts";
 import type { ZnodeReader } from "./znode-reader.ts";
 import type { RemovalObserver, ZnodeStore } from "./znode-store.ts";
 
@@ -22,6 +22,8 @@ export interface SnapshotParts {
 }
 
 const ACLS = vector(ACL);
+/** Znodes are encoded in batches of this size, which stay in the processor's cache until they are copied. */
+const BATCH_BYTES = 16 * 1024;
 
 /**
  * Serializes the tree in slices while txns continue to be applied. It implements the storage layer's `SnapshotSource`.
@@ -46,7 +48,7 @@ export class TreeSnapshotSource implements RemovalObserver {
   /** The znode that is written next; NO_NODE when there is none left. */
   #next: NodeRef;
   #isDone = false;
-  #path = Buffer.allocUnsafe(1024);
+  readonly #encoder: ZnodeEncoder;
 
   constructor(parts: SnapshotParts) {
     this.#parts = parts;
@@ -54,6 +56,7 @@ export class TreeSnapshotSource implements RemovalObserver {
     this.#czxidMax = Math.max(parts.zxid, parts.store.czxidMax);
     this.#sessions = Array.from(parts.sessions);
     this.#acls = parts.acls.toMap();
+    this.#encoder = new ZnodeEncoder(parts.store, parts.acls);
     this.#next = parts.store.root;
     parts.store.observe(this);
   }
@@ -63,7 +66,7 @@ export class TreeSnapshotSource implements RemovalObserver {
     const end = out.length + bytesMax;
     do {
       if (this.#isDone) return true;
-      this.#writeOne(out);
+      this.#writePart(out, Math.min(end - out.length, BATCH_BYTES));
     } while (out.length < end);
     return this.#isDone;
   }
@@ -86,10 +89,10 @@ export class TreeSnapshotSource implements RemovalObserver {
     if (row === this.#next) this.#next = this.#parts.store.nextAfterSubtree(row, this.#parts.store.root);
   }
 
-  #writeOne(out: JuteWriter): void {
+  #writePart(out: JuteWriter, bytesMax: number): void {
     if (this.#sessionsWritten < this.#sessions.length) this.#writeSession(out);
     else if (this.#aclsWritten < this.#acls.length) this.#writeAcl(out);
-    else if (this.#next !== NO_NODE) this.#writeNode(out);
+    else if (this.#next !== NO_NODE) this.#writeNodes(out, bytesMax);
     else {
       out.writeString("/");
       this.abandon();
@@ -118,34 +121,20 @@ export class TreeSnapshotSource implements RemovalObserver {
     this.#aclsWritten++;
   }
 
-  #writeNode(out: JuteWriter): void {
+  #writeNodes(out: JuteWriter, bytesMax: number): void {
     const { reader, store } = this.#parts;
-    const row = this.#next;
-    if (reader.czxid(row) > this.#czxidMax) {
-      // Siblings are in creation order, so all later siblings are new too and can be skipped.
-      this.#next = store.nextAfterSubtree(store.parent(row), store.root);
-      return;
-    }
-    this.#writePath(row, out);
-    reader.writeData(row, out);
-    out.writeLong(reader.aclId(row));
-    reader.writeStatPersisted(row, out);
-    this.#next = store.nextInWalk(row, store.root);
-  }
-
-  /** Writes a znode's full path. It is assembled backwards, by following the parent links. */
-  #writePath(row: NodeRef, out: JuteWriter): void {
-    const { store } = this.#parts;
-    let length = 0;
-    for (let at = row; at !== store.root; at = store.parent(at)) length += 1 + store.nameLength(at);
-    if (length > this.#path.length) this.#path = Buffer.allocUnsafe(length * 2);
-    let end = length;
-    for (let at = row; at !== store.root; at = store.parent(at)) {
-      end -= store.nameLength(at);
-      store.copyName(at, this.#path, end);
-      this.#path[--end] = 0x2f;
-    }
-    out.writeInt(length);
-    out.writeRaw(this.#path.subarray(0, length));
+    const encoder = this.#encoder;
+    let row = this.#next;
+    do {
+      if (reader.czxid(row) > this.#czxidMax) {
+        // Siblings are in creation order, so all later siblings are new too and can be skipped.
+        row = store.nextAfterSubtree(store.parent(row), store.root);
+      } else {
+        encoder.add(row);
+        row = store.nextInWalk(row, store.root);
+      }
+    } while (row !== NO_NODE && encoder.length < bytesMax);
+    this.#next = row;
+    encoder.flush(out);
   }
 }

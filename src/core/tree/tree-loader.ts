@@ -1,3 +1,4 @@
+import type { Buffer } from "node:buffer";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { AclCache } from "./acl-cache.ts";
@@ -8,6 +9,7 @@ import type { OwnerIndex } from "./owner-index.ts";
 import { CONFIG_PATH, QUOTA_PATH, ROOT_PATH, ZOOKEEPER_PATH } from "./path.ts";
 import type { QuotaRegistry } from "./quota.ts";
 import { rowDigest } from "./row-digest.ts";
+import { SiblingLoader } from "./sibling-loader.ts";
 import { plantConfigZnode } from "./system-znodes.ts";
 import type { TreeChanges, TreeParts } from "./tree-changes.ts";
 import { type DataTreeOptions, NO_NODE, type NodeRef } from "./tree-types.ts";
@@ -26,6 +28,7 @@ export class TreeLoader {
   readonly #changes: TreeChanges;
   readonly #ownerRules: OwnerRules;
   readonly #options: DataTreeOptions;
+  readonly #siblings: SiblingLoader;
   #parentPath = "";
   #parentRow: NodeRef;
   #strandedTtls = 0;
@@ -42,6 +45,7 @@ export class TreeLoader {
     this.#changes = changes;
     this.#ownerRules = ownerRules;
     this.#options = options;
+    this.#siblings = new SiblingLoader(parts, changes);
     this.#parentRow = this.#store.root;
   }
 
@@ -90,7 +94,7 @@ export class TreeLoader {
     this.#store.setData(row, data);
     if (this.#digests.isEnabled) {
       const digest = rowDigest(this.#store, row, path, path.length);
-      rows.setInt(row, IntField.digest, digest);
+      rows.setFixed(row, IntField.digest, digest);
       this.#digests.sum.add(digest);
     }
     this.#owners.add(row, hi, lo);
@@ -98,11 +102,20 @@ export class TreeLoader {
     this.#note(row, path, hi, lo);
   }
 
+  /**
+   * The fast way to load: takes the encoded znodes at `start` for as long as they are ordinary siblings of the one that
+   * {@link node} loaded last. Returns the offset of the first znode that it has left to `node`.
+   */
+  siblings(bytes: Buffer, start: number): number {
+    return this.#siblings.load(bytes, start, this.#parentRow, this.#parentPath);
+  }
+
   /** Completes the load: adds a missing config znode, drops unused ACLs, rebuilds quotas and reports anomalies. */
   finish(): void {
     if (this.#store.lookup(CONFIG_PATH) === NO_NODE && this.#store.lookup(ZOOKEEPER_PATH) !== NO_NODE) {
       plantConfigZnode(this);
     }
+    this.#siblings.release();
     this.#acls.purgeUnused();
     this.#quota.rebuild();
     const { onReport } = this.#options;
@@ -144,8 +157,8 @@ export class TreeLoader {
   /** Removes a znode from all totals and indexes, but leaves it in the tree. */
   #forget(row: NodeRef, path: string): void {
     const { rows } = this.#store;
-    this.#digests.sum.subtract(rows.int(row, IntField.digest) >>> 0);
-    rows.setInt(row, IntField.digest, 0);
+    this.#digests.sum.subtract(rows.fixed(row, IntField.digest) >>> 0);
+    rows.setFixed(row, IntField.digest, 0);
     this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo));
     this.#acls.release(rows.int(row, IntField.aclSlot));
     rows.setInt(row, IntField.aclSlot, -1);

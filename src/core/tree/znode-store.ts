@@ -1,7 +1,7 @@
 import { invariant } from "../../base/invariant.ts";
 import { ChildIndex } from "./child-index.ts";
 import { decodeName, nameBytes, writeName } from "./node-name.ts";
-import { DoubleField, IntField, NodeRows } from "./node-rows.ts";
+import { DoubleField, IntField, NodeRows, type RowStat } from "./node-rows.ts";
 import { PayloadArena } from "./payload-arena.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
@@ -27,6 +27,13 @@ export class ZnodeStore {
   readonly #index: ChildIndex;
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
   readonly #observers = new Set<WeakRef<RemovalObserver>>();
+  /**
+   * The last parent that a lookup went through, which is at `#recentPath[0 … #recentEnd)`. Consecutive requests often
+   * have the same parent, and comparing its path is cheaper than finding each of its names in the index.
+   */
+  #recentRow: NodeRef = NO_NODE;
+  #recentPath = "";
+  #recentEnd = 0;
 
   /** `hashSeed`: see {@link ChildIndex}. */
   constructor(hashSeed = 0) {
@@ -37,6 +44,11 @@ export class ZnodeStore {
   setCzxid(row: NodeRef, czxid: number): void {
     this.rows.setDouble(row, DoubleField.czxid, czxid);
     if (czxid > this.czxidMax) this.czxidMax = czxid;
+  }
+
+  setStat(row: NodeRef, stat: RowStat): void {
+    this.rows.setStat(row, stat);
+    if (stat.czxid > this.czxidMax) this.czxidMax = stat.czxid;
   }
 
   observe(observer: RemovalObserver): void {
@@ -60,10 +72,20 @@ export class ZnodeStore {
     if (path.charCodeAt(0) !== SLASH) return NO_NODE;
     let row = this.root;
     let start = 1;
+    if (this.#passesRecent(path, end)) {
+      if (end === this.#recentEnd) return this.#recentRow;
+      row = this.#recentRow;
+      start = this.#recentEnd + 1;
+    }
     while (row !== NO_NODE) {
       let stop = start;
       while (stop < end && path.charCodeAt(stop) !== SLASH) stop++;
       row = this.#index.find(row, path, start, stop);
+      if (stop < path.length) {
+        this.#recentRow = row;
+        this.#recentPath = path;
+        this.#recentEnd = stop;
+      }
       if (stop >= end) return row;
       start = stop + 1;
     }
@@ -82,7 +104,7 @@ export class ZnodeStore {
     if (length > 0) {
       const ref = this.arena.allocate(length);
       writeName(this.arena.bytesOf(ref), this.arena.offsetOf(ref), path, start, end);
-      this.rows.setInt(row, IntField.nameRef, ref);
+      this.rows.setFixed(row, IntField.nameRef, ref);
       this.rows.setInt(row, IntField.nameLength, length);
     }
     this.#link(parent, row);
@@ -95,9 +117,10 @@ export class ZnodeStore {
     const { rows } = this;
     invariant(row !== this.root && rows.int(row, IntField.numChildren) === 0, "only a leaf can be removed");
     if (this.#observers.size > 0) this.#announceRemoval(row);
-    this.#index.remove(row, rows.int(row, IntField.parent), path, start, end);
+    this.#index.remove(row, rows.fixed(row, IntField.parent), path, start, end);
+    if (row === this.#recentRow) this.#recentRow = NO_NODE;
     this.#unlink(row);
-    if (rows.int(row, IntField.nameLength) > 0) this.arena.free(rows.int(row, IntField.nameRef));
+    if (rows.int(row, IntField.nameLength) > 0) this.arena.free(rows.fixed(row, IntField.nameRef));
     this.setData(row, null);
     rows.free(row);
   }
@@ -108,20 +131,30 @@ export class ZnodeStore {
     const oldLength = rows.int(row, IntField.dataLength);
     const length = data === null ? -1 : data.length;
     if (oldLength > 0 && length > 0 && arena.fits(oldLength, length)) {
-      const ref = rows.int(row, IntField.dataRef);
+      const ref = rows.fixed(row, IntField.dataRef);
       arena.bytesOf(ref).set(data!, arena.offsetOf(ref));
     } else {
-      if (oldLength > 0) arena.free(rows.int(row, IntField.dataRef));
-      if (length > 0) rows.setInt(row, IntField.dataRef, arena.store(data!));
+      if (oldLength > 0) arena.free(rows.fixed(row, IntField.dataRef));
+      if (length > 0) rows.setFixed(row, IntField.dataRef, arena.store(data!));
     }
     rows.setInt(row, IntField.dataLength, length);
     this.dataBytes += Math.max(0, length) - Math.max(0, oldLength);
   }
 
+  /** Gives a znode that has null data a copy of `length` bytes of `source`. A length of -1 leaves the data null. */
+  loadData(row: NodeRef, source: DataView, from: number, length: number): void {
+    this.rows.setInt(row, IntField.dataLength, length);
+    if (length <= 0) return;
+    const ref = this.arena.allocate(length);
+    this.arena.copyIn(ref, length, source, from);
+    this.rows.setFixed(row, IntField.dataRef, ref);
+    this.dataBytes += length;
+  }
+
   /** A view of the data, valid until the next change of any znode. */
   data(row: NodeRef): Uint8Array | null {
     const length = this.rows.int(row, IntField.dataLength);
-    if (length > 0) return this.arena.view(this.rows.int(row, IntField.dataRef), length);
+    if (length > 0) return this.arena.view(this.rows.fixed(row, IntField.dataRef), length);
     return length === 0 ? EMPTY : null;
   }
 
@@ -133,7 +166,7 @@ export class ZnodeStore {
   /** A view of the name in UTF-8, valid until the next change of any znode. */
   nameView(row: NodeRef): Uint8Array {
     const length = this.rows.int(row, IntField.nameLength);
-    return length === 0 ? EMPTY : this.arena.view(this.rows.int(row, IntField.nameRef), length);
+    return length === 0 ? EMPTY : this.arena.view(this.rows.fixed(row, IntField.nameRef), length);
   }
 
   /** The length of the name in bytes. */
@@ -141,27 +174,17 @@ export class ZnodeStore {
     return this.rows.int(row, IntField.nameLength);
   }
 
-  /** Copies the name's bytes to offset `at` of `into`. */
-  copyName(row: NodeRef, into: Uint8Array, at: number): void {
-    const length = this.rows.int(row, IntField.nameLength);
-    if (length === 0) return;
-    const ref = this.rows.int(row, IntField.nameRef);
-    const bytes = this.arena.bytesOf(ref);
-    const from = this.arena.offsetOf(ref);
-    for (let i = 0; i < length; i++) into[at + i] = bytes[from + i]!;
-  }
-
   name(row: NodeRef): string {
     const length = this.rows.int(row, IntField.nameLength);
     if (length === 0) return "";
-    const ref = this.rows.int(row, IntField.nameRef);
+    const ref = this.rows.fixed(row, IntField.nameRef);
     return decodeName(this.arena.bytesOf(ref), this.arena.offsetOf(ref), length);
   }
 
   /** Builds the znode's full path, which is "/" for the root. */
   path(row: NodeRef): string {
     let path = "";
-    for (let at = row; at !== this.root; at = this.rows.int(at, IntField.parent)) {
+    for (let at = row; at !== this.root; at = this.rows.fixed(at, IntField.parent)) {
       path = path === "" ? this.name(at) : `${this.name(at)}/${path}`;
     }
     return `/${path}`;
@@ -172,11 +195,11 @@ export class ZnodeStore {
   }
 
   nextSibling(row: NodeRef): NodeRef {
-    return this.rows.int(row, IntField.nextSibling);
+    return this.rows.fixed(row, IntField.nextSibling);
   }
 
   parent(row: NodeRef): NodeRef {
-    return this.rows.int(row, IntField.parent);
+    return this.rows.fixed(row, IntField.parent);
   }
 
   /** Like {@link nextInWalk}, but skips the descendants of `row`. Returns NO_NODE at the end of `top`'s subtree. */
@@ -194,6 +217,17 @@ export class ZnodeStore {
     return child !== NO_NODE ? child : this.nextAfterSubtree(row, top);
   }
 
+  /** Whether `path[0 … end)` is the path of the recent parent, or of a znode below it. */
+  #passesRecent(path: string, end: number): boolean {
+    const length = this.#recentEnd;
+    if (this.#recentRow === NO_NODE || length > end) return false;
+    if (length < end && path.charCodeAt(length) !== SLASH) return false;
+    const recent = this.#recentPath;
+    // Paths usually differ near their ends.
+    for (let i = length - 1; i > 0; i--) if (path.charCodeAt(i) !== recent.charCodeAt(i)) return false;
+    return true;
+  }
+
   #announceRemoval(row: NodeRef): void {
     for (const ref of this.#observers) {
       const observer = ref.deref();
@@ -204,31 +238,31 @@ export class ZnodeStore {
 
   #link(parent: NodeRef, row: NodeRef): void {
     const { rows } = this;
-    rows.setInt(row, IntField.parent, parent);
+    rows.setFixed(row, IntField.parent, parent);
     const first = rows.int(parent, IntField.firstChild);
     if (first === NO_NODE) {
       rows.setInt(parent, IntField.firstChild, row);
-      rows.setInt(row, IntField.prevSibling, row);
+      rows.setFixed(row, IntField.prevSibling, row);
     } else {
-      const last = rows.int(first, IntField.prevSibling);
-      rows.setInt(last, IntField.nextSibling, row);
-      rows.setInt(row, IntField.prevSibling, last);
-      rows.setInt(first, IntField.prevSibling, row);
+      const last = rows.fixed(first, IntField.prevSibling);
+      rows.setFixed(last, IntField.nextSibling, row);
+      rows.setFixed(row, IntField.prevSibling, last);
+      rows.setFixed(first, IntField.prevSibling, row);
     }
     rows.setInt(parent, IntField.numChildren, rows.int(parent, IntField.numChildren) + 1);
   }
 
   #unlink(row: NodeRef): void {
     const { rows } = this;
-    const parent = rows.int(row, IntField.parent);
+    const parent = rows.fixed(row, IntField.parent);
     const first = rows.int(parent, IntField.firstChild);
-    const next = rows.int(row, IntField.nextSibling);
-    const previous = rows.int(row, IntField.prevSibling);
+    const next = rows.fixed(row, IntField.nextSibling);
+    const previous = rows.fixed(row, IntField.prevSibling);
     if (first === row) rows.setInt(parent, IntField.firstChild, next);
-    else rows.setInt(previous, IntField.nextSibling, next);
+    else rows.setFixed(previous, IntField.nextSibling, next);
     // The first child's prevSibling is the last child: it changes when the row was first or last.
-    if (next !== NO_NODE) rows.setInt(next, IntField.prevSibling, previous);
-    else if (first !== row) rows.setInt(first, IntField.prevSibling, previous);
+    if (next !== NO_NODE) rows.setFixed(next, IntField.prevSibling, previous);
+    else if (first !== row) rows.setFixed(first, IntField.prevSibling, previous);
     rows.setInt(parent, IntField.numChildren, rows.int(parent, IntField.numChildren) - 1);
   }
 }

@@ -260,6 +260,7 @@ export class SnapshotDecoder {
       const at = reader.position;
       reader.position = at + NODE_END_BYTES;
       sink.node(path, data, longAt(this.#input, at), statAt(this.#input, at + 8));
+      if (sink.encodedNodes !== undefined) reader.position = sink.encodedNodes(this.#input, reader.position);
     }
     return false;
   }

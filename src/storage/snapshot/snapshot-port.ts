@@ -1,3 +1,4 @@
+import type { Buffer } from "node:buffer";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
@@ -30,6 +31,11 @@ export interface SnapshotSink {
   acl(aclId: number, acl: readonly ACL[]): void;
   /** `data` is a view: copy it to keep it. The root has path "". */
   node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void;
+  /**
+   * Lets a sink decode znodes itself, which is faster. It is called after each `node` with the offset of the next znode.
+   * The sink takes as many complete znodes as it wants, and returns the offset after them. `node` does not get those.
+   */
+  encodedNodes?(bytes: Buffer, start: number): number;
   digest(digest: ZxidDigest): void;
 }
 

@@ -39,10 +39,39 @@ describe("NodeRows", () => {
     expect(rows.count).toBe(10_000);
   });
 
-  it("has no two fields in one place", () => {
-    const offsets = Object.values(IntField);
-    expect(new Set(offsets).size).toBe(offsets.length);
-    expect(Math.min(...offsets)).toBe(Object.values(DoubleField).length * 2);
+  it("keeps all other fields when one gets a value at or beyond the edge of its packed form", () => {
+    const rows = new NodeRows();
+    const fields = Object.values(IntField);
+    for (const field of fields) {
+      for (const value of [-(2 ** 31), -3, -1, 0, 1, 255, 256, 2046, 2047, 4094, 4095, 2 ** 31 - 1]) {
+        const row = rows.allocate();
+        rows.setDouble(row, DoubleField.czxid, 11);
+        rows.setDouble(row, DoubleField.ctime, 22);
+        for (const packed of [IntField.dataLength, IntField.nameLength, IntField.aclSlot])
+          rows.setInt(row, packed, 85);
+        const expected = fields.map((other) => (other === field ? value : rows.int(row, other)));
+        rows.setInt(row, field, value);
+        expect(fields.map((other) => rows.int(row, other))).toEqual(expected);
+        expect(Object.values(DoubleField).map((other) => rows.double(row, other))).toEqual([
+          11, 22, 11, 22, 11,
+        ]);
+        rows.free(row);
+      }
+    }
+    expect(rows.bytes).toBe(44 + 64);
+  });
+
+  it("needs 44 bytes for a leaf until it changes", () => {
+    const rows = new NodeRows();
+    const row = rows.allocate();
+    for (const field of Object.values(DoubleField)) rows.setDouble(row, field, 2 ** 40);
+    rows.setInt(row, IntField.ownerHi, 0);
+    rows.setInt(row, IntField.dataLength, 4094);
+    rows.setInt(row, IntField.nameLength, 255);
+    rows.setInt(row, IntField.aclSlot, 2046);
+    expect(rows.bytes).toBe(44);
+    rows.setDouble(row, DoubleField.pzxid, 5);
+    expect(rows.bytes).toBe(44 + 64);
   });
 
   it("notices a row freed twice", () => {

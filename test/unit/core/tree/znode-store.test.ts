@@ -100,3 +100,20 @@ describe("ZnodeStore", () => {
     expect(store.arena.bytesReserved).toBeLessThanOrEqual(3 * 256 * 1024);
   });
 });
+
+describe("the parent of the last lookup", () => {
+  it("is not taken for a longer name, nor for the znode that reuses its row", () => {
+    const store = new ZnodeStore();
+    const a = store.addChild(store.root, "/a", 1, 2);
+    const longer = store.addChild(store.root, "/abx", 1, 4);
+    expect(store.lookup("/a/x")).toBe(NO_NODE);
+    expect(store.lookup("/abx")).toBe(longer);
+    expect(store.lookup("/a/")).toBe(NO_NODE);
+    store.removeLeaf(a, "/a", 1, 2);
+    expect(store.addChild(store.root, "/b", 1, 2)).toBe(a);
+    const child = store.addChild(a, "/b/x", 3, 4);
+    expect(store.lookup("/a/x")).toBe(NO_NODE);
+    expect(store.lookup("/b/x")).toBe(child);
+    expect(store.lookup("/a/x")).toBe(NO_NODE);
+  });
+});

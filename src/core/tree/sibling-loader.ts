@@ -1,0 +1,144 @@
+import { Buffer } from "node:buffer";
+import { OPEN_ACL_ID } from "./acl-cache.ts";
+import { crc32OfBytes, crc32OfText } from "./crc32.ts";
+import { crc32OfNodeEnd, NODE_END_BYTES, readNodeEnd } from "./node-end.ts";
+import { IntField, RowStat } from "./node-rows.ts";
+import { ZOOKEEPER_PATH } from "./path.ts";
+import type { TreeChanges, TreeParts } from "./tree-changes.ts";
+import { NO_NODE, type NodeRef } from "./tree-types.ts";
+
+const SLASH = 0x2f;
+/** This much input is turned into one string, because a string for each name would cost more. */
+const TEXT_BYTES = 4096;
+/** Longer paths and data are left to the decoder, which knows the limits. */
+const FIELD_BYTES_MAX = 1024 * 1024;
+const NO_BYTES = Buffer.alloc(0);
+
+/**
+ * Loads a run of siblings straight from the bytes of a snapshot, without a string, a buffer and a stat object for each.
+ * docs/decisions/0006 has the gain.
+ *
+ * It reports no errors. It stops before any znode that is not ordinary, and `TreeLoader.node` then deals with that one:
+ * another parent, a path that is not ASCII or was seen before, an unknown ACL, a special owner, or an invalid field.
+ */
+export class SiblingLoader {
+  readonly #parts: TreeParts;
+  readonly #changes: TreeChanges;
+  readonly #stat = new RowStat();
+  #bytes: Buffer = NO_BYTES;
+  #view: DataView = new DataView(NO_BYTES.buffer);
+  /** The input from `#textAt` on, with one character for each byte. */
+  #text = "";
+  #textAt = 0;
+  #knownAclId = OPEN_ACL_ID;
+
+  constructor(parts: TreeParts, changes: TreeChanges) {
+    this.#parts = parts;
+    this.#changes = changes;
+  }
+
+  /** Loads the children of `parent` that follow each other at `start`, and returns the offset after them. */
+  load(bytes: Buffer, start: number, parent: NodeRef, parentPath: string): number {
+    // The znodes below /zookeeper have no digest.
+    if (parentPath.startsWith(ZOOKEEPER_PATH)) return start;
+    this.#open(bytes);
+    let at = start;
+    let parentCrc = 0;
+    for (let end = this.#endOf(at); end >= 0 && this.#isChild(at, parentPath); end = this.#endOf(at)) {
+      if (at === start) parentCrc = crc32OfText(-1, parentPath, 0, parentPath.length);
+      const row = this.#add(at, end, parent, parentPath.length);
+      if (row === NO_NODE) break;
+      if (this.#parts.digests.isEnabled) this.#digest(row, at, end, parentPath.length, parentCrc);
+      at = end;
+    }
+    return at;
+  }
+
+  /** Lets go of the last input. */
+  release(): void {
+    this.#open(NO_BYTES);
+  }
+
+  #open(bytes: Buffer): void {
+    if (bytes !== this.#bytes) this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#bytes = bytes;
+    this.#text = "";
+    this.#textAt = 0;
+    this.#knownAclId = OPEN_ACL_ID;
+  }
+
+  /** Returns where the znode at `at` ends, or -1 if it is incomplete or has an unusual length. */
+  #endOf(at: number): number {
+    const { length } = this.#bytes;
+    if (at + 4 > length) return -1;
+    const pathBytes = this.#view.getInt32(at);
+    if (pathBytes < 0 || pathBytes > FIELD_BYTES_MAX || at + 8 + pathBytes > length) return -1;
+    const dataLength = this.#view.getInt32(at + 4 + pathBytes);
+    const end = at + 8 + pathBytes + Math.max(0, dataLength) + NODE_END_BYTES;
+    return dataLength < -1 || dataLength > FIELD_BYTES_MAX || end > length ? -1 : end;
+  }
+
+  /** Whether the path of the znode at `at` is ASCII, and consists of `parentPath`, a slash and a name. */
+  #isChild(at: number, parentPath: string): boolean {
+    const bytes = this.#bytes;
+    const slash = at + 4 + parentPath.length;
+    const pathEnd = at + 4 + this.#view.getInt32(at);
+    if (slash + 1 >= pathEnd || bytes[slash] !== SLASH) return false;
+    for (let i = 0; i < parentPath.length; i++) {
+      const byte = bytes[at + 4 + i]!;
+      if (byte !== parentPath.charCodeAt(i) || byte >= 0x80) return false;
+    }
+    for (let i = slash + 1; i < pathEnd; i++) if (bytes[i] === SLASH || bytes[i]! >= 0x80) return false;
+    return true;
+  }
+
+  /** Adds the znode at `at … end` and returns its row. If it is not ordinary, this returns NO_NODE and adds nothing. */
+  #add(at: number, end: number, parent: NodeRef, parentBytes: number): NodeRef {
+    const { store, acls, owners } = this.#parts;
+    const view = this.#view;
+    const stat = this.#stat;
+    const aclId = readNodeEnd(view, end - NODE_END_BYTES, stat);
+    if (!isOrdinary(stat) || (aclId !== this.#knownAclId && !acls.knows(aclId))) return NO_NODE;
+    this.#knownAclId = aclId;
+    const pathBytes = view.getInt32(at);
+    const pathEnd = at + 4 + pathBytes;
+    const row = this.#addRow(parent, at + 4 + parentBytes + 1, pathEnd);
+    if (row === NO_NODE) return NO_NODE;
+    store.rows.setInt(row, IntField.aclSlot, acls.acquireById(aclId));
+    store.setStat(row, stat);
+    store.loadData(row, view, pathEnd + 4, view.getInt32(pathEnd));
+    owners.add(row, stat.ownerHi, stat.ownerLo);
+    this.#changes.addPathChars(pathBytes);
+    return row;
+  }
+
+  /** Adds a child with the name at `nameAt … nameEnd`, or returns NO_NODE if it exists. */
+  #addRow(parent: NodeRef, nameAt: number, nameEnd: number): NodeRef {
+    const { store } = this.#parts;
+    if (nameEnd > this.#textAt + this.#text.length) {
+      this.#text = this.#bytes.toString("latin1", nameAt, nameEnd + TEXT_BYTES);
+      this.#textAt = nameAt;
+    }
+    const start = nameAt - this.#textAt;
+    const end = nameEnd - this.#textAt;
+    if (store.child(parent, this.#text, start, end) !== NO_NODE) return NO_NODE;
+    return store.addChild(parent, this.#text, start, end);
+  }
+
+  #digest(row: NodeRef, at: number, end: number, parentBytes: number, parentCrc: number): void {
+    const pathEnd = at + 4 + this.#view.getInt32(at);
+    const pathCrc = crc32OfBytes(parentCrc, this.#bytes, at + 4 + parentBytes, pathEnd);
+    const dataCrc = crc32OfBytes(pathCrc, this.#bytes, pathEnd + 4, end - NODE_END_BYTES);
+    const digest = ~crc32OfNodeEnd(dataCrc, this.#view, end - NODE_END_BYTES);
+    this.#parts.store.rows.setFixed(row, IntField.digest, digest);
+    this.#parts.digests.sum.add(digest >>> 0);
+  }
+}
+
+/** Whether the zxids and times are exact as numbers, and the owner is neither a container nor a TTL. */
+function isOrdinary({ czxid, mzxid, pzxid, ctime, mtime, ownerHi }: RowStat): boolean {
+  const { abs, max } = Math;
+  return (
+    ownerHi >= 0 && max(abs(czxid), abs(mzxid), abs(pzxid), abs(ctime), abs(mtime)) <= Number.MAX_SAFE_INTEGER
+  );
+}
