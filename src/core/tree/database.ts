@@ -1,3 +1,4 @@
+import type { Buffer } from "node:buffer";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
@@ -153,6 +154,11 @@ export class Database {
   node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void {
     this.#beginLoad();
     this.tree.loader.node(path, data, aclId, stat);
+  }
+
+  /** Loads the siblings that follow the last {@link node}, and returns the offset after them (`RecoveryTarget`). */
+  encodedNodes(bytes: Buffer, start: number): number {
+    return this.tree.loader.siblings(bytes, start);
   }
 
   /** Loads the snapshot's digest (`RecoveryTarget`). It may follow {@link snapshotLoaded}, but must precede replay. */

@@ -4,10 +4,12 @@ import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { ACL, Stat, StatPersisted } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclCache } from "./acl-cache.ts";
-import { DoubleField, IntField } from "./node-rows.ts";
+import { DoubleField, IntField, RowStat } from "./node-rows.ts";
 import type { OwnerRules } from "./owner.ts";
 import { NO_NODE, type NodeRef, type OwnerKind } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
+
+const STAT = new RowStat();
 
 /**
  * The read-only methods of the tree. Unless stated otherwise, a method requires a row that is in use and does not
@@ -167,39 +169,40 @@ export class ZnodeReader {
 
   /** The Stat that clients see. Its cversion counts creates and deletes, and containers and TTL znodes have owner 0. */
   stat(n: NodeRef): Stat {
+    this.store.rows.readStat(n, STAT);
+    const numChildren = this.numChildren(n);
+    const isEphemeral = this.ownerRules.kindOf(STAT.ownerHi, STAT.ownerLo) === "session";
     return {
-      czxid: this.czxid(n),
-      mzxid: this.mzxid(n),
-      ctime: this.ctime(n),
-      mtime: this.mtime(n),
-      version: this.version(n),
-      cversion: (2 * this.cversion(n) - this.numChildren(n)) | 0,
-      aversion: this.aversion(n),
-      ephemeralOwner: this.ownerKind(n) === "session" ? this.ephemeralOwner(n) : Int64.ZERO,
+      czxid: STAT.czxid as Zxid,
+      mzxid: STAT.mzxid as Zxid,
+      ctime: STAT.ctime,
+      mtime: STAT.mtime,
+      version: STAT.version,
+      cversion: (2 * STAT.cversion - numChildren) | 0,
+      aversion: STAT.aversion,
+      ephemeralOwner: isEphemeral ? this.ephemeralOwner(n) : Int64.ZERO,
       dataLength: this.dataLength(n),
-      numChildren: this.numChildren(n),
-      pzxid: this.pzxid(n),
+      numChildren,
+      pzxid: STAT.pzxid as Zxid,
     };
   }
 
   /** Writes the 68 bytes of {@link stat} without creating the object. */
   writeStat(n: NodeRef, writer: JuteWriter): void {
-    const { rows } = this.store;
-    writer.writeZxid(this.czxid(n));
-    writer.writeZxid(this.mzxid(n));
-    writer.writeLong(this.ctime(n));
-    writer.writeLong(this.mtime(n));
-    writer.writeInt(this.version(n));
-    writer.writeInt((2 * this.cversion(n) - this.numChildren(n)) | 0);
-    writer.writeInt(this.aversion(n));
-    const isEphemeral = this.ownerKind(n) === "session";
-    writer.writeHalves(
-      isEphemeral ? rows.int(n, IntField.ownerHi) : 0,
-      isEphemeral ? rows.int(n, IntField.ownerLo) : 0,
-    );
+    this.store.rows.readStat(n, STAT);
+    const numChildren = this.numChildren(n);
+    writer.writeLong(STAT.czxid);
+    writer.writeLong(STAT.mzxid);
+    writer.writeLong(STAT.ctime);
+    writer.writeLong(STAT.mtime);
+    writer.writeInt(STAT.version);
+    writer.writeInt((2 * STAT.cversion - numChildren) | 0);
+    writer.writeInt(STAT.aversion);
+    const isEphemeral = this.ownerRules.kindOf(STAT.ownerHi, STAT.ownerLo) === "session";
+    writer.writeHalves(isEphemeral ? STAT.ownerHi : 0, isEphemeral ? STAT.ownerLo : 0);
     writer.writeInt(this.dataLength(n));
-    writer.writeInt(this.numChildren(n));
-    writer.writeZxid(this.pzxid(n));
+    writer.writeInt(numChildren);
+    writer.writeLong(STAT.pzxid);
   }
 
   /** The stat that snapshots store and from which the znode's digest is computed. */
