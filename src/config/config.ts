@@ -2,6 +2,7 @@ import type { EnsembleConfig } from "./config-ensemble.ts";
 import type { AdminConfig, AuditConfig, LogConfig, MetricsConfig } from "./config-operator.ts";
 import type { AuthConfig, TlsConfig } from "./config-security.ts";
 import type { ValuesOf } from "./option.ts";
+import type { backupOptions } from "./schema/backup-options.ts";
 import type { clientsOptions, throttleOptions } from "./schema/clients-options.ts";
 import type { filesOptions } from "./schema/files-options.ts";
 import type { requestsOptions } from "./schema/requests-options.ts";
@@ -19,6 +20,7 @@ export interface Config {
   readonly sessions: SessionsConfig;
   readonly requests: RequestsConfig;
   readonly storage: StorageConfig;
+  readonly backup: ValuesOf<typeof backupOptions>;
   readonly tree: TreeConfig;
   readonly auth: AuthConfig;
   readonly tls: TlsConfig;

@@ -68,6 +68,7 @@ export function resolveConfig(sources: ConfigSources): Config {
           ? Math.floor(storage.flushDelayMs / 3)
           : storage.writeQueuePollTimeMaxMs,
     },
+    backup: reader.section(schema.backup),
     tree: reader.section(schema.tree),
     auth: resolveAuth(
       settings,

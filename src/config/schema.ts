@@ -1,5 +1,6 @@
 import type { Option } from "./option.ts";
 import { authOptions, authSwitches } from "./schema/auth-options.ts";
+import { backupOptions } from "./schema/backup-options.ts";
 import { certificateIdentityOptions } from "./schema/certificate-identity-options.ts";
 import { clientsOptions, throttleOptions } from "./schema/clients-options.ts";
 import { ensembleOptions } from "./schema/ensemble-options.ts";
@@ -29,6 +30,7 @@ export const schema = {
   sessions: sessionsOptions,
   requests: requestsOptions,
   storage: storageOptions,
+  backup: backupOptions,
   tree: treeOptions,
   auth: authOptions,
   authSwitches,

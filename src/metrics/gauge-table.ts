@@ -63,9 +63,15 @@ export const GAUGE_SETS = {
   quota_bytes_usage_per_namespace: { fedBy: "machine", help: "bytes below a quota" },
 } as const satisfies Record<string, GaugeRow>;
 
-export const GAUGES = { ...SERVER_GAUGES, ...QUORUM_GAUGES } as const;
+/** Gauges that only a server with `backup.to` has. */
+export const BACKUP_GAUGES = {
+  backup_last_success_time: { fedBy: "host", help: "Unix time in s of the last scheduled backup, or 0" },
+  backup_failures: { fedBy: "host", help: "scheduled backups that failed since the last success" },
+} as const satisfies Record<string, GaugeRow>;
+
+export const GAUGES = { ...SERVER_GAUGES, ...QUORUM_GAUGES, ...BACKUP_GAUGES } as const;
 
 export type ServerGaugeName = keyof typeof SERVER_GAUGES;
 export type QuorumGaugeName = keyof typeof QUORUM_GAUGES;
-export type GaugeName = ServerGaugeName | QuorumGaugeName;
+export type GaugeName = keyof typeof GAUGES;
 export type GaugeSetName = keyof typeof GAUGE_SETS;

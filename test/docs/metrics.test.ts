@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { COUNTER_SETS, COUNTERS } from "../../src/metrics/counter-table.ts";
-import { GAUGE_SETS, QUORUM_GAUGES, SERVER_GAUGES } from "../../src/metrics/gauge-table.ts";
+import { BACKUP_GAUGES, GAUGE_SETS, QUORUM_GAUGES, SERVER_GAUGES } from "../../src/metrics/gauge-table.ts";
 import type { MetricRow } from "../../src/metrics/metric-row.ts";
 import { OMITTED_METRICS } from "../../src/metrics/omitted-metrics.ts";
 import {
@@ -14,7 +14,7 @@ import { docsPath, readDocs, tableOf, withSection } from "./generated-section.ts
 type Rows = Readonly<Record<string, MetricRow>>;
 
 const SECTIONS: Record<string, string> = {
-  gauges: metricTable(SERVER_GAUGES),
+  gauges: metricTable({ ...SERVER_GAUGES, ...BACKUP_GAUGES }),
   "quorum gauges": metricTable(QUORUM_GAUGES),
   counters: metricTable(COUNTERS),
   summaries: metricTable(SUMMARIES),

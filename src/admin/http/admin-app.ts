@@ -173,7 +173,7 @@ async function runRoute(
   if (file === undefined) return sendJson(reply, status, new JsonMap(fields), options);
   return reply
     .type("application/octet-stream")
-    .header("Content-Length", file.bytes)
+    .headers(file.bytes === undefined ? {} : { "Content-Length": file.bytes })
     .send(Readable.from(file.read(), { objectMode: false }));
 }
 

@@ -1,5 +1,5 @@
 import type { AdminView } from "../admin-view.ts";
-import type { Backups, TakenSnapshot } from "../backups.ts";
+import type { Backups } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
 import type { Insights } from "../insights.ts";
 import type { JsonValue } from "./json.ts";
@@ -32,7 +32,7 @@ export interface CommandReply {
   readonly fields: Iterable<readonly [key: string, value: JsonValue]>;
   readonly headers?: Readonly<Record<string, string>>;
   /** A file that is sent instead of the fields. */
-  readonly file?: TakenSnapshot;
+  readonly file?: { readonly bytes?: number; read(): AsyncIterable<Uint8Array> };
 }
 
 /** Permissions that the caller needs on a znode. */
