@@ -23,7 +23,12 @@ export const processOutput: Output = {
   },
 };
 
-function write(descriptor: number, text: string): void {
+/** Writes to standard output. Returns false if the reader has closed the pipe, so that a long listing can stop. */
+export function writeWhileRead(text: string): boolean {
+  return write(1, text);
+}
+
+function write(descriptor: number, text: string): boolean {
   let rest: Uint8Array = Buffer.from(text);
   while (rest.length > 0) {
     try {
@@ -31,11 +36,12 @@ function write(descriptor: number, text: string): void {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       // The reader has closed the pipe, so discard the rest.
-      if (code === "EPIPE") return;
+      if (code === "EPIPE") return false;
       if (code !== "EAGAIN") throw error;
       pause(READER_PAUSE_MS);
     }
   }
+  return true;
 }
 
 /** Blocks the thread, including its event loop, for `ms` milliseconds. */

@@ -34,6 +34,7 @@ const PROGRAMS = [
   { command: "c++", package: "build-essential" },
   { command: "make", package: "build-essential" },
   { command: "git", package: "git" },
+  { command: "systemd-analyze", package: "systemd" },
   { command: "chromium", package: "chromium" },
   { command: "promtool", package: "prometheus" },
 ];

@@ -43,6 +43,14 @@ function installKazooTestPackages(cache) {
   });
 }
 
+/** Installs a validator that comes with the schemas of the Kubernetes API. */
+function installKubernetesSchemas(cache) {
+  const validator = "kubernetes-validate==1.37.0";
+  cached(cache, "kubernetes", [validator], (directory) => {
+    run(validator, "python3", ["-m", "pip", "install", "--quiet", "--no-input", "-t", directory, validator]);
+  });
+}
+
 /** Builds the optional package `kerberos` against the running Node's headers, so that only a registry is needed. */
 function installKerberos(cache) {
   cached(cache, "kerberos", [KERBEROS_VERSION], (cwd) => {
@@ -200,6 +208,7 @@ export function installPeers(cache) {
   };
   installKazooTestPackages(cache);
   installKerberos(cache);
+  installKubernetesSchemas(cache);
   compileSaslC(cache, peers.secureC);
   writeFileSync(join(cache, "peers.json"), `${JSON.stringify(peers, null, 2)}\n`);
   return peers;
