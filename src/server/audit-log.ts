@@ -3,11 +3,15 @@ import { type AuditRecord, auditLevel, auditLine } from "../admin/audit-log.ts";
 import type { Log } from "../base/ports.ts";
 import type { AuditEvent } from "../core/machine-event.ts";
 
+/** The most writers that are remembered until history takes them, which it does every second. */
+const WRITERS_MAX = 100_000;
+
 /** Writes the audit log (`audit.enable`, operations 4.1): lines of the server's log, marked with `audit`. */
 export class AuditLog {
   readonly #log: Log;
   /** The user recorded for the server's own actions: the system account that runs the process. */
   readonly #serverUser: string;
+  #writers = new Map<string, string>();
 
   constructor(log: Log) {
     this.#log = log;
@@ -17,7 +21,19 @@ export class AuditLog {
   operation(event: AuditEvent): void {
     const isServers = event.operation === "ephemeralZNodeDeletionOnSessionCloseOrExpire";
     const user = isServers ? this.#serverUser : event.user;
-    this.#write({ ...event, session: String(event.session), user });
+    const session = String(event.session);
+    this.#write({ ...event, session, user });
+    if (isServers || event.result !== "success" || this.#writers.size >= WRITERS_MAX) return;
+    const { ip, operation, result } = event;
+    const key = `${session} ${ip} ${user}`;
+    if (!this.#writers.has(key)) this.#writers.set(key, auditLine({ session, user, ip, operation, result }));
+  }
+
+  /** Returns one line for each session, identity and address that has written since the last call. */
+  takeWriters(): ReadonlyMap<string, string> {
+    const writers = this.#writers;
+    this.#writers = new Map();
+    return writers;
   }
 
   server(operation: "serverStart" | "serverStop", result: "success" | "failure" | "invoked"): void {

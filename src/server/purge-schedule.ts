@@ -1,4 +1,34 @@
 import type { Log, Timer } from "../base/ports.ts";
+import type { HistoryKeep } from "../config/schema/history-options.ts";
+import type { DataDirectory } from "../storage/directory/data-directory.ts";
+import { purge as purgeDirectory } from "../storage/retention.ts";
+import type { StoragePorts } from "./storage-kit.ts";
+
+/** How often `history.keep` is enforced if `autopurge.purgeInterval` does not say. */
+const HISTORY_PURGE_INTERVAL_MS = 3_600_000;
+
+/** The options that decide which old files a server keeps. */
+export interface RetentionConfig {
+  readonly purgeIntervalMs: number;
+  readonly purgeRetainCount: number;
+  readonly historyKeep: HistoryKeep | null;
+}
+
+/** Starts the purges that a server's configuration asks for. Returns a function that stops them. */
+export function startPurges(
+  config: RetentionConfig,
+  { disk, clock, timer, log }: StoragePorts,
+  directory: DataDirectory,
+): () => Promise<void> {
+  const { purgeIntervalMs, purgeRetainCount: snapRetainCount, historyKeep } = config;
+  const history = () => (historyKeep === null ? undefined : { ...historyKeep, nowMs: clock.now().wallMs });
+  return startPurgeSchedule({
+    timer,
+    log,
+    intervalMs: purgeIntervalMs || (historyKeep === null ? 0 : HISTORY_PURGE_INTERVAL_MS),
+    purge: () => purgeDirectory({ disk, directory, snapRetainCount, history: history() }),
+  });
+}
 
 export interface PurgeScheduleOptions {
   readonly timer: Timer;

@@ -2,6 +2,7 @@ import { type Disk, DiskError } from "../base/ports.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirectory } from "./directory/data-directory.ts";
 import { logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
+import { type KeptHistory, oldestForHistory } from "./kept-history.ts";
 import { filesFrom } from "./log/log-reader.ts";
 import { NewerSnapshot } from "./snapshot/snapshot-decoder.ts";
 import { verifySnapshot } from "./snapshot/snapshot-reader.ts";
@@ -16,6 +17,8 @@ export interface PurgeOptions {
   readonly directory: DataDirectory;
   /** `autopurge.snapRetainCount`, at least 3. */
   readonly snapRetainCount: number;
+  /** `history.keep`: what is kept beyond the needs of recovery. */
+  readonly history?: KeptHistory | undefined;
 }
 
 export interface Purged {
@@ -38,11 +41,20 @@ export async function purge(options: PurgeOptions): Promise<Purged> {
   const { snapDir, logDir } = directory;
   const count = Math.max(SNAP_RETAIN_COUNT_MIN, options.snapRetainCount);
   const snapshots = snapshotNames(await disk.list(snapDir));
-  const { oldest, damaged } = await findOldestKept(options, snapshots, count);
-  if (oldest === undefined) return { removed: [], damaged };
+  const { oldest: needed, damaged } = await findOldestKept(options, snapshots, count);
+  if (needed === undefined) return { removed: [], damaged };
+  const logs = logNames(await disk.list(logDir));
+  const files = {
+    disk,
+    directory,
+    snapshots,
+    logs,
+    isGood: (file: SnapshotName) => isGood(disk, snapDir, file),
+  };
+  const oldest =
+    options.history === undefined ? needed : await oldestForHistory(files, options.history, needed);
 
   const doomedSnapshots = snapshots.filter((snapshot) => snapshot.zxid < oldest);
-  const logs = logNames(await disk.list(logDir));
   const doomedLogs = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
   // Delete snapshots before logs, oldest first, so that a crash never leaves a snapshot without its log.
   const removed = [

@@ -2,8 +2,14 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseDecimal } from "../../base/decimal.ts";
 import { DiskError } from "../../base/ports.ts";
+import { loadSettings } from "../../config/load.ts";
+import { keepLimits } from "../../config/schema/history-options.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { purge as purgeDirectory, SNAP_RETAIN_COUNT_MIN } from "../../storage/retention.ts";
+import {
+  type PurgeOptions,
+  purge as purgeDirectory,
+  SNAP_RETAIN_COUNT_MIN,
+} from "../../storage/retention.ts";
 import { fileProblem, tellFileProblems } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import { parseCall, scriptEnvironment, type Variables } from "../script-environment.ts";
@@ -48,7 +54,11 @@ async function purgeAsAsked(words: readonly string[], variables: Variables, outp
   if (count === undefined) return refused(`'${countText}' can not be parsed to integer.\n`);
   if (count < SNAP_RETAIN_COUNT_MIN) return refused("count should be greater than or equal to 3\n");
   if (option !== "-n") return refused();
-  await remove(dataLogDir, snapDir, count, output);
+  const keepText = existsSync(configFile) ? loadSettings(configFile).get("history.keep")?.value : undefined;
+  const keep = keepLimits.parse(keepText ?? "", "property");
+  if (!keep.ok) return refused(`history.keep in ${configFile} ${keep.reason}. Write ${keepLimits.range}\n`);
+  const history = keep.value === null ? undefined : { ...keep.value, nowMs: Date.now() };
+  await remove(dataLogDir, snapDir, { snapRetainCount: count, history }, output);
   return 0;
 }
 
@@ -61,7 +71,12 @@ function configuredDirectories(configFile: string): string[] {
   return [dataLogDir, dataDir].filter((directory) => directory !== null);
 }
 
-async function remove(dataLogDir: string, dataDir: string, count: number, output: Output): Promise<void> {
+async function remove(
+  dataLogDir: string,
+  dataDir: string,
+  kept: Pick<PurgeOptions, "snapRetainCount" | "history">,
+  output: Output,
+): Promise<void> {
   const directory = {
     dataDir,
     dataLogDir,
@@ -71,7 +86,7 @@ async function remove(dataLogDir: string, dataDir: string, count: number, output
   };
   const before = modificationTimes([directory.logDir, directory.snapDir]);
   try {
-    const options = { disk: createNodeDisk(), directory, snapRetainCount: count };
+    const options = { disk: createNodeDisk(), directory, ...kept };
     const { damaged } = await purgeDirectory(options);
     for (const path of damaged)
       output.err(`${path} is damaged: it is not counted, and the older files needed in its place are kept\n`);

@@ -22,8 +22,13 @@ const SLASH = 0x2f;
 type AddKey = (key: number) => void;
 
 /** The keys under which all txns that change something in the scope are filed. */
-export function keysOfScope({ path, depth }: Scope): number[] {
-  return [UNLISTED_KEY, keyOf(path), ...(depth > 0 && path !== "/" ? [keyOf(`${path}/`)] : [])];
+export function keysOfScope(scope: Scope): number[] {
+  return [UNLISTED_KEY, ...keysOfPaths(scope)];
+}
+
+/** The keys of the txns that name a path in the scope. */
+export function keysOfPaths({ path, depth }: Scope): number[] {
+  return [keyOf(path), ...(depth > 0 && path !== "/" ? [keyOf(`${path}/`)] : [])];
 }
 
 function keyOf(text: string): number {

@@ -27,20 +27,30 @@ export async function readAt(reader: DiskReader, position: number, length: numbe
 }
 
 /**
- * Reads the records that begin at offsets from `start` up to, but not including, `end`. It stops at the first one that
- * is not intact. Unlike the scanner of recovery, it begins anywhere and does not examine the rest of the file.
+ * Reads records that begin at offsets from `start` to before `end`. It may stop early, but it returns none only if the
+ * first is not intact. Unlike the scanner of recovery, it begins anywhere and does not examine the rest of the file.
  */
 export async function readRecords(reader: DiskReader, start: number, end: number): Promise<LogRecord[]> {
+  return parseRecords(await readChunk(reader, start, end), start, end);
+}
+
+/** Reads the bytes for {@link parseRecords}. The first record is read whole, however long it is. */
+export async function readChunk(reader: DiskReader, start: number, end: number): Promise<Buffer> {
   const chunk = await readAt(reader, start, end - start + SLACK_BYTES);
+  const needed = chunk.length < RECORD_HEAD_BYTES ? 0 : RECORD_HEAD_BYTES + chunk.readInt32BE(8);
+  return needed > chunk.length && needed <= RECORD_BYTES_MAX ? readAt(reader, start, needed) : chunk;
+}
+
+/** The intact records at the beginning of a chunk that was read at offset `start`. */
+export function parseRecords(chunk: Buffer, start: number, end: number): LogRecord[] {
   const records: LogRecord[] = [];
   for (let at = 0; start + at < end && at + RECORD_HEAD_BYTES <= chunk.length; ) {
     const length = chunk.readInt32BE(at + 8);
-    if (length < PAYLOAD_BYTES_MIN || length > RECORD_BYTES_MAX) break;
     const from = at + RECORD_HEAD_BYTES;
-    const isRead = from + length <= chunk.length;
-    const bytes = isRead ? chunk.subarray(from, from + length) : await readAt(reader, start + from, length);
+    if (length < PAYLOAD_BYTES_MIN || from + length > chunk.length) break;
+    const bytes = chunk.subarray(from, from + length);
     const checksum = chunk.readUInt32BE(at + 4);
-    const zxid = bytes.length === length && adlerOf(bytes) === checksum ? payloadZxid(bytes) : undefined;
+    const zxid = adlerOf(bytes) === checksum ? payloadZxid(bytes) : undefined;
     if (zxid === undefined) break;
     records.push({ zxid, bytes, offset: start + at, checksum });
     at += length + RECORD_FRAME_BYTES;

@@ -5,23 +5,29 @@ import { DIGEST_VERSION, decodeTxn, type LoggedTxn } from "../../protocol/txn.ts
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { BLOCK_BYTES, crcOf, IndexWriter } from "./index-format.ts";
 import { addKeysOfTxn } from "./keys.ts";
-import { endOf, RECORD_BYTES_MAX, readRecords, timeOf } from "./read-records.ts";
+import { endOf, parseRecords, RECORD_BYTES_MAX, readChunk, timeOf } from "./read-records.ts";
 
 /** A stretch ends at about this size. It bounds what a query has to scan at the growing end of the log. */
 export const STRETCH_BYTES = 32 * 1024 * 1024;
 /** How much of a log is handled between two turns of the event loop. */
 export const SLICE_BYTES = 128 * 1024;
 
-/** Runs after each slice of a scan. It can slow the scan down, or end it by throwing. */
-export type Pace = () => Promise<void>;
+/** Runs one slice of a scan. It can slow the scan down, or end it by throwing. */
+export type Pace = <T>(work: () => T) => Promise<T>;
 
 /** Builds the index of the stretch that begins at `start`. Returns undefined if no intact record begins there. */
-export async function scanStretch(log: DiskReader, start: number, pace?: Pace): Promise<Buffer | undefined> {
+export async function scanStretch(
+  log: DiskReader,
+  start: number,
+  pace: Pace = async (work) => work(),
+): Promise<Buffer | undefined> {
   const scan = new StretchScan(start);
-  for (let isOpen = true; isOpen && scan.end - start < STRETCH_BYTES; await pace?.()) {
-    isOpen = scan.take(await readRecords(log, scan.end, scan.end + SLICE_BYTES));
+  for (let isOpen = true; isOpen && scan.end - start < STRETCH_BYTES; ) {
+    const [from, to] = [scan.end, scan.end + SLICE_BYTES];
+    const chunk = await readChunk(log, from, to);
+    isOpen = await pace(() => scan.take(parseRecords(chunk, from, to)));
   }
-  return scan.finish();
+  return pace(() => scan.finish());
 }
 
 class StretchScan {

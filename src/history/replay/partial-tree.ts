@@ -99,6 +99,18 @@ export class PartialTree {
     return { ...znode, mode: kind === "none" ? "persistent" : kind === "session" ? "ephemeral" : kind };
   }
 
+  /** The names of a znode's children, unsorted. */
+  childNames(path: string): readonly string[] {
+    const row = this.#tree.lookup(path);
+    return row === NO_NODE ? [] : this.#tree.childNames(row);
+  }
+
+  /** A znode's ACL, or null if it does not exist. */
+  aclOf(path: string): readonly ACL[] | null {
+    const row = this.#tree.lookup(path);
+    return row === NO_NODE ? null : this.#tree.acl(row);
+  }
+
   /** Yields the znodes of a scope depth first, with parents before their children and siblings sorted by name. */
   *walk(scope: Scope): Generator<[string, PastZnode]> {
     const pending = [scope];
@@ -107,7 +119,7 @@ export class PartialTree {
       const znode = this.znode(path);
       if (znode === undefined) continue;
       yield [path, znode];
-      const names = depth > 0 ? [...this.#tree.childNames(this.#tree.lookup(path))] : [];
+      const names = depth > 0 ? [...this.childNames(path)] : [];
       for (const name of names.sort().reverse())
         pending.push({ path: childOf(path, name), depth: depth - 1 });
     }

@@ -1,4 +1,5 @@
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { LogRecord } from "../../storage/log/log-format.ts";
 import { timeOf } from "../index/read-records.ts";
 import type { Scope } from "../past.ts";
 import { PastUnknown } from "../past-unknown.ts";
@@ -9,11 +10,7 @@ import { Replay } from "./replay.ts";
 export async function replayAt(archive: Archive, held: Scope, zxid: Zxid, through: Zxid): Promise<Replay> {
   refuseFuture(archive, Math.max(zxid, through) as Zxid);
   const replay = await Replay.before(archive, held, zxid, through);
-  if (replay === undefined) {
-    const oldest = await replayAfter(archive, held, -1, archive.present);
-    const reach = oldest && `History reaches back to ${zxidText(oldest.exactFrom)}`;
-    throw new PastUnknown(`The state at ${zxidText(zxid)} is not known. ${reach ?? NO_SNAPSHOT}`);
-  }
+  if (replay === undefined) throw await beforeReach(archive, held, zxid);
   if (replay.end < through) throw gapAfter(replay.end);
   await replay.skipTo(zxid);
   return replay;
@@ -27,8 +24,18 @@ export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): P
   return span;
 }
 
-/** Why no state at all is known. */
-export const NO_SNAPSHOT = "There is no intact snapshot with the log that follows it";
+/** The error for a zxid that is older than all usable snapshots. It says how far history reaches. */
+export async function beforeReach(archive: Archive, held: Scope, zxid: Zxid): Promise<PastUnknown> {
+  const unknown = `The state at ${zxidText(zxid)} is not known`;
+  const oldest = await replayAfter(archive, held, -1, archive.present);
+  if (oldest === undefined)
+    return new PastUnknown(`${unknown}. There is no intact snapshot with the log that follows it`);
+  const timeMs = await timeOfZxid(archive, oldest.exactFrom);
+  const time = timeMs === undefined ? "" : ` (${new Date(timeMs).toISOString()})`;
+  return new PastUnknown(
+    `${unknown}. History reaches back to ${zxidText(oldest.exactFrom)}${time}; the option history.keep makes a server keep more`,
+  );
+}
 
 /** Starts at the oldest usable snapshot above `zxid`. */
 export async function replayAfter(
@@ -58,13 +65,17 @@ export function gapAfter(zxid: Zxid): PastUnknown {
   );
 }
 
-/** The last zxid before the first txn that is stamped later than `timeMs`. @throws PastUnknown */
-export async function zxidAtTime(archive: Archive, timeMs: number): Promise<Zxid> {
+/**
+ * The last zxid before the first txn that is stamped later than `timeMs`.
+ *
+ * @throws PastUnknown if the time falls into a gap. With `acceptsGap`, the result is the zxid before that gap.
+ */
+export async function zxidAtTime(archive: Archive, timeMs: number, acceptsGap = false): Promise<Zxid> {
   let previous: Zxid | undefined;
   for await (const stretch of archive.stretchesFrom(ZXID_ZERO)) {
     if (stretch.firstTimeMs > timeMs) {
       const zxid = previous ?? ZXID_ZERO;
-      if ((await archive.span({ zxid }, stretch.first)).end === stretch.first)
+      if (acceptsGap || (await archive.span({ zxid }, stretch.first)).end === stretch.first)
         return upToPresent(archive, zxid);
       if (previous !== undefined) throw gapAfter(previous);
       const start = `${new Date(stretch.firstTimeMs).toISOString()} (${zxidText(stretch.first)})`;
@@ -79,7 +90,7 @@ export async function zxidAtTime(archive: Archive, timeMs: number): Promise<Zxid
     previous = stretch.last;
   }
   const { end } = await archive.span({ zxid: previous ?? ZXID_ZERO }, archive.present);
-  if (end === archive.present) return end;
+  if (acceptsGap || end === archive.present) return end;
   throw new PastUnknown(
     `No log tells when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
   );
@@ -91,12 +102,18 @@ function upToPresent({ present }: Archive, zxid: number): Zxid {
 
 /** The time of a txn, or undefined if it is not in the log. */
 export async function timeOfZxid(archive: Archive, zxid: Zxid): Promise<number | undefined> {
+  const record = await recordOf(archive, zxid);
+  return record && timeOf(record);
+}
+
+/** The record of a txn, or undefined if it is not in the log. */
+export async function recordOf(archive: Archive, zxid: Zxid): Promise<LogRecord | undefined> {
   const stretch = await archive.stretchWith(zxid);
   if (stretch === undefined) return undefined;
   const blocks = zxid === stretch.last ? [stretch.lastOffset - stretch.start] : undefined;
   for await (const records of archive.index.read(stretch, blocks)) {
     const record = records.find((each) => each.zxid === zxid);
-    if (record !== undefined) return timeOf(record);
+    if (record !== undefined) return record;
   }
   return undefined;
 }

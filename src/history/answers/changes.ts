@@ -1,0 +1,138 @@
+import { Fifo } from "../../base/fifo.ts";
+import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.ts";
+import { parentOf } from "../../protocol/path.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { FindActor } from "../actor-journal.ts";
+import { keysOfPaths } from "../index/keys.ts";
+import type { PastChange } from "../past.ts";
+import { PastUnknown } from "../past-unknown.ts";
+import type { PartialTree } from "../replay/partial-tree.ts";
+import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
+import { heldFor, Replay } from "../replay/replay.ts";
+import { type Inquiry, notAllowed, znodeJson } from "./inquiry.ts";
+
+/** Lists the changes in a scope, oldest first. Where the log has a gap, it says so and goes on at the next snapshot. */
+export class ChangeList {
+  readonly #inquiry: Inquiry;
+  readonly #findActor: FindActor;
+  readonly #to: Zxid;
+  /** The zxid after which the list begins. */
+  #start: Zxid | undefined;
+  #hasHidden = false;
+
+  constructor(inquiry: Inquiry, findActor: FindActor, to: Zxid) {
+    this.#inquiry = inquiry;
+    this.#findActor = findActor;
+    this.#to = to;
+  }
+
+  /** The changes after `from`, or only the `last` of them, and then the range that they cover. */
+  async *lines(from: Zxid, last: number | undefined): AsyncGenerator<HistoryLine> {
+    const { scope, access, archive } = this.#inquiry;
+    if (!access.mayRead(scope.path, null, (archive.present + 1) as Zxid)) throw notAllowed();
+    yield* last === undefined ? this.#all(from) : this.#newest(from, last);
+    if (this.#hasHidden)
+      yield { type: "note", text: "Some changes are left out, because the ACLs do not let you read them" };
+    yield await this.#range();
+  }
+
+  /** Counts first and lists in a second pass, so that no data is held in memory. */
+  async *#newest(from: Zxid, last: number): AsyncGenerator<HistoryLine> {
+    const start = await this.#startOfNewest(from, last);
+    const zxids = new Fifo<Zxid>();
+    let dropped: Zxid | undefined;
+    for await (const change of this.#changes(start)) {
+      if (typeof change !== "string") zxids.push(change.zxid);
+      if (zxids.length > last) dropped = zxids.shift();
+    }
+    // A txn is listed whole, even if that makes the list longer than was asked.
+    yield* this.#all(dropped === undefined ? start : (Math.min(dropped, zxids.peek()! - 1) as Zxid));
+  }
+
+  /** Goes back through the index until it has passed enough blocks. Nearly every block has a change. */
+  async #startOfNewest(from: Zxid, last: number): Promise<Zxid> {
+    const { archive, scope } = this.#inquiry;
+    let blocks = 0;
+    for (const log of archive.logs.filter(({ zxid }) => zxid > from && zxid <= this.#to).reverse()) {
+      for (const stretch of await archive.stretchesOf(log)) {
+        if (stretch.last <= this.#to)
+          blocks += (await archive.index.blocks(stretch, keysOfPaths(scope))).length;
+      }
+      if (blocks > last) return (log.zxid - 1) as Zxid;
+    }
+    return from;
+  }
+
+  async *#all(from: Zxid): AsyncGenerator<HistoryLine> {
+    for await (const change of this.#changes(from)) {
+      yield typeof change === "string" ? { type: "note", text: change } : await this.#lineOf(change);
+    }
+  }
+
+  /** Yields the visible changes, and a sentence for each gap. */
+  async *#changes(from: Zxid): AsyncGenerator<PastChange | string> {
+    const { archive, scope } = this.#inquiry;
+    const [held, to] = [heldFor(scope, false), this.#to];
+    let replay = (await Replay.before(archive, held, from, to)) ?? (await replayAfter(archive, held, -1, to));
+    if (replay === undefined) throw await beforeReach(archive, held, to);
+    this.#start = Math.max(from, replay.exactFrom) as Zxid;
+    while (replay !== undefined) {
+      const problem: PastUnknown | undefined = yield* this.#follow(
+        replay,
+        Math.max(from, replay.exactFrom) as Zxid,
+      );
+      if (problem === undefined) return;
+      replay = await replayAfter(archive, held, replay.position, to);
+      yield `${problem.message}. ${replay ? `The list goes on after ${zxidText(replay.exactFrom)}` : "Later changes are unknown"}`;
+    }
+  }
+
+  /** Returns what has kept the replay from reaching the end, if anything. */
+  async *#follow(replay: Replay, from: Zxid): AsyncGenerator<PastChange, PastUnknown | undefined> {
+    try {
+      await replay.skipTo(Math.min(from, replay.end) as Zxid);
+      for await (const changes of replay.changes(this.#inquiry.scope, replay.end))
+        yield* this.#visible(changes, replay.tree);
+      return replay.end < this.#to ? gapAfter(replay.end) : undefined;
+    } catch (error) {
+      if (error instanceof PastUnknown) return error;
+      throw error;
+    }
+  }
+
+  /** A znode's ACL protects the names of its children, so all ancestors within the scope must be readable too. */
+  #visible(changes: readonly PastChange[], tree: PartialTree): PastChange[] {
+    const { access, scope } = this.#inquiry;
+    const hidden = new Set<string>();
+    for (const { path, zxid, before, after } of changes) {
+      if ([before, after].some((znode) => znode && !access.mayRead(path, znode.acl, zxid))) hidden.add(path);
+    }
+    const visible = changes.filter(({ path, zxid }) => {
+      for (let at = path; !hidden.has(at) && access.mayRead(at, tree.aclOf(at), zxid); at = parentOf(at)!) {
+        if (at === scope.path) return true;
+      }
+      return false;
+    });
+    this.#hasHidden ||= visible.length < changes.length;
+    return visible;
+  }
+
+  async #lineOf({ zxid, timeMs, session, before, after, ...what }: PastChange): Promise<ChangeLine> {
+    return {
+      type: "change",
+      zxid: zxidText(zxid),
+      time: new Date(timeMs).toISOString(),
+      ...what,
+      session: String(session),
+      ...(await this.#findActor(String(session), zxid)),
+      before: znodeJson(this.#inquiry, what.path, before),
+      after: znodeJson(this.#inquiry, what.path, after),
+    };
+  }
+
+  async #range(): Promise<RangeLine> {
+    const range: RangeLine = { type: "range", from: zxidText(this.#start!), to: zxidText(this.#to) };
+    const timeMs = await timeOfZxid(this.#inquiry.archive, this.#start!);
+    return timeMs === undefined ? range : { ...range, fromTime: new Date(timeMs).toISOString() };
+  }
+}

@@ -1,0 +1,55 @@
+import { Buffer, isUtf8 } from "node:buffer";
+import { aclToText, maskAcl } from "../../core/auth/acl.ts";
+import { HistoryError, type PastZnodeJson } from "../../protocol/history.ts";
+import { zxidText } from "../../protocol/zxid.ts";
+import type { PastZnode, Scope } from "../past.ts";
+import type { Archive } from "../replay/archive.ts";
+import type { PastAccess } from "./past-access.ts";
+
+/** What is needed to answer one question. */
+export interface Inquiry {
+  readonly archive: Archive;
+  readonly scope: Scope;
+  readonly access: PastAccess;
+  readonly dataBytesMax: number | undefined;
+  /** Lets other work run during a long computation. */
+  readonly nextTurn: () => Promise<void>;
+}
+
+/** The error for a viewer who may not read the znode that was asked about. */
+export function notAllowed(): HistoryError {
+  return new HistoryError(
+    "NOAUTH",
+    "Insufficient permission: the ACL of the znode must let you read it, both then and now",
+  );
+}
+
+/** A znode as the viewer may see it, without the fields of its Stat that are about children. */
+export function znodeJson(
+  { access, dataBytesMax }: Inquiry,
+  path: string,
+  znode: PastZnode | undefined,
+): PastZnodeJson | null {
+  if (znode === undefined) return null;
+  const { data, acl, stat, ...kind } = znode;
+  return {
+    ...(data === null ? { data } : cutData(data, dataBytesMax)),
+    acl: (access.mayAdminister(path, acl) ? acl : maskAcl(acl)).map((entry) => aclToText([entry])),
+    ...kind,
+    stat: {
+      czxid: zxidText(stat.czxid),
+      ctime: new Date(stat.ctime).toISOString(),
+      mzxid: zxidText(stat.mzxid),
+      mtime: new Date(stat.mtime).toISOString(),
+      version: stat.version,
+      aversion: stat.aversion,
+      ephemeralOwner: String(stat.ephemeralOwner),
+      dataLength: stat.dataLength,
+    },
+  };
+}
+
+function cutData(data: Uint8Array, bytesMax: number | undefined): { data: string } | { dataBase64: string } {
+  const shown = Buffer.from(data.subarray(0, bytesMax));
+  return isUtf8(data) ? { data: shown.toString() } : { dataBase64: shown.toString("base64") };
+}

@@ -1,0 +1,98 @@
+import { Buffer } from "node:buffer";
+import { aclToText } from "../../core/auth/acl.ts";
+import type { HistoryLine } from "../../protocol/history.ts";
+import { childOf } from "../../protocol/path.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { PastZnode } from "../past.ts";
+import type { PartialTree } from "../replay/partial-tree.ts";
+import { replayAt } from "../replay/reach.ts";
+import { heldFor } from "../replay/replay.ts";
+import { type Inquiry, notAllowed, znodeJson } from "./inquiry.ts";
+
+const ZNODES_PER_TURN = 500;
+
+/** One path at several moments. */
+export interface Compared {
+  readonly path: string;
+  /** The znode at each of the moments. */
+  readonly znodes: readonly (PastZnode | undefined)[];
+  /** True if the viewer may not read one of them. The walk does not descend then. */
+  readonly isHidden: boolean;
+}
+
+/** Walks the scope at several moments side by side, parents first. */
+export async function* walkMoments(inquiry: Inquiry, moments: readonly Zxid[]): AsyncGenerator<Compared> {
+  const { archive, scope, access, nextTurn } = inquiry;
+  const trees: PartialTree[] = [];
+  for (const zxid of moments) {
+    trees.push(
+      trees[moments.indexOf(zxid)] ?? (await replayAt(archive, heldFor(scope, true), zxid, zxid)).tree,
+    );
+  }
+  const pending = [scope];
+  for (let count = 1; pending.length > 0; count++) {
+    const { path, depth } = pending.pop()!;
+    const znodes = trees.map((tree) => tree.znode(path));
+    const isHidden = znodes.some((znode, at) => znode && !access.mayRead(path, znode.acl, moments[at]!));
+    if (isHidden && path === scope.path) throw notAllowed();
+    yield { path, znodes, isHidden };
+    const names = isHidden || depth === 0 ? [] : [...new Set(trees.flatMap((tree) => tree.childNames(path)))];
+    for (const name of names.sort().reverse()) pending.push({ path: childOf(path, name), depth: depth - 1 });
+    if (count % ZNODES_PER_TURN === 0) await nextTurn();
+  }
+}
+
+/** The znodes of the scope just after a txn. */
+export async function* stateLines(inquiry: Inquiry, at: Zxid): AsyncGenerator<HistoryLine> {
+  for await (const { path, znodes, isHidden } of walkMoments(inquiry, [at])) {
+    const [znode] = znodes;
+    if (isHidden) yield { type: "hidden", path };
+    if (isHidden || znode === undefined) continue;
+    const json = znodeJson(inquiry, path, znode)!;
+    const { pzxid, cversion, numChildren } = znode.stat;
+    yield {
+      type: "znode",
+      path,
+      ...json,
+      stat: { ...json.stat, pzxid: zxidText(pzxid), cversion, numChildren },
+    };
+  }
+}
+
+/** The znodes that differ between two moments. The log between them may have gaps. */
+export async function* differenceLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+  for await (const { path, znodes, isHidden } of walkMoments(inquiry, [from, to])) {
+    const [before, after] = znodes;
+    if (isHidden) yield { type: "hidden", path };
+    else if (!isAlike(before, after)) {
+      yield {
+        type: "difference",
+        path,
+        before: znodeJson(inquiry, path, before),
+        after: znodeJson(inquiry, path, after),
+      };
+    }
+  }
+}
+
+/** Whether two znodes differ in nothing but versions, zxids and times. */
+export function isAlike(a: PastZnode | undefined, b: PastZnode | undefined): boolean {
+  return a === undefined || b === undefined
+    ? a === b
+    : hasSameType(a, b) && hasSameData(a, b) && hasSameAcl(a, b);
+}
+
+/** Whether two znodes have the same mode, TTL and owner. */
+export function hasSameType(a: PastZnode, b: PastZnode): boolean {
+  return a.mode === b.mode && a.ttlMs === b.ttlMs && a.stat.ephemeralOwner.equals(b.stat.ephemeralOwner);
+}
+
+/** Whether two znodes have equal data. Null differs from empty data. */
+export function hasSameData({ data: a }: PastZnode, { data: b }: PastZnode): boolean {
+  return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
+}
+
+/** Whether two znodes have equal ACLs. */
+export function hasSameAcl(a: Pick<PastZnode, "acl">, b: Pick<PastZnode, "acl">): boolean {
+  return aclToText(a.acl) === aclToText(b.acl);
+}

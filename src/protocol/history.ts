@@ -1,0 +1,109 @@
+// Questions about the past and their answers, as JSON (docs/history.md). They are our own addition to ZooKeeper.
+
+/** A question. Its moments are zxids or times, as text. */
+export interface HistoryQuestion {
+  readonly ask: "changes" | "state" | "diff" | "undo";
+  readonly path: string;
+  /** How many levels below the path are included, or -1 for all. The default is 0, but -1 for `diff` and `undo`. */
+  readonly depth?: number | undefined;
+  /** For `state`: the moment. The default is the present. */
+  readonly at?: string | undefined;
+  /** The range begins just after this moment. */
+  readonly from?: string | undefined;
+  /** The range ends with this moment. The default is the present. */
+  readonly to?: string | undefined;
+  /** For `undo`: a single txn instead of a range. */
+  readonly zxid?: string | undefined;
+  /** For `changes`: at most so many of the newest. */
+  readonly last?: number | undefined;
+  /** Longer data is cut to this many bytes. `stat.dataLength` still tells its full size. */
+  readonly dataBytesMax?: number | undefined;
+}
+
+/** A Stat with zxids and the owner in hex, and times in ISO 8601. Only a state has the fields about children. */
+export interface PastStatJson {
+  readonly czxid: string;
+  readonly ctime: string;
+  readonly mzxid: string;
+  readonly mtime: string;
+  readonly version: number;
+  readonly aversion: number;
+  readonly ephemeralOwner: string;
+  readonly dataLength: number;
+  readonly pzxid?: string;
+  readonly cversion?: number;
+  readonly numChildren?: number;
+}
+
+/** A znode at one moment. It has `dataBase64` instead of `data` if its data is not UTF-8. */
+export type PastZnodeJson = ({ readonly data: string | null } | { readonly dataBase64: string }) & {
+  /** Each entry is `scheme:id:perms`. */
+  readonly acl: readonly string[];
+  readonly mode: "persistent" | "ephemeral" | "container" | "ttl";
+  readonly ttlMs?: number;
+  readonly stat: PastStatJson;
+};
+
+/** A znode at two moments. Null means that it does not exist. */
+export interface BeforeAndAfter {
+  readonly path: string;
+  readonly before: PastZnodeJson | null;
+  readonly after: PastZnodeJson | null;
+}
+
+/** One change of one znode. */
+export interface ChangeLine extends BeforeAndAfter {
+  readonly type: "change";
+  readonly zxid: string;
+  readonly time: string;
+  readonly kind: "create" | "delete" | "setData" | "setACL";
+  readonly cause?: "sessionEnd" | "expiry" | "reconfig";
+  readonly session: string;
+  /** The names and addresses under which the audit trail has seen the session. Absent if it has not seen it. */
+  readonly users?: readonly string[];
+  readonly addresses?: readonly string[];
+}
+
+/** One operation of an undo. `before` is the znode as it is now. */
+export interface StepLine extends BeforeAndAfter {
+  readonly type: "step";
+  readonly op: "create" | "delete" | "setData" | "setACL";
+}
+
+/** The zxids that an answer covers. `fromTime` is absent if that txn is not in the log. */
+export interface RangeLine {
+  readonly type: "range";
+  readonly from: string;
+  readonly fromTime?: string;
+  readonly to: string;
+}
+
+/** One line of an answer. */
+export type HistoryLine =
+  | ChangeLine
+  | StepLine
+  | RangeLine
+  | ({ readonly type: "znode"; readonly path: string } & PastZnodeJson)
+  | ({ readonly type: "difference" } & BeforeAndAfter)
+  /** A znode that the caller may not read. Its subtree is left out. */
+  | { readonly type: "hidden"; readonly path: string }
+  /** An undo leaves this znode alone: `conflict` because of what others did, `skipped` because of what it is. */
+  | { readonly type: "conflict" | "skipped"; readonly path: string; readonly reason: string }
+  /** Says what the answer cannot know. */
+  | { readonly type: "note"; readonly text: string };
+
+/** Ends an answer that travels over a network, so that one that was cut off cannot pass for complete. */
+export type ClosingLine =
+  | { readonly type: "end" }
+  | { readonly type: "error"; readonly code: HistoryError["code"]; readonly message: string };
+
+/** A question cannot be answered. */
+export class HistoryError extends Error {
+  override readonly name: string = "HistoryError";
+  readonly code: "BADARGUMENTS" | "PASTUNKNOWN" | "NOAUTH" | "BUSY" | "UNAVAILABLE";
+
+  constructor(code: HistoryError["code"], message: string) {
+    super(message);
+    this.code = code;
+  }
+}

@@ -1,0 +1,34 @@
+import { repeat } from "../repeat.ts";
+import type { HistoryUpkeep } from "./history-upkeep.ts";
+import type { HistoryFoundation } from "./time-machine-of.ts";
+
+const INDEX_INTERVAL_MS = 10_000;
+const JOURNAL_INTERVAL_MS = 1_000;
+
+/**
+ * Keeps the history index and the journal of audited sessions up to date. Their code is loaded only when there is work,
+ * so that it costs a start nothing. Returns a function that stops the work and waits for it.
+ */
+export function startHistory(server: HistoryFoundation): () => Promise<void> {
+  const { config, ports, parts } = server;
+  let loading: Promise<HistoryUpkeep> | undefined;
+  let lastProblem = "";
+  const run = (work: (upkeep: HistoryUpkeep) => Promise<void>): Promise<void> => {
+    loading ??= import("./history-upkeep.ts").then(({ upkeepOf }) => upkeepOf(server));
+    return loading.then(work).catch(({ message }: Error) => {
+      if (message !== lastProblem) ports.log.warn({}, `the files for history were not updated: ${message}`);
+      lastProblem = message;
+    });
+  };
+  const stopIndex = repeat(ports, INDEX_INTERVAL_MS, () => {
+    if (parts.machine().database.lastProcessedZxid > 0) void run((upkeep) => upkeep.updateIndex());
+  });
+  const stopJournal = config.audit.isEnabled
+    ? repeat(ports, JOURNAL_INTERVAL_MS, () => void run((upkeep) => upkeep.saveWriters()))
+    : undefined;
+  return async () => {
+    stopIndex();
+    stopJournal?.();
+    if (loading !== undefined || config.audit.isEnabled) await run((upkeep) => upkeep.stop());
+  };
+}
