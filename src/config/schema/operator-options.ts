@@ -118,7 +118,32 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** Further host names under which browsers may open the dashboard over plain HTTP. */
+  /** The API at `/v1`. `auto` follows `admin.dashboard`, and a write from another machine needs a verified identity. */
+  httpApiMode: passThrough<"auto" | "on" | "readOnly" | "off">({
+    key: "admin.httpApi",
+    type: choice({ auto: "auto", on: "on", readonly: "readOnly", off: "off" }),
+    default: "auto",
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
+  /** The sites whose pages may use the HTTP API, such as `https://app.example.com`. */
+  httpApiOrigins: passThrough<readonly string[]>({
+    key: "admin.httpApiOrigins",
+    type: list(),
+    default: [],
+    defaultText: "none",
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
+  /** The most readers of the change feed, over HTTP and the client ports together. 0 turns the feed off. */
+  feedReadersMax: passThrough({
+    key: "changeFeed.maxReaders",
+    type: integer("readers", { min: 0 }),
+    default: 2000,
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
+  /** Further host names under which the dashboard and the HTTP API may be used over plain HTTP. */
   dashboardHosts: passThrough<readonly string[]>({
     key: "admin.dashboardHosts",
     type: list(),

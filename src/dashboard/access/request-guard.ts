@@ -36,9 +36,8 @@ export async function guardCall(request: IncomingMessage, site: Site): Promise<v
   const from = request.headers["sec-fetch-site"] ?? "same-origin";
   if (request.headers[TOKEN_HEADER] === undefined || from !== "same-origin")
     throw new Refusal("FOREIGN", "Only the dashboard's own pages may make this call.", 403);
+  if (hasKnownHost(request, []) || hasKnownHost(request, await site.allowedHosts())) return;
   const name = hostNameOf(request);
-  if ("encrypted" in request.socket || name === "localhost" || IP_ADDRESS.test(name)) return;
-  if ([hostname(), ...(await site.allowedHosts())].some((known) => known.toLowerCase() === name)) return;
   const remedy = site.isEmbedded
     ? "add the name to admin.dashboardHosts"
     : "allow the name with --allow-host";
@@ -47,6 +46,13 @@ export async function guardCall(request: IncomingMessage, site: Site): Promise<v
     `The dashboard does not know the host name "${name}". Open it by IP address, or ${remedy}.`,
     403,
   );
+}
+
+/** Whether the request names this server in a way that another site cannot have arranged by DNS rebinding. */
+export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly string[]): boolean {
+  const name = hostNameOf(request);
+  if ("encrypted" in request.socket || name === "localhost" || IP_ADDRESS.test(name)) return true;
+  return [hostname(), ...allowedHosts].some((known) => known.toLowerCase() === name);
 }
 
 /** Whether the browser runs on this machine or comes through a tunnel, with no sign of a proxy. */
