@@ -5,17 +5,17 @@ import { DiskError, type Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { diskAdvice } from "../storage/disk-advice.ts";
-import { purge } from "../storage/retention.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
 import type { AdminPorts } from "./admin/admin-foundation.ts";
 import { ClientPort } from "./client-port.ts";
 import { prepareMember } from "./ensemble/member-start.ts";
 import { ExitCode, ServerFailure } from "./exit-code.ts";
+import { startHistory } from "./history/start-history.ts";
 import { Observability } from "./observability/observability.ts";
 import { openPortsLine } from "./open-ports.ts";
 import { type OpenStorage, openStorage, type StoragePorts } from "./open-storage.ts";
-import { startPurgeSchedule } from "./purge-schedule.ts";
+import { startPurges } from "./purge-schedule.ts";
 import type { RunningServer } from "./server-face.ts";
 import { ServerMetrics } from "./server-metrics.ts";
 import type { ServerFoundation, ServerParts } from "./server-parts.ts";
@@ -257,16 +257,13 @@ export class ServerRun implements RunningServer {
 
   async #startExtras(): Promise<void> {
     const { admin, log: logConfig, storage } = this.#config;
-    const { timer, clock, log, disk } = this.#system;
-    this.#stoppers.push(
-      startPurgeSchedule({
-        timer,
-        log,
-        intervalMs: storage.purgeIntervalMs,
-        purge: () =>
-          purge({ disk, directory: this.#storage.directory, snapRetainCount: storage.purgeRetainCount }),
-      }),
-    );
+    const { timer, clock, log, measureDisk } = this.#system;
+    this.#stoppers.push(startPurges(storage, this.#system, this.#storage.directory));
+    // A simulated server has no real disk, and must not load code while it runs.
+    if (measureDisk !== undefined) {
+      const run = { config: this.#config, ports: this.#system, storage: this.#storage, parts: this.#parts };
+      this.#stoppers.push(startHistory(run));
+    }
     if (logConfig.watchesStalls) {
       this.#stoppers.push(
         startStallMonitor({

@@ -1,6 +1,7 @@
 import { ENSEMBLE, named, type Options, passThrough } from "../option.ts";
 import { choice, hoursOrInterval, ratio } from "../text-type.ts";
 import { bool, integer, onUnlessNo } from "../value-type.ts";
+import { historyOptions } from "./history-options.ts";
 
 /** Transaction logs and snapshots. */
 export const storageOptions = {
@@ -148,4 +149,5 @@ export const storageOptions = {
     importance: "must",
     since: "3.4",
   }),
+  ...historyOptions,
 } satisfies Options;
