@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { ownFile } from "../../base/own-file.ts";
 import { TemporaryLoginError } from "../async-sasl.ts";
 import { HELPER_PROGRAM } from "./helper-program.ts";
 
@@ -127,13 +128,4 @@ function missingPackage(detail: string): string {
     `Kerberos needs the optional package "kerberos", which cannot be loaded (${detail}). ` +
     "Install it beside menagerie: npm install kerberos (with --global if menagerie is installed globally)"
   );
-}
-
-/** This code is built as an ES module and as CommonJS, where `import.meta` is empty. */
-function ownFile(): string {
-  try {
-    return new URL(import.meta.url).href;
-  } catch {
-    return __filename;
-  }
 }
