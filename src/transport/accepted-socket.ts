@@ -1,11 +1,17 @@
 import { Buffer } from "node:buffer";
-import { Socket } from "node:net";
+import { writeSync } from "node:fs";
+import { type Server, Socket } from "node:net";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
 
 /** Receives data from a socket. The next read of any socket overwrites `bytes`. */
 export type OnBytes = (bytes: Buffer) => void;
+
+/** Node's handle of a listening socket. */
+interface ListeningHandle {
+  onconnection?: (status: number, handle: object) => void;
+}
 
 /**
  * Makes accepted sockets read into one shared buffer. With a `data` listener each read would allocate 64 KiB and pass
@@ -18,10 +24,28 @@ export class SharedReader {
   readonly #buffer = Buffer.allocUnsafeSlow(READ_BYTES);
 
   /**
+   * Makes `server` create its sockets on the shared buffer in the first place, which saves moving their handles. They
+   * are reading already, so the `connection` listener must {@link adopt} or destroy each of them before it returns.
+   */
+  acceptFor(server: Server, hasKeepAlive: boolean): Server {
+    return server.once("listening", () => {
+      const listening = (server as { _handle?: ListeningHandle })._handle;
+      const usual = listening?.onconnection?.bind(listening);
+      if (listening === undefined || usual === undefined) return;
+      listening.onconnection = (status, handle) => {
+        if (status !== 0) return usual(status, handle);
+        const socket = new SharingSocket(handle, this.#buffer);
+        server.emit("connection", socket.setNoDelay(true).setKeepAlive(hasKeepAlive));
+      };
+    });
+  }
+
+  /**
    * @param accepted comes from a server with `pauseOnConnect` and `allowHalfOpen`, or is encrypted
    * @returns the socket to use from now on, which is already reading
    */
   adopt(accepted: Socket, onBytes: OnBytes): Socket {
+    if (accepted instanceof SharingSocket) return accepted.deliverTo(onBytes);
     const owner = accepted as Socket & { _handle?: object | null };
     const handle = owner._handle;
     if (handle === null || handle === undefined || "encrypted" in accepted)
@@ -31,18 +55,61 @@ export class SharedReader {
     owner._handle = null;
     // The handle is detached, so destroy() only removes the socket from the server's open connections.
     accepted.destroy();
+    return new SharingSocket(handle, this.#buffer).deliverTo(onBytes);
+  }
+}
+
+/** A socket that reads into the shared buffer. */
+class SharingSocket extends Socket {
+  /** The file descriptor, or -1 on Windows. */
+  readonly #fd: number;
+  #onBytes: OnBytes | undefined;
+
+  constructor(handle: object, buffer: Buffer) {
+    const callback = (length: number): boolean => {
+      this.#onBytes?.(buffer.subarray(0, length));
+      return true;
+    };
+    // Node copies the options and sets the last three. Adding them to the copy would take most of the time of this call.
     const options = {
       handle,
+      onread: { buffer, callback },
       allowHalfOpen: true,
-      onread: {
-        buffer: this.#buffer,
-        callback: (length: number, buffer: Uint8Array): boolean => {
-          onBytes((buffer as Buffer).subarray(0, length));
-          return true;
-        },
-      },
+      emitClose: false,
+      autoDestroy: true,
+      decodeStrings: false,
     };
-    return new Socket(options);
+    super(options);
+    this.#fd = (handle as { fd?: number }).fd ?? -1;
+  }
+
+  deliverTo(onBytes: OnBytes): this {
+    this.#onBytes = onBytes;
+    return this;
+  }
+
+  /**
+   * Gives the bytes straight to the operating system if nothing waits before them. That spares the stream's objects and
+   * callbacks, and makes an event for 1,000 watchers a fifth faster. The stream gets whatever is left.
+   */
+  override write(chunk: Uint8Array | string, ...rest: unknown[]): boolean {
+    // Once the socket is destroyed, its descriptor may belong to something else. It is no longer `writable` then.
+    if (
+      rest.length > 0 ||
+      typeof chunk === "string" ||
+      this.#fd < 0 ||
+      !this.writable ||
+      this.writableLength > 0 ||
+      this.writableCorked > 0
+    )
+      return super.write(chunk, ...(rest as []));
+    let written = 0;
+    try {
+      written = writeSync(this.#fd, chunk, 0, chunk.length, null);
+    } catch {
+      // The socket is full or broken. The stream will find out which, and wait or report it.
+    }
+    return written === chunk.length || super.write(chunk.subarray(written));
   }
 }
 

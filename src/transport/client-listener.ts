@@ -18,7 +18,7 @@ export interface ClientListenerOptions
   readonly host: string | null;
   /** 0 lets the system choose. */
   readonly port: number;
-  /** Connections that may wait to be accepted; -1 means the platform's default. */
+  /** Connections that may wait to be accepted; -1 means the system's maximum. */
   readonly backlog: number;
   /** `clientTcpKeepAlive`. */
   readonly hasTcpKeepAlive: boolean;
@@ -34,8 +34,11 @@ export interface ClientListenerOptions
   readonly failed: (error: Error) => void;
 }
 
-/** Handshakes slow down accepting, so Node's 511 would overflow. The system lowers this to its own maximum. */
-const TLS_BACKLOG = 65_535;
+/**
+ * Node's 511 would overflow when many clients reconnect at once, and each that is dropped tries again only after a
+ * second. The system lowers this to its own maximum.
+ */
+const BACKLOG_DEFAULT = 65_535;
 
 /** A bound client port. */
 export interface ClientListener {
@@ -65,8 +68,11 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   const bound = await listenAt({
     host,
     port,
-    backlog: backlog < 0 ? options.tls && TLS_BACKLOG : backlog,
-    create: () => createServer(socketOptions, (socket) => accept(socket, options, counts, context)),
+    backlog: backlog < 0 ? BACKLOG_DEFAULT : backlog,
+    create() {
+      const server = createServer(socketOptions, (socket) => accept(socket, options, counts, context));
+      return options.tls === undefined ? context.reader.acceptFor(server, hasTcpKeepAlive) : server;
+    },
     failed,
   });
   for (const why of bound.unbound) options.log.warn({ host }, `some clients cannot connect: ${why}`);

@@ -45,7 +45,7 @@ export const clientsOptions = {
     key: "clientPortListenBacklog",
     type: integer("connections", { floor: -1 }),
     default: -1,
-    defaultText: "-1: the platform's default",
+    defaultText: "-1: the system's maximum",
     importance: "rarely",
     since: "3.4.14",
   }),

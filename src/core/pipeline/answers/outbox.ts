@@ -4,7 +4,7 @@ import type { ConnectionId, ConnectionOutput, LogEntry, Ready } from "../../read
 import type { Connection } from "../connections/connection.ts";
 
 /** The initial capacity of an output buffer. */
-const WRITER_BYTES = 1024;
+const WRITER_BYTES = 256;
 /** Limits of the buffer pool: how many writers are kept for reuse, and the largest capacity that is kept. */
 const WRITERS_KEPT_MAX = 256;
 const WRITER_BYTES_KEPT_MAX = 64 * 1024;

@@ -25,6 +25,7 @@ export class WatchEvents implements ChangeSink {
   readonly #replies: Replies;
   readonly #stats: ServerStats;
   readonly #frame = new JuteWriter(256);
+  #encoded = this.#frame.bytes();
   #zxid: Zxid = ZXID_NONE;
   #encodedType = 0;
   #encodedPath = "";
@@ -80,7 +81,7 @@ export class WatchEvents implements ChangeSink {
   sendMissed(connection: Connection, type: WatchEventType, path: string): void {
     this.#encode(type, path, ZXID_NONE);
     this.#encodedType = 0;
-    this.#replies.notify(connection, this.#frame.bytes());
+    this.#replies.notify(connection, this.#encoded);
   }
 
   #countFired(summary: Summary): void {
@@ -101,11 +102,12 @@ export class WatchEvents implements ChangeSink {
       this.#encodedType = type;
       this.#encodedPath = path;
     }
-    this.#replies.notify(connection, this.#frame.bytes());
+    this.#replies.notify(connection, this.#encoded);
   }
 
   #encode(type: WatchEventType, path: string, zxid: Zxid): void {
     this.#frame.reset();
     writeNotification(this.#frame, type, path, zxid);
+    this.#encoded = this.#frame.bytes();
   }
 }
