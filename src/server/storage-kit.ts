@@ -4,6 +4,7 @@ import type { Config } from "../config/config.ts";
 import { Database, type DatabaseOptions } from "../core/tree/database.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirectory } from "../storage/directory/data-directory.ts";
+import { GroupCommit } from "../storage/log/group-commit.ts";
 import { type LogTail, TxnLog } from "../storage/log/txn-log.ts";
 import { type Recovered, recover } from "../storage/recovery/recovery.ts";
 import { completeInstall } from "../storage/snapshot/snapshot-install.ts";
@@ -122,8 +123,9 @@ export class StorageKit {
   /** Opens the log for appending after the recovered records. */
   openLog(directory: DataDirectory, after: LogTail): TxnLog {
     const { storage } = this.#config;
-    const { disk, clock, log } = this.#ports;
+    const { disk, clock, timer, log } = this.#ports;
     return new TxnLog({
+      groupCommit: new GroupCommit(clock, timer),
       disk,
       clock,
       directory: directory.logDir,

@@ -10,6 +10,8 @@ const GROW_MARGIN_BYTES = 4096;
  * file's block list, which makes a durable write about a third faster (docs/decisions/0010).
  */
 const ZERO_AHEAD_BYTES = 256 * 1024;
+/** Batches of this size use up the zeros so fast that writing everything twice costs more than it saves. */
+const LARGE_BATCH_BYTES = 48 * 1024;
 
 export interface LogFileOptions {
   readonly disk: Disk;
@@ -74,7 +76,7 @@ export class LogFile {
       await this.#file.truncate(Math.max(size, start));
       this.#size = size;
     }
-    await this.#file.write(batch.encode(this.#zerosBehind(end)), start);
+    await this.#file.write(batch.encode(batch.bytes < LARGE_BATCH_BYTES ? this.#zerosBehind(end) : 0), start);
     this.#position = end;
     if (this.#options.isSynced && !this.#isNameDurable) {
       await this.#options.disk.syncDirectory(this.#options.directory);

@@ -2,6 +2,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Clock, Disk } from "../../base/ports.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { logName } from "../directory/file-names.ts";
+import type { GroupCommit } from "./group-commit.ts";
 import { LogBatch } from "./log-batch.ts";
 import { LogFile } from "./log-file.ts";
 import { clearLogTail, type LogTail } from "./log-tail-repair.ts";
@@ -20,6 +21,8 @@ const SPARES_MAX = 2;
 export interface TxnLogOptions {
   readonly disk: Disk;
   readonly clock: Clock;
+  /** Lets a batch wait for more records. Without it, each batch is written as soon as the disk is free. */
+  readonly groupCommit?: GroupCommit | undefined;
   /** The directory of the log files (`DataDirectory.logDir`). */
   readonly directory: string;
   /** The end of the existing log, as found by `recover()`. */
@@ -104,6 +107,7 @@ export class TxnLog {
     );
     this.#batchFor(bytes.length).add(zxid, bytes);
     this.#lastAppended = zxid;
+    this.#options.groupCommit?.appended();
   }
 
   /** The batch that the next record goes to. */
@@ -135,6 +139,7 @@ export class TxnLog {
   /** Commits what is left and closes the file. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#options.groupCommit?.hurry();
     try {
       await this.commit();
     } finally {
@@ -147,7 +152,11 @@ export class TxnLog {
   async #writeWaiting(): Promise<void> {
     this.#isWriting = true;
     try {
-      for (let batch = this.#waiting.shift(); batch !== undefined; batch = this.#waiting.shift()) {
+      while (this.#waiting.length > 0) {
+        const canGrow = this.#waiting.length === 1 && !this.#isClosed;
+        const moreRecords = canGrow ? this.#options.groupCommit?.wait() : undefined;
+        if (moreRecords !== undefined) await moreRecords;
+        const batch = this.#waiting.shift()!;
         await this.#write(batch);
         this.#lastDurable = batch.lastZxid;
         batch.clear();
@@ -167,7 +176,9 @@ export class TxnLog {
     const file = this.#file!;
     const started = clock.now().elapsedMs;
     await file.write(batch);
-    this.#report(clock.now().elapsedMs - started, batch.bytes, file.path);
+    const ended = clock.now().elapsedMs;
+    this.#options.groupCommit?.wrote(batch.records, started, ended);
+    this.#report(ended - started, batch.bytes, file.path);
     if (this.#fileBytesMax > 0 && file.size > this.#fileBytesMax) this.#rollAfterLimit();
   }
 
