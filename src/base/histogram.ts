@@ -17,11 +17,11 @@ export class Histogram {
   #total = 0;
 
   /** A negative value counts as 0, and a fraction is cut off. */
-  add(value: number): void {
+  add(value: number, times = 1): void {
     const bucket = bucketOf(value);
     if (bucket >= this.#counts.length) this.#growTo(bucket);
-    this.#counts[bucket]! += 1;
-    this.#total++;
+    this.#counts[bucket]! += times;
+    this.#total += times;
   }
 
   #growTo(bucket: number): void {

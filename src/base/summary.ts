@@ -2,23 +2,54 @@ import { Histogram } from "./histogram.ts";
 
 /** Count, sum, minimum, maximum and quantiles of whole numbers. All of them are 0 until a value is added. */
 export class Summary {
-  count = 0;
-  sum = 0;
-  max = 0;
-  readonly histogram = new Histogram();
+  readonly #histogram = new Histogram();
+  #sum = 0;
+  #max = 0;
   #min = Number.POSITIVE_INFINITY;
+  /** The requests of one turn mostly have the same latency, so a repeated value is only counted, and entered later. */
+  #latest = 0;
+  #repeats = 0;
   /** Copies of the histogram from the last two calls of {@link rotate}. */
   #older: Histogram | undefined;
   #newer: Histogram | undefined;
 
   /** Adds a value of 0 or more. A fraction is cut off, because Apache counts whole numbers. */
   add(value: number): void {
-    const whole = Math.floor(value);
-    this.count++;
-    this.sum += whole;
+    if (value !== this.#latest) {
+      this.#enterRepeats();
+      this.#latest = value;
+    }
+    this.#repeats++;
+  }
+
+  #enterRepeats(): void {
+    if (this.#repeats === 0) return;
+    const whole = Math.floor(this.#latest);
+    this.#sum += whole * this.#repeats;
     if (whole < this.#min) this.#min = whole;
-    if (whole > this.max) this.max = whole;
-    this.histogram.add(whole);
+    if (whole > this.#max) this.#max = whole;
+    this.#histogram.add(whole, this.#repeats);
+    this.#repeats = 0;
+  }
+
+  /** The values up to now. Get it again after adding more. */
+  get histogram(): Histogram {
+    this.#enterRepeats();
+    return this.#histogram;
+  }
+
+  get count(): number {
+    return this.histogram.total;
+  }
+
+  get sum(): number {
+    this.#enterRepeats();
+    return this.#sum;
+  }
+
+  get max(): number {
+    this.#enterRepeats();
+    return this.#max;
   }
 
   get min(): number {
@@ -47,7 +78,7 @@ export class Summary {
   }
 
   reset(): void {
-    this.count = this.sum = this.max = 0;
+    this.#repeats = this.#sum = this.#max = 0;
     this.#min = Number.POSITIVE_INFINITY;
     this.#older = this.#newer = undefined;
     this.histogram.reset();

@@ -41,7 +41,10 @@ export class ServerStats {
   countOperation({ counter }: { readonly counter: ServerCounterName | undefined }): void {
     const { counters } = this;
     counters.op_count_total++;
-    if (counter !== undefined) counters[counter]++;
+    // Finding a field by a name that varies costs 3 % of a pipelined read, so the most frequent reads are spelled out.
+    if (counter === "op_count_get_data") counters.op_count_get_data++;
+    else if (counter === "op_count_exists") counters.op_count_exists++;
+    else if (counter !== undefined) counters[counter]++;
   }
 
   /** Records the size of a reply or a watch event. */
