@@ -9,8 +9,9 @@ export class JuteWriter {
   #bytes: Buffer;
   #at = 0;
 
-  constructor(bytesInitial = 256) {
-    this.#bytes = Buffer.allocUnsafe(bytesInitial);
+  /** @param initial the capacity to start with in bytes, or the memory to write into first */
+  constructor(initial: number | Buffer = 256) {
+    this.#bytes = typeof initial === "number" ? Buffer.allocUnsafe(initial) : initial;
   }
 
   get length(): number {
@@ -28,7 +29,7 @@ export class JuteWriter {
 
   /** Hands the written bytes over to the caller. The writer starts again with a new buffer of `bytesInitial` bytes. */
   take(bytesInitial = 256): Buffer {
-    const out = this.#bytes.subarray(0, this.#at);
+    const out = this.#at === this.#bytes.length ? this.#bytes : this.bytes();
     this.#bytes = bytesInitial === 0 ? EMPTY : Buffer.allocUnsafe(bytesInitial);
     this.#at = 0;
     return out;

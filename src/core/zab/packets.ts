@@ -3,6 +3,7 @@ import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { vector } from "../../protocol/record.ts";
 import { Id } from "../../protocol/records/data.ts";
 import { LearnerInfo, type QuorumPacket } from "../../protocol/records/quorum.ts";
+import { shortLivedBuffer } from "../../protocol/short-lived.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { DurablePacket, Packet } from "./peer-face.ts";
 
@@ -49,7 +50,9 @@ const AUTHINFO = vector(Id);
 type AuthInfo = QuorumPacket["authinfo"];
 
 function encode(type: number, zxid: Zxid, data: Uint8Array | null, authinfo: AuthInfo = null): Packet {
-  const writer = new JuteWriter(BARE_BYTES + (data?.length ?? 0) + (authinfo?.length ?? 0) * 64);
+  const writer = new JuteWriter(
+    shortLivedBuffer(BARE_BYTES + (data?.length ?? 0) + (authinfo?.length ?? 0) * 64),
+  );
   writer.writeInt(type);
   writer.writeZxid(zxid);
   writer.writeBuffer(data);

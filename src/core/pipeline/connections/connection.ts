@@ -5,6 +5,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { NO_SESSION, type SessionId } from "../../../protocol/session-id.ts";
+import { shortLivedCopy } from "../../../protocol/short-lived.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { type AuthId, type AuthPeer, NO_IDS } from "../../auth/auth-scheme.ts";
@@ -167,8 +168,7 @@ export class Request {
   /** Returns this request or a copy that is safe to retain, since the host reuses the memory of incoming frames. */
   keep(): Request {
     if (this.isKept) return this;
-    const frame = Buffer.allocUnsafe(this.frame.length);
-    frame.set(this.frame);
+    const frame = this.needsTxn ? shortLivedCopy(this.frame) : Buffer.from(this.frame);
     const kept = new Request(
       this.operation,
       this.connection,

@@ -1,10 +1,11 @@
 // Input: on a leader, the writes and the session activity that its learners forward.
 // Output: the writes enter the stages like those of local clients. The learner sends the reply to its client.
-import { Buffer } from "node:buffer";
+
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import { shortLivedCopy } from "../../../protocol/short-lived.ts";
 import { type AuthId, NO_IDS } from "../../auth/auth-scheme.ts";
 import { createSession } from "../../operations/create-session.ts";
 import { operationOf } from "../../operations/index.ts";
@@ -48,7 +49,7 @@ export class LearnerClients {
       const session = sessions.trackGlobal(id, reader.readInt(), turn.elapsedMs);
       sessions.setOwner(session, owner);
     }
-    const frame = Buffer.from(data.subarray(SESSION_BYTES));
+    const frame = shortLivedCopy(data.subarray(SESSION_BYTES));
     const request = new Request(
       operation,
       null,

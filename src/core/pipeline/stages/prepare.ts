@@ -5,6 +5,7 @@ import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import { shortLivedBuffer } from "../../../protocol/short-lived.ts";
 import { type TxnBody, writeTxn } from "../../../protocol/txn.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { AclAuthority } from "../../auth/acl.ts";
@@ -97,7 +98,7 @@ export class Prepare implements Stage, PrepareContext {
     };
     const isDigested = options.hasDigest && body.type !== OpCode.error;
     const digest = isDigested ? { version: DIGEST_VERSION, treeDigest: this.changes.treeDigest } : undefined;
-    const writer = new JuteWriter(request.frame.length + ENTRY_BYTES_EXTRA);
+    const writer = new JuteWriter(shortLivedBuffer(request.frame.length + ENTRY_BYTES_EXTRA));
     writeTxn(writer, header, body, digest);
     request.txn = { header, body, digest };
     request.entry = { zxid, bytes: writer.bytes() };

@@ -3,6 +3,7 @@ import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
+import { shortLivedBuffer } from "../../../protocol/short-lived.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import type { Request } from "../../pipeline/connections/connection.ts";
 import type { LeaderAccess } from "../../pipeline/machine-options.ts";
@@ -60,12 +61,12 @@ export class ClientRelay implements LeaderAccess {
   forward(request: Request): void {
     const { frame, ids, operation } = request;
     request.askedBehind = this.#proposals.last;
-    const body = new JuteWriter(8 + frame.length);
+    const body = new JuteWriter(shortLivedBuffer(8 + frame.length));
     body.writeInt64(request.sessionId);
     body.writeRaw(frame);
     if (operation.type === OpCode.sync) this.#syncAskers.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;
-    this.#link.send(encodeRequest(body.bytes(), authinfo));
+    this.#link.send(encodeRequest(body.take(0), authinfo));
   }
 
   syncAnswered(): void {

@@ -1,6 +1,7 @@
 import { Fifo } from "../../../base/fifo.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
+import { shortLivedCopy } from "../../../protocol/short-lived.ts";
 import { decodeTxn, type LoggedTxn } from "../../../protocol/txn.ts";
 import { epochOf, follows, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { LogEntry } from "../../ready.ts";
@@ -56,8 +57,8 @@ export class ReceivedProposals {
     const { acceptedEpoch, currentEpoch } = this.#context;
     const epoch = isSyncing ? acceptedEpoch : currentEpoch;
     if (epochOf(zxid) > epoch) throw new JuteError(`proposal ${zxidText(zxid)}, while epoch ${epoch} is led`);
-    // Copy the data. `slice()` would not do, because on a Buffer it returns a view.
-    const bytes = new Uint8Array(data);
+    // The host reuses the memory of `data`.
+    const bytes = shortLivedCopy(data);
     const txn = decodeTxn(bytes, this.#context.options.server.fieldBytesMax);
     if (txn.header.zxid !== zxid)
       throw new JuteError(`proposal ${zxidText(zxid)} holds txn ${zxidText(txn.header.zxid)}`);
