@@ -1,0 +1,71 @@
+import type { Database } from "../core/tree/database.ts";
+import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import { snapshotBytesOf } from "./snapshot-stream.ts";
+
+/** Listing more top-level znodes than this would delay the clients of a server. */
+const TOP_ZNODES_MAX = 10_000;
+
+/** A zxid, and a time at which it was the last one. */
+export interface Position {
+  readonly zxid: Zxid;
+  readonly timeMs: number;
+}
+
+/** When a znode was created. */
+export interface Birth {
+  readonly czxid: number;
+  readonly ctime: number;
+}
+
+/** What the source of a backup says about its data. Restored data is compared with it. */
+export interface Checkpoint extends Position {
+  readonly znodes: number;
+  readonly sessions: number;
+  /** The digest of the tree in hex, or null if the source computes none. */
+  readonly digest: string | null;
+  /** ZooKeeper has no id for an ensemble. The creation of its oldest znode is the nearest thing to one. */
+  readonly oldest: Birth | null;
+  /** The approximate size of a snapshot. */
+  readonly snapshotBytes: number;
+}
+
+/** Describes a database as it is at `timeMs`. */
+export function checkpointOf(database: Database, timeMs: number): Checkpoint {
+  const { tree } = database;
+  const isListable = tree.numChildren(tree.lookup("/")) <= TOP_ZNODES_MAX;
+  const births = isListable ? topBirths(database) : [];
+  return {
+    zxid: database.lastProcessedZxid,
+    timeMs,
+    znodes: tree.nodeCount,
+    sessions: database.sessions.size,
+    digest: tree.digests.isEnabled ? BigInt.asUintN(64, tree.treeDigest().toBigInt()).toString(16) : null,
+    oldest: births.sort((a, b) => a.czxid - b.czxid)[0] ?? null,
+    snapshotBytes: snapshotBytesOf(database),
+  };
+}
+
+/** The creations of the top-level znodes that clients have made. */
+export function topBirths({ tree }: Database): Birth[] {
+  const root = tree.lookup("/");
+  return tree
+    .childNames(root)
+    .map((name) => tree.child(root, name))
+    .map((row) => ({ czxid: tree.czxid(row), ctime: tree.ctime(row) }))
+    .filter(({ czxid }) => czxid > 0);
+}
+
+/** Says how a restored database differs from a checkpoint, or returns undefined if it does not. */
+export function mismatchOf(database: Database, expected: Checkpoint): string | undefined {
+  const { zxid, znodes, sessions, digest } = checkpointOf(database, expected.timeMs);
+  if (zxid !== expected.zxid) return `zxid ${zxidText(zxid)} instead of ${zxidText(expected.zxid)}`;
+  if (znodes !== expected.znodes) return `${znodes} znodes instead of ${expected.znodes}`;
+  if (sessions !== expected.sessions) return `${sessions} sessions instead of ${expected.sessions}`;
+  if (expected.digest === null || digest === expected.digest) return undefined;
+  return `the digest ${digest} instead of ${expected.digest}`;
+}
+
+/** Formats a position for messages. */
+export function positionText({ zxid, timeMs }: Position): string {
+  return `${zxidText(zxid)} (${new Date(timeMs).toISOString()})`;
+}

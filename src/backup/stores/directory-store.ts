@@ -1,0 +1,41 @@
+import type { Disk } from "../../base/ports.ts";
+import { writeAtomically } from "../../storage/directory/atomic-file.ts";
+import { pathIn, TEMPORARY_SUFFIX } from "../../storage/directory/file-names.ts";
+import { isPartName } from "../format/part-name.ts";
+import { makeDurableDirectory, namesIn, readRange, removeLeftovers, writeChunks } from "./disk-streams.ts";
+import type { Store } from "./store.ts";
+
+/** Keeps each part as a file in a directory. */
+export function directoryStore(disk: Disk, directory: string): Store {
+  const where = (name: string) => pathIn(directory, name);
+  return {
+    location: directory,
+    where,
+    async list() {
+      const names = (await namesIn(disk, directory)).filter(isPartName);
+      return Promise.all(names.map(async (name) => ({ name, bytes: (await disk.size(where(name))) ?? 0 })));
+    },
+    async *read(name, bytesMax = Number.POSITIVE_INFINITY) {
+      const reader = await disk.openRead(where(name));
+      try {
+        yield* readRange(reader, 0, bytesMax);
+      } finally {
+        await reader.close();
+      }
+    },
+    async write(name, chunks) {
+      await makeDurableDirectory(disk, directory);
+      await writeAtomically(disk, directory, name, (file) => writeChunks(file, chunks));
+      // A file with a later name may be a full backup that another process is still writing.
+      await removeLeftovers(disk, directory, (other) => isUnfinished(other) && other < name);
+    },
+    async remove(names) {
+      for (const name of names) await disk.remove(where(name));
+      await disk.syncDirectory(directory);
+    },
+  };
+}
+
+function isUnfinished(name: string): boolean {
+  return name.endsWith(TEMPORARY_SUFFIX) && isPartName(name.slice(0, -TEMPORARY_SUFFIX.length));
+}

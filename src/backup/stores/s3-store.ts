@@ -1,0 +1,125 @@
+import { addAbortSignal } from "node:stream";
+import { BackupRefused } from "../backup-refused.ts";
+import { ByteStream, type Chunks } from "../format/byte-stream.ts";
+import { isPartName } from "../format/part-name.ts";
+import { createS3Client, IDLE_TIMEOUT_MS, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";
+import type { Store, StoredPart } from "./store.ts";
+
+/** S3 takes 10,000 pieces for one object, so a part can have 78 GiB. */
+const PIECE_BYTES = 8 * 1024 * 1024;
+
+/** Keeps each part as an object. S3 shows an object only when its upload is complete. */
+export class S3Store implements Store {
+  readonly location: string;
+  readonly #bucket: string;
+  readonly #prefix: string;
+  readonly #client: S3Client;
+  readonly #closed = new AbortController();
+
+  /** @param url `s3://bucket` or `s3://bucket/prefix` */
+  constructor(url: string, endpoint: string | undefined) {
+    const [bucket, ...folders] = url.split("/").slice(2).filter(Boolean);
+    if (bucket === undefined)
+      throw new BackupRefused("usage", `"${url}" has no bucket: write s3://bucket/prefix`);
+    this.#bucket = bucket;
+    this.#prefix = folders.map((folder) => `${folder}/`).join("");
+    this.location = `s3://${bucket}/${this.#prefix}`;
+    this.#client = createS3Client(endpoint);
+  }
+
+  where(name: string): string {
+    return this.location + name;
+  }
+
+  async list(): Promise<StoredPart[]> {
+    const parts: StoredPart[] = [];
+    let token: string | undefined;
+    do {
+      const page = await this.#call("listObjectsV2", {
+        Prefix: this.#prefix,
+        Delimiter: "/",
+        ContinuationToken: token,
+      });
+      for (const { Key, Size } of page.Contents ?? [])
+        parts.push({ name: Key.slice(this.#prefix.length), bytes: Size });
+      token = page.NextContinuationToken;
+    } while (token);
+    return parts.filter(({ name }) => isPartName(name));
+  }
+
+  async *read(name: string, bytesMax?: number): Chunks {
+    if (bytesMax === 0) return;
+    const range = bytesMax === undefined ? {} : { Range: `bytes=0-${bytesMax - 1}` };
+    const { Body } = await this.#call("getObject", { Key: this.#prefix + name, ...range });
+    // The client's own timeout ends with the headers, and a download that hangs would stop a schedule for good.
+    const idle = setTimeout(
+      () => Body.destroy(new Error(`no data for ${IDLE_TIMEOUT_MS} ms`)),
+      IDLE_TIMEOUT_MS,
+    );
+    try {
+      for await (const chunk of addAbortSignal(this.#closed.signal, Body)) {
+        idle.refresh();
+        yield chunk;
+      }
+    } catch (error) {
+      throw this.#failure(`the download of ${name}`, error);
+    } finally {
+      clearTimeout(idle);
+    }
+  }
+
+  async write(name: string, chunks: Chunks): Promise<void> {
+    const [key, stream] = [this.#prefix + name, new ByteStream(chunks)];
+    try {
+      const first = await stream.take(PIECE_BYTES);
+      if (first.length < PIECE_BYTES) await this.#call("putObject", { Key: key, Body: first });
+      else await this.#writeInPieces(key, first, stream);
+    } finally {
+      await stream.close();
+    }
+  }
+
+  async remove(names: readonly string[]): Promise<void> {
+    for (const name of names) await this.#call("deleteObject", { Key: this.#prefix + name });
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#client.destroy();
+  }
+
+  async #writeInPieces(key: string, first: Uint8Array, rest: ByteStream): Promise<void> {
+    const { UploadId } = await this.#call("createMultipartUpload", { Key: key });
+    const upload = { Key: key, UploadId };
+    const pieces: object[] = [];
+    try {
+      for (let piece = first; piece.length > 0; piece = await rest.take(PIECE_BYTES)) {
+        const number = pieces.length + 1;
+        const { ETag } = await this.#call("uploadPart", { ...upload, PartNumber: number, Body: piece });
+        pieces.push({ ETag, PartNumber: number });
+      }
+      await this.#call("completeMultipartUpload", { ...upload, MultipartUpload: { Parts: pieces } });
+    } catch (error) {
+      await this.#call("abortMultipartUpload", upload).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async #call<Call extends keyof S3Answers>(call: Call, input: object): Promise<S3Answers[Call]> {
+    const calls: S3Calls = this.#client;
+    try {
+      return await calls[call]({ Bucket: this.#bucket, ...input }, { abortSignal: this.#closed.signal });
+    } catch (error) {
+      throw this.#failure(call, error);
+    }
+  }
+
+  #failure(what: string, error: unknown): BackupRefused {
+    const { name, message, code } = error as NodeJS.ErrnoException;
+    const advice = "Check the bucket, the endpoint, AWS_REGION and the credentials";
+    return new BackupRefused(
+      "unreachable",
+      `${this.location}: ${what} failed (${name}: ${message || code}). ${advice}`,
+    );
+  }
+}
