@@ -1,0 +1,126 @@
+import { BackupRefused, damaged, isRefusal } from "./backup-refused.ts";
+import type { Chunks } from "./format/byte-stream.ts";
+import type { BackupPassword } from "./format/frame-seal.ts";
+import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
+import { seriesOf } from "./format/part-name.ts";
+import { counted, type Progress } from "./progress.ts";
+import type { Store, StoredPart } from "./stores/store.ts";
+
+/** The preamble and the header of a part end within this many bytes. */
+const HEADER_BYTES_MAX = 4096;
+
+/** A stored part whose header could be read. */
+export interface Part extends StoredPart, PartHeader {}
+
+/** A stored part that cannot be used. */
+export interface DamagedPart extends StoredPart {
+  readonly problem: BackupRefused;
+}
+
+/** All parts of a location, oldest first. */
+export type Catalog = readonly (Part | DamagedPart)[];
+
+/** Whether the header of a part could be read. */
+export function isReadable(entry: Part | DamagedPart): entry is Part {
+  return !("problem" in entry);
+}
+
+/** Whether an error says that a stored part is unusable, rather than that it could not be reached. */
+export function isDamage(error: unknown): error is BackupRefused {
+  return isRefusal(error, "broken", "cut", "foreign", "missing");
+}
+
+/** The backups in one location. It has no shared index that a crash could damage: each part describes itself. */
+export class BackupArchive {
+  readonly store: Store;
+  readonly progress: Progress;
+  readonly #password: BackupPassword | undefined;
+
+  constructor(store: Store, password?: BackupPassword, progress: Progress = () => {}) {
+    this.store = store;
+    this.progress = progress;
+    this.#password = password;
+  }
+
+  /** Reads the headers of all parts. A damaged part does not hide the others. */
+  async catalog(): Promise<Catalog> {
+    this.progress("Listing the backups");
+    const stored = (await this.store.list()).sort((a, b) => (a.name < b.name ? -1 : 1));
+    const catalog: (Part | DamagedPart)[] = [];
+    for (const { name, bytes } of stored) {
+      this.progress("Listing the backups", catalog.length, stored.length);
+      try {
+        catalog.push({ ...(await this.#header(name, bytes)), bytes });
+      } catch (problem) {
+        if (!isDamage(problem)) throw problem;
+        catalog.push({ name, bytes, problem });
+      }
+    }
+    return catalog;
+  }
+
+  /** Like {@link catalog}, but refuses a location without backups. */
+  async filledCatalog(): Promise<Catalog> {
+    const catalog = await this.catalog();
+    if (catalog.length > 0) return catalog;
+    throw new BackupRefused("missing", `There is no backup in ${this.store.location}: check the location`);
+  }
+
+  /** Returns the parts that lead to `last`, beginning with their full backup. @throws BackupRefused */
+  chainTo(last: Part | DamagedPart, catalog: Catalog): Part[] {
+    const byName = new Map(catalog.map((entry) => [entry.name, entry]));
+    const chain: Part[] = [];
+    for (let entry = last; ; ) {
+      if (!isReadable(entry)) throw entry.problem;
+      chain.push(entry);
+      if (entry.parent === null) return chain.reverse();
+      const parent = entry.parent < entry.name ? byName.get(entry.parent) : undefined;
+      if (parent === undefined)
+        throw damaged("missing", this.store.where(entry.parent), `${entry.name} continues it`);
+      entry = parent;
+    }
+  }
+
+  /** Yields the verified content of a part. */
+  read({ name, bytes }: Part, step: string): Chunks {
+    const stored = counted(this.store.read(name), step, bytes, this.progress);
+    return decodeContent(stored, this.store.where(name), this.#password);
+  }
+
+  /** Stores a part, and removes it again if `check` finds it damaged. */
+  async add(header: PartHeader, content: Chunks, check: (part: Part) => Promise<unknown>): Promise<Part> {
+    const part = { ...header, bytes: 0 };
+    const measured = counted(encodePart(header, content, this.#password), "", 0, (_step, done = 0) => {
+      part.bytes = done;
+    });
+    await this.store.write(header.name, measured);
+    try {
+      await check(part);
+    } catch (error) {
+      if (isDamage(error)) await this.store.remove([header.name]);
+      throw error;
+    }
+    return part;
+  }
+
+  /** Removes all but the newest `keepCount` series, and returns the names of the removed parts. */
+  async prune(keepCount: number): Promise<string[]> {
+    // The newest parts go first, so that whatever an interruption leaves can still be restored.
+    const names = (await this.store.list())
+      .map(({ name }) => name)
+      .sort()
+      .reverse();
+    const kept = [...new Set(names.map(seriesOf))].slice(0, keepCount);
+    const removed = names.filter((name) => !kept.includes(seriesOf(name)));
+    if (removed.length > 0) await this.store.remove(removed);
+    return removed;
+  }
+
+  async #header(name: string, bytes: number): Promise<PartHeader> {
+    const where = this.store.where(name);
+    const start = this.store.read(name, Math.min(bytes, HEADER_BYTES_MAX));
+    const header = await decodeHeader(start, where, this.#password);
+    if (header.name === name) return header;
+    throw new BackupRefused("foreign", `${where} is foreign: it was written as ${header.name}`);
+  }
+}

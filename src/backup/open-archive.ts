@@ -1,0 +1,74 @@
+import { basename, resolve } from "node:path";
+import { decodeText, firstLine } from "../base/decode-text.ts";
+import type { Disk, DiskError, Rng } from "../base/ports.ts";
+import { Secret } from "../base/secret.ts";
+import { BackupArchive } from "./backup-archive.ts";
+import { BackupRefused } from "./backup-refused.ts";
+import { BackupPassword } from "./format/frame-seal.ts";
+import { isPartName } from "./format/part-name.ts";
+import type { Progress } from "./progress.ts";
+import { directoryStore } from "./stores/directory-store.ts";
+import { FileStore } from "./stores/file-store.ts";
+import type { Store } from "./stores/store.ts";
+
+/** A backup location as an operator names it. */
+export interface ArchiveSettings {
+  /** A directory, a file or `s3://bucket/prefix`. */
+  readonly location: string;
+  readonly passwordFile?: string | null;
+  readonly s3Endpoint?: string | null;
+}
+
+interface Ports {
+  readonly disk: Disk;
+  readonly rng: Rng;
+}
+
+/** Opens a backup location without changing it. The caller closes its store. @throws BackupRefused, DiskError */
+export async function openArchive(
+  settings: ArchiveSettings,
+  ports: Ports,
+  progress?: Progress,
+): Promise<BackupArchive> {
+  const { passwordFile = null } = settings;
+  const password = passwordFile === null ? undefined : await readPassword(ports.disk, passwordFile);
+  return new BackupArchive(await openStore(settings, ports), password, progress);
+}
+
+async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
+  const bytes = await disk.readFile(path).catch(({ code }: DiskError) => {
+    throw new BackupRefused(
+      "password",
+      `The password file "${path}" cannot be read (${code}): check its path`,
+    );
+  });
+  const password = firstLine(bytes);
+  // Random bytes can have a line end near their start, which would silently make a very short password.
+  if (password === "" || /[^\P{Cc}\t\r\n]/u.test(decodeText(bytes))) {
+    throw new BackupRefused("password", `${path} is empty or not text: write the password on its first line`);
+  }
+  return new BackupPassword(new Secret(password));
+}
+
+async function openStore({ location, s3Endpoint }: ArchiveSettings, { disk, rng }: Ports): Promise<Store> {
+  if (/^s3:\/\//i.test(location)) {
+    const { S3Store } = await import("./stores/s3-store.ts");
+    return new S3Store(location, s3Endpoint ?? undefined);
+  }
+  if (location === "" || /^\w{2,}:\//.test(location)) {
+    throw new BackupRefused("usage", `"${location}" is not a file, a directory or s3://bucket/prefix`);
+  }
+  if (s3Endpoint)
+    throw new BackupRefused("usage", `An S3 endpoint needs s3://bucket/prefix, not "${location}"`);
+  if (isPartName(basename(location))) {
+    throw new BackupRefused("usage", `${location} is one part of a backup: name its directory instead`);
+  }
+  const path = resolve(location);
+  const isDirectory = await disk.list(path).then(
+    () => true,
+    () => false,
+  );
+  const isFile =
+    !isDirectory && (/[^\\/]\.[a-z]\w*$/i.test(location) || (await disk.size(path)) !== undefined);
+  return isFile ? new FileStore(disk, rng, path) : directoryStore(disk, path);
+}

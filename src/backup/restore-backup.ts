@@ -1,0 +1,133 @@
+import type { Database } from "../core/tree/database.ts";
+import { NO_CHANGE_SINK } from "../core/tree/tree-types.ts";
+import type { Moment } from "../history/moment.ts";
+import { JuteError } from "../protocol/jute-reader.ts";
+import { decodeTxn } from "../protocol/txn.ts";
+import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import {
+  type BackupArchive,
+  type Catalog,
+  type DamagedPart,
+  isDamage,
+  isReadable,
+  type Part,
+} from "./backup-archive.ts";
+import { BackupRefused, damaged } from "./backup-refused.ts";
+import { mismatchOf, type Position, positionText } from "./checkpoint.ts";
+import { seriesOf } from "./format/part-name.ts";
+import { decodeTxns, type Txns } from "./format/txn-stream.ts";
+import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
+
+/** The data of one moment, in memory. */
+export interface RestoredData {
+  readonly database: Database;
+  readonly position: Position;
+  /** The highest zxid of any backup in the location. */
+  readonly zxidMax: Zxid;
+}
+
+/** Restores the data as it was at a moment, by default that of the newest backup. @throws BackupRefused */
+export async function restoreBackup(archive: BackupArchive, at?: Moment): Promise<RestoredData> {
+  const catalog = await archive.filledCatalog();
+  const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, archive.store.location);
+  const zxidMax = catalog.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
+  return { ...(await restoreChain(archive, archive.chainTo(last, catalog), at)), zxidMax };
+}
+
+/** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRefused */
+export async function restoreChain(
+  archive: BackupArchive,
+  chain: readonly Part[],
+  at?: Moment,
+): Promise<State> {
+  let state: State | undefined;
+  for (const part of chain)
+    state = await restorePart(archive, part, state, part === chain.at(-1) ? at : undefined);
+  return state!;
+}
+
+/** Restores every part. Returns the catalog, in which those that cannot be restored have their problem. */
+export async function verifyBackups(archive: BackupArchive): Promise<Catalog> {
+  const catalog = [...(await archive.filledCatalog())];
+  let state: State | undefined;
+  for (const [index, entry] of catalog.entries()) {
+    try {
+      const chain = archive.chainTo(entry, catalog);
+      const isContinued = state !== undefined && chain.at(-2) === catalog[index - 1];
+      state = await (isContinued ? restorePart(archive, chain.at(-1)!, state) : restoreChain(archive, chain));
+    } catch (problem) {
+      if (!isDamage(problem)) throw problem;
+      catalog[index] = { name: entry.name, bytes: entry.bytes, problem };
+      state = undefined;
+    }
+  }
+  return catalog;
+}
+
+type State = Pick<RestoredData, "database" | "position">;
+
+async function restorePart(
+  archive: BackupArchive,
+  part: Part,
+  before: State | undefined,
+  at?: Moment,
+): Promise<State> {
+  const where = archive.store.where(part.name);
+  const content = archive.read(part, `Restoring ${zxidText(part.to.zxid)} in memory`);
+  try {
+    const database = before?.database ?? (await decodeSnapshot(content, part.to.zxid));
+    const early = before && (await applyUntil(at, before, decodeTxns(content, where)));
+    const mismatch = early === undefined ? mismatchOf(database, part.to) : undefined;
+    if (mismatch !== undefined) throw damaged("broken", where, `restoring it gives ${mismatch}`);
+    const timeMs = at !== undefined && "timeMs" in at ? at.timeMs : (early ?? part.to).timeMs;
+    return { database, position: { zxid: database.lastProcessedZxid, timeMs } };
+  } catch (error) {
+    throw error instanceof JuteError ? damaged("broken", where, error.message) : error;
+  }
+}
+
+/** Applies the txns up to `at`, and reads the others to verify them. Returns where it stopped, if it left any out. */
+async function applyUntil(at: Moment | undefined, state: State, txns: Txns): Promise<Position | undefined> {
+  let { position } = state;
+  let isPast = false;
+  for await (const bytes of txns) {
+    if (isPast) continue;
+    const txn = decodeTxn(bytes, FIELD_BYTES_MAX);
+    const next = { zxid: txn.header.zxid, timeMs: txn.header.time };
+    isPast = at !== undefined && compare(next, at) > 0;
+    if (isPast) continue;
+    state.database.applyTxn(txn, NO_CHANGE_SINK);
+    position = next;
+  }
+  return isPast ? position : undefined;
+}
+
+function compare({ zxid, timeMs }: Position, at: Moment): number {
+  return "zxid" in at ? zxid - at.zxid : timeMs - at.timeMs;
+}
+
+function partAt(at: Moment, catalog: Catalog, location: string): Part {
+  const parts = catalog.filter(isReadable);
+  const holding = parts.filter(({ from, to }) => compare(from, at) <= 0 && compare(to, at) >= 0);
+  // A moment between two parts needs only the earlier one. That matters when the later one is damaged.
+  const found = holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent));
+  if (found !== undefined) return found;
+  const unreadable = catalog.findLast((entry): entry is DamagedPart => !isReadable(entry));
+  if (unreadable !== undefined) throw unreadable.problem;
+  const wanted = "zxid" in at ? zxidText(at.zxid) : new Date(at.timeMs).toISOString();
+  const problem = `No backup in ${location} holds ${wanted}. These moments can be restored:`;
+  throw new BackupRefused("out-of-range", [problem, ...rangesOf(parts)].join("\n  "));
+}
+
+/** Describes what each series can restore. A series ends before its first missing part. */
+function rangesOf(parts: readonly Part[]): Iterable<string> {
+  const starts = new Map<string, Position>();
+  const ranges = new Map<string, string>();
+  for (const { name, parent, from, to } of parts) {
+    const start = parent === null ? from : starts.get(parent);
+    if (start === undefined) continue;
+    starts.set(name, start);
+    ranges.set(seriesOf(name), `${positionText(start)} to ${positionText(to)}`);
+  }
+  return ranges.values();
+}

@@ -1,0 +1,183 @@
+import type { Rng } from "../base/ports.ts";
+import type { Database } from "../core/tree/database.ts";
+import { epochOf, zxidText } from "../protocol/zxid.ts";
+import { type BackupArchive, type Catalog, isDamage, isReadable, type Part } from "./backup-archive.ts";
+import { BackupRefused, isRefusal } from "./backup-refused.ts";
+import { type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
+import { nextFullName, nextIncrementName } from "./format/part-name.ts";
+import { encodeTxns, type Txns } from "./format/txn-stream.ts";
+import { counted } from "./progress.ts";
+import { restoreChain } from "./restore-backup.ts";
+import type { Source } from "./source.ts";
+
+const START_ANEW = 'If this is the right data, run "menagerie backup --full" once, or use another location';
+
+/** When a full backup is taken, and how many are kept. */
+export interface BackupPolicy {
+  /** Takes a full backup, even of data that does not continue the older backups. */
+  readonly isFull?: boolean | undefined;
+  /** Takes a full backup if the last one is at least this old. 0 means never. */
+  readonly fullIntervalMs?: number;
+  /** How many full backups are kept with their incremental ones. By default all are. */
+  readonly keepCount?: number | undefined;
+}
+
+/** What one backup has done. */
+export interface BackupResult {
+  /** The data that the location now ends with. */
+  readonly checkpoint: Checkpoint;
+  /** Empty if nothing was new. */
+  readonly added: readonly Part[];
+  readonly removed: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Adds the source's new txns to the archive, or a full backup where that is due or necessary. It succeeds only if the
+ * stored backup has been restored in memory and equals the source. Only then are old backups removed.
+ *
+ * @throws BackupRefused, DiskError
+ */
+export async function takeBackup(
+  source: Source,
+  archive: BackupArchive,
+  rng: Rng,
+  policy: BackupPolicy = {},
+): Promise<BackupResult> {
+  const run = new BackupRun(source, archive, rng, await archive.catalog());
+  const checkpoint = await run.take(policy);
+  const removed = policy.keepCount === undefined ? [] : await archive.prune(policy.keepCount);
+  return { checkpoint, added: run.added, removed, warnings: run.warnings };
+}
+
+/** The newest series of a location, restored to its end. */
+interface Series {
+  readonly chain: Part[];
+  readonly database: Database;
+}
+
+class BackupRun {
+  readonly added: Part[] = [];
+  readonly warnings: string[] = [];
+  readonly #source: Source;
+  readonly #archive: BackupArchive;
+  readonly #rng: Rng;
+  readonly #catalog: Catalog;
+
+  constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog) {
+    this.#source = source;
+    this.#archive = archive;
+    this.#rng = rng;
+    this.#catalog = catalog;
+  }
+
+  async take({ isFull, fullIntervalMs = 0 }: BackupPolicy): Promise<Checkpoint> {
+    const series = await this.#restoreNewest();
+    if (series === undefined) return this.#addFull();
+    if (!isFull) {
+      const now = await this.#source.checkpoint();
+      if (!(await this.#catchUp(series, now))) return this.#addFull();
+      if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
+    }
+    const full = await this.#addFull();
+    // This closes the gap between the old series and the new one, so that every moment can be restored.
+    await this.#extend(series, full).catch((error) => {
+      if (!isRefusal(error, "log-gone", "diverged", "foreign")) throw error;
+      this.warnings.push(
+        `This backup does not continue the one before it (${error.kind}): no moment in between can be restored`,
+      );
+    });
+    return full;
+  }
+
+  async #restoreNewest(): Promise<Series | undefined> {
+    const newest = this.#catalog.at(-1);
+    if (newest === undefined) return undefined;
+    try {
+      const chain = this.#archive.chainTo(newest, this.#catalog);
+      return { chain, database: (await restoreChain(this.#archive, chain)).database };
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.warnings.push(`A full backup was needed, because ${error.message}`);
+      return undefined;
+    }
+  }
+
+  /** Brings the series up to `now`. Returns false if the source no longer has the txns for that. */
+  async #catchUp(series: Series, now: Checkpoint): Promise<boolean> {
+    this.#requireRelated(series, now);
+    try {
+      if (mismatchOf(series.database, now) !== undefined) await this.#extend(series, now);
+      return true;
+    } catch (error) {
+      if (!isRefusal(error, "log-gone")) throw error;
+      this.warnings.push(
+        `A full backup was needed, because the log does not reach back to the last one: ${error.message}`,
+      );
+      return false;
+    }
+  }
+
+  async #addFull(): Promise<Checkpoint> {
+    const archive = this.#archive;
+    archive.progress("Copying the tree");
+    const { checkpoint: to, chunks } = await this.#source.snapshot();
+    const name = nextFullName(this.#catalog.at(-1)?.name, this.#rng);
+    const header = { name, parent: null, from: { zxid: to.zxid, timeMs: to.timeMs }, to };
+    const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
+    this.added.push(await archive.add(header, content, (part) => restoreChain(archive, [part])));
+    return to;
+  }
+
+  async #extend({ chain, database }: Series, to: Checkpoint): Promise<void> {
+    const {
+      name: parent,
+      to: { zxid, timeMs },
+    } = chain.at(-1)!;
+    if (to.zxid < zxid) throw this.#diverged(`it is at ${zxidText(to.zxid)}, behind their ${zxidText(zxid)}`);
+    const header = { name: nextIncrementName(parent, this.#rng), parent, from: { zxid, timeMs }, to };
+    const part = await this.#archive.add(
+      header,
+      encodeTxns(this.#checkedTxns(database, to)),
+      async (stored) => {
+        // The txns were restored on their way to the store. Reading verifies that it holds the same bytes.
+        for await (const _piece of this.#archive.read(stored, "Reading the backup back"));
+      },
+    );
+    chain.push(part);
+    this.added.push(part);
+  }
+
+  /** Applies the new txns to the restored data as they pass. If they do not fit it, the part is never completed. */
+  async *#checkedTxns(database: Database, to: Checkpoint): Txns {
+    const after = database.lastProcessedZxid;
+    const total = epochOf(after) === epochOf(to.zxid) ? to.zxid - after : undefined;
+    let count = 0;
+    for await (const txn of this.#source.txns(after, to.zxid)) {
+      database.replay(txn);
+      if (count === 0 && database.judgeLastTxn() === "differs") {
+        throw this.#diverged(
+          `its txn ${zxidText(database.lastProcessedZxid)} was made for other data than theirs`,
+        );
+      }
+      this.#archive.progress("Writing the new txns", ++count, total);
+      yield txn;
+    }
+    const mismatch = mismatchOf(database, to);
+    if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
+  }
+
+  /** A znode that is older than the last backup must be in it, or have been brought back from an earlier one. */
+  #requireRelated({ database }: Series, { oldest }: Checkpoint): void {
+    if (oldest === null || oldest.czxid > database.lastProcessedZxid) return;
+    const known = [...topBirths(database), ...this.#catalog.filter(isReadable).map(({ to }) => to.oldest)];
+    if (known.some((birth) => birth?.czxid === oldest.czxid && birth.ctime === oldest.ctime)) return;
+    const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
+    throw new BackupRefused("foreign", `${problem}: they lack its oldest znode. ${START_ANEW}`);
+  }
+
+  #diverged(detail: string): BackupRefused {
+    const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
+    return new BackupRefused("diverged", `${problem}: ${detail}. ${START_ANEW}`);
+  }
+}

@@ -1,0 +1,64 @@
+import type { Disk } from "../base/ports.ts";
+import { CONFIG_PATH } from "../core/tree/path.ts";
+import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
+import { writeAtomically } from "../storage/directory/atomic-file.ts";
+import { openDataDirectory } from "../storage/directory/data-directory.ts";
+import { isSnapshotLeftover, pathIn, snapshotName } from "../storage/directory/file-names.ts";
+import { BackupRefused } from "./backup-refused.ts";
+import type { ServerDirectories } from "./directory-source.ts";
+import { counted, type Progress } from "./progress.ts";
+import type { RestoredData } from "./restore-backup.ts";
+import { encodeSnapshot, snapshotBytesOf } from "./snapshot-stream.ts";
+import { makeDurableDirectory, namesIn, writeChunks } from "./stores/disk-streams.ts";
+
+/** Refuses directories that hold data. What an interrupted restore has left does not count. */
+export async function requireNoData(
+  disk: Disk,
+  { dataDir, dataLogDir = dataDir }: ServerDirectories,
+): Promise<void> {
+  for (const directory of [dataDir, dataLogDir].map((path) => pathIn(path, "version-2"))) {
+    if ((await namesIn(disk, directory)).every(isSnapshotLeftover)) continue;
+    const advice = "Name a new directory, or stop its server and move version-2 aside";
+    throw new BackupRefused(
+      "usage",
+      `${directory} is not empty, and a restore never overwrites files. ${advice}`,
+    );
+  }
+}
+
+/**
+ * Writes restored data as the only snapshot of a new data directory, and returns the zxid at which a server starts.
+ * That zxid is in an epoch above all backups: servers refuse clients that have seen a higher zxid, and locks use zxids
+ * for fencing. It keeps the moment's counter, so members that were given different moments do not seem to agree.
+ *
+ * @throws BackupRefused, StartRefused, DiskError
+ */
+export async function writeDataDirectory(
+  disk: Disk,
+  directories: ServerDirectories,
+  { database, position, zxidMax }: RestoredData,
+  progress?: Progress,
+): Promise<Zxid> {
+  await makeDurableDirectory(disk, pathIn(directories.dataDir, "version-2"));
+  const directory = await openDataDirectory({ disk, ...directories });
+  try {
+    await requireNoData(disk, directories);
+    const { tree } = database;
+    const zxid = makeZxid(epochOf(zxidMax) + 1, counterOf(position.zxid));
+    tree.lastProcessedZxid = zxid;
+    // Clients that follow the list of members would move to the ensemble that the backup is from.
+    if (tree.dataLength(tree.lookup(CONFIG_PATH)) > 0) tree.setConfiguration(new Uint8Array(0), ZXID_ZERO, 0);
+    const chunks = counted(
+      encodeSnapshot(database),
+      "Writing the snapshot",
+      snapshotBytesOf(database),
+      progress,
+    );
+    await writeAtomically(disk, directory.snapDir, snapshotName(zxid, ""), (file) =>
+      writeChunks(file, chunks),
+    );
+    return zxid;
+  } finally {
+    await directory.release();
+  }
+}
