@@ -33,10 +33,23 @@ export interface Restored {
   readonly warnings: readonly string[];
 }
 
-/** Performs the commands `snapshot` and `restore`. Both reject with {@link BackupError}. */
+/** What `menagerie backup` asks a server for. docs/backup-format.md describes the answers. */
+export type BackupQuestion =
+  | { readonly part: "checkpoint" | "snapshot" }
+  | { readonly part: "txns"; readonly after: Zxid; readonly through: Zxid };
+
+/** The answer to a {@link BackupQuestion}. */
+export interface BackupAnswer {
+  /** Describes the current data, or that of the snapshot. */
+  readonly checkpoint: object;
+  readonly chunks?: AsyncIterable<Uint8Array>;
+}
+
+/** Performs the commands `snapshot`, `restore` and `backup`. All reject with {@link BackupError}. */
 export interface Backups {
   /** Why a caller whom the ACL of `/` allows everything still must not copy or replace the data; else undefined. */
   refusal(credential: AdminCredential): string | undefined;
+  read(caller: HttpCaller, question: BackupQuestion): Promise<BackupAnswer>;
   snapshot(caller: HttpCaller): Promise<TakenSnapshot>;
   restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored>;
 }

@@ -1,18 +1,25 @@
 import type { AdminCredential } from "../../admin/admin-view.ts";
-import { BackupError, type Backups, type Restored, type TakenSnapshot } from "../../admin/backups.ts";
+import {
+  type BackupAnswer,
+  BackupError,
+  type BackupQuestion,
+  type Backups,
+  type Restored,
+  type TakenSnapshot,
+} from "../../admin/backups.ts";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import type { Disk } from "../../base/ports.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
 import { isNamedAdministrator } from "../authorize-caller.ts";
-import { writeExactSnapshot } from "./exact-snapshot.ts";
+import { copyExactly } from "./exact-snapshot.ts";
 
 type Command = "snapshot" | "restore";
 
 const READ_BYTES = 256 * 1024;
 
-/** Runs the commands `snapshot` and `restore`, one at a time and within their rate limits. */
+/** Runs the commands for backups. `snapshot` and `restore` run one at a time and within their rate limits. */
 export class BackupService implements Backups {
   readonly #server: AdminFoundation;
   readonly #allowedAtMs = { snapshot: Number.NEGATIVE_INFINITY, restore: Number.NEGATIVE_INFINITY };
@@ -39,12 +46,12 @@ export class BackupService implements Backups {
 
   snapshot(caller: HttpCaller): Promise<TakenSnapshot> {
     const { config, ports, parts, storage } = this.#server;
-    const nextTurn = () => new Promise<void>((resolve) => ports.timer.soon(resolve));
     return this.#run("snapshot", config.admin.allowsSnapshot, caller, async () => {
       await this.#requireSpace(parts.machine().database.tree.approximateDataBytes);
-      const { path, zxid, bytes } = await parts.snapshots.onRequest(() => {
+      const { path, zxid, bytes } = await parts.snapshots.onRequest(async () => {
         if (!parts.view.isServing()) throw new BackupError(503, NOT_SERVING);
-        return writeExactSnapshot(parts.machine, storage, nextTurn);
+        const { copy } = await copyExactly(parts.machine, storage.kit, ports);
+        return storage.snapshots.write(copy.snapshotSource());
       });
       return { zxid, bytes, read: () => readFile(ports.disk, path) };
     });
@@ -66,6 +73,15 @@ export class BackupService implements Backups {
       for (const line of [text, ...warnings]) ports.log.warn({}, line);
       return { snapshotZxid, zxid, warnings };
     });
+  }
+
+  async read(caller: HttpCaller, question: BackupQuestion): Promise<BackupAnswer> {
+    const { config, ports } = this.#server;
+    if (!config.admin.allowsSnapshot)
+      throw new BackupError(503, "The command is disabled by admin.snapshot.enabled=false");
+    ports.log.info({ peer: caller.address }, `admin command backup reads the ${question.part}`);
+    const { answerBackup } = await import("./server-source.ts");
+    return answerBackup(this.#server, question);
   }
 
   async #receive(stream: AsyncIterable<Uint8Array>) {

@@ -1,29 +1,31 @@
+import type { Clock, Timer } from "../../base/ports.ts";
 import type { Database, TxnObserver } from "../../core/tree/database.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { encodeTxn } from "../../protocol/txn.ts";
 import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
-import type { SnapshotFile } from "../../storage/snapshot/snapshot-store.ts";
-import type { OpenStorage } from "../open-storage.ts";
 import { type DatabaseServer, ServedSnapshot } from "../served-snapshot.ts";
+import type { StorageKit } from "../storage-kit.ts";
 
 const SLICE_BYTES = 64 * 1024;
 const TXNS_PER_TURN = 256;
 
 /**
- * Writes a snapshot of the data at exactly one zxid, while the server goes on serving.
+ * Copies the data at exactly one zxid, while the server goes on serving.
  *
  * An ordinary snapshot is fuzzy: it can hold half of a multi, and only the log makes it consistent. A backup leaves the
- * server without the log. So we copy the tree, apply the txns that came in the meantime to the copy, and write that.
+ * server without the log. So we copy the tree, and apply the txns that came in the meantime to the copy.
  *
- * @throws SnapshotAbandoned if `served` changes while the tree is copied; DiskError
+ * @throws SnapshotAbandoned if `served` changes while the tree is copied
  */
-export async function writeExactSnapshot(
+export async function copyExactly(
   served: () => DatabaseServer,
-  { kit, snapshots }: Pick<OpenStorage, "kit" | "snapshots">,
-  nextTurn: () => Promise<void>,
-): Promise<SnapshotFile> {
+  kit: StorageKit,
+  { clock, timer }: { readonly clock: Clock; readonly timer: Timer },
+): Promise<{ readonly copy: Database; readonly timeMs: number }> {
+  const nextTurn = () => new Promise<void>((resolve) => timer.soon(resolve));
   const copy = kit.createDatabase();
   const { txns, digest } = await copyFuzzily(served, copy, kit.fieldBytesMax, nextTurn);
+  const timeMs = clock.now().wallMs;
   copy.beginFuzziness();
   for (const [index, txn] of txns.entries()) {
     copy.replay(txn);
@@ -31,7 +33,7 @@ export async function writeExactSnapshot(
   }
   copy.endFuzziness();
   if (!copy.tree.treeDigest().equals(digest)) throw new Error("the copy of the tree differs from the tree");
-  return snapshots.write(copy.snapshotSource());
+  return { copy, timeMs };
 }
 
 /** Returns the txns that were applied during the copy, and the digest of the tree after them. */

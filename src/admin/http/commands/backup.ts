@@ -1,4 +1,5 @@
-import { zxidText } from "../../../protocol/zxid.ts";
+import { isExactZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { BackupError, type BackupQuestion } from "../../backups.ts";
 import { type AdminCommand, ALL_ON_ROOT, reply } from "../command.ts";
 
 /** Writes a snapshot, and sends it unless the parameter `streaming` says otherwise. */
@@ -28,3 +29,27 @@ export const restore: AdminCommand = {
     return { ...reply(fields), headers: { restore_zxid: zxidText(zxid) } };
   },
 };
+
+/** Sends what `menagerie backup` needs. Unlike `snapshot`, it writes no snapshot to the server's disk. */
+export const backup: AdminCommand = {
+  aliases: [],
+  method: "GET",
+  needsServer: true,
+  requires: { ...ALL_ON_ROOT, reachesData: true },
+  async run({ backups, caller, parameters }) {
+    const { checkpoint, chunks } = await backups.read(caller, questionOf(parameters));
+    const headers = { "Backup-Checkpoint": JSON.stringify(checkpoint), "Cache-Control": "no-store" };
+    return { fields: [], headers, ...(chunks && { file: { read: () => chunks } }) };
+  },
+};
+
+function questionOf(parameters: ReadonlyMap<string, string>): BackupQuestion {
+  const part = parameters.get("part") ?? "checkpoint";
+  if (part === "checkpoint" || part === "snapshot") return { part };
+  if (part !== "txns") throw new BackupError(400, "The parameter part must be checkpoint, snapshot or txns");
+  const zxidOf = (name: string) => Number(parameters.get(name) || Number.NaN) as Zxid;
+  const [after, through] = [zxidOf("after"), zxidOf("through")];
+  if (isExactZxid(after) && isExactZxid(through) && after >= 0 && after <= through)
+    return { part, after, through };
+  throw new BackupError(400, "The parameters after and through must be zxids in rising order, such as 0x1a");
+}

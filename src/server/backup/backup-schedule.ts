@@ -1,0 +1,99 @@
+import { openArchive } from "../../backup/open-archive.ts";
+import type { Store } from "../../backup/stores/store.ts";
+import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
+import { zxidText } from "../../protocol/zxid.ts";
+import type { AdminFoundation } from "../admin/admin-foundation.ts";
+import { serverSource } from "./server-source.ts";
+
+/** How often a member looks whether it has become the leader. */
+const ROLE_CHECK_MS = 5_000;
+const RETRY_MS = 300_000;
+
+type Server = Pick<AdminFoundation, "config" | "ports" | "storage" | "parts" | "metrics">;
+
+/**
+ * Takes a backup now and then after every `backup.interval`. Only a leader or a standalone server does, so all members
+ * can have the same configuration. A failed backup is logged and tried again; it never ends the server.
+ *
+ * @returns a function that stops the schedule and cancels a running backup
+ */
+export function startBackupSchedule(server: Server): () => Promise<void> {
+  const { location, intervalMs } = server.config.backup;
+  if (location === null || intervalMs === 0) return async () => {};
+  const schedule = new BackupSchedule(server, location);
+  return () => schedule.stop();
+}
+
+class BackupSchedule {
+  readonly #server: Server;
+  readonly #location: string;
+  readonly #stopped = new AbortController();
+  #running: Promise<void>;
+  #cancelTimer = (): void => {};
+  #store: Store | undefined;
+  #lastSuccessMs = 0;
+  #failures = 0;
+
+  constructor(server: Server, location: string) {
+    this.#server = server;
+    this.#location = location;
+    server.metrics.registry.registerGauges({
+      backup_last_success_time: () => this.#lastSuccessMs / 1000,
+      backup_failures: () => this.#failures,
+    });
+    this.#running = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    this.#cancelTimer();
+    this.#store?.close?.();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { config, ports, parts } = this.#server;
+    const isInCharge = parts.view.isServing() && ["leader", "standalone"].includes(parts.view.serverState());
+    if (!isInCharge) this.#failures = 0;
+    const waitMs = isInCharge ? await this.#attempt() : ROLE_CHECK_MS;
+    if (this.#stopped.signal.aborted) return;
+    this.#cancelTimer = ports.timer.after(Math.min(waitMs, config.backup.intervalMs), () => {
+      this.#running = this.#run();
+    });
+  }
+
+  /** Returns the time until the next attempt, in ms. */
+  async #attempt(): Promise<number> {
+    const { config, ports } = this.#server;
+    const [location, { signal }] = [this.#location, this.#stopped];
+    try {
+      const archive = await openArchive({ ...config.backup, location }, ports, () => signal.throwIfAborted());
+      this.#store = archive.store;
+      this.#succeeded(await takeBackup(serverSource(this.#server), archive, ports.rng, config.backup));
+      return config.backup.intervalMs;
+    } catch (error) {
+      this.#failures++;
+      if (!signal.aborted)
+        ports.log.error({ location }, `the scheduled backup failed: ${(error as Error).message}`);
+      return RETRY_MS;
+    } finally {
+      this.#store?.close?.();
+      this.#store = undefined;
+    }
+  }
+
+  #succeeded({ checkpoint, added, removed, warnings }: BackupResult): void {
+    const { log } = this.#server.ports;
+    const location = this.#location;
+    this.#lastSuccessMs = checkpoint.timeMs;
+    this.#failures = 0;
+    for (const warning of warnings) log.warn({ location }, warning);
+    const fields = {
+      location,
+      zxid: zxidText(checkpoint.zxid),
+      added: added.length,
+      removed: removed.length,
+    };
+    log.info(fields, "the scheduled backup is stored and checked");
+  }
+}

@@ -1,0 +1,66 @@
+import { type BackupAnswer, BackupError, type BackupQuestion } from "../../admin/backups.ts";
+import { checkpointOf } from "../../backup/checkpoint.ts";
+import type { Chunks } from "../../backup/format/byte-stream.ts";
+import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
+import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
+import { loggedTxns, type Source } from "../../backup/source.ts";
+import type { Timer } from "../../base/ports.ts";
+import { type HistoryFoundation, timeMachineOf } from "../history/time-machine-of.ts";
+import { SnapshotAbandoned } from "../served-snapshot.ts";
+import { copyExactly } from "./exact-snapshot.ts";
+
+const NO_QUORUM = "This server has no quorum, so it cannot tell which txns are committed: try again later";
+
+/** The committed data of this server, as the source of a backup. */
+export function serverSource(server: HistoryFoundation): Source {
+  const { parts, ports, storage } = server;
+  const requireQuorum = (): void => {
+    if (!parts.view.isServing() || parts.view.serverState() === "read-only")
+      throw new BackupError(503, NO_QUORUM);
+  };
+  const copyTree = () => {
+    requireQuorum();
+    return copyExactly(parts.machine, storage.kit, ports);
+  };
+  return {
+    name: "this server",
+    async checkpoint() {
+      requireQuorum();
+      return checkpointOf(parts.machine().database, ports.clock.now().wallMs);
+    },
+    async snapshot() {
+      const { copy, timeMs } = await parts.snapshots.exclusively(copyTree).catch((error) => {
+        throw error instanceof SnapshotAbandoned ? new BackupError(503, NO_QUORUM) : error;
+      });
+      return { checkpoint: checkpointOf(copy, timeMs), chunks: encodeSnapshot(copy) };
+    },
+    txns: (after, through) => loggedTxns(timeMachineOf(server), after, through),
+  };
+}
+
+/** Answers the admin command `backup`. */
+export async function answerBackup(
+  server: HistoryFoundation,
+  question: BackupQuestion,
+): Promise<BackupAnswer> {
+  const source = serverSource(server);
+  const { timer } = server.ports;
+  if (question.part === "snapshot") {
+    const { checkpoint, chunks } = await source.snapshot();
+    return { checkpoint, chunks: onePerTurn(chunks, timer) };
+  }
+  const checkpoint = await source.checkpoint();
+  if (question.part !== "txns") return { checkpoint };
+  return {
+    checkpoint,
+    chunks: onePerTurn(encodeTxnsOrGap(source.txns(question.after, question.through)), timer),
+  };
+}
+
+/** A fast reader would otherwise keep the event loop from serving clients. */
+async function* onePerTurn(chunks: Chunks, timer: Timer): Chunks {
+  for await (const chunk of chunks) {
+    yield chunk;
+    await new Promise<void>((resolve) => timer.soon(resolve));
+  }
+}
