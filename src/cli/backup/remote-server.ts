@@ -1,0 +1,123 @@
+import { type AdminIdentity, type StreamedAnswer, streamCommand } from "../../admin/http/stream-command.ts";
+import type { MemberLocation } from "../../admin/insights.ts";
+import { BackupRefused } from "../../backup/backup-refused.ts";
+import type { Checkpoint } from "../../backup/checkpoint.ts";
+import { ByteStream, type Chunks } from "../../backup/format/byte-stream.ts";
+import { decodeTxns, type Txns } from "../../backup/format/txn-stream.ts";
+import type { Source } from "../../backup/source.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+
+const JSON_BYTES_MAX = 1024 * 1024;
+const NAME_THE_SERVER =
+  "Name an AdminServer (not a client port) with --admin, or a directory with --data-dir";
+const OUTCOME_UNKNOWN = "The restore may still have taken effect: check that with --dry-run";
+
+/** The fields that we read in the answers of admin commands. */
+interface Answer {
+  readonly error?: string | null;
+  readonly is_leader?: boolean;
+  readonly leader_id?: number;
+  readonly members?: readonly MemberLocation[];
+  readonly warnings?: readonly string[];
+}
+
+/** A running server, reached through its AdminServer. All methods throw BackupRefused. */
+export class RemoteServer implements Source {
+  readonly name: string;
+  readonly #url: URL;
+  readonly #identity: AdminIdentity;
+
+  /** @param url the URL below which the commands are */
+  constructor(url: URL, identity: AdminIdentity) {
+    this.name = url.origin;
+    this.#url = url;
+    this.#identity = identity;
+  }
+
+  async checkpoint(): Promise<Checkpoint> {
+    const { checkpoint, answer } = await this.#read("part=checkpoint");
+    await this.#json(answer);
+    return checkpoint;
+  }
+
+  async snapshot(): Promise<{ checkpoint: Checkpoint; chunks: Chunks }> {
+    const { checkpoint, answer } = await this.#read("part=snapshot");
+    return { checkpoint, chunks: this.#body(answer) };
+  }
+
+  async *txns(after: Zxid, through: Zxid): Txns {
+    const { answer } = await this.#read(`part=txns&after=${after}&through=${through}`);
+    yield* decodeTxns(this.#body(answer), `The answer of ${this.name}`);
+  }
+
+  /** The server that accepts a restore: this one, or its leader. */
+  async leader(): Promise<RemoteServer> {
+    const { is_leader: isLeader, leader_id: leaderId } = await this.#json(await this.#call("leader"));
+    if (isLeader !== false) return this;
+    const { members = [] } = await this.#json(await this.#call("members"));
+    const url = members.find((member) => member.server_id === leaderId)?.admin_url;
+    // The password must not travel over plain HTTP if the operator chose HTTPS.
+    if (url?.startsWith(this.#url.protocol)) return new RemoteServer(new URL(url), this.#identity);
+    throw this.#refused(`is not the leader: add the AdminServer of server ${leaderId} to --admin`);
+  }
+
+  /** Replaces all data by a snapshot, and returns the zxid of that change in hex. */
+  async restore(snapshot: Chunks): Promise<{ zxid: string; warnings: readonly string[] }> {
+    const answer = await this.#call("restore", snapshot);
+    const { error, warnings = [] } = await this.#json(answer);
+    if (answer.statusCode !== 200 || error) throw this.#refused(`did not confirm the restore: ${error}`);
+    return { zxid: String(answer.headers.restore_zxid), warnings };
+  }
+
+  async #read(query: string): Promise<{ checkpoint: Checkpoint; answer: StreamedAnswer }> {
+    const answer = await this.#call(`backup?${query}`);
+    const { statusCode, headers } = answer;
+    const checkpoint = headers["backup-checkpoint"];
+    if (statusCode === 200 && typeof checkpoint === "string")
+      return { checkpoint: JSON.parse(checkpoint), answer };
+    const { error } = await this.#json(answer);
+    if (error?.startsWith("Unknown command")) {
+      throw this.#refused("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
+    }
+    const advice =
+      statusCode === 401 || statusCode === 403 ? ". Name the user with --auth user:password" : "";
+    throw this.#refused(`answered with status ${statusCode}: ${error}${advice}`);
+  }
+
+  async #call(command: string, body?: Chunks): Promise<StreamedAnswer> {
+    try {
+      return await streamCommand(
+        new URL(`${this.#url.href.replace(/\/+$/, "")}/${command}`),
+        this.#identity,
+        body,
+      );
+    } catch (error) {
+      const { message, code } = error as NodeJS.ErrnoException;
+      throw this.#refused(
+        `cannot be asked (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : NAME_THE_SERVER}`,
+      );
+    }
+  }
+
+  async #json(answer: StreamedAnswer): Promise<Answer> {
+    const bytes = await new ByteStream(this.#body(answer)).take(JSON_BYTES_MAX);
+    answer.destroy();
+    try {
+      return { ...JSON.parse(bytes.toString()) };
+    } catch {
+      throw this.#refused(`answered with status ${answer.statusCode} and no JSON. ${NAME_THE_SERVER}`);
+    }
+  }
+
+  async *#body(answer: StreamedAnswer): Chunks {
+    try {
+      yield* answer;
+    } catch (error) {
+      throw this.#refused(`broke off its answer (${(error as Error).message}): check its log, and try again`);
+    }
+  }
+
+  #refused(problem: string): BackupRefused {
+    return new BackupRefused("unreachable", `${this.name} ${problem}`);
+  }
+}

@@ -1,0 +1,112 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { BackupRefused } from "../../backup/backup-refused.ts";
+import { positionText } from "../../backup/checkpoint.ts";
+import type { ServerDirectories } from "../../backup/directory-source.ts";
+import { counted } from "../../backup/progress.ts";
+import { type RestoredData, restoreBackup } from "../../backup/restore-backup.ts";
+import { decodeSnapshot, encodeSnapshot, snapshotBytesOf } from "../../backup/snapshot-stream.ts";
+import { compareTrees } from "../../backup/tree-difference.ts";
+import { requireNoData, writeDataDirectory } from "../../backup/write-data-directory.ts";
+import type { Database } from "../../core/tree/database.ts";
+import { type Moment, parseMoment } from "../../history/moment.ts";
+import { zxidText } from "../../protocol/zxid.ts";
+import type { BackupContext } from "./backup-context.ts";
+import { findLeader } from "./find-server.ts";
+
+/** How many changes of each kind are listed before the question. */
+const LISTED_MAX = 20;
+const ZNODES_PER_TURN = 4096;
+
+/** `menagerie restore`. */
+export async function restore(context: BackupContext): Promise<number> {
+  const { at, dataDir, dataLogDir } = context.flags;
+  const moment = at === undefined ? undefined : parseMoment(at, context.clock.now().wallMs);
+  return dataDir === undefined
+    ? intoEnsemble(context, moment)
+    : intoDirectory(context, moment, { dataDir, dataLogDir });
+}
+
+async function intoDirectory(
+  context: BackupContext,
+  at: Moment | undefined,
+  target: ServerDirectories,
+): Promise<number> {
+  const { disk, archive, flags, print } = context;
+  await requireNoData(disk, target);
+  const data = await load(context, at);
+  if (flags.dryRun) return unchanged(context, 0);
+  const zxid = zxidText(await writeDataDirectory(disk, target, data, archive.progress));
+  print(`Restored into ${target.dataDir}. A server with this dataDir starts at zxid ${zxid}.`, {
+    restored: true,
+    zxid,
+  });
+  return 0;
+}
+
+async function intoEnsemble(context: BackupContext, at: Moment | undefined): Promise<number> {
+  const { archive, flags, print, warn } = context;
+  const { progress } = archive;
+  progress("Connecting");
+  const leader = await findLeader(context);
+  const { database } = await load(context, at);
+  progress("Reading the current data");
+  const { checkpoint, chunks } = await leader.snapshot();
+  const download = counted(chunks, "Reading the current data", checkpoint.snapshotBytes, progress);
+  const current = await decodeSnapshot(download, checkpoint.zxid);
+  print(`Compared with ${leader.name} at ${zxidText(checkpoint.zxid)}:`);
+  await printChanges(current, database, context);
+  if (flags.dryRun) return unchanged(context, 0);
+  if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);
+  const upload = counted(
+    encodeSnapshot(database),
+    "Restoring the ensemble",
+    snapshotBytesOf(database),
+    progress,
+  );
+  const { zxid, warnings } = await leader.restore(upload);
+  for (const warning of warnings) warn(warning);
+  print(`Restored. ${leader.name} serves this data from zxid ${zxid} on.`, { restored: true, zxid });
+  return 0;
+}
+
+async function load({ archive, print }: BackupContext, at: Moment | undefined): Promise<RestoredData> {
+  const data = await restoreBackup(archive, at);
+  const [{ position }, znodes] = [data, data.database.tree.nodeCount];
+  const json = { backupZxid: zxidText(position.zxid), time: new Date(position.timeMs).toISOString(), znodes };
+  print(`The backup holds ${znodes} znodes at ${positionText(position)}.`, json);
+  return data;
+}
+
+async function printChanges(current: Database, restored: Database, context: BackupContext): Promise<void> {
+  const { flags, archive, print } = context;
+  const listedMax = flags.dryRun || flags.json ? Number.POSITIVE_INFINITY : LISTED_MAX;
+  const counts = { create: 0, change: 0, delete: 0, none: 0 };
+  let compared = 0;
+  for (const comparison of compareTrees(current.tree, restored.tree)) {
+    const { path, change, fields } = comparison;
+    counts[change]++;
+    if (change !== "none" && counts[change] <= listedMax) {
+      print(`  ${change} ${path}${fields.length > 0 ? ` (${fields.join(", ")})` : ""}`, comparison);
+    }
+    if (++compared % ZNODES_PER_TURN !== 0) continue;
+    archive.progress("Comparing", compared, restored.tree.nodeCount + counts.delete);
+    await nextTurn();
+  }
+  const { create: creates, change: changes, delete: deletes } = counts;
+  if (Math.max(creates, changes, deletes) > listedMax) print("  and more: --dry-run lists all");
+  const endedSessions = [...current.sessions.keys()].filter((key) => !restored.sessions.has(key)).length;
+  const text = `Znodes: ${creates} to create, ${changes} to change, ${deletes} to delete. Sessions that end: ${endedSessions}.`;
+  print(text, { creates, changes, deletes, endedSessions });
+}
+
+async function isConfirmed({ ask, warn }: BackupContext): Promise<boolean> {
+  if (ask === undefined)
+    throw new BackupRefused("usage", "Nothing was changed. Without a terminal, add --yes to restore");
+  warn("A restore replaces all data, including writes since this comparison, and deletes the servers' logs.");
+  return /^y(es)?$/i.test((await ask("Restore? [y/N] ")).trim());
+}
+
+function unchanged({ print }: BackupContext, exitCode: number): number {
+  print("Nothing was changed.", { restored: false });
+  return exitCode;
+}

@@ -1,0 +1,85 @@
+import { createInterface } from "node:readline";
+import { BackupRefused } from "../../backup/backup-refused.ts";
+import { openArchive } from "../../backup/open-archive.ts";
+import { BadQuestion } from "../../history/past-unknown.ts";
+import { nodeClock, nodeRng } from "../../server/node-ports.ts";
+import { createNodeDisk } from "../../storage/node-disk.ts";
+import { StartRefused } from "../../storage/start-refused.ts";
+import { fileProblem } from "../file-problems.ts";
+import type { Output } from "../output.ts";
+import { stepProgress } from "../step-progress.ts";
+import { backup, list, verify } from "./backup-commands.ts";
+import type { BackupFlags, BackupSystem } from "./backup-context.ts";
+import { restore } from "./restore-command.ts";
+
+const COMMANDS = { backup, list, verify, restore };
+
+/** The name of a command. */
+export type BackupVerb = keyof typeof COMMANDS;
+
+/** Runs a command and returns its exit code. */
+export async function runBackupCommand(
+  verb: BackupVerb,
+  flags: BackupFlags,
+  output: Output,
+  system: BackupSystem = thisMachine(),
+): Promise<number> {
+  const bar = await stepProgress();
+  const print = (text: string, json?: object): void => {
+    bar.end();
+    if (!flags.json) output.out(`${text}\n`);
+    else if (json !== undefined) output.out(`${JSON.stringify(json)}\n`);
+  };
+  const warn = (text: string): void => {
+    bar.end();
+    output.err(`${text}\n`);
+  };
+  try {
+    checkDirectories(flags);
+    const archive = await openArchive(flags, system, bar.update);
+    return await COMMANDS[verb]({ ...system, flags, archive, print, warn }).finally(() =>
+      archive.store.close?.(),
+    );
+  } catch (error) {
+    const problem = problemOf(error);
+    warn(problem.message);
+    if (flags.json) print("", problem);
+    return 1;
+  } finally {
+    bar.end();
+  }
+}
+
+/** A mistake here, such as an unset variable in a script, must not turn the command against a running server. */
+function checkDirectories({ dataDir, dataLogDir }: BackupFlags): void {
+  if (dataDir === "" || dataLogDir === "")
+    throw new BackupRefused("usage", "The name of a data directory is empty");
+  if (dataLogDir && dataDir === undefined)
+    throw new BackupRefused("usage", "--data-log-dir needs --data-dir");
+}
+
+/** Names an expected error. Any other is a bug, and is thrown again. */
+function problemOf(error: unknown): { error: string; message: string } {
+  if (error instanceof BackupRefused) return { error: error.kind, message: error.message };
+  if (error instanceof BadQuestion) return { error: "usage", message: error.message };
+  const message = error instanceof StartRefused ? error.message : fileProblem(error);
+  if (message === undefined) throw error;
+  return { error: "disk", message };
+}
+
+function thisMachine(): BackupSystem {
+  return {
+    disk: createNodeDisk(),
+    clock: nodeClock,
+    rng: nodeRng,
+    ask: process.stdin.isTTY ? ask : undefined,
+  };
+}
+
+function ask(question: string): Promise<string> {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const answer = new Promise<string>((resolve) =>
+    terminal.once("close", () => resolve("")).question(question, resolve),
+  );
+  return answer.finally(() => terminal.close());
+}
