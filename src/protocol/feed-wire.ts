@@ -1,0 +1,105 @@
+// The change feed on the client port. Its frames have the usual headers, with a reserved xid, because their replies do
+// not keep the order of the requests. A client numbers its feeds, and asks each of them for one page at a time.
+import { type ChangeEvent, FEED_OPCODE, FeedEnd, type FeedPage } from "./feed.ts";
+import { FRAME_HEADER_BYTES } from "./frame.ts";
+import type { JuteReader } from "./jute-reader.ts";
+import { JuteWriter } from "./jute-writer.ts";
+import { boolean, buffer, type Codec, int, long, record, type ValueOf, vector, zxid } from "./record.ts";
+import { Stat } from "./records/data.ts";
+import { ZXID_ZERO } from "./zxid.ts";
+
+/** The xid of all requests and replies of the feed. */
+export const FEED_XID = -FEED_OPCODE;
+
+const text: Codec<string> = {
+  bytesMin: 4,
+  read: (reader) => reader.readString() ?? "",
+  write: (writer, value) => writer.writeString(value),
+};
+
+const statOrNull: Codec<Stat | null> = {
+  bytesMin: 1,
+  read: (reader) => (reader.readBoolean() ? Stat.read(reader) : null),
+  write(writer, stat) {
+    writer.writeBoolean(stat !== null);
+    if (stat !== null) Stat.write(writer, stat);
+  },
+};
+
+/** Asks for the next page, or closes the feed. The other fields open the feed if the connection does not have it. */
+export const FeedRequest = record("FeedRequest", {
+  feed: int,
+  isClosing: boolean,
+  path: text,
+  isRecursive: boolean,
+  from: text,
+});
+export type FeedRequest = ValueOf<typeof FeedRequest>;
+
+const Event = record("FeedEvent", {
+  kind: text,
+  id: text,
+  path: text,
+  zxid,
+  time: long,
+  data: buffer,
+  stat: statOrNull,
+  more: boolean,
+  reason: text,
+});
+
+/** `endCode` and `endMessage` are empty for a page. */
+const FeedReply = record("FeedReply", {
+  feed: int,
+  endCode: text,
+  endMessage: text,
+  from: text,
+  events: vector(Event),
+});
+
+/** Returns the whole frame of a request. */
+export function encodeFeedRequest(request: FeedRequest): Uint8Array {
+  return frame((writer) => {
+    writer.writeInt(FEED_OPCODE);
+    FeedRequest.write(writer, request);
+  });
+}
+
+/** Returns the whole frame of a reply. */
+export function encodeFeedReply(feed: number, answer: FeedPage | FeedEnd): Uint8Array {
+  const fields =
+    answer instanceof FeedEnd
+      ? { endCode: answer.code, endMessage: answer.message, from: "", events: [] }
+      : {
+          endCode: "",
+          endMessage: "",
+          from: answer.from,
+          events: answer.events.map((event) => ({ reason: "", ...event })),
+        };
+  return frame((writer) => {
+    writer.writeZxid(ZXID_ZERO);
+    writer.writeInt(0);
+    FeedReply.write(writer, { feed, ...fields });
+  });
+}
+
+/** Reads what follows the reply header. The result shares no memory with the frame. @throws JuteError */
+export function readFeedReply(reader: JuteReader): { feed: number; answer: FeedPage | FeedEnd } {
+  const { feed, endCode, endMessage, from, events } = FeedReply.read(reader);
+  if (endCode !== "") return { feed, answer: new FeedEnd(endCode as FeedEnd["code"], endMessage) };
+  return { feed, answer: { from, events: (events ?? []).map(eventOf) } };
+}
+
+function eventOf({ reason, ...fields }: ValueOf<typeof Event>): ChangeEvent {
+  const event = { ...fields, data: fields.data && new Uint8Array(fields.data) } as ChangeEvent;
+  return reason === "" ? event : { ...event, reason };
+}
+
+function frame(writeRest: (writer: JuteWriter) => void): Uint8Array {
+  const writer = new JuteWriter();
+  writer.writeInt(0);
+  writer.writeInt(FEED_XID);
+  writeRest(writer);
+  writer.setInt(0, writer.length - FRAME_HEADER_BYTES);
+  return writer.bytes();
+}

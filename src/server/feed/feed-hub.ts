@@ -1,0 +1,128 @@
+import type { Clock, Log, Timer } from "../../base/ports.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import { FeedEnd, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
+import { FeedReader, type ReaderSources } from "./feed-reader.ts";
+import type { FeedLimits } from "./limits.ts";
+import { PastSpans, type ReadPast } from "./past-spans.ts";
+import { ReaderTurns } from "./reader-turns.ts";
+import { StateWalks } from "./state-walks.ts";
+
+/** How often waiting readers look at their deadlines and at the server's role. */
+const CHECK_MS = 500;
+
+/** What the feed needs from its server. */
+export interface FeedHubOptions {
+  /** The current machine. Each role and each restore has a new one. */
+  readonly machine: () => ServerMachine;
+  readonly readPast: ReadPast;
+  readonly clock: Clock;
+  readonly timer: Timer;
+  readonly log: Log;
+  readonly readersMax: number;
+  readonly limits: FeedLimits;
+}
+
+/** Somebody who wants to follow the feed. */
+export interface Subscriber {
+  readonly scope: FeedScope;
+  readonly start: FeedStart;
+  /** The present identities, or undefined once the subscriber has gone. */
+  readonly ids: () => readonly AuthId[] | undefined;
+}
+
+/**
+ * The change feed of one server. It records changes only while somebody is interested in them.
+ *
+ * Between two roles a member applies txns that may never be committed, so nothing is handed out then. To take such a
+ * txn back, the member loads a new database. If it serves again with the same one, all that was recorded is committed.
+ */
+export class FeedHub {
+  readonly #options: FeedHubOptions;
+  readonly #turns: ReaderTurns;
+  readonly #walks: StateWalks;
+  readonly #readers = new Map<FeedReader, Subscriber>();
+  #recording: { readonly recorder: ChangeRecorder; readonly past: PastSpans } | undefined;
+  #usedAtMs = 0;
+  #isClosed = false;
+  #cancelCheck = (): void => {};
+
+  constructor(options: FeedHubOptions) {
+    this.#options = options;
+    this.#turns = new ReaderTurns(options.timer);
+    this.#walks = new StateWalks(options.clock, options.limits);
+  }
+
+  /** Adds a reader, which must be closed after use. @throws FeedEnd */
+  open(subscriber: Subscriber): FeedReader {
+    const { readersMax, clock, log, limits } = this.#options;
+    if (readersMax === 0)
+      throw new FeedEnd("DISABLED", "The change feed is turned off by changeFeed.maxReaders=0.");
+    if (this.#readers.size >= readersMax)
+      throw new FeedEnd(
+        "BUSY",
+        `This server has its limit of ${readersMax} readers. Use another one, or raise changeFeed.maxReaders.`,
+      );
+    const sources = (): ReaderSources => {
+      const committed = this.committed();
+      if (committed === undefined)
+        throw new FeedEnd(
+          "UNAVAILABLE",
+          "This server has no leader or is stopping. Try again, or use another one.",
+        );
+      return committed;
+    };
+    const start = subscriber.start === "now" ? { zxid: sources().recorder.span.through } : subscriber.start;
+    // This comes before the reader is added, because replacing an outdated recording ends all readers.
+    sources();
+    const closed = (): void => void this.#readers.delete(reader);
+    const shared = { turns: this.#turns, walks: this.#walks, clock, log, limits };
+    const reader: FeedReader = new FeedReader({ ...subscriber, ...shared, start, sources, closed });
+    this.#readers.set(reader, subscriber);
+    return reader;
+  }
+
+  /** Starts or prolongs the recording and returns it. Returns undefined while it may hold uncommitted changes. */
+  committed(): ReaderSources | undefined {
+    const machine = this.#options.machine();
+    // A member without a leader has a read-only machine, even if it serves no clients.
+    if (this.#isClosed || machine.role === "read-only") return undefined;
+    this.#usedAtMs = this.#options.clock.now().elapsedMs;
+    if (this.#recording?.recorder.database !== machine.database) this.#record(machine);
+    return { machine, ...this.#recording! };
+  }
+
+  /** Ends all readers for good. */
+  close(): void {
+    this.#isClosed = true;
+    this.#stop("This server is stopping. Use another one.");
+  }
+
+  #record({ database }: ServerMachine): void {
+    const { readPast, limits, timer } = this.#options;
+    this.#stop("This server has reloaded its data. Connect again.");
+    const recorder = new ChangeRecorder(database, limits.recentBytesMax, () => {
+      this.#walks.trim();
+      this.#turns.wake();
+    });
+    this.#recording = { recorder, past: new PastSpans(readPast, limits) };
+    this.#cancelCheck = timer.after(CHECK_MS, this.#check);
+  }
+
+  #stop(message: string): void {
+    this.#cancelCheck();
+    this.#recording?.recorder.stop();
+    this.#recording = undefined;
+    for (const reader of this.#readers.keys()) reader.close(new FeedEnd("UNAVAILABLE", message));
+  }
+
+  readonly #check = (): void => {
+    const { clock, timer, limits } = this.#options;
+    this.#cancelCheck = timer.after(CHECK_MS, this.#check);
+    for (const [reader, { ids }] of this.#readers) if (ids() === undefined) reader.close();
+    this.#turns.wake();
+    if (this.#readers.size > 0) this.committed();
+    else if (clock.now().elapsedMs - this.#usedAtMs >= limits.lingerMs) this.#stop("");
+  };
+}

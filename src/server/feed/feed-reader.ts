@@ -1,0 +1,191 @@
+import type { Clock, Log } from "../../base/ports.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import type { ChangeRecorder } from "../../core/feed/change-recorder.ts";
+import type { ChangeSpan } from "../../core/feed/change-span.ts";
+import { ReadAccess } from "../../core/feed/read-access.ts";
+import { completeThrough, readChanges } from "../../core/feed/read-changes.ts";
+import type { StateWalk } from "../../core/feed/state-walk.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import {
+  type ChangeEvent,
+  FeedEnd,
+  type FeedPage,
+  type FeedPosition,
+  type FeedScope,
+  feedStartText,
+} from "../../protocol/feed.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { FeedLimits } from "./limits.ts";
+import type { PastSpans } from "./past-spans.ts";
+import type { ReaderTurns } from "./reader-turns.ts";
+import type { StateWalks } from "./state-walks.ts";
+
+/** Where a reader finds the tree, the newest changes and the older ones. It is valid for one event-loop turn. */
+export interface ReaderSources {
+  readonly machine: ServerMachine;
+  readonly recorder: ChangeRecorder;
+  readonly past: PastSpans;
+}
+
+interface ReaderOptions {
+  readonly scope: FeedScope;
+  readonly start: FeedPosition | "state";
+  readonly ids: () => readonly AuthId[] | undefined;
+  /** @throws FeedEnd */
+  readonly sources: () => ReaderSources;
+  readonly closed: () => void;
+  readonly turns: ReaderTurns;
+  readonly walks: StateWalks;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly limits: FeedLimits;
+}
+
+/** The result of one step. Undefined means that the reader must wait for something to happen. */
+type Step = readonly ChangeEvent[] | undefined;
+
+/** One reader of the feed. It has a position but no queue, so a slow reader holds no memory of its own. */
+export class FeedReader {
+  readonly #options: ReaderOptions;
+  readonly #openedAtMs: number;
+  #position: FeedPosition | "state";
+  #resetReason = "The reader has asked for the state.";
+  #walk: StateWalk | undefined;
+  #hasBegun = false;
+  #hasCaughtUp = false;
+  #isLoading = false;
+  #end: FeedEnd | undefined;
+
+  constructor(options: ReaderOptions) {
+    this.#options = options;
+    this.#position = options.start;
+    this.#openedAtMs = options.clock.now().elapsedMs;
+  }
+
+  /** Waits for the next page. The first comes at once, even if it is empty. Calls must not overlap. @throws FeedEnd */
+  async next(): Promise<FeedPage> {
+    const { clock, turns, limits } = this.#options;
+    const dueMs = clock.now().elapsedMs + (this.#hasBegun ? limits.heartbeatMs : 0);
+    this.#hasBegun = true;
+    try {
+      let events: Step = [];
+      do {
+        await (events === undefined ? turns.sleep() : turns.next());
+        events = this.#step();
+      } while (!events?.length && clock.now().elapsedMs < dueMs);
+      return { events: events ?? [], from: feedStartText(this.#position) };
+    } catch (error) {
+      this.#fail(error);
+      throw this.#end;
+    }
+  }
+
+  /** Ends the reader. A waiting or later {@link next} rejects with `end`. */
+  close(end = new FeedEnd("UNAVAILABLE", "The reader was closed.")): void {
+    this.#end ??= end;
+    this.#endWalk();
+    this.#options.closed();
+  }
+
+  #fail(error: unknown): void {
+    if (error instanceof FeedEnd) this.close(error);
+    if (this.#end !== undefined) return;
+    this.#options.log.warn({ err: error }, "the change feed could not be read");
+    this.close(
+      new FeedEnd("UNAVAILABLE", "This server could not read the changes. Its log has the details."),
+    );
+  }
+
+  #step(): Step {
+    const { scope, ids } = this.#options;
+    const sources = this.#end === undefined ? this.#options.sources() : undefined;
+    // Getting the sources ends the reader if the server has a new database.
+    if (sources === undefined || this.#end !== undefined) throw this.#end;
+    const access = new ReadAccess(sources.machine, ids() ?? [], scope.path);
+    if (!access.allowsNow(scope.path))
+      throw new FeedEnd(
+        "NOAUTH",
+        `The ACL of ${scope.path} does not permit reading it. Use an identity that has the permission.`,
+      );
+    const position = this.#position;
+    if (position === "state") return this.#readState(sources, access);
+    const recent = sources.recorder.span;
+    if (position.zxid > recent.through) return this.#awaitServer(position.zxid, sources);
+    const after = completeThrough(position);
+    if (after === recent.through) {
+      this.#hasCaughtUp = true;
+      return undefined;
+    }
+    const span = after >= recent.after ? recent : this.#pastSpan(after, sources);
+    if (span === undefined) return undefined;
+    const read = readChanges(span, position, scope, access, this.#options.limits.pageBytesMax);
+    this.#position = read.position;
+    return read.events;
+  }
+
+  /** The reader has seen more than this server. In an ensemble that is normal after a change of server. */
+  #awaitServer(zxid: Zxid, { machine, recorder }: ReaderSources): Step {
+    const { clock, limits } = this.#options;
+    const fact = `This server is at zxid ${zxidText(recorder.span.through)}, before ${zxidText(zxid)}.`;
+    if (machine.role === "standalone") {
+      this.#reset(`${fact} That zxid belongs to other data.`);
+      return [];
+    }
+    if (clock.now().elapsedMs - this.#openedAtMs < limits.catchUpMs) return undefined;
+    throw new FeedEnd(
+      "BEHIND",
+      `${fact} Use another server. If the zxid belongs to other data, begin from "state".`,
+    );
+  }
+
+  /** Returns changes that are no longer among the recent ones, or begins to load them from the logs. */
+  #pastSpan(after: Zxid, { past, recorder }: ReaderSources): ChangeSpan | undefined {
+    const { scope, limits, turns } = this.#options;
+    if (this.#hasCaughtUp) {
+      const advice = `Continue from ${feedStartText(this.#position)}.`;
+      throw new FeedEnd(
+        "TOOSLOW",
+        `The reader is more than ${limits.recentBytesMax} bytes of changes behind. ${advice}`,
+      );
+    }
+    if (this.#isLoading) return undefined;
+    const span = past.find(scope, after);
+    if (span !== undefined) return span;
+    this.#isLoading = true;
+    void past
+      .load(scope, after, recorder.span.through, () => this.#end === undefined)
+      .then((whyGone) => {
+        if (whyGone !== undefined)
+          this.#reset(`This server does not have the changes after ${zxidText(after)}: ${whyGone}`);
+        this.#isLoading = false;
+        turns.wake();
+      })
+      .catch((error) => this.#fail(error));
+    return undefined;
+  }
+
+  #reset(reason: string): void {
+    this.#position = "state";
+    this.#resetReason = reason;
+  }
+
+  #readState({ machine }: ReaderSources, access: ReadAccess): Step {
+    const { walks, scope, limits } = this.#options;
+    this.#walk ??= walks.begin(machine.database, scope, this.#resetReason);
+    if (this.#walk === undefined) return undefined;
+    if (!walks.use(this.#walk))
+      throw new FeedEnd("TOOSLOW", 'The state was not read quickly enough. Continue from "state".');
+    const events = this.#walk.read(access, limits.pageBytesMax);
+    if (events.at(-1)?.kind === "ready") {
+      this.#position = { zxid: this.#walk.zxid };
+      this.#endWalk();
+    }
+    return events;
+  }
+
+  #endWalk(): void {
+    if (this.#walk !== undefined) this.#options.walks.end(this.#walk);
+    this.#walk = undefined;
+    this.#options.turns.wake();
+  }
+}

@@ -1,0 +1,34 @@
+import { ChangeSpan, type RecordedChange } from "../../core/feed/change-span.ts";
+import type { PastChange } from "../../history/past.ts";
+import { PastUnknown } from "../../history/past-unknown.ts";
+import type { TimeMachine } from "../../history/time-machine.ts";
+import type { ReadPast } from "./past-spans.ts";
+
+const KINDS = { create: "created", setData: "dataChanged", setACL: "aclChanged", delete: "deleted" } as const;
+
+/** Gives the feed the changes that are older than those in its memory. */
+export function loggedChanges(timeMachine: () => TimeMachine): ReadPast {
+  return async ({ path, isRecursive }, after, through, bytesMax) => {
+    // This fails while the server has no quorum or its disk lags. That passes, so it is no reason for a reset.
+    await timeMachine().open();
+    const span = new ChangeSpan(after);
+    const depth = isRecursive ? Number.POSITIVE_INFINITY : 0;
+    try {
+      for await (const changes of timeMachine().changes({ path, depth, after, through })) {
+        const { zxid, timeMs: time, session, cause } = changes[0]!;
+        span.add({ zxid, time, session, changes: changes.map(recorded) }, cause === "sessionEnd");
+        if (span.bytes >= bytesMax) return span;
+      }
+    } catch (error) {
+      if (error instanceof PastUnknown) return error.message;
+      throw error;
+    }
+    span.through = through;
+    return span;
+  };
+}
+
+function recorded({ kind, path, before, after }: PastChange): RecordedChange {
+  const formerAcl = kind === "delete" || kind === "setACL" ? before?.acl : undefined;
+  return { kind: KINDS[kind], path, after, formerAcl };
+}

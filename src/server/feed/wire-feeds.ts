@@ -1,0 +1,61 @@
+import type { Connection } from "../../core/pipeline/connections/connection.ts";
+import { FeedEnd, type FeedPage, parseFeedStart } from "../../protocol/feed.ts";
+import { encodeFeedReply, FeedRequest } from "../../protocol/feed-wire.ts";
+import { JuteReader } from "../../protocol/jute-reader.ts";
+import { validatePath } from "../../protocol/path.ts";
+import type { ClientSide } from "../server-parts.ts";
+import type { FeedHub } from "./feed-hub.ts";
+import type { FeedReader } from "./feed-reader.ts";
+
+/** Serves the feed on client connections, with the identities of each connection. */
+export class WireFeeds {
+  readonly #hub: FeedHub;
+  readonly #clients: Pick<ClientSide, "gateway" | "machine">;
+  /** The readers of each connection, by the client's number for them. */
+  readonly #readers = new WeakMap<Connection, Map<number, FeedReader>>();
+  readonly #busy = new Set<FeedReader>();
+
+  constructor(hub: FeedHub, clients: Pick<ClientSide, "gateway" | "machine">) {
+    this.#hub = hub;
+    this.#clients = clients;
+  }
+
+  /** Answers one request. Rejects if it breaks the protocol. */
+  async answer(id: number, body: Uint8Array): Promise<void> {
+    const connection = this.#clients.machine().connections.get(id);
+    if (connection === undefined) return;
+    const request = FeedRequest.read(new JuteReader(body));
+    const { feed } = request;
+    const readers = this.#readers.get(connection) ?? new Map<number, FeedReader>();
+    this.#readers.set(connection, readers);
+    if (request.isClosing) {
+      readers.get(feed)?.close();
+      readers.delete(feed);
+      return;
+    }
+    let answer: FeedPage | FeedEnd;
+    try {
+      if (!readers.has(feed)) readers.set(feed, this.#open(connection, request));
+      answer = await this.#next(readers.get(feed)!);
+    } catch (error) {
+      if (!(error instanceof FeedEnd)) throw error;
+      readers.delete(feed);
+      answer = error;
+    }
+    this.#clients.gateway.get(id)?.send(encodeFeedReply(feed, answer));
+  }
+
+  #open(connection: Connection, { path, isRecursive, from }: FeedRequest): FeedReader {
+    const start = parseFeedStart(from);
+    if (start === undefined || validatePath(path) !== undefined)
+      throw new Error("its path or its start is invalid");
+    const ids = () => (connection.phase === "open" ? connection.ids : undefined);
+    return this.#hub.open({ scope: { path, isRecursive }, start, ids });
+  }
+
+  #next(reader: FeedReader): Promise<FeedPage> {
+    if (this.#busy.has(reader)) throw new Error("the previous request has not been answered yet");
+    this.#busy.add(reader);
+    return reader.next().finally(() => this.#busy.delete(reader));
+  }
+}
