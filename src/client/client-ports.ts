@@ -35,6 +35,8 @@ export interface ClientPorts {
   readonly log: ClientLog;
   /** Present if the client logs in by Kerberos. */
   readonly login?: ExternalLogin | undefined;
+  /** Creates such a login for a further connection. */
+  readonly newLogin?: (() => ExternalLogin) | undefined;
   dial(server: ServerAddress, handler: ClientLinkHandler): ClientLink;
   md5(bytes: Uint8Array): Uint8Array;
 }

@@ -11,6 +11,7 @@ import {
 import { queueMicrotask } from "../base/real-time.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData, znodePath } from "../protocol/argument-kinds.ts";
+import type { ChangeEvent } from "../protocol/feed.ts";
 import type { MultiResult } from "../protocol/multi.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import { CONFIG_PATH } from "../protocol/path.ts";
@@ -44,6 +45,9 @@ import { type ConnectString, formatAddress, type ServerAddress, serverAddresses 
 import { createKind, creationFault } from "./create-flags.ts";
 import { type EnsembleConfig, parseEnsembleConfig } from "./ensemble-config.ts";
 import { AbortedError, type ConnectionError, DeadlineError, KeeperError, MisuseError } from "./errors.ts";
+import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
+import { ClientFeeds } from "./feed/client-feeds.ts";
+import { FeedConnection } from "./feed/feed-connection.ts";
 import { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
@@ -93,6 +97,7 @@ export class Client implements AsyncDisposable {
   readonly #states = new StateDesk();
   readonly #sessionListeners = new Set<(session: Session) => void>();
   readonly #watches: PersistentWatches;
+  readonly #feeds: ClientFeeds;
   #shownSession: { readonly own: Session; readonly copy: Session } | undefined;
 
   /** @internal Applications use `connect` or `connectLazily`. */
@@ -107,6 +112,7 @@ export class Client implements AsyncDisposable {
     const tracing = new CallTracing(() => this.#machine.session?.id);
     this.#desk = new CallDesk(this.#host, where.chroot, options.requestDeadlineMs, tracing);
     this.#watches = new PersistentWatches(this.#desk, this.#host, () => this.#machine.endError !== undefined);
+    this.#feeds = new ClientFeeds(this.#machine, this.#desk, () => this.#connectFeeds());
     for (const { scheme, auth } of options.auth ?? []) this.addAuth(scheme, auth, FOR_EVER).catch(ignore);
     this.#host.step({ kind: "tick" });
   }
@@ -371,6 +377,22 @@ export class Client implements AsyncDisposable {
   }
 
   /**
+   * Yields every change of a znode and its descendants exactly once and in order, with data and Stat. The feed goes on
+   * across reconnects, servers and sessions, until the loop is left, `signal` is aborted or the client is closed. If
+   * the servers no longer have the changes, it yields a `reset` and the present state. Requires Menagerie servers.
+   * @throws MisuseError at once for a wrong argument; FeedError from the iteration
+   */
+  changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeEvent> {
+    znodePath.check(path, "changes", "path");
+    const { from, recursive, signal } = CHANGES.read(options, "changes");
+    return this.#feeds.follow(
+      { path: withChroot(this.chroot, path), isRecursive: recursive },
+      String(from),
+      signal,
+    );
+  }
+
+  /**
    * Removes a one-shot watch callback from a path, including from reads that are still in flight. The watch on the
    * server is removed too, unless another callback needs it. Does nothing if the callback has already fired.
    * @throws MisuseError if `path` is invalid
@@ -420,8 +442,10 @@ export class Client implements AsyncDisposable {
   async addAuth(scheme: string, auth: string | Uint8Array | null, options?: CallOptions): Promise<void> {
     nonEmptyString.check(scheme, "addAuth", "scheme");
     credential.check(auth, "addAuth", "auth");
-    const call = new Call(OpCode.auth, null, { extra: { type: 0, scheme, auth: ownBytes(auth) } });
-    return this.#desk.submit(call, CALL.given(options, "addAuth"), { kind: "auth", call });
+    const extra = { type: 0, scheme, auth: ownBytes(auth) };
+    const call = new Call(OpCode.auth, null, { extra });
+    await this.#desk.submit(call, CALL.given(options, "addAuth"), { kind: "auth", call });
+    this.#feeds.authenticated(scheme, extra.auth);
   }
 
   /** Resolves with the identities that this connection is authenticated as. Requires ZooKeeper 3.7 or later. */
@@ -471,6 +495,7 @@ export class Client implements AsyncDisposable {
     serverAddresses.check(servers, "updateServerList", "servers");
     if (servers.length === 0) throw new MisuseError("the server list is empty");
     this.#host.step({ kind: "servers", servers });
+    this.#feeds.client?.updateServerList(servers);
   }
 
   /**
@@ -484,7 +509,7 @@ export class Client implements AsyncDisposable {
     const { session } = CLOSE.given(options, "close");
     const ended = this.when(FINAL_STATES).catch(ignore);
     this.#host.step({ kind: "close", keepsSession: session === "keep" });
-    await ended;
+    await Promise.all([ended, this.#feeds.endAll()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -493,7 +518,25 @@ export class Client implements AsyncDisposable {
 
   #stateChanged(state: ClientState): void {
     this.#states.changed(state);
-    if (this.#machine.endError !== undefined) this.#watches.endAll();
+    if (this.#machine.endError === undefined) return;
+    this.#watches.endAll();
+    void this.#feeds.endAll();
+  }
+
+  #connectFeeds(): FeedConnection {
+    const where = { servers: [...this.#machine.servers], chroot: "" };
+    // A read-only server may have applied txns that are never committed, so it has no feed.
+    const options = {
+      ...this.#options,
+      session: undefined,
+      afterExpiry: "newSession",
+      readOnly: "refused",
+    } as const;
+    return new FeedConnection(
+      this.#ports,
+      options.replyBytesMax,
+      (ports) => new Client(where, options, ports),
+    );
   }
 
   #sessionChanged(): void {

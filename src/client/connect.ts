@@ -49,13 +49,15 @@ const rng: Rng = {
 
 function nodePorts({ tls, sasl, log = SILENT }: ResolvedOptions, { clock, timer }: ClientTime): ClientPorts {
   const tlsOptions = tls === undefined ? undefined : dialOptions(tls);
+  const newLogin = sasl?.mechanism === "GSSAPI" ? () => new KerberosLogin(sasl) : undefined;
   return {
     clock,
     timer,
     rng,
     log,
     dial: ({ host, port }, handler) => dial({ host, port, tls: tlsOptions }, handler),
-    login: sasl?.mechanism === "GSSAPI" ? new KerberosLogin(sasl) : undefined,
+    login: newLogin?.(),
+    newLogin,
     md5: (bytes) => crypto().createHash("md5").update(bytes).digest(),
   };
 }

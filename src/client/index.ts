@@ -2,6 +2,7 @@
 
 export type { Data } from "../protocol/argument-kinds.ts";
 export { ErrorCode, type ErrorName } from "../protocol/error-code.ts";
+export type { ChangeEvent } from "../protocol/feed.ts";
 export { Int64 } from "../protocol/int64.ts";
 export type { ACL, Stat } from "../protocol/records/data.ts";
 export { type Zxid, zxidToHex } from "../protocol/zxid.ts";
@@ -52,6 +53,8 @@ export {
   SessionExpiredError,
   ZooKeeperError,
 } from "./errors.ts";
+export type { ChangesOptions } from "./feed/changes-options.ts";
+export { FeedError } from "./feed/feed-error.ts";
 export type { KerberosOptions } from "./kerberos-options.ts";
 export type {
   ReadResult,

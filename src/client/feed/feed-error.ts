@@ -1,0 +1,20 @@
+import { ZooKeeperError } from "../errors.ts";
+
+/** The change feed cannot go on. A new one can continue from the `id` of the last event. */
+export class FeedError extends ZooKeeperError {
+  override readonly name = "FeedError";
+  /**
+   * - `NOAUTH`: the ACL of the path does not permit reading it.
+   * - `UNIMPLEMENTED`, `DISABLED`: the servers have no change feed, or it is turned off.
+   * - `BUSY`: the servers have their limit of readers.
+   * - `BEHIND`: no server has reached the zxid to begin from.
+   * - `UNAVAILABLE`: the servers keep failing to read the changes.
+   */
+  readonly code: "NOAUTH" | "UNIMPLEMENTED" | "DISABLED" | "BUSY" | "BEHIND" | "UNAVAILABLE";
+
+  constructor(code: FeedError["code"], message: string) {
+    const retryable = code === "BUSY" || code === "BEHIND" || code === "UNAVAILABLE";
+    super(`${code} from changes: ${message}`, { retryable, outcome: "not-applied" });
+    this.code = code;
+  }
+}

@@ -1,0 +1,49 @@
+import { FeedEnd, type FeedPage } from "../../protocol/feed.ts";
+import type { FeedRequest } from "../../protocol/feed-wire.ts";
+import { ConnectionError } from "../errors.ts";
+import type { FeedConnection } from "./feed-connection.ts";
+import { FeedError } from "./feed-error.ts";
+
+/** How often in a row servers may say that they are behind or cannot read the changes. */
+const PASSING_REFUSALS_MAX = 12;
+
+/** The pages of one feed, from whichever server has them. It ends or throws once `signal` is aborted. */
+export async function* feedPages(
+  connection: FeedConnection,
+  request: FeedRequest,
+  serverCount: () => number,
+  signal: AbortSignal,
+): AsyncGenerator<FeedPage, void, undefined> {
+  let { from } = request;
+  let refusals = 0;
+  let pagesInARow = 0;
+  while (!signal.aborted) {
+    const answer = await connection.ask({ ...request, from }, signal);
+    if (answer instanceof ConnectionError) throw answer;
+    if (answer === "lost" || answer instanceof Error) {
+      pagesInARow = 0;
+      if (answer === "lost" || answer.code === "TOOSLOW") continue;
+      if (++refusals >= attemptsMax(answer.code, serverCount()))
+        throw answer instanceof FeedEnd ? new FeedError(answer.code, answer.message) : answer;
+      connection.moveOn(answer.message);
+    } else if (from !== "state" && isReset(answer) && ++refusals < serverCount()) {
+      // A server that was synchronised by a snapshot lacks changes that the others still have.
+      pagesInARow = 0;
+      connection.moveOn("it no longer has the changes that a feed needs");
+    } else {
+      // A server sends its first page before it knows whether it can serve the feed.
+      if (++pagesInARow > 1 || answer.events.length > 0) refusals = 0;
+      from = answer.from;
+      yield answer;
+    }
+  }
+}
+
+function attemptsMax(code: FeedError["code"], serverCount: number): number {
+  if (code === "NOAUTH") return 1;
+  return code === "BEHIND" || code === "UNAVAILABLE" ? PASSING_REFUSALS_MAX : serverCount;
+}
+
+function isReset({ from, events }: FeedPage): boolean {
+  return from === "state" || events[0]?.kind === "reset";
+}
