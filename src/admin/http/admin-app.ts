@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Log } from "../../base/ports.ts";
+import type { ApiAccess, ApiPlugin } from "../api-host.ts";
 import type { DashboardHost, DashboardPlugin, LocalAccess } from "../dashboard-host.ts";
 import { answerBody } from "./answer-body.ts";
 import type { AdminServices } from "./command.ts";
@@ -12,7 +13,7 @@ import { callerOf } from "./http-caller.ts";
 import { type AdminTls, serveHttps } from "./https.ts";
 import { JsonMap, type JsonValue, jsonPieces } from "./json.ts";
 import { ADMIN_LIMITS_DEFAULT, type AdminLimits } from "./limits.ts";
-import { mountDashboard } from "./mount-dashboard.ts";
+import { mountLazily } from "./mount-lazily.ts";
 import { limitBodyTime, setIdleTimeout, uploadOf } from "./request-body.ts";
 import { type CommandCall, runCommand } from "./run-command.ts";
 
@@ -21,6 +22,7 @@ export interface AdminAppOptions extends AdminServices {
   /** Without it, the port serves plain HTTP. */
   readonly tls?: AdminTls | undefined;
   readonly dashboard?: Dashboard | undefined;
+  readonly api?: Api | undefined;
   readonly log: Log;
   /** `admin.commandURL`: begins with a slash. */
   readonly commandUrl: string;
@@ -38,19 +40,31 @@ interface Dashboard {
   readonly access: LocalAccess;
 }
 
+interface Api {
+  readonly load: () => Promise<ApiPlugin>;
+  readonly access: ApiAccess;
+  /** Connections for readers of the change feed, on top of the usual limit. */
+  readonly readersMax: number;
+}
+
 type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply>;
 
-/** Builds the HTTP application: the commands and their index, the health checks and the dashboard. */
+/** Builds the HTTP application: the commands and their index, the health checks, the API and the dashboard. */
 export async function createAdminApp(options: AdminAppOptions): Promise<FastifyInstance> {
   const limits = options.limits ?? ADMIN_LIMITS_DEFAULT;
-  const { idleTimeoutMs, tls, dashboard } = options;
+  const { idleTimeoutMs, tls, dashboard, api } = options;
   const app = await createFastify(limits, idleTimeoutMs);
   if (tls !== undefined) serveHttps(app.server, tls);
   app.server.prependListener("request", (request, response) =>
     limitBodyTime(request, response, limits.requestTimeoutMs),
   );
+  if (api !== undefined) {
+    app.server.maxConnections += api.readersMax;
+    const isApiPath = (path: string) => `${path}/`.startsWith("/v1/") && !isCommandPath(path, options);
+    mountLazily(app, isApiPath, () => createApiApp(api, limits, options));
+  }
   if (dashboard !== undefined) {
-    mountDashboard(
+    mountLazily(
       app,
       (path) => !isCommandPath(path, options),
       () => createDashboardApp(dashboard, limits, options),
@@ -61,6 +75,17 @@ export async function createAdminApp(options: AdminAppOptions): Promise<FastifyI
   addRoutes(app, options);
   addErrors(app, options);
   app.register(async (scope) => addUploadRoutes(scope, options));
+  return app;
+}
+
+async function createApiApp(
+  { load, access }: Api,
+  limits: AdminLimits,
+  options: AdminAppOptions,
+): Promise<FastifyInstance> {
+  const { log, trustsForwardedFor } = options;
+  const app = await createFastify(limits, options.idleTimeoutMs);
+  await app.register(await load(), { host: { ...access, log, trustsForwardedFor } }).ready();
   return app;
 }
 

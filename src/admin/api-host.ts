@@ -1,0 +1,40 @@
+import type { FastifyPluginAsync } from "fastify";
+import type { Log } from "../base/ports.ts";
+import type { FeedPage, FeedScope, FeedStart } from "../protocol/feed.ts";
+import type { LocalAccess } from "./dashboard-host.ts";
+
+/** A reader of the change feed. */
+export interface OpenFeed {
+  /** Waits for the next page. The first comes at once. @throws FeedEnd */
+  next(): Promise<FeedPage>;
+  close(): void;
+}
+
+/** Access to this server's data for the callers of its HTTP API. */
+export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "refusal" | "connect"> {
+  /** `admin.httpApi`. With `auto`, a write needs a caller on this machine or a verified identity. */
+  readonly mode: "auto" | "on" | "readOnly" | "off";
+  /** `admin.httpApiOrigins` */
+  readonly allowedOrigins: readonly string[];
+  /** Whether clients must log in by SASL. */
+  readonly requiresSasl: boolean;
+  /** `admin.dashboardHosts` and the hosts of the members. */
+  allowedHosts(): readonly string[];
+  /** False while the server has no leader. */
+  isServing(): boolean;
+  /**
+   * Opens the change feed with the present identities of a session on a connection from {@link connect}.
+   *
+   * @throws FeedEnd
+   */
+  follow(session: string, scope: FeedScope, start: FeedStart): OpenFeed;
+}
+
+/** What the HTTP API gets from the server that it runs in. */
+export interface ApiHost extends ApiAccess {
+  readonly log: Log;
+  readonly trustsForwardedFor: boolean;
+}
+
+/** The HTTP API. It gets a fastify instance of its own, and every request below `/v1`. */
+export type ApiPlugin = FastifyPluginAsync<{ readonly host: ApiHost }>;

@@ -1,0 +1,27 @@
+import { integer, options } from "../base/arguments/index.ts";
+import type { ApiCall } from "./api-call.ts";
+import { type Lease, leaseOf } from "./leases.ts";
+
+const GRANT = options({ ttlMs: integer({ from: 1, to: 0x7fff_ffff, unit: "ms" }).default(30_000) });
+
+/** `POST /v1/leases` */
+export function grantLease({ request, reply, leases, caller }: ApiCall): Promise<Lease> {
+  reply.code(201);
+  return leases.grant(caller, GRANT.read(request.body, "The body").ttlMs);
+}
+
+/** `PUT /v1/leases/{lease}` */
+export function renewLease(call: ApiCall): Promise<Lease> {
+  options({}).given(call.request.body, "The body");
+  return call.withClient(async (client) => leaseOf(client), nameOf(call));
+}
+
+/** `DELETE /v1/leases/{lease}` */
+export async function revokeLease(call: ApiCall): Promise<void> {
+  await call.leases.revoke(call.caller, nameOf(call));
+  call.reply.code(204);
+}
+
+function nameOf({ request }: ApiCall): string {
+  return (request.params as { lease: string }).lease;
+}

@@ -1,0 +1,85 @@
+import { Buffer } from "node:buffer";
+import type { ApiHost } from "../admin/api-host.ts";
+import { type Client, type ConnectOptions, Int64, SessionExpiredError } from "../client/index.ts";
+import { ApiError, badRequest } from "./api-error.ts";
+import { type Caller, logIn } from "./sessions.ts";
+
+/** A lease as callers see it. */
+export interface Lease {
+  readonly lease: string;
+  readonly session: string;
+  readonly ttlMs: number;
+}
+
+/** Describes the session of a client as a lease. */
+export function leaseOf(client: Client): Lease {
+  const { id, password, timeoutMs } = client.session!;
+  const lease = `${id}-${Buffer.from(password).toString("hex")}-${timeoutMs}`;
+  return { lease, session: String(id), ttlMs: timeoutMs };
+}
+
+/**
+ * A lease is a session that has no connection between requests. Its name holds all that is needed to resume it. So it
+ * works on every server and outlives the one that granted it, and it expires like any other session.
+ */
+export class Leases {
+  readonly #host: ApiHost;
+  /** The last request of each lease in use. They take turns, because a session has one connection at a time. */
+  readonly #lastUses = new Map<string, Promise<unknown>>();
+
+  constructor(host: ApiHost) {
+    this.#host = host;
+  }
+
+  grant(caller: Caller, ttlMs: number): Promise<Lease> {
+    return this.#visit(caller, { sessionTimeoutMs: ttlMs }, async (client) => leaseOf(client));
+  }
+
+  /** Runs `work` in the lease's session, with the caller's identities. This also renews the lease. */
+  async use<T>(caller: Caller, lease: string, work: (client: Client) => Promise<T>): Promise<T> {
+    const options = optionsOf(lease);
+    const visit = () => this.#visit(caller, options, work);
+    const use = this.#lastUses.get(lease)?.then(visit, visit) ?? visit();
+    this.#lastUses.set(lease, use);
+    try {
+      return await use;
+    } catch (error) {
+      if (!(error instanceof SessionExpiredError) || error.outcome === "unknown") throw error;
+      throw new ApiError(
+        410,
+        "SESSIONEXPIRED",
+        "The lease has ended, and its znodes are deleted. Get a new one.",
+      );
+    } finally {
+      if (this.#lastUses.get(lease) === use) this.#lastUses.delete(lease);
+    }
+  }
+
+  /** Ends a lease. A client's `close` does not say whether the server has heard it, so the lease is tried again. */
+  async revoke(caller: Caller, lease: string): Promise<void> {
+    const close = () => this.use(caller, lease, (client) => client.close());
+    await close();
+    const error = await close().catch((thrown: unknown) => thrown);
+    if (error instanceof ApiError && error.code === "SESSIONEXPIRED") return;
+    throw new ApiError(504, "UNKNOWN", "The answer was lost, so the lease may still exist. Revoke it again.");
+  }
+
+  async #visit<T>(caller: Caller, options: ConnectOptions, work: (client: Client) => Promise<T>): Promise<T> {
+    const { client } = await logIn(this.#host, caller, { ...options, afterExpiry: "end" });
+    try {
+      return await work(client);
+    } finally {
+      await client.close({ session: "keep" });
+    }
+  }
+}
+
+function optionsOf(lease: string): ConnectOptions {
+  const [, id, password, ttlMs] = /^(0x[\da-f]{1,16})-([\da-f]{32})-(\d{1,10})$/.exec(lease) ?? [];
+  if (id === undefined)
+    throw badRequest('This is not a lease. Use the field "lease" from the answer of POST /v1/leases.');
+  return {
+    session: { id: Int64.fromBigInt(BigInt(id)), password: Buffer.from(password!, "hex") },
+    sessionTimeoutMs: Number(ttlMs),
+  };
+}

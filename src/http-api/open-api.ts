@@ -1,0 +1,140 @@
+import { ref, SCHEMAS } from "./open-api-schemas.ts";
+
+const json = (name: string) => ({ content: { "application/json": { schema: ref(name) } } });
+const answer = (description: string, name: string) => ({ description, ...json(name) });
+const failure = (description: string) => answer(description, "Error");
+
+function parameter(place: string, name: string, type: string, description: string) {
+  return { name, in: place, required: place === "path", description, schema: { type } };
+}
+
+const ERRORS = {
+  400: failure("A parameter or the body is wrong."),
+  401: failure("The credentials are wrong or missing."),
+  403: failure("An ACL or the configuration forbids this."),
+  500: failure("The request has failed unexpectedly."),
+  503: failure("The server cannot serve now. Nothing was changed."),
+  504: failure("The answer was lost. A change may have been made."),
+};
+const NO_ZNODE = { 404: failure("The znode or its parent does not exist.") };
+const NO_LEASE = { 410: failure("The lease has ended.") };
+const WRITE_ERRORS = {
+  ...ERRORS,
+  ...NO_ZNODE,
+  409: failure("The write conflicts with the state of the znode."),
+  413: failure("The body is too large."),
+};
+const version = parameter("query", "version", "integer", "The version that the znode must have.");
+const created = answer("The znode was created.", "Written");
+
+/** The description of the API that `/v1/openapi.json` serves. */
+export const OPEN_API = {
+  openapi: "3.1.0",
+  info: { title: "Menagerie HTTP API", version: "1", description: "Znodes, leases and the change feed." },
+  servers: [{ url: "/" }],
+  security: [{}, { password: [] }, { certificate: [] }],
+  components: {
+    schemas: SCHEMAS,
+    securitySchemes: { password: { type: "http", scheme: "basic" }, certificate: { type: "mutualTLS" } },
+  },
+  paths: {
+    "/v1/znodes/{path}": {
+      parameters: [
+        parameter("path", "path", "string", "The path without its first slash. Slashes may be escaped."),
+      ],
+      get: {
+        operationId: "getZnode",
+        summary: "Read a znode",
+        parameters: [
+          parameter("query", "children", "boolean", "Also lists the children."),
+          parameter("query", "sync", "boolean", "Lets the server catch up with the leader first."),
+        ],
+        responses: { 200: answer("The znode.", "Znode"), ...NO_ZNODE, ...ERRORS },
+      },
+      put: {
+        operationId: "putZnode",
+        summary: "Set a znode's data; without a version, create the znode if it is missing",
+        parameters: [version],
+        requestBody: { required: true, ...json("Put") },
+        responses: { 200: answer("The data was set.", "Written"), 201: created, ...WRITE_ERRORS },
+      },
+      post: {
+        operationId: "createZnode",
+        summary: "Create a znode; with a lease it is ephemeral by default",
+        requestBody: json("Create"),
+        responses: { 201: created, ...NO_LEASE, ...WRITE_ERRORS },
+      },
+      delete: {
+        operationId: "deleteZnode",
+        summary: "Delete a znode without children",
+        parameters: [version],
+        responses: { 204: { description: "The znode was deleted." }, ...WRITE_ERRORS },
+      },
+    },
+    "/v1/multi": {
+      post: {
+        operationId: "multi",
+        summary: "Run all of the operations or none",
+        requestBody: { required: true, ...json("Multi") },
+        responses: { 200: answer("One result for each operation.", "Results"), ...NO_LEASE, ...WRITE_ERRORS },
+      },
+    },
+    "/v1/leases": {
+      post: {
+        operationId: "grantLease",
+        summary: "Get a lease for ephemeral znodes",
+        requestBody: json("Grant"),
+        responses: { 201: answer("The new lease.", "Lease"), ...ERRORS },
+      },
+    },
+    "/v1/leases/{lease}": {
+      parameters: [parameter("path", "lease", "string", "The name of the lease.")],
+      put: {
+        operationId: "renewLease",
+        summary: "Renew a lease",
+        responses: { 200: answer("The lease.", "Lease"), ...NO_LEASE, ...ERRORS },
+      },
+      delete: {
+        operationId: "revokeLease",
+        summary: "End a lease and delete its znodes",
+        responses: { 204: { description: "The lease has ended." }, ...NO_LEASE, ...ERRORS },
+      },
+    },
+    "/v1/watch": {
+      get: {
+        operationId: "watch",
+        summary: "Follow the change feed",
+        parameters: [
+          {
+            ...parameter("query", "path", "string", "The znode to follow. It need not exist."),
+            required: true,
+          },
+          parameter("query", "recursive", "boolean", "Includes all znodes below the path."),
+          parameter("query", "from", "string", "A zxid, the id of an event, `state` or `now` (the default)."),
+          parameter("header", "Last-Event-ID", "string", "Takes the place of `from`."),
+        ],
+        responses: {
+          200: {
+            description:
+              "Server-sent events. The data of a message is an Event, and that of the event `end` is an End.",
+            content: { "text/event-stream": { schema: { oneOf: [ref("Event"), ref("End")] } } },
+          },
+          ...ERRORS,
+        },
+      },
+    },
+    "/v1/openapi.json": {
+      get: {
+        operationId: "describe",
+        summary: "Get this description",
+        responses: {
+          200: {
+            description: "The description.",
+            content: { "application/json": { schema: { type: "object" } } },
+          },
+          403: ERRORS[403],
+        },
+      },
+    },
+  },
+};

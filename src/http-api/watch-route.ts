@@ -1,0 +1,122 @@
+import { once } from "node:events";
+import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
+import type { OpenFeed } from "../admin/api-host.ts";
+import { setIdleTimeout } from "../admin/http/request-body.ts";
+import { options, string } from "../base/arguments/index.ts";
+import { znodePath } from "../protocol/argument-kinds.ts";
+import {
+  type ChangeEvent,
+  FEED_START_FORMS,
+  FeedEnd,
+  type FeedPage,
+  feedStartText,
+  parseFeedStart,
+} from "../protocol/feed.ts";
+import { zxidText } from "../protocol/zxid.ts";
+import { type ApiCall, flag, isSet } from "./api-call.ts";
+import { apiErrorOf, badRequest } from "./api-error.ts";
+import { dataToJson, statToJson } from "./json-forms.ts";
+
+const QUERY = options({ path: znodePath.required(), recursive: flag, from: string.default("now") });
+
+/** How long an EventSource waits before it connects again. */
+const RETRY_MS = 1_000;
+/** A reader that takes no byte for this long is disconnected. */
+const STALL_MS = 300_000;
+
+/** `GET /v1/watch`: the change feed as server-sent events. */
+export async function watch(call: ApiCall): Promise<void> {
+  const { request, reply, host } = call;
+  const { path, recursive, from } = QUERY.read(request.query, "The query");
+  // An EventSource connects again with its first URL, so the header must win.
+  const text = String(request.headers["last-event-id"] || from);
+  const start = parseFeedStart(text);
+  if (start === undefined)
+    throw badRequest(`from and Last-Event-ID must be ${FEED_START_FORMS}, not "${text}".`);
+  let feed: OpenFeed | undefined;
+  try {
+    feed = await call.withClient(async (client) => {
+      // After this, "now" and "state" include every write that was acknowledged by any server.
+      await client.sync().catch(interrupted);
+      return host.follow(String(client.session?.id), { path, isRecursive: isSet(recursive) }, start);
+    });
+    const first = await feed.next();
+    if (!request.raw.socket.destroyed) await stream(feed, first, beginStream(call));
+  } catch (error) {
+    const failure = apiErrorOf(error);
+    // An EventSource gives up for good after any status but 200, so it hears of passing trouble inside a stream.
+    if (failure?.status !== 503 || reply.sent || !request.headers.accept?.includes("text/event-stream"))
+      throw error;
+    beginStream(call).end(endText(failure, feedStartText(start)));
+  } finally {
+    feed?.close();
+  }
+}
+
+/** The client counts a sync as a write, but one that is lost has changed nothing. */
+function interrupted(error: Error): never {
+  throw apiErrorOf(error)?.code === "UNKNOWN" ? new FeedEnd("UNAVAILABLE", error.message) : error;
+}
+
+function beginStream({ request, reply }: ApiCall): ServerResponse {
+  setIdleTimeout(request.raw, STALL_MS);
+  // Without the second header, nginx holds the events back until its buffer is full.
+  reply.headers({ "content-type": "text/event-stream; charset=utf-8", "x-accel-buffering": "no" }).hijack();
+  // No empty line follows: some browsers would take it for an event without an id, and forget their position.
+  reply.raw.writeHead(200, reply.getHeaders() as OutgoingHttpHeaders).write(`retry: ${RETRY_MS}\n`);
+  return reply.raw;
+}
+
+/** Takes a page from the feed only when the reader has taken the previous one. */
+async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse): Promise<void> {
+  const gone = new AbortController();
+  response.once("close", () => {
+    gone.abort();
+    feed.close();
+  });
+  let page = first;
+  try {
+    for (; ; page = await feed.next())
+      if (!response.write(pageText(page))) await once(response, "drain", { signal: gone.signal });
+  } catch (error) {
+    if (error instanceof FeedEnd && !gone.signal.aborted) response.end(endText(error, page.from));
+    else response.destroy();
+  }
+}
+
+/** An id without data is no event, but it moves the position that an EventSource comes back with. */
+function pageText({ events, from }: FeedPage): string {
+  return events.map(eventText).join("") + (events.at(-1)?.id === from ? "" : `id: ${from}\n\n`);
+}
+
+function endText({ code, message }: { code: string; message: string }, from: string): string {
+  return `event: end\nid: ${from}\ndata: ${JSON.stringify({ code, message, from })}\n\n`;
+}
+
+function eventText(event: ChangeEvent): string {
+  return `id: ${event.id}\ndata: {"id":"${event.id}",${sharedFields(event)},"more":${event.more}}\n\n`;
+}
+
+const SHARED_CHARS_MAX = 4 * 1024 * 1024;
+/** The JSON of the latest changes, which many readers get. The key is the Stat, which each change has for itself. */
+let shared = { chars: 0, fields: new WeakMap<object, string>() };
+
+function sharedFields({ kind, path, zxid, time, data, stat, reason }: ChangeEvent): string {
+  const known = stat && shared.fields.get(stat);
+  if (known) return known;
+  const json = {
+    kind,
+    path,
+    zxid: zxidText(zxid),
+    time,
+    ...dataToJson(data),
+    stat: stat && statToJson(stat),
+    reason,
+  };
+  const fields = JSON.stringify(json).slice(1, -1);
+  if (stat === null) return fields;
+  if (shared.chars > SHARED_CHARS_MAX) shared = { chars: 0, fields: new WeakMap() };
+  shared.chars += fields.length;
+  shared.fields.set(stat, fields);
+  return fields;
+}

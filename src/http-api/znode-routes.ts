@@ -1,0 +1,135 @@
+import { boolean, listOf, type OptionsOf, oneOf, options, parts, string } from "../base/arguments/index.ts";
+import { ZNODE } from "../client/call-options.ts";
+import { type Client, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
+import { version, znodePath } from "../protocol/argument-kinds.ts";
+import { type ApiCall, flag, isSet } from "./api-call.ts";
+import { badRequest } from "./api-error.ts";
+import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
+
+const data = string.orNull();
+const encoding = oneOf("utf8", "base64");
+const NEW_ZNODE = options({
+  data,
+  encoding,
+  acl: string,
+  mode: ZNODE.fields.mode,
+  ttlMs: ZNODE.fields.ttlMs,
+});
+const READ = options({ children: flag, sync: flag });
+const VERSION_QUERY = options({ version: string });
+const PUT = options({ data: data.required(), encoding, version, parents: boolean });
+const CREATE = options({ ...NEW_ZNODE.fields, lease: string, parents: boolean });
+
+const OPERATION = { op: oneOf("create", "set", "delete", "check").required(), path: string.required() };
+const MULTI = options({ operations: listOf(parts(OPERATION), "operations").required(), lease: string });
+const CREATE_OPERATION = options({ ...OPERATION, ...NEW_ZNODE.fields });
+const SET_OPERATION = options({ ...OPERATION, data: data.required(), encoding, version });
+const VERSION_OPERATION = options({ ...OPERATION, version });
+
+/** `GET /v1/znodes/{path}` */
+export function getZnode(call: ApiCall) {
+  const path = pathOf(call);
+  znodePath.check(path, "The URL", "path");
+  const query = READ.read(call.request.query, "The query");
+  return call.withClient(async (client) => {
+    if (isSet(query.sync)) await client.sync(path);
+    const [znode, list] = await client.multiRead([
+      op.get(path),
+      ...(isSet(query.children) ? [op.children(path)] : []),
+    ]);
+    if (!znode.isOk) throw znode.error;
+    const children = list?.isOk ? list.children.sort() : undefined;
+    return { path, ...dataToJson(znode.data), stat: statToJson(znode.stat), children };
+  });
+}
+
+/** `PUT /v1/znodes/{path}`: sets the data. Without a version it also creates a missing znode. */
+export function putZnode(call: ApiCall) {
+  const path = pathOf(call);
+  const body = PUT.given(call.request.body, "The body");
+  const [bytes, expected] = [dataFromJson(body), versionOf(call, body.version)];
+  return call.withClient(async (client) => {
+    const set = async () => ({
+      path,
+      stat: statToJson(await client.set(path, bytes, { version: expected })),
+    });
+    if (expected !== undefined) return set();
+    // Somebody else can create the znode between our two requests.
+    return set().catch(on("NONODE", () => create(call, client, body).catch(on("NODEEXISTS", set))));
+  });
+}
+
+/** `POST /v1/znodes/{path}` */
+export function createZnode(call: ApiCall) {
+  const body = CREATE.given(call.request.body, "The body");
+  const { lease, mode = lease === undefined ? "persistent" : "ephemeral" } = body;
+  return call.withClient((client) => create(call, client, { ...body, mode }), lease);
+}
+
+/** `DELETE /v1/znodes/{path}` */
+export async function deleteZnode(call: ApiCall): Promise<void> {
+  const expected = versionOf(call, options({ version }).given(call.request.body, "The body").version);
+  await call.withClient((client) => client.delete(pathOf(call), { version: expected }));
+  call.reply.code(204);
+}
+
+/** `POST /v1/multi` */
+export async function multi(call: ApiCall) {
+  const { operations, lease } = MULTI.given(call.request.body, "The body");
+  const writes = operations.map((each, index) => writeOf(each, `operations[${index}]`, lease));
+  const results = await call.withClient((client) => client.multi(writes), lease);
+  return {
+    results: results.map((result, index) => ({
+      op: result.type,
+      path: result.type === "create" ? result.path : writes[index]!.path,
+      stat: result.type === "set" ? statToJson(result.stat) : undefined,
+    })),
+  };
+}
+
+function writeOf(
+  given: OptionsOf<typeof VERSION_OPERATION>,
+  name: string,
+  lease: string | undefined,
+): WriteOp {
+  const { op: type, path } = given;
+  if (type === "create") return op.create(path, creationOf(CREATE_OPERATION.given(given, name), lease));
+  if (type === "set")
+    return op.set(path, dataFromJson(SET_OPERATION.given(given, name)), { version: given.version });
+  return op[type](path, { version: VERSION_OPERATION.given(given, name).version });
+}
+
+async function create(call: ApiCall, client: Client, body: OptionsOf<typeof CREATE>) {
+  const { path, stat } = await client[body.parents ? "createAll" : "create"](
+    pathOf(call),
+    creationOf(body, body.lease),
+  );
+  call.reply.code(201);
+  return { path, stat: statToJson(stat) };
+}
+
+function creationOf(given: OptionsOf<typeof NEW_ZNODE>, lease: string | undefined) {
+  const { mode, ttlMs, acl } = given;
+  if (mode?.startsWith("ephemeral") && lease === undefined)
+    throw badRequest('An ephemeral znode needs a "lease". Get one with POST /v1/leases.');
+  return { data: dataFromJson(given), mode, ttlMs, acl: acl === undefined ? undefined : parseAcl(acl) };
+}
+
+function pathOf({ request }: ApiCall): string {
+  return `/${(request.params as { "*"?: string })["*"] ?? ""}`;
+}
+
+/** The expected version, which can be in the query or in the body. */
+function versionOf({ request }: ApiCall, inBody: number | undefined): number | undefined {
+  const text = VERSION_QUERY.given(request.query, "The query").version;
+  if (text === undefined) return inBody;
+  if (inBody !== undefined) throw badRequest("Give the version in the query or in the body, not in both.");
+  const value = /^-?\d+$/.test(text) ? Number(text) : text;
+  version.check(value, "The query", "version");
+  return value;
+}
+
+/** For `catch`: runs `next` after one of ZooKeeper's codes, and throws every other error. */
+function on<T>(code: KeeperError["code"], next: () => Promise<T>): (error: unknown) => Promise<T> {
+  return (error) => (error instanceof KeeperError && error.code === code ? next() : Promise.reject(error));
+}
