@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { MENAGERIE_VERSION, VERSION_LINE } from "../base/version.ts";
+import { addBackup } from "./backup-program.ts";
 import { addCerts } from "./certs-program.ts";
 import type { DashboardOptions } from "./commands/dashboard.ts";
 import type { PasswdOptions } from "./commands/passwd.ts";
@@ -109,6 +110,7 @@ program
     exit(await purge(words, process.env, processOutput));
   });
 
+addBackup(program, exit);
 addCerts(program, exit);
 
 program

@@ -277,6 +277,11 @@ export class ServerRun implements RunningServer {
         }),
       );
     }
+    if (this.#config.backup.location !== null) {
+      const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
+      const server = { config: this.#config, ports: this.#system, storage: this.#storage };
+      this.#stoppers.push(startBackupSchedule({ ...server, parts: this.#parts, metrics: this.#metrics }));
+    }
     if (!admin.isEnabled) return;
     try {
       const { startAdmin } = await import("./admin/start-admin.ts");

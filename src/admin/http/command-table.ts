@@ -1,5 +1,5 @@
 import type { AdminCommand } from "./command.ts";
-import { restore, snapshot } from "./commands/backup.ts";
+import { backup, restore, snapshot } from "./commands/backup.ts";
 import { connectionStatReset, connections } from "./commands/connections.ts";
 import { history, members, settings, timeline } from "./commands/insights.ts";
 import { monitor } from "./commands/monitor.ts";
@@ -23,6 +23,7 @@ import { watches, watchesByPath, watchSummary } from "./commands/watches.ts";
 
 /** All admin commands by primary name, in the order of the index page. */
 export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
+  backup,
   configuration,
   connection_stat_reset: connectionStatReset,
   connections,

@@ -118,7 +118,14 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
           for (const port of ports) expect((await call(port, "POST")).ok, name).toBe(false);
       }
     }
-    expect([...unknown]).toEqual(["history", "members", "settings", "shed_connections", "timeline"]);
+    expect([...unknown]).toEqual([
+      "backup",
+      "history",
+      "members",
+      "settings",
+      "shed_connections",
+      "timeline",
+    ]);
   });
 
   test("system_properties has the same properties of ZooKeeper", async () => {

@@ -209,6 +209,7 @@ describe("every GET command of a standalone server", () => {
 
   it("is in the list above, or has a test of its own", () => {
     const own = [
+      "backup",
       "leader",
       "set_trace_mask",
       "shed_connections",
