@@ -13,6 +13,8 @@ export type MachineEvent =
   | ConnectionEvent
   | AuthEvent
   | TicketPresented
+  /** A client has sent a request for the change feed. The host answers it. */
+  | { readonly kind: "feedRequested"; readonly connection: ConnectionId; readonly body: Uint8Array }
   | ThrottleEvent
   | DataEvent
   | AuditEvent

@@ -65,6 +65,8 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
         "connection authenticated",
       );
       return;
+    case "feedRequested":
+      return;
     case "ticketPresented":
       log.debug({ connection: event.connection }, "checking a Kerberos ticket");
       return;

@@ -120,6 +120,7 @@ export class ServerRun implements RunningServer {
       clientsMoved: (to) => this.#clientPort.move(to),
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
     });
+    this.#parts.feed.attach({ config, ports: system, storage, parts: this.#parts });
     const ports = {
       config,
       clients: this.#parts,
@@ -364,6 +365,7 @@ export class ServerRun implements RunningServer {
       this.#observability.close(),
       this.#parts.ensemble?.end(),
       this.#parts.tickets.close(),
+      this.#parts.feed.close(),
       this.#stopExtras(),
     ]);
     await this.#parts.snapshots.idle();

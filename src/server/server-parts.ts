@@ -9,6 +9,7 @@ import type { Restorer } from "./backup/restorer.ts";
 import type { ClientAddress } from "./client-port.ts";
 import { commandAnswers } from "./command-answers.ts";
 import { ExitCode } from "./exit-code.ts";
+import { LazyFeed } from "./feed/lazy-feed.ts";
 import { Gateway } from "./gateway.ts";
 import { LogWorker } from "./log-worker.ts";
 import { reportEvent } from "./machine-log.ts";
@@ -75,6 +76,7 @@ export interface ClientSide {
   readonly words: CommandWords;
   readonly audit: AuditLog;
   readonly tickets: TicketChecker;
+  readonly feed: LazyFeed;
   readonly timeline: Timeline;
   /** The current machine. Each role and each restore has a new one. */
   readonly machine: ServerViewParts["machine"];
@@ -124,6 +126,7 @@ export function connectClientSide(
     gateway,
     view,
     words: commands.words,
+    feed: new LazyFeed(),
     tickets: new TicketChecker(config.auth, served.step),
     audit,
     timeline: foundation.timeline,
@@ -133,7 +136,7 @@ export function connectClientSide(
 
 /** Returns the functions that send a Ready's output to clients and report its events. */
 export function clientPerformers(
-  { gateway, audit, tickets, timeline }: ClientSide,
+  { gateway, audit, tickets, feed, timeline }: ClientSide,
   log: Log,
 ): Omit<Performers, "append"> {
   return {
@@ -143,6 +146,7 @@ export function clientPerformers(
     reportTaken: (connection) => gateway.reportTaken(connection),
     report(event) {
       if (event.kind === "ticketPresented") tickets.check(event);
+      if (event.kind === "feedRequested") feed.answer(event.connection, event.body);
       reportEvent(event, log, audit);
       timeline.observe(event);
     },

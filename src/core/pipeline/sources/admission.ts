@@ -2,6 +2,7 @@
 // Requests go to the stages. Frames that concern only the connection are answered or refused here.
 import { Buffer } from "node:buffer";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { FEED_OPCODE } from "../../../protocol/feed.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
@@ -109,7 +110,8 @@ export class Admission {
       return;
     }
     if (operation === undefined) {
-      this.#refuseUnknown(connection, xid, type);
+      if (type === FEED_OPCODE) this.#passToFeed(connection, bytes);
+      else this.#refuseUnknown(connection, xid, type);
       return;
     }
     const request = this.#request;
@@ -196,6 +198,12 @@ export class Admission {
     stats.authFailedCount++;
     const { id, peerAddress } = connection;
     outbox.event({ kind: "authFailed", connection: id, peerAddress, scheme, reason });
+  }
+
+  /** The host serves the change feed, because that may have to read the logs. */
+  #passToFeed(connection: Connection, bytes: Uint8Array): void {
+    const body = Buffer.from(bytes.subarray(REQUEST_HEADER_BYTES));
+    this.#context.outbox.event({ kind: "feedRequested", connection: connection.id, body });
   }
 
   #refuseUnauthenticated(connection: Connection, xid: number): void {
