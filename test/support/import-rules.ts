@@ -66,6 +66,7 @@ const MAY_IMPORT_IN_STORAGE: Record<string, readonly string[]> = {
   log: ["directory"],
   snapshot: ["directory"],
   recovery: ["directory", "log", "snapshot"],
+  repair: ["directory", "log", "recovery"],
 };
 
 const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes"]);
