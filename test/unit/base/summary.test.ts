@@ -22,3 +22,17 @@ it("a bucket's count includes its limit", () => {
   for (const value of [0, 5, 6, 1000, 1100]) summary.add(value);
   expect([4, 5, 1000, 1e9].map((limit) => summary.histogram.countUpTo(limit))).toEqual([1, 2, 4, 5]);
 });
+
+it.each([
+  ["count", 5],
+  ["sum", 29],
+  ["min", 1],
+  ["max", 9],
+  ["mean", 5.8],
+] as const)("%s includes the repeats of the latest value", (figure, expected) => {
+  const summary = new Summary();
+  summary.add(100);
+  summary.reset();
+  for (const value of [1, 1, 9.5, 9.5, 9.5]) summary.add(value);
+  expect(summary[figure]).toBe(expected);
+});

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
@@ -396,4 +397,25 @@ it("reads through the shared buffer on this Node, not through data events", asyn
   expect(await received).toEqual({ bytes: "hello", isShared: true });
   await client.closed;
   await new Promise<void>((resolve) => server.close(() => resolve()));
+});
+
+it("makes one socket for each client on this Node, and never writes to the descriptor of a closed one", async () => {
+  const reader = new SharedReader();
+  await using server = reader.acceptFor(createServer(), false);
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const accept = async () => {
+    const client = connect((server.address() as { port: number }).port, "127.0.0.1");
+    const [socket] = (await once(server, "connection")) as [Socket];
+    expect(reader.adopt(socket, () => {})).toBe(socket);
+    return { client, socket };
+  };
+  const old = await accept();
+  old.client.destroy();
+  old.socket.destroy();
+  const next = await accept();
+  old.socket.write(Buffer.from("old"));
+  next.socket.write(Buffer.from("new"));
+  expect(String(await once(next.client, "data"))).toBe("new");
+  next.client.destroy();
+  next.socket.destroy();
 });
