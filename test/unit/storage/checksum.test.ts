@@ -14,7 +14,7 @@ describe("adlerOf", () => {
 
   it("is what the library computes, for every length around its block sizes and with any seed", () => {
     const rng = createPrng(7);
-    for (const length of [0, 1, 15, 16, 17, 31, 2879, 2880, 2881, 5760, 5761, 100_003]) {
+    for (const length of [0, 1, 15, 16, 17, 31, 767, 768, 769, 831, 2879, 2880, 2881, 5760, 5761, 100_003]) {
       const bytes = rng.bytes(length);
       expect(adlerOf(bytes)).toBe(library.buf(bytes) >>> 0);
       const seed = adlerOf(rng.bytes(50));
