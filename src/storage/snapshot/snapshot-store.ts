@@ -19,8 +19,11 @@ export type { SnapshotCompression } from "../directory/file-names.ts";
 const SLICE_BYTES = 64 * 1024;
 /** Slices are buffered up to this size before they are compressed (in the thread pool) and written. */
 const WRITE_BYTES = 256 * 1024;
-/** The file is flushed after this many bytes, because one large fsync at the end would stall the txn log's writes. */
-const SYNC_BYTES = 16 * 1024 * 1024;
+/**
+ * The file is flushed after this many bytes, because a write to the txn log waits for the flush that is in progress.
+ * With 16 MiB, the p99 of writes during a snapshot is more than twice as long (docs/decisions/0006).
+ */
+const SYNC_BYTES = 1024 * 1024;
 
 export interface SnapshotStoreOptions {
   readonly disk: Disk;
