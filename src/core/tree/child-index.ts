@@ -13,6 +13,7 @@ const SLOT_BITS = 11;
 const DEPTH_MAX = 32 - SLOT_BITS;
 /** The directory doubles only if segments average this many rows, so crafted names cannot make it grow unboundedly. */
 const ROWS_PER_SEGMENT_MIN = SLOTS / 8;
+const FNV_PRIME = 0x01000193;
 
 interface Segment {
   slots: Int32Array;
@@ -63,7 +64,27 @@ export class ChildIndex {
 
   /** Adds a row, a child of `parent` named `path[start … end)`, which is not in the index yet. */
   insert(row: NodeRef, parent: NodeRef, path: string, start: number, end: number): void {
-    const hash = hashName(this.#seed, parent, path, start, end);
+    this.insertHashed(row, hashName(this.#seed, parent, path, start, end));
+  }
+
+  /** The hash of a child of `parent` whose name is the ASCII text in `view[start … end)`. */
+  hashOfAscii(parent: NodeRef, view: DataView, start: number, end: number): number {
+    let hash = firstHash(this.#seed, parent);
+    for (let i = start; i < end; i++) hash = Math.imul(hash ^ view.getUint8(i), FNV_PRIME);
+    return mixed(hash);
+  }
+
+  /** Whether any row has this hash. */
+  hasHash(hash: number): boolean {
+    const { slots, mask } = this.#segmentOf(hash);
+    for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
+      if (slots[slot * 2] === hash) return true;
+    }
+    return false;
+  }
+
+  /** Like {@link insert}, with a hash from {@link hashOfAscii}. */
+  insertHashed(row: NodeRef, hash: number): void {
     let segment = this.#segmentOf(hash);
     while (segment.used >= (segment.mask + 1) * LOAD_MAX) {
       if (this.#mayDivide(segment)) this.#divide(segment, hash);
@@ -173,9 +194,17 @@ function closeGap(slots: Int32Array, mask: number, gap: number): void {
 
 /** FNV-1a over the UTF-16 code units, initialized from seed and parent. A final mix spreads it into the low bits. */
 function hashName(seed: number, parent: NodeRef, path: string, start: number, end: number): number {
-  let hash = Math.imul(parent + 1, 0x9e3779b1) ^ seed;
-  for (let i = start; i < end; i++) hash = Math.imul(hash ^ path.charCodeAt(i), 0x01000193);
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  let hash = firstHash(seed, parent);
+  for (let i = start; i < end; i++) hash = Math.imul(hash ^ path.charCodeAt(i), FNV_PRIME);
+  return mixed(hash);
+}
+
+function firstHash(seed: number, parent: NodeRef): number {
+  return Math.imul(parent + 1, 0x9e3779b1) ^ seed;
+}
+
+function mixed(fnv: number): number {
+  let hash = Math.imul(fnv ^ (fnv >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return hash ^ (hash >>> 16);
 }

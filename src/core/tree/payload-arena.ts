@@ -111,10 +111,12 @@ export class PayloadArena {
     return new Uint8Array(slab.buffer, (ref & SLOT_MASK) * slab.slotBytes, length);
   }
 
-  /** Fills the payload with `length` bytes from offset `from` of `source`. */
-  copyIn(ref: PayloadRef, length: number, source: DataView, from: number): void {
+  /** Like {@link store}, for `length` bytes from offset `from` of `source`. */
+  storeRange(source: DataView, from: number, length: number): PayloadRef {
+    const ref = this.allocate(length);
     if (ref < 0) this.#large[~ref]!.set(bytesAt(source, from, length));
     else copyBytes(source, from, this.#slabs[ref >> SLOT_BITS]!.view, this.offsetOf(ref), length);
+    return ref;
   }
 
   /** Copies the payload, which has `length` bytes, to offset `to` of `target`. */

@@ -8,8 +8,6 @@ import type { TreeChanges, TreeParts } from "./tree-changes.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
 const SLASH = 0x2f;
-/** This much input is turned into one string, because a string for each name would cost more. */
-const TEXT_BYTES = 4096;
 /** Longer paths and data are left to the decoder, which knows the limits. */
 const FIELD_BYTES_MAX = 1024 * 1024;
 const NO_BYTES = Buffer.alloc(0);
@@ -27,9 +25,6 @@ export class SiblingLoader {
   readonly #stat = new RowStat();
   #bytes: Buffer = NO_BYTES;
   #view: DataView = new DataView(NO_BYTES.buffer);
-  /** The input from `#textAt` on, with one character for each byte. */
-  #text = "";
-  #textAt = 0;
   #knownAclId = OPEN_ACL_ID;
 
   constructor(parts: TreeParts, changes: TreeChanges) {
@@ -62,8 +57,6 @@ export class SiblingLoader {
   #open(bytes: Buffer): void {
     if (bytes !== this.#bytes) this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#bytes = bytes;
-    this.#text = "";
-    this.#textAt = 0;
     this.#knownAclId = OPEN_ACL_ID;
   }
 
@@ -102,7 +95,7 @@ export class SiblingLoader {
     this.#knownAclId = aclId;
     const pathBytes = view.getInt32(at);
     const pathEnd = at + 4 + pathBytes;
-    const row = this.#addRow(parent, at + 4 + parentBytes + 1, pathEnd);
+    const row = store.tryAddChild(parent, view, at + 4 + parentBytes + 1, pathEnd);
     if (row === NO_NODE) return NO_NODE;
     store.rows.setInt(row, IntField.aclSlot, acls.acquireById(aclId));
     store.setStat(row, stat);
@@ -110,19 +103,6 @@ export class SiblingLoader {
     owners.add(row, stat.ownerHi, stat.ownerLo);
     this.#changes.addPathChars(pathBytes);
     return row;
-  }
-
-  /** Adds a child with the name at `nameAt … nameEnd`, or returns NO_NODE if it exists. */
-  #addRow(parent: NodeRef, nameAt: number, nameEnd: number): NodeRef {
-    const { store } = this.#parts;
-    if (nameEnd > this.#textAt + this.#text.length) {
-      this.#text = this.#bytes.toString("latin1", nameAt, nameEnd + TEXT_BYTES);
-      this.#textAt = nameAt;
-    }
-    const start = nameAt - this.#textAt;
-    const end = nameEnd - this.#textAt;
-    if (store.child(parent, this.#text, start, end) !== NO_NODE) return NO_NODE;
-    return store.addChild(parent, this.#text, start, end);
   }
 
   #digest(row: NodeRef, at: number, end: number, parentBytes: number, parentCrc: number): void {

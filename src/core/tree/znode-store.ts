@@ -112,6 +112,21 @@ export class ZnodeStore {
     return row;
   }
 
+  /**
+   * Like {@link addChild}, for a name of one or more ASCII bytes. It compares no names: if the child might exist, it
+   * adds nothing and returns NO_NODE.
+   */
+  tryAddChild(parent: NodeRef, source: DataView, start: number, end: number): NodeRef {
+    const hash = this.#index.hashOfAscii(parent, source, start, end);
+    if (this.#index.hasHash(hash)) return NO_NODE;
+    const row = this.rows.allocate();
+    this.rows.setFixed(row, IntField.nameRef, this.arena.storeRange(source, start, end - start));
+    this.rows.setInt(row, IntField.nameLength, end - start);
+    this.#link(parent, row);
+    this.#index.insertHashed(row, hash);
+    return row;
+  }
+
   /** Removes a childless znode, whose name is `path[start … end)`, and frees its memory. */
   removeLeaf(row: NodeRef, path: string, start: number, end: number): void {
     const { rows } = this;
@@ -145,9 +160,7 @@ export class ZnodeStore {
   loadData(row: NodeRef, source: DataView, from: number, length: number): void {
     this.rows.setInt(row, IntField.dataLength, length);
     if (length <= 0) return;
-    const ref = this.arena.allocate(length);
-    this.arena.copyIn(ref, length, source, from);
-    this.rows.setFixed(row, IntField.dataRef, ref);
+    this.rows.setFixed(row, IntField.dataRef, this.arena.storeRange(source, from, length));
     this.dataBytes += length;
   }
 
