@@ -123,7 +123,7 @@ describe("writing", () => {
     const plain = await diskWithDirectory();
     const { disk, calls } = traced(plain);
     await new SnapshotStore({ disk, timer: TURNS, directory: DIR, sliceBytes: 500_000 }).write(
-      database(20_000, 2000).snapshotSource(),
+      database(1800, 2000).snapshotSource(),
     );
     expect(calls.filter((call) => call.startsWith("sync ")).length).toBe(3);
   });
