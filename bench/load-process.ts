@@ -4,49 +4,82 @@ import type {
   FailoverJob,
   FailoverResult,
   JobResult,
+  Load,
   LoadJob,
   LoadReply,
   LoadResult,
-  MeasuringJob,
 } from "./load/jobs.ts";
+import { bundled } from "./places.ts";
 
-/**
- * The load generator: a process of its own, held on the last processor when there are several and `taskset` is there.
- */
-export class LoadProcess {
+/** How long a load runs before it is measured, so that it is even. */
+const RUN_IN_MS = 200;
+
+/** The servers that a load goes to. */
+export interface Target {
+  readonly ports: readonly number[];
+  readonly pids: readonly number[];
+}
+
+/** Resolves with the next message of a child process, or rejects if the process ends first. */
+function nextMessage<T>(child: ChildProcess): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onExit = (code: number | null): void => reject(new Error(`a measuring process ended with ${code}`));
+    child.once("exit", onExit);
+    child.once("message", (message) => {
+      child.off("exit", onExit);
+      resolve(message as T);
+    });
+  });
+}
+
+/** The load generator: a process of its own, which ends when its parent does. */
+export class LoadProcess implements Disposable {
   readonly #child: ChildProcess;
 
-  constructor(program: string, isPinned: boolean) {
-    const node = [process.execPath, "--max-semi-space-size=64", program];
+  /** @param isPinned whether to hold it on the last processor */
+  constructor(isPinned: boolean) {
+    const node = [process.execPath, "--max-semi-space-size=64", bundled("load")];
     const command = isPinned ? ["taskset", "-c", String(availableParallelism() - 1), ...node] : node;
     this.#child = spawn(command[0]!, command.slice(1), { stdio: ["ignore", "inherit", "inherit", "ipc"] });
-    process.once("exit", () => this.#child.kill("SIGKILL"));
   }
 
   /** Runs one job; jobs must not overlap. */
-  run(job: LoadJob): Promise<JobResult> {
-    return new Promise((resolve, reject) => {
-      const onExit = (): void => reject(new Error("the load generator ended"));
-      this.#child.once("exit", onExit);
-      this.#child.once("message", (reply: LoadReply) => {
-        this.#child.off("exit", onExit);
-        if (reply.ok) resolve(reply.result);
-        else reject(new Error(reply.error));
-      });
-      this.#child.send(job);
-    });
+  async run(job: LoadJob): Promise<JobResult> {
+    this.#child.send(job);
+    const reply = await nextMessage<LoadReply>(this.#child);
+    if (!reply.ok) throw new Error(reply.error);
+    return reply.result;
   }
 
-  /** As {@link run}, for jobs that measure an interval. */
-  async measure(job: MeasuringJob): Promise<LoadResult> {
-    return (await this.run(job)) as LoadResult;
+  /** Measures a load for a fixed time. */
+  async measure(
+    { ports, pids }: Target,
+    load: Load,
+    measureMs: number,
+    warmupMs = RUN_IN_MS,
+  ): Promise<LoadResult> {
+    return (await this.run({ ...load, ports, serverPids: pids, warmupMs, measureMs })) as LoadResult;
+  }
+
+  /** Measures a load for as long as `work` takes. */
+  async measureDuring(
+    { ports, pids }: Target,
+    load: Load & { kind: "throughput" },
+    work: () => Promise<void>,
+  ): Promise<LoadResult> {
+    await this.run({
+      kind: "begin",
+      job: { ...load, ports, serverPids: pids, warmupMs: RUN_IN_MS, measureMs: 0 },
+    });
+    await work();
+    return (await this.run({ kind: "end" })) as LoadResult;
   }
 
   async failover(job: FailoverJob): Promise<FailoverResult> {
     return (await this.run(job)) as FailoverResult;
   }
 
-  stop(): void {
-    this.#child.disconnect();
+  [Symbol.dispose](): void {
+    this.#child.kill("SIGKILL");
   }
 }

@@ -1,31 +1,81 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { REPOSITORY, runBench, say, start } from "./bench-run.ts";
-import { ensureApache } from "./machine.ts";
+// The entry point of `npm run bench`. scripts/bench.mjs bundles it and runs it in the repository's root.
+import { describeMachine } from "./machine.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
-import { runWorkload } from "./run-workloads.ts";
-import { prepareSides } from "./sides.ts";
-import { WORKLOADS } from "./workloads.ts";
+import { REPOSITORY } from "./places.ts";
+import { metricReports, renderTable, type WorkloadReport } from "./report.ts";
+import { writeResults } from "./results.ts";
+import { describeRival } from "./servers/sides.ts";
+import { Stage } from "./stage.ts";
+import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
+import { writePage } from "./stored/page.ts";
+import { readStored, store } from "./stored/stored-results.ts";
+import { SUITES } from "./suites/index.ts";
 
-/** Entry point of `npm run bench`; scripts/bench.mjs bundles it and runs it in the repository's root. */
-
-function checkSubjects({ subjects }: BenchOptions): void {
-  if (subjects.includes("apache")) ensureApache(say);
-  const program = join(REPOSITORY, "dist/bin/zk-server.js");
-  if (subjects.includes("menagerie") && !existsSync(program)) {
-    throw new Error(`${program} is not there; run: npm run build`);
-  }
+function fail(message: string): void {
+  console.error(`bench: ${message}`);
+  process.exitCode = 1;
 }
 
-start("bench", async () => {
+async function measure(stage: Stage, name: string): Promise<WorkloadReport> {
+  const workload = SUITES[stage.options.suite].find((each) => each.name === name)!;
+  const startedAt = performance.now();
+  console.error(`${name}: ${workload.title}`);
+  // A profile covers a whole process, so each workload needs new servers for it.
+  await stage.enter(stage.options.cpuProfile === undefined ? workload.scene : undefined);
+  const { metrics, figures, ...rest } = await workload.run(stage);
+  console.error(`  took ${Math.round((performance.now() - startedAt) / 1000)} s`);
+  return { name, title: workload.title, ...rest, metrics: metricReports(metrics, figures) };
+}
+
+async function compare(options: BenchOptions): Promise<void> {
+  const machine = { ...describeMachine(), ...describeRival(options) };
+  const workloads: WorkloadReport[] = [];
+  await using stage = new Stage(options);
+  for (const name of options.workloads) {
+    try {
+      const report = await measure(stage, name);
+      workloads.push(report);
+      if (!options.store) continue;
+      store(REPOSITORY, { suite: options.suite, sizes: options.givenSizes, machine, ...report });
+      writePage(REPOSITORY);
+    } catch (error) {
+      // A run is long, so one failure does not cost the other workloads. They get new servers.
+      fail(`${name} failed: ${(error as Error).message}`);
+      await stage.enter(undefined);
+    }
+  }
+  const report = { at: new Date().toISOString(), machine, options: { ...options }, workloads };
+  const table = renderTable(report);
+  console.log(`\n${table}\nwritten to ${writeResults(REPOSITORY, report, table)}`);
+}
+
+async function check(options: BenchOptions): Promise<void> {
+  const results = resultsToCheck(readStored(REPOSITORY), options);
+  const { givenSizes, directory } = options;
+  const losses: string[] = [];
+  await using stage = new Stage(options);
+  for (const stored of results) {
+    stage.options = {
+      ...parseOptions([stored.suite]),
+      ...stored.sizes,
+      ...givenSizes,
+      directory,
+      ceiling: false,
+    };
+    losses.push(...(await confirmedLosses(stored, () => measure(stage, stored.name))));
+  }
+  for (const loss of losses) fail(loss);
+  if (losses.length === 0)
+    console.log(`No ratio has lost more than 15 %. Workloads checked: ${results.length}.`);
+}
+
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
+try {
   const options = parseOptions(process.argv.slice(2));
-  checkSubjects(options);
-  const sides = await prepareSides(options, REPOSITORY);
-  const baseline = sides.apache?.program?.join(" ");
-  await runBench(
-    options,
-    WORKLOADS,
-    (stage, workload) => runWorkload({ ...stage, options, repository: REPOSITORY, sides }, workload),
-    baseline === undefined ? {} : { baseline },
-  );
-});
+  if (options.render) writePage(REPOSITORY);
+  else await (options.check ? check(options) : compare(options));
+} catch (error) {
+  fail((error as Error).message);
+}
+// Exiting also kills any server that a failed workload has left behind.
+process.exit();

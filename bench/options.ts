@@ -1,36 +1,53 @@
-import { Command, InvalidArgumentError } from "commander";
-import { WORKLOADS } from "./workloads.ts";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { SUITE_NAMES, SUITES, type SuiteName } from "./suites/index.ts";
 
 export type SubjectName = "apache" | "menagerie";
 
-/** How it is measured, whatever it is. */
-export interface MeasureOptions {
-  /** Measured seconds of one round of one workload. */
-  readonly seconds: number;
-  /** Seconds of the same load before the first round of a workload on each side: compilers need them. */
-  readonly warmup: number;
-  readonly rounds: number;
-  readonly subjects: readonly SubjectName[];
-  /** Where servers keep their data while they are measured; must be on the disk that is meant. */
-  readonly directory: string | undefined;
-  /** Directory for CPU profiles of our servers, or undefined. */
-  readonly cpuProfile: string | undefined;
-}
+/** The options that a figure depends on, with their defaults. They are stored with each result. */
+const SIZES = {
+  seconds: [5, "measured seconds per round"],
+  warmup: [5, "seconds of load before the first round; repeated while a JVM is compiling"],
+  rounds: [5, "rounds per workload, sides in turn"],
+  znodes: [1_000_000, "znodes of the big tree"],
+  sessions: [10_000, "sessions that idle or reconnect"],
+  points: [5, "growth: measure only the first n points of each axis"],
+  kills: [7, "ensemble: leaders killed on each side"],
+  clients: [5000, "tls: clients that connect at once in the storm"],
+  tick: [2000, "tickTime in ms"],
+  failoverTick: [500, "ensemble: tickTime of the failover workload in ms"],
+} as const;
 
-export interface BenchOptions extends MeasureOptions {
+export type Sizes = { readonly [Name in keyof typeof SIZES]: number };
+const SIZE_NAMES = Object.keys(SIZES) as (keyof Sizes)[];
+
+const QUICK = { seconds: 1, warmup: 1, rounds: 1, znodes: 100_000, sessions: 1000, points: 2, kills: 1 };
+const CLIENT_SIZES: Partial<Sizes> = { seconds: 0.5, warmup: 1, rounds: 9 };
+
+/** The command line. `--help` explains each option. */
+export interface BenchOptions extends Sizes {
+  readonly suite: SuiteName;
   /** Names of workloads, in the order of the table. */
   readonly workloads: readonly string[];
-  /** Znodes of the memory and restart workloads. */
-  readonly znodes: number;
-  /** A built checkout of Menagerie to compare with, in place of Apache. */
+  /** Whether the command line names a suite or a workload. */
+  readonly isSelection: boolean;
+  /** The sizes that the command line sets. */
+  readonly givenSizes: Partial<Sizes>;
+  readonly subjects: readonly SubjectName[];
+  readonly apache: "3.8" | "3.9";
+  readonly directory: string | undefined;
+  readonly cpuProfile: string | undefined;
   readonly baseline: string | undefined;
-  /** Compare a server with all metrics and the exporter with one that counts nothing. */
   readonly measuresMetrics: boolean;
+  readonly ceiling: boolean;
+  readonly store: boolean;
+  readonly check: boolean;
+  readonly render: boolean;
 }
 
-const QUICK = { seconds: 1, warmup: 1, rounds: 1, znodes: 100_000 };
+/** Returns the flag that sets a size, such as `--failover-tick`. */
+export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
-export function positive(isInteger: boolean): (text: string) => number {
+function positive(isInteger: boolean): (text: string) => number {
   return (text) => {
     const value = Number(text);
     const isGood = Number.isFinite(value) && value > 0 && (!isInteger || Number.isInteger(value));
@@ -39,78 +56,102 @@ export function positive(isInteger: boolean): (text: string) => number {
   };
 }
 
-function subjectsOf(text: string): readonly SubjectName[] {
-  if (text === "both") return ["apache", "menagerie"];
-  if (text === "apache" || text === "menagerie") return [text];
-  throw new InvalidArgumentError("must be apache, menagerie or both");
-}
-
-function workloadName(text: string, before: readonly string[] = []): readonly string[] {
-  const chosen = WORKLOADS.filter(({ name, group }) => name === text || group === text).map(
-    ({ name }) => name,
-  );
-  if (chosen.length === 0) {
-    const names = [...new Set(WORKLOADS.flatMap(({ name, group }) => [group, name]))].join(", ");
-    throw new InvalidArgumentError(`no such workload; there are ${names}`);
+function commandOf(suite: SuiteName): Command {
+  const notComparable = ["baseline", "metrics", "cpuProf", "quick"];
+  const list = SUITES[suite].map(({ name, title }) => `  ${name.padEnd(20)}${title}`).join("\n");
+  const command = new Command("npm run bench --")
+    .usage(`[${SUITE_NAMES.join("|")}] [workload...] [options]`)
+    .description("Compares Menagerie with Apache ZooKeeper, side by side on the same workloads.")
+    .argument("[workload...]", "names or groups; default all of the suite")
+    .addHelpText("after", `\nWorkloads of the suite ${suite}:\n${list}`);
+  for (const name of SIZE_NAMES) {
+    const [usual, help] = SIZES[name];
+    const parse = positive(name !== "seconds" && name !== "warmup");
+    command.option(`${flagOf(name)} <n>`, help, parse, (suite === "client" && CLIENT_SIZES[name]) || usual);
   }
-  return [...before, ...chosen];
-}
-
-/** Makes the command know the options of {@link measureOptionsOf}. */
-export function addMeasureOptions(command: Command): Command {
   return command
-    .option("--seconds <n>", "measured seconds per round", positive(false), 5)
-    .option("--warmup <n>", "seconds of load before the first round of each side", positive(false), 5)
-    .option("--rounds <n>", "rounds per workload, sides in turn", positive(true), 5)
-    .option("--subject <name>", "apache, menagerie or both", subjectsOf, subjectsOf("both"))
-    .option("--dir <path>", "where the servers' data lies while they run; default .cache/bench")
-    .option("--cpu-prof <dir>", "write CPU profiles of our servers into this directory");
+    .option("--quick", "one short round of everything, at small sizes")
+    .addOption(
+      new Option("--subject <name>", "which servers")
+        .choices(["apache", "menagerie", "both"])
+        .default("both"),
+    )
+    .addOption(
+      new Option("--apache <line>", "3.8 from Debian or 3.9 from Maven")
+        .choices(["3.8", "3.9"])
+        .default("3.9"),
+    )
+    .option("--baseline <checkout>", "compare with another built checkout of Menagerie instead of Apache")
+    .option("--metrics", "measure what all metrics and the Prometheus exporter cost", false)
+    .option("--no-ceiling", "do not measure the bare server and the disk")
+    .option("--no-build", "measure dist/ as it is")
+    .option("--dir <path>", "where the servers keep their data; default .cache/bench")
+    .option("--cpu-prof <dir>", "write CPU profiles of our servers and our client into this directory")
+    .addOption(
+      new Option("--store", "store each result and update docs/performance.md").conflicts(notComparable),
+    )
+    .addOption(
+      new Option("--check", "fail if a stored ratio has lost more than 15 %").conflicts([
+        ...notComparable,
+        "store",
+      ]),
+    )
+    .option("--render", "only update docs/performance.md from the stored results");
 }
 
-/** Of a command line that has been parsed. */
-export function measureOptionsOf(command: Command): MeasureOptions {
-  const given = command.opts<{
-    seconds: number;
-    warmup: number;
-    rounds: number;
-    subject: readonly SubjectName[];
-    dir?: string;
-    cpuProf?: string;
-  }>();
-  const { seconds, warmup, rounds, subject, dir, cpuProf } = given;
-  return { seconds, warmup, rounds, subjects: subject, directory: dir, cpuProfile: cpuProf };
+function select(command: Command, suite: SuiteName): string[] {
+  const all = SUITES[suite];
+  const named = (text: string) =>
+    all.filter(
+      ({ name, group, title }) =>
+        name === text || group === text || (suite === "client" && title.includes(text)),
+    );
+  const unknown = command.args.find((text) => named(text).length === 0);
+  if (unknown !== undefined)
+    command.error(`no workload "${unknown}"; there are ${all.map(({ name }) => name).join(", ")}`);
+  const chosen = command.args.length === 0 ? all : command.args.flatMap(named);
+  return all.filter((workload) => chosen.includes(workload)).map(({ name }) => name);
+}
+
+/** `client 0.5 9` is short for `client --seconds 0.5 --rounds 9`. */
+function withClientFlags(args: readonly string[]): string[] {
+  const rest = [...args];
+  const flags = ["--seconds", "--rounds"].flatMap((flag) =>
+    /^[\d.]+$/.test(rest[0] ?? "") ? [flag, rest.shift()!] : [],
+  );
+  return [...flags, ...rest];
 }
 
 /** Reads the command line (without node and script). Exits with a message when it is wrong or asks for help. */
 export function parseOptions(args: readonly string[]): BenchOptions {
-  const command = new Command("npm run bench --")
-    .description("Compares this server with Apache ZooKeeper 3.8, side by side on the same workloads.")
-    .argument("[workload...]", "which to run; default all", workloadName)
-    .option("--znodes <n>", "znodes of the memory and restart workloads", positive(true), 1_000_000)
-    .option("--quick", "one short round of everything, with 100,000 znodes", false)
-    .option("--baseline <checkout>", "compare with another built checkout of Menagerie instead of Apache")
-    .option("--metrics", "measure what all metrics and the Prometheus exporter cost", false)
-    .addHelpText(
-      "after",
-      `\nWorkloads:\n${WORKLOADS.map((w) => `  ${w.name.padEnd(20)}${w.title}`).join("\n")}`,
-    );
-  addMeasureOptions(command).parse([...args], { from: "user" });
-  const given = command.opts<{ znodes: number; quick: boolean; baseline?: string; metrics: boolean }>();
-  const named = command.processedArgs[0] as readonly string[] | undefined;
-  const wanted = new Set(named === undefined || named.length === 0 ? WORKLOADS.map((w) => w.name) : named);
-  const measure = { ...measureOptionsOf(command), znodes: given.znodes };
+  const namedSuite = SUITE_NAMES.find((name) => name === args[0]);
+  const suite = namedSuite ?? "standalone";
+  const rest = args.slice(namedSuite === undefined ? 0 : 1);
+  const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
+  const given = command.opts();
+  if ((given.store || given.check) && (given.subject !== "both" || given.apache !== "3.9")) {
+    command.error("stored results are ratios to Apache 3.9; leave out --subject and --apache");
+  }
+  const pick = (names: readonly string[]) =>
+    Object.fromEntries(names.map((name) => [name, given[name]])) as Sizes;
+  const givenSizes = pick(SIZE_NAMES.filter((name) => command.getOptionValueSource(name) === "cli"));
   return {
-    workloads: WORKLOADS.filter(({ name }) => wanted.has(name)).map(({ name }) => name),
-    ...measure,
+    ...pick(SIZE_NAMES),
+    ...(given.quick ? QUICK : {}),
+    ...givenSizes,
+    givenSizes,
+    suite,
+    workloads: select(command, suite),
+    isSelection: namedSuite !== undefined || command.args.length > 0,
+    subjects: given.subject === "both" ? ["apache", "menagerie"] : [given.subject],
+    apache: given.apache,
+    directory: given.dir,
+    cpuProfile: given.cpuProf,
     baseline: given.baseline,
     measuresMetrics: given.metrics,
-    ...(given.quick ? quickSizes(command, measure) : {}),
+    ceiling: given.ceiling,
+    store: given.store === true,
+    check: given.check === true,
+    render: given.render === true,
   };
-}
-
-/** The short sizes, but what was said on the command line wins. */
-function quickSizes(command: Command, given: typeof QUICK): typeof QUICK {
-  const pick = (name: keyof typeof QUICK): number =>
-    command.getOptionValueSource(name) === "cli" ? given[name] : QUICK[name];
-  return { seconds: pick("seconds"), warmup: pick("warmup"), rounds: pick("rounds"), znodes: pick("znodes") };
 }

@@ -1,19 +1,30 @@
-import type { SubjectName } from "./options.ts";
-import { median, pairRatios, type Spread, spread } from "./statistics.ts";
+import { median, pairRatios, spread } from "./statistics.ts";
 import type { Metric } from "./workloads.ts";
 
-export interface MetricReport extends Metric {
-  readonly apache?: readonly number[];
-  readonly menagerie?: readonly number[];
-  /** Round by round, how many times better we are. */
+/** What we are compared with: Apache's server or its Java client, and the two npm clients. */
+const RIVALS = ["apache", "native", "javascript"] as const;
+/** What we cannot be faster than: the bare server, and the disk alone. */
+const CEILINGS = ["ceiling", "disk"] as const;
+const COLUMNS = [...RIVALS, "menagerie", ...CEILINGS] as const;
+export type Column = (typeof COLUMNS)[number];
+
+/** The figures of one metric, for each side that was measured and each round. */
+export interface MetricReport extends Metric, Partial<Record<Column, readonly number[]>> {
+  /** Round by round, how many times better we are than the best rival. */
   readonly ratios?: readonly number[];
   readonly ratio?: number;
 }
 
-export interface WorkloadReport {
+export interface WorkloadReport extends Caveats {
   readonly name: string;
   readonly title: string;
   readonly metrics: readonly MetricReport[];
+}
+
+/** Reasons to doubt a measurement. */
+export interface Caveats {
+  /** Whether a JVM was still compiling when its warm-up reached the time limit. */
+  readonly isCold?: boolean;
   /**
    * Highest share of the load generator's processor that it used in a round; near 1 it was the limit, not the server.
    */
@@ -29,29 +40,51 @@ export interface BenchReport {
   readonly workloads: readonly WorkloadReport[];
 }
 
-export type Figures = Partial<Record<SubjectName, readonly (readonly number[])[]>>;
+/** Figures per side, per round, per metric. One that a side does not have is missing or NaN. */
+export type Figures = Partial<Record<Column, readonly (readonly number[])[]>>;
 
-/** @param figures per server, per round, per metric */
+/** Sorts the figures by metric and computes the ratios. */
 export function metricReports(metrics: readonly Metric[], figures: Figures): MetricReport[] {
   return metrics.map((metric, i) => {
-    const apache = figures.apache?.map((round) => round[i]!);
-    const menagerie = figures.menagerie?.map((round) => round[i]!);
-    const sides = { ...(apache && { apache }), ...(menagerie && { menagerie }) };
-    if (apache === undefined || menagerie === undefined) return { ...metric, ...sides };
-    const ratios = pairRatios(menagerie, apache, metric.better);
-    return { ...metric, ...sides, ratios, ratio: median(ratios) };
+    const report: MetricReport = { ...metric };
+    for (const column of COLUMNS) {
+      const values = figures[column]?.map((round) => round[i]!);
+      if (values?.every(Number.isFinite)) report[column] = values;
+    }
+    const ours = report.menagerie;
+    const [ratios] = RIVALS.flatMap((name) =>
+      ours && report[name] ? [pairRatios(ours, report[name], metric.better)] : [],
+    ).sort((a, b) => median(a) - median(b));
+    return ratios === undefined ? report : { ...report, ratios, ratio: median(ratios) };
   });
 }
 
-function number(value: number): string {
-  if (value >= 1000) return Math.round(value).toLocaleString("en-US");
+/** Writes a count with separators for thousands. */
+export const counted = (count: number): string => count.toLocaleString("en-US");
+
+/** Returns a metric's name with its unit and, on a curve, its place. */
+export const labelOf = ({ name, unit, at }: Metric): string =>
+  `${name} ${unit}${at === undefined ? "" : ` at ${counted(at)}`}`;
+
+/** Returns how much of a ceiling we reach, such as "83 %". */
+export function ceilingShare(metric: MetricReport, column: (typeof CEILINGS)[number]): string {
+  return `${Math.round(100 * median(pairRatios(metric.menagerie!, metric[column]!, metric.better)))} %`;
+}
+
+/** Rounds a figure for a table. */
+export function figureText(value: number): string {
+  if (value < 0.1) return value.toFixed(3);
+  if (value >= 1000) return counted(Math.round(value));
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
-function cell(values: readonly number[] | undefined): string {
+/** Writes the median of the rounds, followed by the lowest and the highest. */
+export function cell(values: readonly number[] | undefined, middle = median(values ?? [])): string {
   if (values === undefined) return "-";
-  const { min, median: middle, max }: Spread = spread(values);
-  return values.length === 1 ? number(middle) : `${number(middle)} (${number(min)} … ${number(max)})`;
+  const { min, max } = spread(values);
+  return values.length === 1
+    ? figureText(middle)
+    : `${figureText(middle)} (${figureText(min)} … ${figureText(max)})`;
 }
 
 function ratioCell(report: MetricReport): string {
@@ -61,13 +94,26 @@ function ratioCell(report: MetricReport): string {
   return `${report.ratio.toFixed(2)}${range}`;
 }
 
-function notes(workload: WorkloadReport): string {
+/** Returns the reasons to doubt a measurement in words, or "" if there are none. */
+export function notesOf(workload: Caveats): string {
   const found: string[] = [];
   if ((workload.loadCpuShare ?? 0) > 0.95) found.push("load generator at its limit");
   if ((workload.otherCpuShare ?? 0) > 0.05) {
     found.push(`noisy: other programs used ${Math.round(workload.otherCpuShare! * 100)} % of the machine`);
   }
-  return found.length === 0 ? "" : `  [${found.join("; ")}]`;
+  if (workload.isCold) found.push("a JVM was still compiling");
+  return found.join("; ");
+}
+
+function rowsOf(metric: MetricReport): string[][] {
+  const rows = [[`  ${labelOf(metric)}`, cell(metric.apache), cell(metric.menagerie), ratioCell(metric)]];
+  for (const name of RIVALS.slice(1))
+    if (metric[name]) rows.push([`    ${name}`, cell(metric[name]), "", ""]);
+  for (const name of CEILINGS) {
+    if (metric[name])
+      rows.push([`    ${name}`, "", cell(metric[name]), `we reach ${ceilingShare(metric, name)}`]);
+  }
+  return rows;
 }
 
 const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
@@ -76,11 +122,11 @@ const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
 export function renderTable(report: BenchReport): string {
   const rows: (string[] | string)[] = [];
   for (const workload of report.workloads) {
-    rows.push(`${workload.title}${notes(workload)}`);
-    for (const metric of workload.metrics) {
-      const label = `  ${metric.name} ${metric.unit}`;
-      rows.push([label, cell(metric.apache), cell(metric.menagerie), ratioCell(metric)]);
-    }
+    const notes = notesOf(workload);
+    rows.push(
+      notes === "" ? workload.title : `${workload.title}  [${notes}]`,
+      ...workload.metrics.flatMap(rowsOf),
+    );
   }
   const cells = [HEAD, ...rows.filter((row) => Array.isArray(row))];
   const widths = HEAD.map((_, i) => Math.max(...cells.map((row) => row[i]!.length)));

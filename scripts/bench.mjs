@@ -1,6 +1,4 @@
-// npm run bench: bundles bench/ and runs it. `npm run bench -- --help` lists workloads and options;
-// `-- client` compares our client with those on npm, `-- ensemble` compares three servers with three of Apache,
-// and `-- tls` compares the cost of TLS.
+// npm run bench: bundles bench/ and runs it. `npm run bench -- --help` lists the suites, workloads and options.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -14,9 +12,8 @@ async function bundle() {
     entryPoints: {
       main: "bench/main.ts",
       load: "bench/load/main.ts",
-      client: "bench/client/main.ts",
-      ensemble: "bench/ensemble/main.ts",
-      tls: "bench/tls/main.ts",
+      "bare-server": "bench/ceiling/bare-server.ts",
+      "stall-probe": "bench/servers/stall-probe.ts",
       "metrics-server": "bench/metrics-server.ts",
       measure: "bench/client/measure.ts",
     },
@@ -40,14 +37,10 @@ function run(command, args) {
 }
 
 // Rebuild first, so that the benchmark measures the current sources and not a stale dist/.
-const isApacheAlone = /--subject[= ]apache/.test(process.argv.join(" "));
-const isHelp = /(^| )(--help|-h)( |$)/.test(process.argv.slice(2).join(" "));
-if (!isApacheAlone && !isHelp) {
-  const code = await run(process.execPath, [join(repository, "scripts/build.mjs")]);
+const args = process.argv.slice(2);
+if (!args.some((arg) => ["--help", "-h", "--no-build", "--render"].includes(arg))) {
+  const code = await run(process.execPath, [join(repository, "scripts/build.mjs"), "--no-types"]);
   if (code !== 0) process.exit(code);
 }
 await bundle();
-const [first, ...rest] = process.argv.slice(2);
-const isOther = first === "client" || first === "ensemble" || first === "tls";
-const program = join(outdir, isOther ? `${first}.mjs` : "main.mjs");
-process.exitCode = await run(process.execPath, [program, ...(isOther ? rest : process.argv.slice(2))]);
+process.exitCode = await run(process.execPath, [join(outdir, "main.mjs"), ...args]);

@@ -1,17 +1,20 @@
+import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
-import { connect } from "../../src/client/index.ts";
+import { join } from "node:path";
+import { REPOSITORY } from "../places.ts";
 
-/** The four operations that every library has, as promises. */
+const EPHEMERAL_SEQUENTIAL = 3;
+const NO_DATA = Buffer.alloc(0);
+
+/** The operations that are measured, as promises. */
 export interface Library {
   get(path: string): Promise<unknown>;
   set(path: string, data: Buffer): Promise<unknown>;
   create(path: string, data: Buffer): Promise<unknown>;
   list(path: string): Promise<unknown>;
-  close(): unknown;
+  /** Returns a function that takes the lock at `path` and releases it. */
+  locker(path: string): () => Promise<void>;
 }
-
-export const LIBRARIES = ["menagerie", "node-zookeeper-client", "zookeeper"] as const;
-export type LibraryName = (typeof LIBRARIES)[number];
 
 type Callback = (error: Error | null, value: unknown) => void;
 
@@ -20,14 +23,38 @@ function promised(start: (done: Callback) => void): Promise<unknown> {
   return new Promise((resolve, reject) => start((error, value) => (error ? reject(error) : resolve(value))));
 }
 
+/** The npm clients have no lock. They make only the three calls of the textbook recipe, with no recovery from errors. */
+function textbookLocker(
+  create: (prefix: string) => Promise<unknown>,
+  list: Library["list"],
+  remove: (path: string) => Promise<unknown>,
+): Library["locker"] {
+  return (path) => async () => {
+    const own = (await create(`${path}/_c_${crypto.randomUUID()}-lock-`)) as string;
+    const [first] = ((await list(path)) as string[]).sort();
+    if (own !== `${path}/${first}`) throw new Error(`the lock ${path} is not free`);
+    await remove(own);
+  };
+}
+
+/** Loads the built package, as a user would. */
 async function menagerie(address: string): Promise<Library> {
+  const { connect }: typeof import("../../src/client/index.ts") = await import(
+    join(REPOSITORY, "dist/client.js")
+  );
+  const { Lock }: typeof import("../../src/recipes/index.ts") = await import(
+    join(REPOSITORY, "dist/recipes.js")
+  );
   const zk = await connect(address);
   return {
     get: (path) => zk.get(path),
     set: (path, data) => zk.set(path, data),
     create: (path, data) => zk.create(path, { data }),
     list: (path) => zk.children(path),
-    close: () => zk.close(),
+    locker(path) {
+      const lock = new Lock(zk, path);
+      return async () => (await lock.acquire()).release();
+    },
   };
 }
 
@@ -42,7 +69,11 @@ async function nodeZookeeperClient(address: string, require: NodeJS.Require): Pr
     set: (path, data) => promised((done) => client.setData(path, data, -1, done)),
     create: (path, data) => promised((done) => client.create(path, data, done)),
     list: (path) => promised((done) => client.getChildren(path, done)),
-    close: () => client.close(),
+    locker: textbookLocker(
+      (prefix) => promised((done) => client.create(prefix, NO_DATA, EPHEMERAL_SEQUENTIAL, done)),
+      (path) => promised((done) => client.getChildren(path, done)),
+      (path) => promised((done) => client.remove(path, -1, done)),
+    ),
   };
 }
 
@@ -59,21 +90,19 @@ async function nativeZookeeper(address: string, require: NodeJS.Require): Promis
     set: (path, data) => client.set(path, data, -1),
     create: (path, data) => client.create(path, data, 0),
     list: (path) => client.get_children(path, false),
-    close: () => client.close(),
+    locker: textbookLocker(
+      (prefix) => client.create(prefix, NO_DATA, EPHEMERAL_SEQUENTIAL),
+      (path) => client.get_children(path, false),
+      (path) => client.delete_(path, -1),
+    ),
   };
 }
 
-/** Connects with the named library; the npm ones are found in `npmDirectory`. */
-export function openLibrary(name: LibraryName, address: string, npmDirectory: string): Promise<Library> {
-  const require = createRequire(`${npmDirectory}/`);
-  switch (name) {
-    case "menagerie":
-      return menagerie(address);
-    case "node-zookeeper-client":
-      return nodeZookeeperClient(address, require);
-    case "zookeeper":
-      return nativeZookeeper(address, require);
-    default:
-      throw new Error(`unknown library ${String(name)}`);
-  }
+/** Connects with the library "menagerie", "native" or "javascript". */
+export function openLibrary(name: string, address: string): Promise<Library> {
+  if (name === "menagerie") return menagerie(address);
+  const directory = join(REPOSITORY, ".cache/interop/npm/");
+  if (!existsSync(directory))
+    throw new Error("the npm clients are not there; run: npm run test:interop -- --install-only");
+  return (name === "native" ? nativeZookeeper : nodeZookeeperClient)(address, createRequire(directory));
 }

@@ -1,6 +1,6 @@
-import { ErrorCode } from "../../src/protocol/error-code.ts";
+import type { PrepareJob } from "./jobs.ts";
 import { SetupClient } from "./setup-client.ts";
-import { createTemplate, taggedData } from "./templates.ts";
+import { createTemplate, setTemplate, taggedData } from "./templates.ts";
 
 /** The znodes that throughput jobs read and write: `/bench/d0` …, each with data that begins with its number. */
 export const DATA_NODES = 1000;
@@ -11,23 +11,26 @@ export const WATCHED_PATH = "/bench/watched";
 
 export const dataPath = (index: number): string => `${BENCH_ROOT}/d${index}`;
 
-/** Creates the znodes, or finds them there. */
-export async function prepareTree(port: number): Promise<void> {
-  const client = await SetupClient.connect(port);
+async function createTree(client: SetupClient): Promise<void> {
   const wanted: [string, Buffer][] = [
     [BENCH_ROOT, Buffer.alloc(0)],
     [CHURN_ROOT, Buffer.alloc(0)],
     [WATCHED_PATH, Buffer.alloc(8)],
   ];
   for (let i = 0; i < DATA_NODES; i++) wanted.push([dataPath(i), taggedData(i, DATA_BYTES)]);
-  const replies = await Promise.all(
-    wanted.map(([path, data]) => client.request(createTemplate(path, data).frame)),
+  await Promise.all(
+    wanted.map(([path, data]) => client.demand(createTemplate(path, data).frame, `create ${path}`)),
   );
-  replies.forEach(({ err }, i) => {
-    if (err !== ErrorCode.OK && err !== ErrorCode.NODEEXISTS) {
-      throw new Error(`create ${wanted[i]![0]} was answered with error ${err}`);
-    }
-  });
+}
+
+/** Creates the znodes if they are missing, and sets their data, whose size an earlier workload may have changed. */
+export async function prepareTree({ port, data = {}, passes = 1 }: PrepareJob): Promise<void> {
+  const { nodes = DATA_NODES, bytes = DATA_BYTES } = data;
+  const client = await SetupClient.connect(port);
+  if ((await client.exists(BENCH_ROOT)) === undefined) await createTree(client);
+  const sets = Array.from({ length: nodes }, (_, i) => setTemplate(dataPath(i), i, bytes));
+  for (let pass = 0; pass < passes; pass++)
+    await Promise.all(sets.map(({ frame }) => client.demand(frame, "setData")));
   await client.close();
 }
 
@@ -35,9 +38,9 @@ export async function prepareTree(port: number): Promise<void> {
 export async function sumOfVersions(port: number): Promise<number> {
   const client = await SetupClient.connect(port);
   await client.sync();
-  const nodes = await Promise.all(Array.from({ length: DATA_NODES }, (_, i) => client.getData(dataPath(i))));
+  const nodes = await Promise.all(Array.from({ length: DATA_NODES }, (_, i) => client.exists(dataPath(i))));
   await client.close();
-  return nodes.reduce((sum, { stat }) => sum + stat.version, 0);
+  return nodes.reduce((sum, stat) => sum + stat!.version, 0);
 }
 
 /** Children that were ever created and deleted under the churn znode, and that are left. */

@@ -1,11 +1,8 @@
-import { OpCode } from "../../src/protocol/opcode.ts";
 import { Interval, wait } from "./interval.ts";
 import type { ConnectJob, LoadResult } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
-import { encodeFrame } from "./templates.ts";
+import { CLOSE_SESSION } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
-
-const CLOSE_SESSION = encodeFrame(OpCode.closeSession, () => undefined);
 
 /** Connects, opens a session, closes it, sees the server close the connection; then calls `onEnd`. */
 class OneSession implements FrameSink {

@@ -1,5 +1,5 @@
 import { machineBusySeconds, processCpuSeconds } from "../proc.ts";
-import type { LoadResult } from "./jobs.ts";
+import type { LatencySummary, LoadResult } from "./jobs.ts";
 import type { LatencyHistogram } from "./latency-histogram.ts";
 
 /** A measured interval: remembers clocks at its start and gives the differences at its end. */
@@ -23,14 +23,18 @@ export class Interval {
     const serverCpu = cpuSecondsOf(this.#serverPids) - this.#serverCpu;
     const loadCpu = ownCpuSeconds() - this.#loadCpu;
     const otherCpu = Math.max(0, machineBusySeconds() - this.#machineCpu - serverCpu - loadCpu);
-    const latency = {
-      p50Us: histogram.percentileUs(0.5),
-      p99Us: histogram.percentileUs(0.99),
-      p999Us: histogram.percentileUs(0.999),
-      maxUs: histogram.maxUs,
-    };
-    return { count, seconds, latency, serverCpu, loadCpu, otherCpu };
+    return { count, seconds, latency: latencyOf(histogram), serverCpu, loadCpu, otherCpu };
   }
+}
+
+/** Returns the percentiles that are reported. */
+export function latencyOf(histogram: LatencyHistogram): LatencySummary {
+  return {
+    p50Us: histogram.percentileUs(0.5),
+    p99Us: histogram.percentileUs(0.99),
+    p999Us: histogram.percentileUs(0.999),
+    maxUs: histogram.maxUs,
+  };
 }
 
 function cpuSecondsOf(pids: readonly number[]): number {

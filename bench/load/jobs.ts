@@ -3,63 +3,83 @@
 /** What the connections of a throughput job send, in turn. */
 export type PlanName = "get" | "set" | "mix" | "createDelete" | "multi";
 
-export interface ThroughputJob {
+/** Which znodes a plan works on. */
+export interface DataShape {
+  /** How many data znodes are used. Default: all 1,000. */
+  readonly nodes?: number;
+  /** The size of each. Default: 1 KiB. */
+  readonly bytes?: number;
+  /** If given, the reads of the mix go to the big tree of this size. */
+  readonly treeZnodes?: number;
+}
+
+interface ThroughputLoad {
   readonly kind: "throughput";
   readonly plan: PlanName;
-  /** Client ports: connections are spread over them in turn. */
-  readonly ports: readonly number[];
-  readonly serverPids: readonly number[];
+  readonly data?: DataShape;
   readonly connections: number;
   /** Requests in flight on each connection; with a rate, the most. */
   readonly depth: number;
   /** Requests per second of all connections together; without it, as many as the servers answer. */
   readonly rate?: number | undefined;
-  readonly warmupMs: number;
-  readonly measureMs: number;
+  /** Set for the bare server, which has no znodes whose versions could be checked. */
+  readonly hasNoTree?: boolean;
 }
 
-export interface WatchersJob {
+interface WatchersLoad {
   readonly kind: "watchers";
-  /** Client ports: connections are spread over them in turn. */
-  readonly ports: readonly number[];
-  readonly serverPids: readonly number[];
   /** Connections that each watch the one znode. */
   readonly watchers: number;
-  readonly warmupMs: number;
-  readonly measureMs: number;
+  /** How many further paths each of them watches. Those watches never fire. */
+  readonly otherWatches?: number;
 }
 
-export interface ConnectJob {
+interface ConnectLoad {
   readonly kind: "connect";
+  /** Sessions that are opened and closed at the same time. */
+  readonly concurrency: number;
+}
+
+/** What clients do during a measured interval. */
+export type Load = ThroughputLoad | WatchersLoad | ConnectLoad;
+
+/** Where a load goes, and for how long. */
+interface Placement {
   /** Client ports: connections are spread over them in turn. */
   readonly ports: readonly number[];
   readonly serverPids: readonly number[];
-  /** Sessions that are opened and closed at the same time. */
-  readonly concurrency: number;
   readonly warmupMs: number;
   readonly measureMs: number;
 }
 
-/** Creates the znodes that the other jobs work on. */
+export type ThroughputJob = ThroughputLoad & Placement;
+export type WatchersJob = WatchersLoad & Placement;
+export type ConnectJob = ConnectLoad & Placement;
+
+/** `begin` is answered when the measurement has begun. It goes on until `end`, which is answered with the result. */
+type OpenEndedJob = { readonly kind: "begin"; readonly job: ThroughputJob } | { readonly kind: "end" };
+
+/** Creates the znodes that the other jobs work on if they are missing, and sets their data. */
 export interface PrepareJob {
   readonly kind: "prepare";
   readonly port: number;
+  readonly data?: DataShape;
+  /** How many times each is set. Default: 1. */
+  readonly passes?: number;
 }
 
-/** Creates a tree of `znodes` znodes with `dataBytes` each, a thousand to a directory. */
-export interface PopulateJob {
-  readonly kind: "populate";
+/** Creates the big tree, or checks that it is there by its counts and by every 997th znode. */
+export interface TreeJob {
+  readonly kind: "populate" | "verifyTree";
   readonly port: number;
   readonly znodes: number;
-  readonly dataBytes: number;
 }
 
-/** Checks that the tree of a PopulateJob is there, by its counts and by every 997th znode. */
-export interface VerifyTreeJob {
-  readonly kind: "verifyTree";
-  readonly port: number;
-  readonly znodes: number;
-  readonly dataBytes: number;
+/** Opens idle sessions until the load process has this many. */
+export interface GrowCrowdJob {
+  readonly kind: "growCrowd";
+  readonly ports: readonly number[];
+  readonly sessions: number;
 }
 
 /**
@@ -106,8 +126,10 @@ export type LoadJob =
   | MeasuringJob
   | FailoverJob
   | PrepareJob
-  | PopulateJob
-  | VerifyTreeJob
+  | TreeJob
+  | OpenEndedJob
+  | GrowCrowdJob
+  | { readonly kind: "reconnectCrowd" | "pingCrowd" }
   | SecureJob
   | StormJob;
 

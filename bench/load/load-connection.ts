@@ -103,6 +103,12 @@ export class LoadConnection implements FrameSink {
     this.turnEnd();
   }
 
+  /** Closes the session as well as the connection. */
+  leave(): void {
+    this.#isClosed = true;
+    this.#connection.leave();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#connection.destroy();

@@ -1,19 +1,37 @@
 import { prepareTree } from "./bench-tree.ts";
 import { runConnectClose } from "./connect-close.ts";
+import { Crowd } from "./crowd.ts";
 import { runFailover } from "./failover.ts";
 import type { JobResult, LoadJob, LoadReply } from "./jobs.ts";
 import { securePort } from "./load-socket.ts";
 import { populate, verifyTree } from "./populate.ts";
 import { runStorm } from "./storm.ts";
-import { runThroughput } from "./throughput.ts";
+import { beginThroughput, runThroughput } from "./throughput.ts";
 import { runWatchers } from "./watchers.ts";
 
 /** The load process: takes one job at a time from its parent and answers each with one message. */
+
+const crowd = new Crowd();
+let endThroughput: (() => Promise<JobResult>) | undefined;
 
 async function run(job: LoadJob): Promise<JobResult> {
   switch (job.kind) {
     case "throughput":
       return runThroughput(job);
+    case "begin":
+      endThroughput = await beginThroughput(job.job);
+      return undefined;
+    case "end":
+      return endThroughput!();
+    case "growCrowd":
+      await crowd.grow(job);
+      return undefined;
+    case "reconnectCrowd":
+      await crowd.reconnect();
+      return undefined;
+    case "pingCrowd":
+      await crowd.pingAll();
+      return undefined;
     case "watchers":
       return runWatchers(job);
     case "connect":
@@ -26,7 +44,7 @@ async function run(job: LoadJob): Promise<JobResult> {
       securePort(job);
       return undefined;
     case "prepare":
-      await prepareTree(job.port);
+      await prepareTree(job);
       return undefined;
     case "populate":
       await populate(job);

@@ -1,6 +1,7 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { CHURN_ROOT, DATA_BYTES, DATA_NODES, dataPath } from "./bench-tree.ts";
-import type { PlanName } from "./jobs.ts";
+import type { DataShape, PlanName } from "./jobs.ts";
+import { leavesOf, TREE_DATA_BYTES, treePath } from "./populate.ts";
 import {
   createTemplate,
   deleteTemplate,
@@ -10,11 +11,13 @@ import {
   setTemplate,
 } from "./templates.ts";
 
-const MULTI_OPS = 10;
+export const MULTI_OPS = 10;
 const MULTI_DATA_BYTES = 100;
 const CHURN_NAMES = 1000;
 const CHURN_DATA_BYTES = 100;
 const SETS_IN_A_HUNDRED = 10;
+/** On the big tree a plan is this many times longer, so that the znodes it reads do not fit into a CPU cache. */
+const TREE_REPEATS = 10;
 
 /** Znode numbers in an order of their own for each connection, so that connections do not walk in step. */
 function shuffledNodes(connection: number): number[] {
@@ -27,20 +30,41 @@ function shuffledNodes(connection: number): number[] {
   return order;
 }
 
-const get = (node: number) => getTemplate(dataPath(node), node, DATA_BYTES);
-const set = (node: number) => setTemplate(dataPath(node), node, DATA_BYTES);
+const encoded = new Map<string, RequestTemplate[]>();
 
-const PLANS: Record<PlanName, (connection: number) => RequestTemplate[]> = {
-  get: (connection) => shuffledNodes(connection).map(get),
-  set: (connection) => shuffledNodes(connection).map(set),
-  mix(connection) {
-    const rng = createPrng(1000 + connection);
-    const kinds = Array.from({ length: DATA_NODES }, (_, i) => (i % 100 < SETS_IN_A_HUNDRED ? set : get));
-    for (let i = kinds.length - 1; i > 0; i--) {
-      const other = rng.below(i + 1);
-      [kinds[i], kinds[other]] = [kinds[other]!, kinds[i]!];
-    }
-    return shuffledNodes(connection).map((node, i) => kinds[i]!(node));
+/** Encoding a plan again for every round would take longer than a short round. */
+function encodeOnce(key: readonly unknown[], encode: () => RequestTemplate[]): RequestTemplate[] {
+  const text = JSON.stringify(key);
+  if (!encoded.has(text)) encoded.set(text, encode());
+  return encoded.get(text)!;
+}
+
+/** Returns a get or a set of each data znode. All connections share the frames. */
+function visits(
+  template: typeof getTemplate,
+  connection: number,
+  { nodes = DATA_NODES, bytes = DATA_BYTES }: DataShape,
+): RequestTemplate[] {
+  const all = encodeOnce([template.name, nodes, bytes], () =>
+    Array.from({ length: nodes }, (_, node) => template(dataPath(node), node, bytes)),
+  );
+  return shuffledNodes(connection).map((node) => all[node % nodes]!);
+}
+
+function treeReads(connection: number, znodes: number): RequestTemplate[] {
+  const rng = createPrng(connection + 1);
+  const leaves = Array.from({ length: DATA_NODES * TREE_REPEATS }, () => rng.below(leavesOf(znodes)));
+  return leaves.map((leaf) => getTemplate(treePath(leaf), leaf, TREE_DATA_BYTES));
+}
+
+const PLANS: Record<PlanName, (connection: number, data: DataShape) => RequestTemplate[]> = {
+  get: (connection, data) => visits(getTemplate, connection, data),
+  set: (connection, data) => visits(setTemplate, connection, data),
+  mix(connection, data) {
+    const gets = data.treeZnodes ? treeReads(connection, data.treeZnodes) : PLANS.get(connection, data);
+    const sets = PLANS.set(connection, data);
+    const isSet = shuffledNodes(1000 + connection).map((place) => place % 100 < SETS_IN_A_HUNDRED);
+    return gets.map((get, i) => (isSet[i % DATA_NODES] ? sets[i % DATA_NODES]! : get));
   },
   createDelete(connection) {
     const data = Buffer.alloc(CHURN_DATA_BYTES, 0x79);
@@ -56,6 +80,6 @@ const PLANS: Record<PlanName, (connection: number) => RequestTemplate[]> = {
 };
 
 /** The requests of one connection, sent over and over in this order. */
-export function planTemplates(plan: PlanName, connection: number): RequestTemplate[] {
-  return PLANS[plan](connection);
+export function planTemplates(plan: PlanName, connection: number, data: DataShape = {}): RequestTemplate[] {
+  return encodeOnce([plan, connection, data], () => PLANS[plan](connection, data));
 }

@@ -1,14 +1,15 @@
-import type { PopulateJob, VerifyTreeJob } from "./jobs.ts";
+import type { TreeJob } from "./jobs.ts";
 import { SetupClient } from "./setup-client.ts";
 import { createTemplate, taggedData } from "./templates.ts";
 
+export const TREE_DATA_BYTES = 100;
 const TREE_ROOT = "/tree";
 const CHILDREN_PER_DIRECTORY = 1000;
 const CONNECTIONS = 4;
 const IN_FLIGHT = 64;
 
 /** Znode `index` of the tree: `/tree/p0012/n0012345`. */
-function treePath(index: number): string {
+export function treePath(index: number): string {
   return `${directoryPath(Math.floor(index / CHILDREN_PER_DIRECTORY))}/n${String(index).padStart(7, "0")}`;
 }
 
@@ -17,12 +18,26 @@ function directoryPath(directory: number): string {
 }
 
 /** Directories and leaves together are `znodes`, the root of the tree not counted. */
-function leavesOf(znodes: number): number {
+export function leavesOf(znodes: number): number {
   return Math.floor((znodes * CHILDREN_PER_DIRECTORY) / (CHILDREN_PER_DIRECTORY + 1));
 }
 
+/** Yields the znodes of the tree, each parent before its children. */
+export function* treeZnodes(znodes: number): Generator<{ path: string; data: Buffer; children: number }> {
+  const leaves = leavesOf(znodes);
+  yield { path: TREE_ROOT, data: Buffer.alloc(0), children: Math.ceil(leaves / CHILDREN_PER_DIRECTORY) };
+  for (let i = 0; i < leaves; i++) {
+    const data = taggedData(i, TREE_DATA_BYTES);
+    if (i % CHILDREN_PER_DIRECTORY === 0) {
+      const children = Math.min(CHILDREN_PER_DIRECTORY, leaves - i);
+      yield { path: directoryPath(i / CHILDREN_PER_DIRECTORY), data, children };
+    }
+    yield { path: treePath(i), data, children: 0 };
+  }
+}
+
 /** Keeps a fixed number of `work` going until it has been called for every index. */
-async function inParallel(
+export async function inParallel(
   count: number,
   width: number,
   work: (index: number) => Promise<unknown>,
@@ -34,22 +49,24 @@ async function inParallel(
   await Promise.all(Array.from({ length: width }, lane));
 }
 
-export async function populate(job: PopulateJob): Promise<void> {
+export async function populate(job: TreeJob): Promise<void> {
   const clients = await Promise.all(Array.from({ length: CONNECTIONS }, () => SetupClient.connect(job.port)));
   const create = (path: string, data: Buffer, index: number): Promise<unknown> =>
     clients[index % CONNECTIONS]!.demand(createTemplate(path, data).frame, `create ${path}`);
   const leaves = leavesOf(job.znodes);
   const directories = Math.ceil(leaves / CHILDREN_PER_DIRECTORY);
   await create(TREE_ROOT, Buffer.alloc(0), 0);
-  await inParallel(directories, IN_FLIGHT, (i) => create(directoryPath(i), taggedData(i, job.dataBytes), i));
+  await inParallel(directories, IN_FLIGHT, (i) =>
+    create(directoryPath(i), taggedData(i, TREE_DATA_BYTES), i),
+  );
   await inParallel(leaves, CONNECTIONS * IN_FLIGHT, (i) =>
-    create(treePath(i), taggedData(i, job.dataBytes), i),
+    create(treePath(i), taggedData(i, TREE_DATA_BYTES), i),
   );
   await Promise.all(clients.map((client) => client.close()));
 }
 
 /** Throws unless the server holds the tree: its number of znodes, and the data of every 997th. */
-export async function verifyTree(job: VerifyTreeJob): Promise<void> {
+export async function verifyTree(job: TreeJob): Promise<void> {
   const client = await SetupClient.connect(job.port);
   const leaves = leavesOf(job.znodes);
   const expected = leaves + Math.ceil(leaves / CHILDREN_PER_DIRECTORY);
@@ -58,7 +75,7 @@ export async function verifyTree(job: VerifyTreeJob): Promise<void> {
     throw new Error(`the server has ${count} znodes under ${TREE_ROOT}, not ${expected}`);
   for (let i = 0; i < leaves; i += 997) {
     const { data } = await client.getData(treePath(i));
-    if (data === null || !taggedData(i, job.dataBytes).equals(data))
+    if (data === null || !taggedData(i, TREE_DATA_BYTES).equals(data))
       throw new Error(`${treePath(i)} has other data`);
   }
   await client.close();

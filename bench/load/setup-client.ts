@@ -1,13 +1,14 @@
+import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
-import type { Stat } from "../../src/protocol/records/data.ts";
+import { Stat } from "../../src/protocol/records/data.ts";
 import {
   GetAllChildrenNumberRequest,
   GetDataRequest,
   GetDataResponse,
   SyncRequest,
 } from "../../src/protocol/records/proto.ts";
-import { encodeFrame, XID_AT } from "./templates.ts";
+import { encodeFrame, existsFrame, XID_AT } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
 export interface Reply {
@@ -43,7 +44,7 @@ export class SetupClient implements FrameSink {
   /** Sends a frame (its xid is set here) and resolves with the reply, whatever its err. */
   request(frame: Buffer): Promise<Reply> {
     frame.writeInt32BE(++this.#xid, XID_AT);
-    this.#connection.write(Buffer.from(frame));
+    this.#connection.writeSoon(Buffer.from(frame));
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
@@ -57,6 +58,11 @@ export class SetupClient implements FrameSink {
   async getData(path: string): Promise<{ data: Uint8Array | null; stat: Stat }> {
     const frame = encodeFrame(OpCode.getData, (w) => GetDataRequest.write(w, { path, watch: false }));
     return GetDataResponse.decode(await this.demand(frame, `getData ${path}`));
+  }
+
+  async exists(path: string): Promise<Stat | undefined> {
+    const { err, body } = await this.request(existsFrame(path, false));
+    return err === ErrorCode.NONODE ? undefined : Stat.decode(body);
   }
 
   /** What any server has acknowledged is seen by the reads that follow. */

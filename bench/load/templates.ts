@@ -4,15 +4,16 @@ import { OpCode } from "../../src/protocol/opcode.ts";
 import {
   CreateRequest,
   DeleteRequest,
+  ExistsRequest,
   GetDataRequest,
   SetDataRequest,
 } from "../../src/protocol/records/proto.ts";
 
 /** Bytes of a ReplyHeader, of a Stat, of a MultiHeader, of a length. */
-const HEADER = 16;
-const STAT = 68;
-const MULTI_HEADER = 9;
-const LENGTH = 4;
+export const HEADER = 16;
+export const STAT = 68;
+export const MULTI_HEADER = 9;
+export const LENGTH = 4;
 
 /** Offset of the xid in a frame: behind its length. */
 export const XID_AT = 4;
@@ -47,9 +48,15 @@ export function encodeFrame(type: number, writeBody: (writer: JuteWriter) => voi
   return writer.take(0);
 }
 
+export const CLOSE_SESSION = encodeFrame(OpCode.closeSession, () => undefined);
+
+export function existsFrame(path: string, watch: boolean): Buffer {
+  return encodeFrame(OpCode.exists, (w) => ExistsRequest.write(w, { path, watch }));
+}
+
 /** Data of `length` bytes (at least 4) whose first int says which znode it belongs to. */
 export function taggedData(tag: number, length: number): Buffer {
-  const data = Buffer.alloc(length, 0x78);
+  const data = Buffer.allocUnsafe(length).fill(0x78);
   data.writeInt32BE(tag, 0);
   return data;
 }

@@ -1,5 +1,5 @@
 import { churn, sumOfVersions } from "./bench-tree.ts";
-import { Interval, wait } from "./interval.ts";
+import { Interval, latencyOf, wait } from "./interval.ts";
 import type { LoadResult, ThroughputJob } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 import { LoadConnection, type LoadCounters, type Pace } from "./load-connection.ts";
@@ -34,8 +34,11 @@ class Gathering {
 }
 
 /** Runs a plan on all connections, measures the middle, and looks afterwards whether the server really did the work. */
-export async function runThroughput(job: ThroughputJob): Promise<LoadResult> {
-  const before = await stateOf(job);
+export async function runThroughput(
+  job: ThroughputJob,
+  measured = (): Promise<void> => wait(job.measureMs),
+): Promise<LoadResult> {
+  const before = job.hasNoTree ? undefined : await stateOf(job);
   const counters: LoadCounters = { replies: 0, sets: 0, histogram: undefined };
   const opened = new Gathering(job.connections);
   const drained = new Gathering(job.connections);
@@ -47,7 +50,7 @@ export async function runThroughput(job: ThroughputJob): Promise<LoadResult> {
   };
   const connections: LoadConnection[] = [];
   for (let i = 0; i < job.connections; i++) {
-    const templates = planTemplates(job.plan, i);
+    const templates = planTemplates(job.plan, i, job.data);
     const unit = job.plan === "createDelete" ? 2 : 1;
     const port = job.ports[i % job.ports.length]!;
     connections.push(
@@ -66,14 +69,19 @@ export async function runThroughput(job: ThroughputJob): Promise<LoadResult> {
       }, PACER_MS);
     }
     await orFailure(wait(job.warmupMs));
-    const result = await orFailure(measure(job, counters));
+    const histogram = new LatencyHistogram();
+    const interval = new Interval(job.serverPids);
+    counters.histogram = histogram;
+    await orFailure(measured());
+    const result = interval.end(histogram.count, histogram);
+    // With a rate, requests that are still in flight count too, or a stall at the very end would be missed.
     for (const connection of connections) connection.stop();
     await orFailure(drained.done);
-    await verify(job, counters, before);
-    return result;
+    if (before !== undefined) await verify(job, counters, before);
+    return { ...result, latency: job.rate === undefined ? result.latency : latencyOf(histogram) };
   } finally {
     clearInterval(pacer);
-    for (const connection of connections) connection.close();
+    for (const connection of connections) connection.leave();
   }
 }
 
@@ -83,14 +91,19 @@ function paceOf({ rate, connections }: ThroughputJob, index: number): Pace | und
   return { everyMs: (1000 * connections) / rate, offsetMs: (1000 * index) / rate };
 }
 
-async function measure(job: ThroughputJob, counters: LoadCounters): Promise<LoadResult> {
-  const histogram = new LatencyHistogram();
-  const interval = new Interval(job.serverPids);
-  const repliesBefore = counters.replies;
-  counters.histogram = histogram;
-  await wait(job.measureMs);
-  counters.histogram = undefined;
-  return interval.end(counters.replies - repliesBefore, histogram);
+/** Resolves when the measurement has begun, with the function that ends it. */
+export function beginThroughput(job: ThroughputJob): Promise<() => Promise<LoadResult>> {
+  return new Promise((resolve, reject) => {
+    const ended = new Gathering(1);
+    const result = runThroughput(job, () => {
+      resolve(() => {
+        ended.one();
+        return result;
+      });
+      return ended.done;
+    });
+    result.catch(reject);
+  });
 }
 
 async function stateOf(job: ThroughputJob): Promise<{ sets: number; changes: number }> {

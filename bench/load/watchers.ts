@@ -1,3 +1,4 @@
+import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest } from "../../src/protocol/records/proto.ts";
 import { WATCHED_PATH } from "./bench-tree.ts";
@@ -5,13 +6,16 @@ import { Interval } from "./interval.ts";
 import type { LoadResult, WatchersJob } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 import { SetupClient } from "./setup-client.ts";
-import { encodeFrame } from "./templates.ts";
+import { encodeFrame, existsFrame, XID_AT } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
 const ARM = encodeFrame(OpCode.getData, (w) => GetDataRequest.write(w, { path: WATCHED_PATH, watch: true }));
-const DATA_CHANGED = 3;
+export const DATA_CHANGED = 3;
 /** How many sessions are opened at a time. */
 const OPENING = 50;
+/** The xid of the requests that watch the other paths, and how many of them a watcher sends at once. */
+const OTHER_XID = 1;
+const OTHERS_AT_ONCE = 8;
 
 /** What the watchers report to. */
 interface Crowd {
@@ -32,13 +36,13 @@ class WatcherConnection implements FrameSink {
     this.#connection = new WireConnection(port, this);
   }
 
-  arm(): void {
-    this.#connection.write(ARM);
+  arm(frames: Buffer = ARM): void {
+    this.#connection.write(frames);
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#connection.destroy();
+    this.#connection.leave();
   }
 
   opened(sessionTimeoutMs: number): void {
@@ -47,9 +51,11 @@ class WatcherConnection implements FrameSink {
   }
 
   frame(bytes: Buffer, start: number): void {
+    if (this.#isClosed) return;
     const xid = bytes.readInt32BE(start);
     if (xid !== Xid.notification) {
-      if (bytes.readInt32BE(start + 12) !== 0) this.#crowd.failed(new Error("setting a watch failed"));
+      const expected = xid === OTHER_XID ? ErrorCode.NONODE : ErrorCode.OK;
+      if (bytes.readInt32BE(start + 12) !== expected) this.#crowd.failed(new Error("setting a watch failed"));
       this.#crowd.armed();
     } else if (bytes.readInt32BE(start + 16) === DATA_CHANGED) this.#crowd.notified();
     else this.#crowd.failed(new Error(`a watch event of type ${bytes.readInt32BE(start + 16)}`));
@@ -114,6 +120,22 @@ async function openWatchers(job: WatchersJob, crowd: WatcherCrowd): Promise<Watc
   return watchers;
 }
 
+/** Makes every watcher wait for the creation of `count` znodes that are never created. */
+async function watchOthers(
+  watchers: readonly WatcherConnection[],
+  crowd: WatcherCrowd,
+  count: number,
+): Promise<void> {
+  for (let first = 0; first < count; first += OTHERS_AT_ONCE) {
+    const length = Math.min(OTHERS_AT_ONCE, count - first);
+    const frames = Array.from({ length }, (_, i) => existsFrame(`${WATCHED_PATH}-${first + i}`, true));
+    for (const frame of frames) frame.writeInt32BE(OTHER_XID, XID_AT);
+    const armed = crowd.expect(watchers.length * length);
+    for (const watcher of watchers) watcher.arm(Buffer.concat(frames));
+    await armed;
+  }
+}
+
 /**
  * Writes to the watched znode again and again; a duration is from the write's request until the last watcher has its
  * event.
@@ -125,6 +147,7 @@ export async function runWatchers(job: WatchersJob): Promise<LoadResult> {
   const request = { path: WATCHED_PATH, data: Buffer.alloc(8), version: -1 };
   const frame = encodeFrame(OpCode.setData, (w) => SetDataRequest.write(w, request));
   try {
+    await watchOthers(watchers, crowd, job.otherWatches ?? 0);
     const histogram = new LatencyHistogram();
     const measureAt = performance.now() + job.warmupMs;
     let interval: Interval | undefined;

@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import { encodeConnectRequest, PASSWORD_BYTES } from "../../src/protocol/handshake.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
 import { openSocket } from "./load-socket.ts";
+import { CLOSE_SESSION } from "./templates.ts";
 
 const READ_BYTES = 64 * 1024;
 /** Long enough that no session of a benchmark needs a ping. */
@@ -60,7 +61,7 @@ export interface FrameSink {
 export class WireConnection {
   readonly #socket: Socket;
   readonly #sink: FrameSink;
-  #buffer: Buffer = Buffer.allocUnsafe(READ_BYTES);
+  #buffer: Buffer;
   #filled = 0;
   #isOpen = false;
   #error: Error | undefined;
@@ -70,7 +71,9 @@ export class WireConnection {
     port: number,
     sink: FrameSink,
     resume?: { readonly key: SessionKey; readonly lastZxid: bigint },
+    readBytes = READ_BYTES,
   ) {
+    this.#buffer = Buffer.allocUnsafe(readBytes);
     this.#sink = sink;
     this.#socket = openSocket(port, {
       buffer: () => (this.#filled === 0 ? this.#buffer : this.#buffer.subarray(this.#filled)),
@@ -88,6 +91,25 @@ export class WireConnection {
 
   write(bytes: Uint8Array): void {
     this.#socket.write(bytes);
+  }
+
+  /** Like {@link write}, but sends everything that is written in this tick together. */
+  writeSoon(bytes: Uint8Array): void {
+    if (this.#socket.writableCorked === 0) {
+      this.#socket.cork();
+      process.nextTick(() => this.#socket.uncork());
+    }
+    this.#socket.write(bytes);
+  }
+
+  /** Closes the session, so that it does not expire during a later measurement. The server closes the connection. */
+  leave(): void {
+    this.#socket.write(CLOSE_SESSION);
+  }
+
+  /** Breaks the connection with a TCP reset, which leaves no port in TIME_WAIT. */
+  reset(): void {
+    this.#socket.resetAndDestroy();
   }
 
   /** Whether everything written has been handed to the kernel, so that its memory may be used again. */

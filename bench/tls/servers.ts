@@ -1,35 +1,28 @@
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../test/support/free-port.ts";
 import { TestAuthority } from "../../test/support/test-authority.ts";
-import { type BenchStage, REPOSITORY } from "../bench-run.ts";
-import type { MeasureOptions, SubjectName } from "../options.ts";
-import { Subject } from "../subject.ts";
+import type { SubjectName } from "../options.ts";
+import type { Cluster } from "../servers/cluster.ts";
+import type { Stage } from "../stage.ts";
 
 /** What both servers are told to use. */
-export const PROTOCOL = "TLSv1.3";
-export const CIPHER_SUITE = "TLS_AES_128_GCM_SHA256";
-
-const authority = new TestAuthority();
-
-/** The stores of every client, as PEM. */
-export const CLIENT_STORES = { keyStore: authority.issue("client"), trustStore: authority.pem };
+const PROTOCOL = "TLSv1.3";
+const CIPHER_SUITE = "TLS_AES_128_GCM_SHA256";
 
 /** A running server with a plain port and a secure one. */
-export interface SecureSubject {
-  readonly subject: Subject;
+export interface SecureSubject extends AsyncDisposable {
+  readonly subject: Cluster;
   readonly securePort: number;
+  /** The stores of every client, as PEM. */
+  readonly stores: { readonly keyStore: string; readonly trustStore: string };
 }
 
 /** Starts a server on an empty directory and prepares the load generator for it. */
-export async function startSecure(
-  name: SubjectName,
-  { scratch, load }: BenchStage,
-  { cpuProfile }: MeasureOptions,
-): Promise<SecureSubject> {
-  const directory = join(scratch, name);
-  rmSync(directory, { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true });
+export async function startSecure(name: SubjectName, stage: Stage): Promise<SecureSubject> {
+  const directory = mkdtempSync(join(stage.scratch, "tls-"));
+  const authority = new TestAuthority();
+  const stores = { keyStore: authority.issue("client"), trustStore: authority.pem };
   writeFileSync(join(directory, "key.pem"), authority.issue("server"));
   writeFileSync(join(directory, "trust.pem"), authority.pem);
   const securePort = await freePort();
@@ -43,9 +36,8 @@ export async function startSecure(
     "ssl.enabledProtocols": PROTOCOL,
     "ssl.ciphersuites": CIPHER_SUITE,
   };
-  const subject = await Subject.start({ name, directory, repository: REPOSITORY, cpuProfile, settings });
-  await load.run({ kind: "prepare", port: subject.port });
-  await load.run({ kind: "secure", port: securePort, ...CLIENT_STORES });
+  const subject = await stage.startPrepared(name, { servers: 1, settings });
+  await stage.load.run({ kind: "secure", port: securePort, ...stores });
   await subject.settle();
-  return { subject, securePort };
+  return { subject, securePort, stores, [Symbol.asyncDispose]: () => subject[Symbol.asyncDispose]() };
 }

@@ -3,22 +3,19 @@ import { connect } from "../../src/client/index.ts";
 import type { StormResult } from "../load/jobs.ts";
 import { LatencyHistogram } from "../load/latency-histogram.ts";
 import type { LoadProcess } from "../load-process.ts";
-import {
-  CPU_COST,
-  cpuMicroseconds,
-  type LoadWorkload,
-  type Metric,
-  perSecond,
-  RATE,
-  WORKLOADS,
-} from "../workloads.ts";
-import { CLIENT_STORES, type SecureSubject } from "./servers.ts";
+import type { SubjectName } from "../options.ts";
+import { inTurns, warmUp } from "../rounds.ts";
+import type { Stage } from "../stage.ts";
+import { steadyLoads } from "../suites/loads.ts";
+import { CPU_COST, type Measured, type Metric, RATE, type Workload } from "../workloads.ts";
+import { type SecureSubject, startSecure } from "./servers.ts";
 
 /** The connections of a round must have finished their handshakes before the measurement begins. */
 const TLS_WARMUP_MS = 1000;
+const WARMUP_CLIENTS = 500;
 
 /** One round on one server. */
-export interface Round extends SecureSubject {
+interface Round extends SecureSubject {
   readonly load: LoadProcess;
   readonly seconds: number;
   /** How many clients the storm has. */
@@ -28,7 +25,7 @@ export interface Round extends SecureSubject {
 }
 
 /** A workload of `npm run bench -- tls`. */
-export interface TlsWorkload {
+interface TlsWorkload {
   readonly name: string;
   readonly title: string;
   readonly metrics: readonly Metric[];
@@ -38,31 +35,31 @@ export interface TlsWorkload {
 
 /** A workload of the plain benchmark, first on the plain port and then on the secure one. */
 function onBothPorts(name: string): TlsWorkload {
-  const { title, job } = WORKLOADS.find((workload) => workload.name === name) as LoadWorkload;
+  const steady = steadyLoads(1).find((each) => each.name === name)!;
   const metrics = [RATE, CPU_COST].flatMap((metric) =>
     ["plain", "TLS"].map((kind) => ({ ...metric, name: `${kind} ${metric.name}` })),
   );
   const measure = async ({ subject, securePort, load, seconds, loadUsed }: Round): Promise<number[]> => {
     const results = [];
     for (const port of [subject.port, securePort]) {
-      const target = {
-        ports: [port],
-        serverPids: [subject.pid],
-        warmupMs: port === securePort ? TLS_WARMUP_MS : 300,
-        measureMs: seconds * 1000,
-      };
-      const result = await load.measure(job(target));
+      const runInMs = port === securePort ? TLS_WARMUP_MS : undefined;
+      const result = await load.measure(
+        { ports: [port], pids: subject.pids },
+        steady.load,
+        seconds * 1000,
+        runInMs,
+      );
       loadUsed(result.loadCpu / result.seconds);
       results.push(result);
     }
-    return [...results.map(perSecond), ...results.map(cpuMicroseconds)];
+    return [...results.map(RATE.of), ...results.map(CPU_COST.of)];
   };
-  return { name, title, metrics, measure };
+  return { name, title: steady.title, metrics, measure };
 }
 
 /** The reader runs in this process, because the load generator is busy with its own side of the handshakes. */
-async function storm({ securePort, load, clients }: Round): Promise<number[]> {
-  const tls = { ca: CLIENT_STORES.trustStore, keyStore: Buffer.from(CLIENT_STORES.keyStore) };
+async function storm({ securePort, stores, load, clients }: Round): Promise<number[]> {
+  const tls = { ca: stores.trustStore, keyStore: Buffer.from(stores.keyStore) };
   await using reader = await connect(`127.0.0.1:${securePort}`, { tls });
   const delays = new LatencyHistogram();
   let isOver = false;
@@ -81,8 +78,7 @@ async function storm({ securePort, load, clients }: Round): Promise<number[]> {
   return [delays.maxUs / 1000, delays.percentileUs(0.99) / 1000, seconds, attempts / clients];
 }
 
-/** All workloads, in the order of the table. */
-export const TLS_WORKLOADS: readonly TlsWorkload[] = [
+const ALL: readonly TlsWorkload[] = [
   ...["get-50x1", "get-8x32", "set-50x1", "set-8x32", "connect"].map(onBothPorts),
   {
     name: "storm",
@@ -96,3 +92,37 @@ export const TLS_WORKLOADS: readonly TlsWorkload[] = [
     measure: storm,
   },
 ];
+
+async function run(stage: Stage, { metrics, measure }: TlsWorkload): Promise<Measured> {
+  const { options, load } = stage;
+  const shares = [0];
+  const serverOf = (name: SubjectName) => stage.keep(name, () => startSecure(name, stage));
+  const round = async (name: SubjectName, seconds: number, clients: number): Promise<number[]> => {
+    const server = await serverOf(name);
+    const figures = await measure({
+      ...server,
+      load,
+      seconds,
+      clients,
+      loadUsed: (share) => shares.push(share),
+    });
+    await server.subject.settle();
+    return figures;
+  };
+  let isCold = false;
+  for (const name of options.subjects) {
+    const warmupRound = (ms: number) => round(name, ms / 1000, Math.min(options.clients, WARMUP_CLIENTS));
+    if (!(await warmUp((await serverOf(name)).subject.pids, options.warmup, warmupRound))) isCold = true;
+  }
+  const figures = await inTurns(options.subjects, options.rounds, (name) =>
+    round(name, options.seconds, options.clients),
+  );
+  return { metrics, figures, isCold, loadCpuShare: Math.max(...shares) };
+}
+
+/** The workloads of `npm run bench -- tls`. */
+export const TLS_WORKLOADS: readonly Workload[] = ALL.map((workload) => ({
+  ...workload,
+  scene: "tls",
+  run: (stage) => run(stage, workload),
+}));

@@ -1,7 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { parseOptions } from "../../../bench/options.ts";
 import { type BenchReport, metricReports, renderTable } from "../../../bench/report.ts";
-import { isLoadWorkload, type Metric, WORKLOADS } from "../../../bench/workloads.ts";
+import { SUITES } from "../../../bench/suites/index.ts";
+import { steadyLoads } from "../../../bench/suites/loads.ts";
+import type { Metric } from "../../../bench/workloads.ts";
 
 const METRICS: readonly Metric[] = [
   { name: "rate", unit: "/s", better: "higher" },
@@ -80,7 +82,7 @@ describe("bench report", () => {
 describe("bench options", () => {
   it("runs everything on both servers by default", () => {
     const options = parseOptions([]);
-    expect(options.workloads).toEqual(WORKLOADS.map(({ name }) => name));
+    expect(options.workloads).toEqual(SUITES.standalone.map(({ name }) => name));
     expect(options).toMatchObject({
       subjects: ["apache", "menagerie"],
       rounds: 5,
@@ -113,12 +115,12 @@ describe("bench options", () => {
 
 describe("workloads", () => {
   it("have names of their own and a figure for every metric", () => {
-    expect(new Set(WORKLOADS.map(({ name }) => name)).size).toBe(WORKLOADS.length);
+    for (const suite of Object.values(SUITES))
+      expect(new Set(suite.map(({ name }) => name)).size).toBe(suite.length);
     const latency = { p50Us: 1000, p99Us: 2000, p999Us: 3000, maxUs: 4000 };
     const result = { count: 100, seconds: 2, latency, serverCpu: 0.5, loadCpu: 0.1, otherCpu: 0 };
-    for (const workload of WORKLOADS.filter(isLoadWorkload)) {
-      const figures = workload.figures(result);
-      expect(figures).toHaveLength(workload.metrics.length);
+    for (const workload of steadyLoads(1)) {
+      const figures = workload.metrics.map((metric) => metric.of(result));
       expect(figures.every((figure) => figure > 0)).toBe(true);
       if (workload.metrics[0]!.name === "rate") expect(figures).toEqual([50, 2, 5000]);
     }

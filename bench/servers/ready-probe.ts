@@ -1,4 +1,4 @@
-import { WireConnection } from "./load/wire-connection.ts";
+import { WireConnection } from "../load/wire-connection.ts";
 
 /** A new attempt starts this often, whatever became of those before: it is the resolution of a start-up time. */
 const EVERY_MS = 5;

@@ -1,0 +1,98 @@
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.Scanner;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.retry.RetryOneTime;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs.Ids;
+import org.apache.zookeeper.ZooKeeper;
+
+/** The twin of measure.ts for Apache's Java client. Only the lock goes through Curator. */
+public final class ClientBench {
+  private static final byte[] DATA = new byte[100];
+  private final AtomicLong made = new AtomicLong();
+  private final String base;
+  private final ZooKeeper zk;
+  private final InterProcessMutex lock;
+
+  private ClientBench(String address, String base) throws Exception {
+    CuratorFramework curator = CuratorFrameworkFactory.newClient(address, new RetryOneTime(100));
+    curator.start();
+    curator.blockUntilConnected();
+    this.base = base;
+    zk = curator.getZookeeperClient().getZooKeeper();
+    lock = new InterProcessMutex(curator, base + "/lock");
+  }
+
+  private String newPath() {
+    return base + "/made/" + made.incrementAndGet();
+  }
+
+  private void call(String operation) throws Exception {
+    switch (operation) {
+      case "get" -> zk.getData(base, false, null);
+      case "set" -> zk.setData(base, DATA, -1);
+      case "list" -> zk.getChildren(base + "/list", false);
+      case "create" -> zk.create(newPath(), DATA, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      case "lock" -> {
+        lock.acquire();
+        lock.release();
+      }
+      default -> throw new IllegalArgumentException(operation);
+    }
+  }
+
+  /** Makes one asynchronous call after the other, each from the callback of the one before. */
+  private void loop(String operation, BooleanSupplier mayCall, CountDownLatch ended) {
+    if (!mayCall.getAsBoolean()) {
+      ended.countDown();
+      return;
+    }
+    IntConsumer next = code -> {
+      if (code != 0) {
+        System.err.println(operation + " was answered with error " + code);
+        System.exit(1);
+      }
+      loop(operation, mayCall, ended);
+    };
+    switch (operation) {
+      case "get" -> zk.getData(base, false, (code, path, context, data, stat) -> next.accept(code), null);
+      case "set" -> zk.setData(base, DATA, -1, (code, path, context, stat) -> next.accept(code), null);
+      case "list" -> zk.getChildren(base + "/list", false, (code, path, context, names) -> next.accept(code), null);
+      case "create" -> zk.create(newPath(), DATA, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT,
+          (code, path, context, name) -> next.accept(code), null);
+      default -> throw new IllegalArgumentException(operation);
+    }
+  }
+
+  private void slice(String operation, int inFlight, long ms, long callsMax) throws Exception {
+    OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+    long cpuBefore = system.getProcessCpuTime();
+    long startedAt = System.nanoTime();
+    AtomicLong calls = new AtomicLong();
+    BooleanSupplier mayCall = () -> System.nanoTime() - startedAt < ms * 1_000_000 && calls.incrementAndGet() <= callsMax;
+    if (inFlight == 1) {
+      while (mayCall.getAsBoolean()) call(operation);
+    } else {
+      CountDownLatch ended = new CountDownLatch(inFlight);
+      for (int i = 0; i < inFlight; i++) loop(operation, mayCall, ended);
+      ended.await();
+    }
+    long count = Math.min(calls.get(), callsMax);
+    double perSecond = count * 1e9 / (System.nanoTime() - startedAt);
+    System.out.println("measured " + perSecond + " " + (system.getProcessCpuTime() - cpuBefore) / 1e3 / count);
+  }
+
+  public static void main(String[] args) throws Exception {
+    ClientBench bench = new ClientBench(args[0], args[1]);
+    Scanner orders = new Scanner(System.in);
+    while (orders.hasNext()) bench.slice(orders.next(), orders.nextInt(), orders.nextLong(), orders.nextLong());
+    System.exit(0);
+  }
+}

@@ -1,0 +1,81 @@
+import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { connect } from "../../src/client/index.ts";
+import { bundled, REPOSITORY } from "../places.ts";
+import { apacheOf } from "../servers/apache.ts";
+import type { Stage } from "../stage.ts";
+
+/** Apache's Java client, ours, and the npm packages `zookeeper` and `node-zookeeper-client`. */
+export const LIBRARIES = ["apache", "menagerie", "native", "javascript"] as const;
+export type LibraryName = (typeof LIBRARIES)[number];
+
+const CHILDREN = 20;
+
+function commandOf({ scratch, options: { cpuProfile } }: Stage, library: LibraryName): string[] {
+  if (library !== "apache") {
+    const isProfiled = library === "menagerie" && cpuProfile !== undefined;
+    const profile = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${resolve(cpuProfile, "client")}`] : [];
+    return [process.execPath, ...profile, bundled("measure"), library];
+  }
+  const { classPath } = apacheOf("3.9");
+  if (!existsSync(join(scratch, "ClientBench.class"))) {
+    const source = join(REPOSITORY, "bench/client/ClientBench.java");
+    execFileSync("javac", ["-cp", classPath, "-d", scratch, source], { stdio: "pipe" });
+  }
+  return ["java", "-Xmx2g", "-cp", `${scratch}:${classPath}`, "ClientBench"];
+}
+
+/** A process that uses one client library on one server. measure.ts describes the lines that it reads and writes. */
+export class ClientProcess implements AsyncDisposable {
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #lines: AsyncIterator<string>;
+  readonly #ended: Promise<unknown>;
+  #errors = "";
+
+  private constructor([program, ...args]: readonly string[]) {
+    this.#child = spawn(program!, args);
+    this.#ended = once(this.#child, "close");
+    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
+    this.#child.stderr.on("data", (text) => (this.#errors += text));
+    // If the process has ended, `measure` reports why.
+    this.#child.stdin.on("error", () => {});
+  }
+
+  /** Creates the znodes that the library works on, and starts its process. */
+  static async start(stage: Stage, library: LibraryName, port: number): Promise<ClientProcess> {
+    const [address, base] = [`127.0.0.1:${port}`, `/client-${LIBRARIES.indexOf(library)}`];
+    await using zk = await connect(address);
+    const children = Array.from({ length: CHILDREN }, (_, i) => `/list/child-${i}`);
+    for (const path of ["", "/made", "/lock", "/list", ...children])
+      await zk.create(base + path, { data: Buffer.alloc(100) });
+    return new ClientProcess([...commandOf(stage, library), address, base]);
+  }
+
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
+  /** Returns the calls per second, and the CPU time of the whole process per call in µs. */
+  async measure(
+    operation: string,
+    inFlight: number,
+    ms: number,
+    callsMax = Number.MAX_SAFE_INTEGER,
+  ): Promise<number[]> {
+    this.#child.stdin.write(`${operation} ${inFlight} ${Math.ceil(ms)} ${callsMax}\n`);
+    for (let line = await this.#lines.next(); !line.done; line = await this.#lines.next()) {
+      // The native client also logs to its standard output.
+      if (line.value.startsWith("measured ")) return line.value.split(" ").slice(1).map(Number);
+    }
+    await this.#ended;
+    throw new Error(`a client ended:\n${this.#errors}`);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#child.stdin.end();
+    await this.#ended;
+  }
+}

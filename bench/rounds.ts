@@ -1,0 +1,48 @@
+import { compilerCpuSeconds, processCpuSeconds } from "./proc.ts";
+import type { Column, Figures } from "./report.ts";
+
+/** A JVM counts as warm when its JIT compilers use less than this share of its CPU time. */
+const COMPILER_SHARE_WARM = 0.05;
+
+/** Prints the figures of one round as progress, and returns them. */
+export function shown(label: string, figures: number[]): number[] {
+  console.error(
+    `  ${label}: ${figures.map((each) => (Number.isNaN(each) ? "-" : each.toFixed(2))).join(" ")}`,
+  );
+  return figures;
+}
+
+/** Measures the sides in the order A B, B A, A B, so that a slow period of the machine affects all of them alike. */
+export async function inTurns<Side extends Column>(
+  sides: readonly Side[],
+  rounds: number,
+  measure: (side: Side) => Promise<number[]>,
+): Promise<Figures> {
+  const figures: Figures = {};
+  for (let round = 0; round < rounds; round++) {
+    for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
+      figures[side] = [...(figures[side] ?? []), shown(side, await measure(side))];
+    }
+  }
+  return figures;
+}
+
+/**
+ * Runs `load` for `seconds`, and repeats it while the processes are JVMs that are still compiling. Several JVMs on one
+ * machine need longer, so the limit grows with their number. Returns whether they became warm.
+ */
+export async function warmUp(
+  pids: readonly number[],
+  seconds: number,
+  load: (ms: number) => Promise<unknown>,
+): Promise<boolean> {
+  const total = (secondsOf: (pid: number) => number): number =>
+    pids.reduce((sum, pid) => sum + secondsOf(pid), 0);
+  for (let left = 6 + 4 * pids.length; left > 0; left--) {
+    const [compilerBefore, allBefore] = [total(compilerCpuSeconds), total(processCpuSeconds)];
+    await load(seconds * 1000);
+    const compiler = total(compilerCpuSeconds) - compilerBefore;
+    if (compiler <= COMPILER_SHARE_WARM * (total(processCpuSeconds) - allBefore)) return true;
+  }
+  return false;
+}

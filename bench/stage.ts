@@ -1,0 +1,63 @@
+import { mkdirSync, rmSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { LoadProcess } from "./load-process.ts";
+import { canPin } from "./machine.ts";
+import type { BenchOptions, SubjectName } from "./options.ts";
+import { CACHE } from "./places.ts";
+import { Cluster, type ClusterShape } from "./servers/cluster.ts";
+
+/** What the workloads of a run share: the load generator, a scratch directory, and servers that are already warm. */
+export class Stage implements AsyncDisposable {
+  /** The options of the current workload. */
+  options: BenchOptions;
+  readonly load = new LoadProcess(canPin());
+  /** A directory on the disk that is measured. It is deleted at the end. */
+  readonly scratch: string;
+  readonly #kept = new Map<string, AsyncDisposable>();
+  #scene: string | undefined;
+
+  constructor(options: BenchOptions) {
+    this.options = options;
+    this.scratch = join(resolve(options.directory ?? CACHE), `run-${process.pid}`);
+    mkdirSync(this.scratch, { recursive: true });
+    process.once("exit", () => rmSync(this.scratch, { recursive: true, force: true, maxRetries: 3 }));
+  }
+
+  /** Begins a workload. What earlier workloads kept is ended, unless they named the same scene. */
+  async enter(scene: string | undefined): Promise<void> {
+    if (scene !== undefined && scene === this.#scene) return;
+    this.#scene = scene;
+    for (const each of [...this.#kept.values()].reverse()) await each[Symbol.asyncDispose]();
+    this.#kept.clear();
+  }
+
+  /** Returns what `make` returned for this key earlier in the scene, or calls it now. */
+  async keep<T extends AsyncDisposable>(key: string, make: () => Promise<T>): Promise<T> {
+    if (!this.#kept.has(key)) this.#kept.set(key, await make());
+    return this.#kept.get(key) as T;
+  }
+
+  /** Starts new servers, which the caller must dispose of. */
+  start(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
+    return Cluster.start(name, shape, this.options, this.scratch);
+  }
+
+  /** Like {@link start}, but also checks the big tree and creates the znodes that the load works on. */
+  async startPrepared(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
+    const cluster = await this.start(name, shape);
+    const { port } = cluster;
+    if (shape.znodes) await this.load.run({ kind: "verifyTree", port, znodes: shape.znodes });
+    await this.load.run({ kind: "prepare", port });
+    return cluster;
+  }
+
+  /** Returns this side's servers of the current scene, and starts them on first use. */
+  cluster(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
+    return this.keep(name, () => this.startPrepared(name, shape));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.enter(undefined);
+    this.load[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,117 @@
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { tableOf, withSection } from "../../test/docs/generated-section.ts";
+import { flagOf } from "../options.ts";
+import { ceilingShare, cell, figureText, labelOf, type MetricReport, notesOf } from "../report.ts";
+import { median } from "../statistics.ts";
+import { SUITES } from "../suites/index.ts";
+import { growthChart } from "./chart.ts";
+import { readStored, type StoredResult } from "./stored-results.ts";
+import { quotientOf, targetOf } from "./targets.ts";
+
+const PAGE = "docs/performance.md";
+const chartFile = ({ name }: StoredResult): string => `images/growth-${name}.svg`;
+const middle = (values: readonly number[] | undefined): string => (values ? figureText(median(values)) : "");
+
+function ratioText(metric: MetricReport): string {
+  if (metric.ratios === undefined) return "";
+  const quotients = metric.ratios.map((ratio) => quotientOf(metric, ratio));
+  return cell(quotients, quotientOf(metric, metric.ratio!));
+}
+
+function targetText(result: StoredResult, metric: MetricReport): string {
+  const target = targetOf(result, metric);
+  return target === undefined ? "" : `${target.text}, ${target.isMet ? "met" : "**missed**"}`;
+}
+
+function ceilingText(metric: MetricReport, column: "ceiling" | "disk"): string {
+  return metric[column] === undefined ? "" : `${middle(metric[column])} (${ceilingShare(metric, column)})`;
+}
+
+function rowOf(result: StoredResult, metric: MetricReport): Record<string, string> {
+  const notes = notesOf(result);
+  const title = notes === "" ? result.title : `${result.title} *(${notes})*`;
+  return {
+    workload: metric === result.metrics[0] ? title : "",
+    figure: labelOf(metric),
+    [result.suite === "client" ? "Java" : "Apache"]: middle(metric.apache),
+    native: middle(metric.native),
+    JavaScript: middle(metric.javascript),
+    Menagerie: metric.ratios === undefined ? cell(metric.menagerie) : middle(metric.menagerie),
+    ratio: ratioText(metric),
+    target: targetText(result, metric),
+    "bare server (our share)": ceilingText(metric, "ceiling"),
+    "disk (our share)": ceilingText(metric, "disk"),
+  };
+}
+
+function resultTable(results: readonly StoredResult[]): string {
+  const rows = results.flatMap((result) => result.metrics.map((metric) => rowOf(result, metric)));
+  const head = Object.keys(rows[0]!).filter((column) => rows.some((row) => row[column] !== ""));
+  return tableOf(
+    head,
+    rows.map((row) => head.map((column) => row[column]!)),
+  );
+}
+
+function groupBy(
+  results: readonly StoredResult[],
+  keyOf: (result: StoredResult) => string,
+): [string, StoredResult[]][] {
+  return [...new Set(results.map(keyOf))].map((key) => [key, results.filter((each) => keyOf(each) === key)]);
+}
+
+function machineText({ machine }: StoredResult): string {
+  const software = `Node.js ${machine.node}, Apache ZooKeeper ${machine["apache zookeeper"]}, ${machine.java}`;
+  return `${machine.processors}, ${machine["memory GiB"]} GiB, Linux, ${software}`;
+}
+
+/** Results may come from several runs, so each command is listed with its machine. */
+function runTable(results: readonly StoredResult[]): string {
+  const flagsOf = ({ sizes }: StoredResult) =>
+    Object.entries(sizes).map(([name, value]) => `${flagOf(name)} ${value}`);
+  const rows = groupBy(results, machineText).flatMap(([machine, ofMachine]) =>
+    groupBy(ofMachine, (each) => [each.suite, ...flagsOf(each)].join()).map(([, run], i) => {
+      const { suite } = run[0]!;
+      const names = run.length === SUITES[suite].length ? [] : run.map(({ name }) => name);
+      return [
+        `\`npm run bench -- ${[suite, ...names, ...flagsOf(run[0]!)].join(" ")}\``,
+        i === 0 ? machine : "the same",
+      ];
+    }),
+  );
+  return tableOf(["command", "machine"], rows);
+}
+
+function sectionOf({ suite, name }: StoredResult): string {
+  const { group } = SUITES[suite].find((each) => each.name === name)!;
+  return group === "tail" || group === "memory" ? `${suite} ${group}` : suite;
+}
+
+/** Returns the page and its charts as the stored results make them, by path. Sections without results stay as they are. */
+export function pageFiles(repository: string): Map<string, string> {
+  const stored = readStored(repository);
+  let page = readFileSync(join(repository, PAGE), "utf8");
+  const chartLink = (result: StoredResult): string => `![${result.title}](${chartFile(result)})\n`;
+  for (const [section, results] of groupBy(stored, sectionOf)) {
+    page = withSection(
+      page,
+      section,
+      `\n${section === "growth" ? results.map(chartLink).join("\n") : resultTable(results)}\n`,
+    );
+  }
+  if (stored.length > 0) page = withSection(page, "runs", `\n${runTable(stored)}\n`);
+  const curves = stored.filter(({ suite }) => suite === "growth");
+  return new Map(curves.map((each): [string, string] => [`docs/${chartFile(each)}`, growthChart(each)])).set(
+    PAGE,
+    page,
+  );
+}
+
+/** Updates docs/performance.md and its charts from the stored results. */
+export function writePage(repository: string): void {
+  for (const [path, text] of pageFiles(repository)) {
+    mkdirSync(dirname(join(repository, path)), { recursive: true });
+    writeFileSync(join(repository, path), text);
+  }
+}

@@ -1,0 +1,54 @@
+import type { MetricReport } from "../report.ts";
+import { median } from "../statistics.ts";
+import type { StoredResult } from "./stored-results.ts";
+
+const STALL_MS_MAX = 20;
+const TAIL = { p99: 0.25, "p99.9": 0.25 };
+const TAILS = { "tail-snapshot": TAIL, "tail-roll": TAIL, "tail-reconnect": TAIL };
+
+/** Our figure divided by Apache's, by suite, workload and metric: a minimum for a rate and a maximum for a cost. */
+const TARGETS: Record<string, Record<string, Record<string, number>>> = {
+  standalone: {
+    "get-50x1": { rate: 2 },
+    "get-8x32": { rate: 6.5 },
+    "set-50x1": { rate: 2 },
+    "set-8x32": { rate: 2 },
+    "mix-8x32": { rate: 3 },
+    "create-delete": { rate: 2 },
+    multi: { rate: 1.5, CPU: 0.6 },
+    watchers: { p50: 1 / 2 },
+    connect: { rate: 2 },
+    ...TAILS,
+    tree: { "after a stop": 0.4, "after a kill": 0.4, RSS: 0.25 },
+    fill: { RSS: 0.25, "data directory": 0.4 },
+    sessions: { "peak RSS": 0.35 },
+  },
+  ensemble: {
+    "set-50x1": { rate: 3 },
+    "set-8x32": { rate: 3 },
+    "mix-8x32": { rate: 5 },
+    "create-delete": { rate: 3 },
+    multi: { rate: 2 },
+    watchers: { p50: 1 / 3 },
+    connect: { rate: 3 },
+    ...TAILS,
+  },
+};
+
+/** Turns "times better" into our figure divided by the other side's. */
+export const quotientOf = ({ better }: MetricReport, ratio: number): number =>
+  better === "higher" ? ratio : 1 / ratio;
+
+/** Returns the target for a figure and whether it is met, or undefined if it has none. */
+export function targetOf(
+  { suite, name }: StoredResult,
+  metric: MetricReport,
+): { text: string; isMet: boolean } | undefined {
+  if (metric.name === "longest stall") {
+    return { text: `≤ ${STALL_MS_MAX} ms`, isMet: Math.max(...metric.menagerie!) <= STALL_MS_MAX };
+  }
+  const target = suite === "client" ? 1 : TARGETS[suite]?.[name]?.[metric.name];
+  if (target === undefined || metric.ratios === undefined) return undefined;
+  const text = `${metric.better === "higher" ? "≥" : "≤"} ${Number(target.toFixed(2))}`;
+  return { text, isMet: median(metric.ratios) >= quotientOf(metric, target) };
+}

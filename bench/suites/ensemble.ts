@@ -1,0 +1,55 @@
+import type { SubjectName } from "../options.ts";
+import { inTurns } from "../rounds.ts";
+import type { Stage } from "../stage.ts";
+import { CPU_COST, cost, P50, P99, P999, type Workload } from "../workloads.ts";
+import { type SteadyLoad, steadyLoads } from "./loads.ts";
+import { steadyWorkload } from "./steady.ts";
+import { tailWorkloads } from "./tails.ts";
+
+const SERVERS = 3;
+/** The load that is on an ensemble when its leader is killed. */
+const FAILOVER_LOAD = { connections: 12, depth: 4, warmupMs: 1000 };
+
+/** The rate is well below what either side can do, so this shows how long a write takes when there is room. */
+const PACED: SteadyLoad = {
+  name: "paced-set",
+  title: "5,000 sets a second",
+  load: { kind: "throughput", plan: "set", connections: 48, depth: 64, rate: 5000 },
+  metrics: [P50, P99, P999, CPU_COST],
+};
+
+async function killLeader(stage: Stage, name: SubjectName): Promise<number[]> {
+  const cluster = await stage.cluster(name, {
+    servers: SERVERS,
+    settings: { tickTime: stage.options.failoverTick },
+  });
+  const leader = await cluster.leader();
+  const result = await stage.load.failover({
+    kind: "failover",
+    ports: cluster.ports,
+    leader,
+    ...FAILOVER_LOAD,
+  });
+  await cluster.startStopped();
+  await cluster.settle();
+  return [result.firstWriteMs, result.allServedMs];
+}
+
+const FAILOVER: Workload = {
+  name: "failover",
+  title: "kill -9 of the leader under load",
+  async run(stage) {
+    const { subjects, kills } = stage.options;
+    // The first kill of each side is its warm-up.
+    for (const name of subjects) await killLeader(stage, name);
+    const figures = await inTurns(subjects, kills, (name) => killLeader(stage, name));
+    return { metrics: [cost("first write", "ms"), cost("all served", "ms")], figures };
+  },
+};
+
+/** The workloads of `npm run bench -- ensemble`. */
+export const ENSEMBLE_WORKLOADS: readonly Workload[] = [
+  ...[...steadyLoads(SERVERS), PACED].map((load) => steadyWorkload(load, SERVERS)),
+  FAILOVER,
+  ...tailWorkloads(SERVERS),
+];

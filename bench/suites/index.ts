@@ -1,0 +1,25 @@
+import { CLIENT_WORKLOADS } from "../client/workloads.ts";
+import { TLS_WORKLOADS } from "../tls/workloads.ts";
+import type { Workload } from "../workloads.ts";
+import { ENSEMBLE_WORKLOADS } from "./ensemble.ts";
+import { GROWTH_WORKLOADS } from "./growth.ts";
+import { steadyLoads } from "./loads.ts";
+import { MEMORY_WORKLOADS } from "./memory.ts";
+import { steadyWorkload } from "./steady.ts";
+import { tailWorkloads } from "./tails.ts";
+
+/** All workloads in the order of the tables, by the first word of the command line. */
+export const SUITES = {
+  standalone: [
+    ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),
+    ...tailWorkloads(1),
+    ...MEMORY_WORKLOADS,
+  ],
+  ensemble: ENSEMBLE_WORKLOADS,
+  growth: GROWTH_WORKLOADS,
+  client: CLIENT_WORKLOADS,
+  tls: TLS_WORKLOADS,
+} satisfies Record<string, readonly Workload[]>;
+
+export type SuiteName = keyof typeof SUITES;
+export const SUITE_NAMES = Object.keys(SUITES) as SuiteName[];

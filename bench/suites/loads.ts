@@ -1,0 +1,62 @@
+import type { Load, PlanName } from "../load/jobs.ts";
+import { CPU_COST, type LoadMetric, P50, P99, P999, RATE } from "../workloads.ts";
+
+/** A steady load and what is measured under it. */
+export interface SteadyLoad {
+  readonly name: string;
+  readonly group?: string;
+  readonly title: string;
+  readonly load: Load;
+  readonly metrics: readonly LoadMetric[];
+}
+
+const MANY = { connections: 50, depth: 1 };
+export const DEEP = { connections: 8, depth: 32 };
+
+function throughput(name: string, what: string, plan: PlanName, shape: typeof MANY): SteadyLoad {
+  const title = `${what}, ${shape.connections} × ${shape.depth}`;
+  return {
+    name,
+    group: plan,
+    title,
+    load: { kind: "throughput", plan, ...shape },
+    metrics: [RATE, P99, CPU_COST],
+  };
+}
+
+function latency(plan: PlanName, servers: number): SteadyLoad {
+  return {
+    name: `latency-${plan}`,
+    group: "latency",
+    title: `${plan} 1 KiB, ${servers} × 1`,
+    load: { kind: "throughput", plan, connections: servers, depth: 1 },
+    metrics: [P50, P99, P999],
+  };
+}
+
+/** Returns the loads that run on a standalone server and on an ensemble alike. */
+export function steadyLoads(servers: number): SteadyLoad[] {
+  return [
+    throughput("get-50x1", "get 1 KiB", "get", MANY),
+    throughput("get-8x32", "get 1 KiB", "get", DEEP),
+    throughput("set-50x1", "set 1 KiB", "set", MANY),
+    throughput("set-8x32", "set 1 KiB", "set", DEEP),
+    throughput("mix-8x32", "90 % get, 10 % set", "mix", DEEP),
+    throughput("create-delete", "create and delete", "createDelete", DEEP),
+    throughput("multi", "multi of 10 sets", "multi", DEEP),
+    latency("get", servers),
+    latency("set", servers),
+    {
+      name: "watchers",
+      title: "one write to 1,000 watchers",
+      load: { kind: "watchers", watchers: 1000 },
+      metrics: [P50, P99],
+    },
+    {
+      name: "connect",
+      title: "connect and close, 50 at a time",
+      load: { kind: "connect", concurrency: 50 },
+      metrics: [RATE, P99, CPU_COST],
+    },
+  ];
+}

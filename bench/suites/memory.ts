@@ -1,0 +1,84 @@
+import { LoadProcess } from "../load-process.ts";
+import type { SubjectName } from "../options.ts";
+import { counted } from "../report.ts";
+import { inTurns } from "../rounds.ts";
+import type { Cluster } from "../servers/cluster.ts";
+import type { Stage } from "../stage.ts";
+import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
+import { CROWD_SETTINGS } from "./tails.ts";
+
+/** Before each restart the 1,000 data znodes are set this many times, so that both sides have the same log to replay. */
+const PASSES_BEFORE_RESTART = 10;
+const SLOW_ROUNDS_MAX = 3;
+const PINGS = 3;
+
+async function startEmpty(stage: Stage): Promise<Measured> {
+  const { subjects, rounds } = stage.options;
+  const start = async (name: SubjectName): Promise<number[]> => {
+    await using cluster = await stage.start(name, { servers: 1 });
+    await cluster.settle();
+    return [cluster.startMs, cluster.residentMib];
+  };
+  // The first start of each side only fills the page cache.
+  for (const name of subjects) await start(name);
+  return { metrics: [cost("ready", "ms"), RESIDENT], figures: await inTurns(subjects, rounds * 2, start) };
+}
+
+async function restartSeconds(
+  { load, options }: Stage,
+  cluster: Cluster,
+  how: "stop" | "kill",
+): Promise<number> {
+  const { port } = cluster;
+  await load.run({ kind: "prepare", port, passes: PASSES_BEFORE_RESTART });
+  await cluster.end(how);
+  await cluster.startStopped();
+  await load.run({ kind: "verifyTree", port, znodes: options.znodes });
+  await cluster.settle();
+  return cluster.startMs / 1000;
+}
+
+async function restart(stage: Stage): Promise<Measured> {
+  const { subjects, rounds, znodes } = stage.options;
+  const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
+    const cluster = await stage.cluster(name, { servers: 1, znodes });
+    await cluster.settle();
+    const afterKill = await restartSeconds(stage, cluster, "kill");
+    return [await restartSeconds(stage, cluster, "stop"), afterKill, cluster.residentMib, cluster.peakMib];
+  });
+  const metrics = [cost("after a stop", "s"), cost("after a kill", "s"), RESIDENT, PEAK];
+  return { title: `restart with ${counted(znodes)} znodes of 100 B`, metrics, figures };
+}
+
+async function fill(stage: Stage): Promise<Measured> {
+  const { subjects, znodes } = stage.options;
+  const figures = await inTurns(subjects, 1, async (name) => {
+    await using cluster = await stage.start(name, { servers: 1 });
+    await stage.load.run({ kind: "populate", port: cluster.port, znodes });
+    await stage.load.run({ kind: "verifyTree", port: cluster.port, znodes });
+    await cluster.settle();
+    return [cluster.residentMib, cluster.peakMib, cluster.diskMib];
+  });
+  const metrics = [RESIDENT, PEAK, cost("data directory", "MiB")];
+  return { title: `clients create ${counted(znodes)} znodes of 100 B`, metrics, figures };
+}
+
+async function idleSessions(stage: Stage): Promise<Measured> {
+  const { subjects, rounds, sessions } = stage.options;
+  const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
+    await using cluster = await stage.start(name, { servers: 1, settings: CROWD_SETTINGS });
+    using crowd = new LoadProcess(false);
+    await crowd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
+    for (let i = 0; i < PINGS; i++) await crowd.run({ kind: "pingCrowd" });
+    return [cluster.peakMib];
+  });
+  return { title: `${counted(sessions)} idle sessions`, metrics: [PEAK], figures };
+}
+
+/** The workloads that measure the memory and the starts of a standalone server. Each has new processes. */
+export const MEMORY_WORKLOADS: readonly Workload[] = [
+  { name: "start", group: "memory", title: "start on an empty directory", run: startEmpty },
+  { name: "tree", group: "memory", title: "restart with the big tree", run: restart },
+  { name: "fill", group: "memory", title: "clients create the big tree", run: fill },
+  { name: "sessions", group: "memory", title: "many idle sessions", run: idleSessions },
+];

@@ -1,0 +1,70 @@
+import { cpus } from "node:os";
+import { Ceiling } from "../ceiling/ceiling.ts";
+import { batchCounter, diskRate } from "../ceiling/disk-rate.ts";
+import type { LoadResult } from "../load/jobs.ts";
+import { planTemplates } from "../load/plans.ts";
+import type { SubjectName } from "../options.ts";
+import type { Caveats, Figures } from "../report.ts";
+import { inTurns, warmUp } from "../rounds.ts";
+import type { Stage } from "../stage.ts";
+import { type Measured, RATE, type Workload } from "../workloads.ts";
+import type { SteadyLoad } from "./loads.ts";
+
+/** Returns the worst that the load generator and other programs did to any of these intervals. */
+export function caveatsOf(results: readonly LoadResult[]): Caveats {
+  return {
+    loadCpuShare: Math.max(...results.map(({ loadCpu, seconds }) => loadCpu / seconds)),
+    otherCpuShare: Math.max(...results.map(({ otherCpu, seconds }) => otherCpu / seconds / cpus().length)),
+  };
+}
+
+/** For a load of writes, measures the disk alone with batches of the size that our server has just written. */
+async function measureDisk(
+  { options, scratch }: Stage,
+  { load, metrics }: SteadyLoad,
+  batchTxns: number,
+): Promise<Figures> {
+  if (load.kind !== "throughput" || metrics[0] !== RATE) return {};
+  const requests = planTemplates(load.plan, 0);
+  if (!requests.every(({ isWrite }) => isWrite)) return {};
+  const requestBytes = requests.reduce((sum, { frame }) => sum + frame.length, 0) / requests.length;
+  return inTurns(["disk"], options.rounds, async () => [diskRate(scratch, batchTxns, requestBytes)]);
+}
+
+async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promise<Measured> {
+  const { subjects, rounds, seconds, warmup } = stage.options;
+  const { load, metrics } = steady;
+  const clusterOf = (name: SubjectName) => stage.cluster(name, { servers });
+  let isCold = false;
+  for (const name of subjects) {
+    const cluster = await clusterOf(name);
+    await stage.load.run({ kind: "prepare", port: cluster.port });
+    if (!(await warmUp(cluster.pids, warmup, (ms) => stage.load.measure(cluster, load, ms, 0))))
+      isCold = true;
+    await cluster.settle();
+  }
+  const hasCeiling = servers === 1 && stage.options.ceiling && subjects.includes("menagerie");
+  const ceiling = hasCeiling ? await stage.keep("ceiling", () => Ceiling.start(stage)) : undefined;
+  await ceiling?.tune(load);
+  const meanBatch = ceiling && (await batchCounter((await clusterOf("menagerie")).port));
+  const results: LoadResult[] = [];
+  const figures = await inTurns(
+    ceiling ? [...subjects, "ceiling" as const] : subjects,
+    rounds,
+    async (side) => {
+      if (side === "ceiling") return [metrics[0]!.of(await ceiling!.measure(load, seconds * 500))];
+      const cluster = await clusterOf(side);
+      const result = await stage.load.measure(cluster, load, seconds * 1000);
+      await cluster.settle();
+      results.push(result);
+      return metrics.map((metric) => metric.of(result));
+    },
+  );
+  const disk = meanBatch && (await measureDisk(stage, steady, await meanBatch()));
+  return { metrics, figures: { ...figures, ...disk }, isCold, ...caveatsOf(results) };
+}
+
+/** Returns the workload that puts a steady load on each side in turn, while the other side is idle. */
+export function steadyWorkload(steady: SteadyLoad, servers: number): Workload {
+  return { ...steady, scene: `steady load on ${servers}`, run: (stage) => measure(stage, steady, servers) };
+}
