@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# Prints the subtrees whose size differs between two snapshots:
+#
+#   zkSnapshotComparer.sh -l LEFT -r RIGHT -b BYTES -n NODES [-d] [-i]
+
+ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
+. "$ZOOBINDIR/zkEnv.sh"
+program=$(zk_program menagerie.js) || exit 1
+
+exec "$NODE" "$program" toolkit zkSnapshotComparer "$@"
