@@ -20,7 +20,8 @@ export function longDate(timeMs: number): string {
 
 /** Formats a time like Java's short date and long time in English: `11/21/26, 7:10:01 AM UTC`. */
 export function shortDate(timeMs: number): string {
-  const [, month, day, hours, minutes, zone, year] = /^\w+ (\w+) (\d+) (\d+):(\S+) (\S+) (\d+)$/.exec(longDate(timeMs)) ?? [];
+  const [, month, day, hours, minutes, zone, year] =
+    /^\w+ (\w+) (\d+) (\d+):(\S+) (\S+) (\d+)$/.exec(longDate(timeMs)) ?? [];
   if (month === undefined) return String(timeMs);
   const hour = Number(hours);
   const date = `${MONTHS.indexOf(month) / 3 + 1}/${Number(day)}/${year!.slice(-2)}`;
@@ -45,7 +46,11 @@ const SMALL_TABLE = 64;
 const CHAIN_MAX = 8;
 
 /** Returns items in the order of a Java HashMap that began with `buckets` buckets: by bucket, then as they were added. */
-export function inHashOrder<T>(items: readonly T[], hashOf: (item: T) => number, buckets: number): readonly T[] {
+export function inHashOrder<T>(
+  items: readonly T[],
+  hashOf: (item: T) => number,
+  buckets: number,
+): readonly T[] {
   if (items.length < 2) return items;
   const entries = items.map((item) => ({ item, hash: hashOf(item) }));
   let size = buckets;

@@ -6,7 +6,11 @@ import type { RawLog } from "./raw-log.ts";
  * Writes a changed copy of `log`, whose records `fill` appends. The copy gets the name `target` only when it is
  * complete: an operator who put half a copy in the place of the log would lose writes.
  */
-export async function writeLogCopy(log: RawLog, target: string, fill: (append: (record: Uint8Array) => void) => Promise<void> | void): Promise<void> {
+export async function writeLogCopy(
+  log: RawLog,
+  target: string,
+  fill: (append: (record: Uint8Array) => void) => Promise<void> | void,
+): Promise<void> {
   const unfinished = join(dirname(target), `.${basename(target)}.${process.pid}.tmp`);
   const descriptor = openSync(unfinished, "wx", statSync(log.path).mode);
   try {

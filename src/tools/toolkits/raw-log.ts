@@ -3,7 +3,13 @@ import { basename } from "node:path";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { adlerOf } from "../../storage/checksum.ts";
-import { END_OF_RECORD, LOG_HEADER_BYTES, LOG_MAGIC, RECORD_FRAME_BYTES, RECORD_HEAD_BYTES } from "../../storage/log/log-format.ts";
+import {
+  END_OF_RECORD,
+  LOG_HEADER_BYTES,
+  LOG_MAGIC,
+  RECORD_FRAME_BYTES,
+  RECORD_HEAD_BYTES,
+} from "../../storage/log/log-format.ts";
 import { ToolkitError } from "./toolkit.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -44,8 +50,12 @@ export class RawLog {
   /** Returns the file's header. @throws ToolkitError if the file is no txn log */
   header(): Buffer {
     const header = this.#read(0, LOG_HEADER_BYTES);
-    if (header.length < LOG_HEADER_BYTES) throw new ToolkitError(`${this.path} has ${header.length} bytes, which is too short for a transaction log`);
-    if (header.readUInt32BE(0) !== LOG_MAGIC) throw new ToolkitError(`Invalid magic number for ${basename(this.path)}`, 2);
+    if (header.length < LOG_HEADER_BYTES)
+      throw new ToolkitError(
+        `${this.path} has ${header.length} bytes, which is too short for a transaction log`,
+      );
+    if (header.readUInt32BE(0) !== LOG_MAGIC)
+      throw new ToolkitError(`Invalid magic number for ${basename(this.path)}`, 2);
     return header;
   }
 
@@ -94,7 +104,8 @@ export class RawLog {
   }
 
   #read(offset: number, length: number): Buffer {
-    if (offset < this.#chunkOffset || offset + length > this.#chunkOffset + this.#chunk.length) this.#load(offset, Math.max(length, CHUNK_BYTES));
+    if (offset < this.#chunkOffset || offset + length > this.#chunkOffset + this.#chunk.length)
+      this.#load(offset, Math.max(length, CHUNK_BYTES));
     return this.#chunk.subarray(offset - this.#chunkOffset, offset - this.#chunkOffset + length);
   }
 

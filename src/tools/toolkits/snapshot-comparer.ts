@@ -1,7 +1,14 @@
 import { basename } from "node:path";
 import { differences, type Reporting } from "./snapshot-differences.ts";
 import { loadSnapshotTree, type SnapshotTree, type SnapshotZnode } from "./snapshot-tree.ts";
-import { int32Of, parseToolkitCall, type Terminal, type Toolkit, type ToolkitCall, ToolkitError } from "./toolkit.ts";
+import {
+  int32Of,
+  parseToolkitCall,
+  type Terminal,
+  type Toolkit,
+  type ToolkitCall,
+  ToolkitError,
+} from "./toolkit.ts";
 
 const USAGE = `usage: zkSnapshotComparer.sh -l LEFT -r RIGHT -b BYTETHRESHOLD -n NODETHRESHOLD [-d] [-i]
  -b,--bytes <BYTETHRESHOLD>   Report a subtree if its data differs by more bytes than this.
@@ -57,7 +64,8 @@ function parse(words: readonly string[]): ToolkitCall["options"] | string {
 
 function threshold(options: ToolkitCall["options"], name: string): number {
   const value = int32Of(options.get(name)!);
-  if (value === undefined) throw new ToolkitError(`--${name} must be a whole number up to 2147483647, not "${options.get(name)}"`);
+  if (value === undefined)
+    throw new ToolkitError(`--${name} must be a whole number up to 2147483647, not "${options.get(name)}"`);
   return value;
 }
 
@@ -68,7 +76,8 @@ async function loadSide(file: string, { out }: Terminal): Promise<Side> {
   out(`Deserialized snapshot in ${basename(file)} in ${secondsSince(startMs)} seconds\n`);
   const loadedMs = performance.now();
   const layers: SnapshotZnode[][] = [];
-  for (let layer = [tree.root]; layer.length > 0; layer = layer.flatMap(({ children }) => children)) layers.push(layer);
+  for (let layer = [tree.root]; layer.length > 0; layer = layer.flatMap(({ children }) => children))
+    layers.push(layer);
   out(`Processed data tree in ${secondsSince(loadedMs)} seconds\n`);
   return { ...tree, layers };
 }
@@ -114,7 +123,8 @@ class Comparison {
     const depth = int32Of(input);
     if (input === "") this.#printLayer(this.#depth++);
     else if (input.startsWith("/")) this.#printChildren(input);
-    else if (depth === undefined) out(`Input ${input} is not valid. ${range}. Path must be an absolute path which starts with '/'.\n`);
+    else if (depth === undefined)
+      out(`Input ${input} is not valid. ${range}. Path must be an absolute path which starts with '/'.\n`);
     else if (depth < 0 || depth > this.#deepest) out(range);
     else {
       this.#depth = depth;
@@ -124,7 +134,9 @@ class Comparison {
 
   #printThresholds(): void {
     const { bytes, nodes } = this.#reporting;
-    this.#terminal.out(`Printing analysis for nodes difference larger than ${bytes} bytes or node count difference larger than ${nodes}.\n`);
+    this.#terminal.out(
+      `Printing analysis for nodes difference larger than ${bytes} bytes or node count difference larger than ${nodes}.\n`,
+    );
   }
 
   #printLayer(depth: number): void {
@@ -134,7 +146,8 @@ class Comparison {
 
   #printChildren(path: string): void {
     this.#terminal.out(`Analysis for node ${path}\n`);
-    if (this.#sides.some(({ znodes }) => znodes.has(path))) this.#print(({ znodes }) => znodes.get(path)?.children);
+    if (this.#sides.some(({ znodes }) => znodes.has(path)))
+      this.#print(({ znodes }) => znodes.get(path)?.children);
     else this.#terminal.out(`Path ${path} is neither found in left tree nor right tree.\n`);
   }
 

@@ -13,8 +13,13 @@ export interface Reporting {
 }
 
 /** Yields the lines that compare two lists of znodes, in the order of their paths. */
-export function* differences(lefts: readonly SnapshotZnode[], rights: readonly SnapshotZnode[], reporting: Reporting): Generator<string> {
-  const stackOf = (znodes: readonly SnapshotZnode[]) => [...znodes].sort((a, b) => (a.path < b.path ? 1 : -1));
+export function* differences(
+  lefts: readonly SnapshotZnode[],
+  rights: readonly SnapshotZnode[],
+  reporting: Reporting,
+): Generator<string> {
+  const stackOf = (znodes: readonly SnapshotZnode[]) =>
+    [...znodes].sort((a, b) => (a.path < b.path ? 1 : -1));
   const stacks = { left: stackOf(lefts), right: stackOf(rights) };
   while (stacks.left.length + stacks.right.length > 0) {
     const left = stacks.left.at(-1)?.path;
@@ -38,7 +43,11 @@ function* inBoth(left: SnapshotZnode, right: SnapshotZnode, reporting: Reporting
     yield `Filtered node ${left.path} of left size ${left.subtreeBytes}, right size ${right.subtreeBytes}`;
 }
 
-function* onlyIn(side: string, { path, subtreeBytes, descendants }: SnapshotZnode, reporting: Reporting): Generator<string> {
+function* onlyIn(
+  side: string,
+  { path, subtreeBytes, descendants }: SnapshotZnode,
+  reporting: Reporting,
+): Generator<string> {
   if (subtreeBytes > reporting.bytes || descendants > reporting.nodes)
     yield `Node ${path} found only in ${side} tree. Descendant size: ${subtreeBytes}. Descendant count: ${descendants}`;
   else if (reporting.showsFiltered) yield `Filtered ${side} node ${path} of size ${subtreeBytes}`;

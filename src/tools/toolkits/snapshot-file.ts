@@ -11,7 +11,8 @@ import { ToolkitError } from "./toolkit.ts";
 /** Throws a ToolkitError with Apache's message unless `path` is a file. */
 export function requireFile(path: string, exitCode: number): void {
   if (!existsSync(path)) throw new ToolkitError(`File '${resolve(path)}' does not exist.`, exitCode);
-  if (statSync(path).isDirectory()) throw new ToolkitError(`'${resolve(path)}' is a directory. it must be a file.`, exitCode);
+  if (statSync(path).isDirectory())
+    throw new ToolkitError(`'${resolve(path)}' is a directory. it must be a file.`, exitCode);
 }
 
 /** Returns the zxid in the name of a snapshot, or -1 if the file has another name. */
@@ -23,7 +24,10 @@ export function zxidInName(path: string): Zxid {
  * Reads a snapshot of any name into `sink`; the extension tells its compression. Resolves with a message if the file is
  * damaged. The sink has then received everything before the place where the damage was noticed.
  */
-export async function readSnapshotFile(path: string, sink: Omit<SnapshotSink, "digest">): Promise<string | undefined> {
+export async function readSnapshotFile(
+  path: string,
+  sink: Omit<SnapshotSink, "digest">,
+): Promise<string | undefined> {
   requireFile(path, 1);
   const compression = (["gz", "snappy"] as const).find((extension) => path.endsWith(`.${extension}`)) ?? "";
   try {

@@ -15,11 +15,14 @@ export const snapshotSummary: Toolkit = async (words, { out }) => {
   const levels = int32Of(levelsText);
   if (words.length !== 3 || levels === undefined) throw new ToolkitError(USAGE, 2);
   const top = (await loadSnapshotTree(file)).znodes.get(start === "/" ? "" : start);
-  if (top === undefined) throw new ToolkitError(`${file} has no znode ${start}. Start at / to see what it has.`);
+  if (top === undefined)
+    throw new ToolkitError(`${file} has no znode ${start}. Start at / to see what it has.`);
   for (const { path, depth, descendants, subtreeBytes } of inApacheOrder(top)) {
     if (descendants === 0 || (levels !== 0 && depth - top.depth > levels)) continue;
     const indent = "--".repeat(depth - top.depth);
-    out(`${indent} ${path || "/"}\n${indent}   children: ${descendants}\n${indent}   data: ${subtreeBytes}\n`);
+    out(
+      `${indent} ${path || "/"}\n${indent}   children: ${descendants}\n${indent}   data: ${subtreeBytes}\n`,
+    );
   }
   out("\n");
   return 0;

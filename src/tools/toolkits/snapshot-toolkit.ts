@@ -17,7 +17,8 @@ export const snapshotToolkit: Toolkit = async (words, terminal) => {
   const file = words[words.findIndex((word) => word !== "-d" && word !== "-json")];
   if (file === undefined || words.indexOf(file) !== words.length - 1) throw new ToolkitError(USAGE, 2);
   requireFile(file, 2);
-  if (words.includes("-d") && words.includes("-json")) throw new ToolkitError("Cannot specify both data dump (-d) and json mode (-json) in same call", 2);
+  if (words.includes("-d") && words.includes("-json"))
+    throw new ToolkitError("Cannot specify both data dump (-d) and json mode (-json) in same call", 2);
   const tree = await loadSnapshotTree(file, words.includes("-d"));
   if (words.includes("-json")) printForNcdu(tree, terminal);
   else printListing(tree, zxidInName(file), terminal);
@@ -59,7 +60,9 @@ ${path || "/"}
 
 /** In the format of ncdu, a znode with children is an array that holds the znode and then its children. */
 function printForNcdu({ root }: SnapshotTree, { out }: Terminal): void {
-  out(`[1,0,${JSON.stringify({ progname: "SnapshotFormatter.java", progver: "0.01", timestamp: Date.now() })}`);
+  out(
+    `[1,0,${JSON.stringify({ progname: "SnapshotFormatter.java", progver: "0.01", timestamp: Date.now() })}`,
+  );
   let openArrays = 0;
   let inode = FIRST_INODE;
   for (const { path, depth, dataLength, children } of inApacheOrder(root)) {

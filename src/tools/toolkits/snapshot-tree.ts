@@ -42,7 +42,12 @@ export async function loadSnapshotTree(file: string, keepsData = false): Promise
       const parent = path === "" ? undefined : znodes.get(path.slice(0, path.lastIndexOf("/")));
       if (parent === undefined && path !== "") throw new JuteError(`the parent of ${path} is missing`);
       const dataLength = data?.length ?? 0;
-      const contents = { stat: { ...stat }, dataLength, subtreeBytes: dataLength, data: keepsData ? Buffer.from(data ?? []) : undefined };
+      const contents = {
+        stat: { ...stat },
+        dataLength,
+        subtreeBytes: dataLength,
+        data: keepsData ? Buffer.from(data ?? []) : undefined,
+      };
       // A znode that was deleted and created again while the snapshot was written can occur twice.
       if (znodes.has(path)) return void Object.assign(znodes.get(path)!, contents);
       const znode = { path, depth: (parent?.depth ?? -1) + 1, children: [], descendants: 0, ...contents };
@@ -50,7 +55,8 @@ export async function loadSnapshotTree(file: string, keepsData = false): Promise
       parent?.children.push(znode);
     },
   });
-  if (damage !== undefined) throw new ToolkitError(`${damage}. "menagerie snapshot" prints the part that can be read.`);
+  if (damage !== undefined)
+    throw new ToolkitError(`${damage}. "menagerie snapshot" prints the part that can be read.`);
   const root = znodes.get("");
   if (root === undefined) throw new ToolkitError(`${file} is not an intact snapshot: it has no root`);
   addUpSubtrees([...znodes.values()]);

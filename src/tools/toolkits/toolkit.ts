@@ -35,7 +35,11 @@ export interface ToolkitCall {
  * be abbreviated or follow a single dash, and the first value of a repeated option counts. Returns Apache's message if
  * the arguments are wrong.
  */
-export function parseToolkitCall(words: readonly string[], flags: readonly string[], valued: readonly string[]): ToolkitCall | string {
+export function parseToolkitCall(
+  words: readonly string[],
+  flags: readonly string[],
+  valued: readonly string[],
+): ToolkitCall | string {
   const names = [...flags, ...valued];
   const spelledOut = (word: string): string =>
     word.replace(/^--?([a-z]+)(?==|$)/, (given, start) => {
@@ -44,7 +48,12 @@ export function parseToolkitCall(words: readonly string[], flags: readonly strin
     });
   const { tokens, positionals } = parseArgs({
     args: words.map(spelledOut),
-    options: Object.fromEntries(names.map((name) => [name, { type: valued.includes(name) ? "string" : "boolean", short: name[0]! } as const])),
+    options: Object.fromEntries(
+      names.map((name) => [
+        name,
+        { type: valued.includes(name) ? "string" : "boolean", short: name[0]! } as const,
+      ]),
+    ),
     strict: false,
     tokens: true,
   });
@@ -52,8 +61,10 @@ export function parseToolkitCall(words: readonly string[], flags: readonly strin
   for (const token of tokens) {
     if (token.kind !== "option") continue;
     const { name, value, index } = token;
-    if (!names.includes(name) || (flags.includes(name) && value !== undefined)) return `Unrecognized option: ${words[index]}`;
-    if (valued.includes(name) && (value === undefined || value.startsWith("--"))) return `Missing argument for option: ${name[0]}`;
+    if (!names.includes(name) || (flags.includes(name) && value !== undefined))
+      return `Unrecognized option: ${words[index]}`;
+    if (valued.includes(name) && (value === undefined || value.startsWith("--")))
+      return `Missing argument for option: ${name[0]}`;
     if (!options.has(name)) options.set(name, value ?? "");
   }
   return { options, files: positionals };

@@ -31,7 +31,8 @@ export const txnLogToolkit: Toolkit = async (words, terminal) => {
     terminal.out(USAGE);
     return call.options.has("help") ? 0 : 1;
   }
-  if (!existsSync(file) || !statSync(file).isFile()) throw new ToolkitError(`File doesn't exist or not readable: ${file}`);
+  if (!existsSync(file) || !statSync(file).isFile())
+    throw new ToolkitError(`File doesn't exist or not readable: ${file}`);
   const log = new RawLog(file);
   try {
     return await runMode(log, call.options, terminal);
@@ -56,7 +57,9 @@ async function runMode(log: RawLog, options: Options, terminal: Terminal): Promi
 
 function printHeader(log: RawLog, { out }: Terminal): void {
   const header = log.header();
-  out(`ZooKeeper Transactional Log File with dbid ${header.readBigInt64BE(8)} txnlog format version ${header.readInt32BE(4)}\n`);
+  out(
+    `ZooKeeper Transactional Log File with dbid ${header.readBigInt64BE(8)} txnlog format version ${header.readInt32BE(4)}\n`,
+  );
 }
 
 function recordText(log: RawLog, record: RawRecord): string {
@@ -64,7 +67,11 @@ function recordText(log: RawLog, record: RawRecord): string {
 }
 
 /** Prints the first and the last line of a dump around the visits. */
-async function visitRecords(log: RawLog, terminal: Terminal, visit: (record: RawRecord) => Promise<void> | void): Promise<void> {
+async function visitRecords(
+  log: RawLog,
+  terminal: Terminal,
+  visit: (record: RawRecord) => Promise<void> | void,
+): Promise<void> {
   printHeader(log, terminal);
   let count = 0;
   for (const record of log.records()) {
@@ -103,7 +110,8 @@ async function wantsFix(terminal: Terminal): Promise<boolean> {
   for (;;) {
     terminal.out("Would you like to fix it (Yes/No/Abort) ? ");
     const answer = await terminal.readLine();
-    if (answer === undefined) throw new ToolkitError("The input ended without an answer. Use --yes to fix without questions.");
+    if (answer === undefined)
+      throw new ToolkitError("The input ended without an answer. Use --yes to fix without questions.");
     if (/^\s*a/i.test(answer)) throw new ToolkitError("Recovery aborted.", 0);
     if (/^\s*[yn]/i.test(answer)) return /^\s*y/i.test(answer);
   }

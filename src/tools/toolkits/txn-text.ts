@@ -14,7 +14,7 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 export function txnText({ header, body }: LoggedTxn, payload: Uint8Array): string {
   const { time, clientId, cxid, zxid, type } = header;
   const ids = `session ${clientId} cxid ${Int64.fromNumber(cxid)} zxid ${zxidText(zxid)}`;
-  const details = body.type === OpCode.multi ? multiText(body.txns, payload) : bodyText(body);
+  const details = body.type === OpCode.multi ? multiText(payload) : bodyText(body);
   return `${shortDate(time)} ${ids} ${opName(type)} ${details}${details.endsWith("\n") ? "" : "\n"}`;
 }
 
@@ -26,7 +26,8 @@ function bodyText(body: TxnBody): string {
     return `${body.path},${textOf(body.data)},${acl}${ephemeral},${body.parentCVersion}${ttl}`;
   }
   if ("data" in body) return `${body.path},${textOf(body.data)},${body.version}`;
-  if ("acl" in body) return `${quoted(body.path)},v{${(body.acl ?? []).map((entry) => `s{${aclText(entry)}}`)}},${body.version}`;
+  if ("acl" in body)
+    return `${quoted(body.path)},v{${(body.acl ?? []).map((entry) => `s{${aclText(entry)}}`)}},${body.version}`;
   if ("version" in body) return `${quoted(body.path)},${body.version}`;
   if ("path" in body) return quoted(body.path);
   if ("timeOut" in body) return String(body.timeOut);
@@ -34,10 +35,10 @@ function bodyText(body: TxnBody): string {
   return "paths2Delete" in body && body.paths2Delete !== null ? `v{${body.paths2Delete.map(quoted)}}` : "";
 }
 
-/** Apache prints the parts of a multi without decoding them, except for errors. */
-function multiText(parts: readonly TxnBody[], payload: Uint8Array): string {
+/** Apache prints the parts of a multi without decoding them. */
+function multiText(payload: Uint8Array): string {
   const { txns } = MultiTxn.read(new JuteReader(payload.subarray(PAYLOAD_BYTES_MIN), payload.length));
-  return parts.map((part, index) => `${opName(part.type)}:${"err" in part ? part.err : textOf(txns![index]!.data)}`).join(";");
+  return (txns ?? []).map(({ type, data }) => `${opName(type)}:${textOf(data)}`).join(";");
 }
 
 function aclText({ perms, id }: ACL): string {

@@ -1,0 +1,80 @@
+import { errorName } from "../../protocol/error-code.ts";
+import { OpCode, opName } from "../../protocol/opcode.ts";
+import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
+import { zxidText } from "../../protocol/zxid.ts";
+import { logFilesAt } from "../../tools/toolkits/data-files.ts";
+import { EntryFilter } from "../../tools/toolkits/entry-filter.ts";
+import { decodeRecord, RawLog } from "../../tools/toolkits/raw-log.ts";
+import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
+import type { Output } from "../output.ts";
+import { dataJson } from "../shell/data-text.ts";
+import { aclWords, entryLine, type Fields, isoTime, type ListingOptions } from "./entry-line.ts";
+
+/** `menagerie log`: prints one line for each operation in txn logs. Returns 1 if any of them is damaged. */
+export function listLog(places: readonly string[], options: ListingOptions, output: Output): number {
+  const filter = new EntryFilter(options, Date.now());
+  let exitCode = 0;
+  const reportDamage = (message: string): void => {
+    output.err(`${message}\n`);
+    exitCode = 1;
+  };
+  for (const file of places.flatMap((place) => logFilesAt(place, filter)))
+    for (const txn of intactTxns(file, reportDamage)) output.out(txnLines(txn, filter, options));
+  return exitCode;
+}
+
+function* intactTxns(file: string, reportDamage: (message: string) => void): Generator<LoggedTxn> {
+  const log = new RawLog(file);
+  try {
+    log.header();
+    for (const record of log.records()) {
+      if (record.isChecksumRight) yield decodeRecord(log, record);
+      if (record.isChecksumRight && record.hasEndByte) continue;
+      const damage = record.isChecksumRight ? "lacks its end byte" : "has a wrong checksum and is left out";
+      reportDamage(`${file}: the record at byte ${record.offset} ${damage}`);
+    }
+    const rest = log.unreadRest();
+    if (rest !== undefined) reportDamage(rest.message);
+  } catch (error) {
+    if (!(error instanceof ToolkitError)) throw error;
+    reportDamage(error.message);
+  } finally {
+    log.close();
+  }
+}
+
+function txnLines({ header, body }: LoggedTxn, filter: EntryFilter, options: ListingOptions): string {
+  const { clientId, cxid, zxid, time } = header;
+  if (!filter.hasSession(clientId) || !filter.hasMoment({ zxid, timeMs: time })) return "";
+  const operations = body.type === OpCode.multi && body.txns.length > 0 ? body.txns : [body];
+  // The log keeps the operations that came before the error of a multi, although none of them took effect.
+  const failed = operations.some(({ type }) => type === OpCode.error) || undefined;
+  let lines = "";
+  for (const [index, operation] of operations.entries()) {
+    const path = "path" in operation ? operation.path : undefined;
+    const deleted = "paths2Delete" in operation ? operation.paths2Delete : undefined;
+    if (!filter.hasPath(deleted ?? (path ? [path] : []))) continue;
+    const columns = {
+      time: isoTime(time),
+      zxid: zxidText(zxid),
+      session: String(clientId),
+      op: opName(operation.type),
+      path,
+    };
+    const part = operation === body ? undefined : index;
+    lines += entryLine(columns, { failed, part, deleted, ...detailsOf(operation), cxid }, options);
+  }
+  return lines;
+}
+
+function detailsOf(operation: TxnBody): Fields {
+  return {
+    ...("data" in operation && dataJson(operation.data)),
+    ...("acl" in operation && { acl: aclWords(operation.acl) }),
+    ...("ephemeral" in operation && { ephemeral: operation.ephemeral }),
+    ...("ttl" in operation && { ttlMs: operation.ttl }),
+    ...("version" in operation && { version: operation.version }),
+    ...("timeOut" in operation && { timeoutMs: operation.timeOut }),
+    ...("err" in operation && { error: errorName(operation.err) ?? operation.err }),
+  };
+}

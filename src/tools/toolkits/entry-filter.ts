@@ -1,0 +1,69 @@
+import { type Moment, parseMoment } from "../../history/moment.ts";
+import { BadQuestion } from "../../history/past-unknown.ts";
+import { Int64 } from "../../protocol/int64.ts";
+import { validatePath } from "../../protocol/path.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import { ToolkitError } from "./toolkit.ts";
+
+/** The filters of `menagerie log` and `menagerie snapshot`, as the user typed them. */
+export interface FilterOptions {
+  readonly path?: string;
+  readonly session?: string;
+  readonly from?: string;
+  readonly to?: string;
+}
+
+/** Decides which operations of a log, or which znodes of a snapshot, are printed. */
+export class EntryFilter {
+  readonly from: Moment | undefined;
+  readonly to: Moment | undefined;
+  /** The subtree's path with a slash at its end. */
+  readonly #prefix: string | undefined;
+  readonly #session: Int64 | undefined;
+
+  /** @throws ToolkitError naming the option that is wrong */
+  constructor({ path, session, from, to }: FilterOptions, nowMs: number) {
+    const problem = path === undefined ? undefined : validatePath(path.replace(/(?<=[^/])\/$/, ""));
+    if (problem !== undefined) throw new ToolkitError(`--path: ${problem}`, 2);
+    if (session !== undefined && !/^(0x)?[\da-f]{1,16}$/i.test(session))
+      throw new ToolkitError(
+        `--session: "${session}" is not a session id. Write it like 0x100001d2bb50000`,
+        2,
+      );
+    this.#prefix = path?.replace(/\/?$/, "/");
+    this.#session = session === undefined ? undefined : Int64.fromHex(session);
+    this.from = momentOf("--from", from, nowMs);
+    this.to = momentOf("--to", to, nowMs);
+    if (this.from && this.to && isLater(this.from, this.to))
+      throw new ToolkitError(`--from ${from} is later than --to ${to}`, 2);
+  }
+
+  /** Whether one of the paths lies in the subtree. Without `--path`, this also holds for an empty list. */
+  hasPath(paths: readonly (string | null)[]): boolean {
+    const prefix = this.#prefix;
+    return prefix === undefined || paths.some((path) => `${path}/`.startsWith(prefix));
+  }
+
+  hasSession(id: Int64): boolean {
+    return this.#session?.equals(id) ?? true;
+  }
+
+  /** Whether a change lies between `--from` and `--to`. Both are included. */
+  hasMoment(change: { readonly zxid: Zxid; readonly timeMs: number }): boolean {
+    return !(this.from && isLater(this.from, change)) && !(this.to && isLater(change, this.to));
+  }
+}
+
+/** Whether `a` is known to be later than `b`. A zxid and a time cannot be compared. */
+export function isLater(a: Moment, b: Moment): boolean {
+  if ("zxid" in a && "zxid" in b) return a.zxid > b.zxid;
+  return "timeMs" in a && "timeMs" in b && a.timeMs > b.timeMs;
+}
+
+function momentOf(option: string, text: string | undefined, nowMs: number): Moment | undefined {
+  try {
+    return text === undefined ? undefined : parseMoment(text, nowMs);
+  } catch (error) {
+    throw error instanceof BadQuestion ? new ToolkitError(`${option}: ${error.message}`, 2) : error;
+  }
+}
