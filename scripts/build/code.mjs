@@ -104,7 +104,9 @@ async function finish(code) {
     if (id.startsWith(VENDOR_MARK)) return `require("../vendor/${id.slice(VENDOR_MARK.length)}.cjs")`;
     return isBuiltin(id) ? `process.getBuiltinModule("${id}")` : call;
   });
-  return (await transform(linked, { ...SMALL, target: NODE_BUNDLE.target })).code;
+  // The bundler declares classes with `var`. V8 can treat a class as a constant only if it is declared as one.
+  const withConstants = linked.replace(/^var(?= [\w$]+ = class\b)/gm, "const");
+  return (await transform(withConstants, { ...SMALL, target: NODE_BUNDLE.target })).code;
 }
 
 async function write(path, text, mode = 0o644) {
