@@ -1,0 +1,161 @@
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { freePort } from "../../support/free-port.ts";
+import { until } from "../../support/until.ts";
+import { Image, REPOSITORY, stopProcess, type Variables } from "./deployment.ts";
+
+const PATIENCE_MS = 60_000;
+const read = (name: string): string => readFileSync(join(REPOSITORY, name), "utf8");
+const MANIFEST = read("deploy/kubernetes.yaml");
+
+let image: Image;
+beforeAll(() => {
+  image = new Image();
+});
+afterAll(() => image.remove());
+
+/** Checks YAML against the strict schemas of some versions of Kubernetes, and prints its objects as JSON. */
+function validate(input: string, ...versions: string[]) {
+  const program = `
+import json, sys, yaml, kubernetes_validate
+objects = list(yaml.safe_load_all(sys.stdin))
+for version in sys.argv[1:]:
+    for each in objects:
+        assert kubernetes_validate.validate(each, version, strict=True) == version
+print(json.dumps(objects))`;
+  const env = { ...process.env, PYTHONPATH: join(REPOSITORY, ".cache/interop/kubernetes") };
+  return spawnSync("python3", ["-c", program, ...versions], { input, env, encoding: "utf8" });
+}
+
+function settingsOf(name: string, variables: Variables): string {
+  const { stdout } = image.run(
+    name,
+    variables,
+    "sh",
+    "-c",
+    'cat "$ZOO_DATA_DIR/myid" "$ZOO_CONF_DIR/zoo.cfg"',
+  );
+  return stdout.replaceAll(join(image.root, name), "").trim().replaceAll("\n", " | ");
+}
+
+test("the defaults are those of the official image, and files that exist are kept", () => {
+  const defaults =
+    "1 | dataDir=/data | dataLogDir=/datalog | tickTime=2000 | initLimit=5 | syncLimit=2 | " +
+    "autopurge.snapRetainCount=3 | autopurge.purgeInterval=0 | maxClientCnxns=60 | standaloneEnabled=true | " +
+    "admin.enableServer=true | server.1=localhost:2888:3888;2181";
+  expect(settingsOf("plain", {})).toBe(defaults);
+  expect(settingsOf("plain", { ZOO_MY_ID: "2", ZOO_TICK_TIME: "1" })).toBe(defaults);
+  expect(image.run("plain", { ZOO_MY_ID: "2" }, "menagerie", "check")).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining("one server, clients on port 2181"),
+    stderr: expect.stringContaining("ZOO_MY_ID=2 is ignored"),
+  });
+});
+
+test("every variable reaches its setting", () => {
+  const variables = {
+    ZOO_MY_ID: "7",
+    ZOO_TICK_TIME: "11",
+    ZOO_INIT_LIMIT: "12",
+    ZOO_SYNC_LIMIT: "13",
+    ZOO_AUTOPURGE_SNAPRETAINCOUNT: "14",
+    ZOO_AUTOPURGE_PURGEINTERVAL: "15",
+    ZOO_MAX_CLIENT_CNXNS: "16",
+    ZOO_STANDALONE_ENABLED: "false",
+    ZOO_ADMINSERVER_ENABLED: "False",
+    ZOO_SERVERS: "server.7=[::1]:1:2;3\n server.8=b:1:2;3",
+    ZOO_4LW_COMMANDS_WHITELIST: "srvr, *",
+    ZOO_CFG_EXTRA: "a=* b=$HOME",
+  };
+  expect(settingsOf("all", variables)).toBe(
+    "7 | dataDir=/data | dataLogDir=/datalog | tickTime=11 | initLimit=12 | syncLimit=13 | " +
+      "autopurge.snapRetainCount=14 | autopurge.purgeInterval=15 | maxClientCnxns=16 | standaloneEnabled=false | " +
+      "admin.enableServer=False | server.7=[::1]:1:2;3 | server.8=b:1:2;3 | 4lw.commands.whitelist=srvr, * | " +
+      "a=* | b=$HOME",
+  );
+});
+
+test.each([
+  ["ZOO_MY_ID", "zoo1"],
+  ["ZOO_TICK_TIME", "2s"],
+  ["ZOO_STANDALONE_ENABLED", "no"],
+  ["ZOO_SERVERS", "zoo1:2888:3888"],
+  ["ZOO_CFG_EXTRA", '"a=1 b=2"'],
+])("%s=%s is refused before a file is written", (name, value) => {
+  expect(image.run("wrong", { [name]: value }, "true")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining(name),
+  });
+  for (const file of ["conf/zoo.cfg", "data/myid"])
+    expect(existsSync(join(image.root, "wrong", file))).toBe(false);
+});
+
+test("the manifest fits the Kubernetes schemas, and one with a misspelled field does not", () => {
+  expect(validate(MANIFEST, "1.28", "1.37")).toMatchObject({ status: 0 });
+  expect(validate(MANIFEST.replace("readinessProbe", "readynessProbe"), "1.37").stderr).toContain(
+    "'readynessProbe' was unexpected",
+  );
+});
+
+/** Returns the pods of the StatefulSet, with free ports of the loopback in the place of their host names. */
+async function pods() {
+  const { spec } = JSON.parse(validate(MANIFEST).stdout).at(-1);
+  const [container] = spec.template.spec.containers;
+  const variables = Object.fromEntries(container.env.map(({ name, value }: Variables) => [name, value]));
+  const all = [];
+  for (let id: number = spec.ordinals.start; all.length < spec.replicas; id++) {
+    const port = String(await freePort());
+    const line = `server.${id}=zookeeper-${id}.${spec.serviceName}:2888:3888;2181`;
+    expect(variables.ZOO_SERVERS).toContain(line);
+    variables.ZOO_SERVERS = variables.ZOO_SERVERS.replace(
+      line,
+      `server.${id}=127.0.0.1:${await freePort()}:${await freePort()};${port}`,
+    );
+    const own = { ZOO_MY_ID: String(id), JVMFLAGS: "-Dzookeeper.admin.serverPort=0" };
+    const run = (...command: string[]) => image.run(`pod-${id}`, { ...variables, ...own }, ...command);
+    all.push({
+      start: () => image.start(`pod-${id}`, { ...variables, ...own }),
+      run,
+      shell: (...words: string[]) => run("zkCli.sh", "-server", `127.0.0.1:${port}`, ...words),
+      passes(probe: string): boolean {
+        const [program, ...words] = container[probe].exec.command.map((word: string) =>
+          word.replace("2181", port),
+        );
+        return spawnSync(program, words).status === 0;
+      },
+    });
+  }
+  return all;
+}
+
+test("the pods of the StatefulSet form an ensemble, and their probes tell alive from ready", async () => {
+  const all = await pods();
+  const first = all[0]!;
+  const server = first.start();
+  await until("the first pod is alive", () => first.passes("livenessProbe"), PATIENCE_MS);
+  expect(first.passes("readinessProbe")).toBe(false);
+  for (const pod of all.slice(1)) pod.start();
+  await until("all pods are ready", () => all.every((pod) => pod.passes("readinessProbe")), PATIENCE_MS);
+  expect(all[2]!.shell("create", "/greeting", "hello")).toMatchObject({ status: 0 });
+  expect(first.shell("get", "/greeting").stdout).toContain("hello\n");
+  expect(first.run("zkServer.sh", "status").stdout).toMatch(/Mode: (follower|leader)/);
+  const logs = join(image.root, "pod-1/datalog/version-2");
+  expect(statSync(logs).uid).toBe(process.getuid!() || 1000);
+  await stopProcess(server);
+  expect(first.passes("livenessProbe")).toBe(false);
+  expect(first.run("menagerie", "log", logs, "--path", "/greeting").stdout).toContain("/greeting data=hello");
+});
+
+test("the systemd unit is that of the manual and passes systemd-analyze, and a misspelled one does not", () => {
+  const unit = read("deploy/zookeeper.service");
+  expect(read("docs/production.md")).toContain(unit);
+  const verify = (text: string) => {
+    const file = join(image.root, "menagerie-test.service");
+    writeFileSync(file, text.replaceAll("/opt/menagerie", image.home));
+    return spawnSync("systemd-analyze", ["verify", "--recursive-errors=no", file], { encoding: "utf8" });
+  };
+  expect(verify(unit)).toMatchObject({ status: 0, stderr: expect.not.stringContaining("menagerie-test") });
+  expect(verify(unit.replace("RestartSec", "RestartSecs")).stderr).toContain("RestartSecs");
+});
