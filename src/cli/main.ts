@@ -6,6 +6,7 @@ import type { DashboardOptions } from "./commands/dashboard.ts";
 import type { PasswdOptions } from "./commands/passwd.ts";
 import type { ServerFlags } from "./commands/server.ts";
 import { processOutput } from "./output.ts";
+import { addToolkits } from "./toolkits-program.ts";
 
 /** The `menagerie` program. Each subcommand imports its code only when it runs. */
 const program = new Command("menagerie")
@@ -111,6 +112,7 @@ program
   });
 
 addBackup(program, exit);
+addToolkits(program, exit);
 addCerts(program, exit);
 
 program

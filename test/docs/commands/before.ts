@@ -50,6 +50,7 @@ ln -s . menagerie
       "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
     ),
   },
+  "docs/tools.md": { text: serverOf("zookeeper", 2181) },
   "docs/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },
     text: `${serverOf("old", 2181)}${serverOf("new", 2182)}

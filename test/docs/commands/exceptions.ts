@@ -56,16 +56,26 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: CHANGES_THE_MACHINE,
     instead: "/opt/menagerie/bin/zkServer restart /etc/zookeeper/zoo.cfg",
   },
-  { page: "docs/production.md", command: "docker build --tag zookeeper .", why: DOCKER },
   {
     page: "docs/production.md",
-    command:
-      "docker run --detach --name zookeeper --restart on-failure --publish 2181:2181 --volume zookeeper:/var/lib/zookeeper zookeeper",
+    command: "kubectl apply --filename deploy/kubernetes.yaml",
+    why: "needs a cluster; test/interop/tools checks the file against the schemas",
+  },
+  { page: "docs/production.md", command: "npm run executable", why: "is slow; test/interop/tools runs it" },
+  {
+    page: "docs/production.md",
+    command: "docker build --file deploy/Dockerfile --tag menagerie .",
     why: DOCKER,
   },
   {
     page: "docs/production.md",
-    command: "docker exec zookeeper zkServer status /etc/zookeeper/zoo.cfg",
+    command:
+      "docker run --detach --name zookeeper --restart on-failure -p 2181:2181 -v zk-data:/data -v zk-datalog:/datalog menagerie",
+    why: DOCKER,
+  },
+  {
+    page: "docs/production.md",
+    command: "docker exec zookeeper zkServer.sh status",
     why: DOCKER,
   },
   {
