@@ -1,114 +1,50 @@
 import type { ChangePage, CommittedChange } from "../../admin/dashboard-host.ts";
-import type { Timer } from "../../base/ports.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
-import { Perms } from "../../core/auth/perms.ts";
-import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
-import type { TxnObserver } from "../../core/tree/database.ts";
-import { NO_NODE } from "../../core/tree/tree-types.ts";
-import { OpCode } from "../../protocol/opcode.ts";
-import type { ACL } from "../../protocol/records/data.ts";
-import type { TxnHeader } from "../../protocol/records/txn.ts";
+import type { ChangeRecorder } from "../../core/feed/change-recorder.ts";
+import { ReadAccess } from "../../core/feed/read-access.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import type { FeedHub } from "../feed/feed-hub.ts";
 
-/** The number of changes that are kept. */
+/** The number of changes that the dashboard can look back. */
 export const CHANGES_MAX = 2_000;
 const PATH_CHARS_MAX = 4 * 1024 * 1024;
-const IDLE_MS = 30_000;
 
-interface Entry {
-  readonly header: TxnHeader;
-  readonly kind: CommittedChange["kind"];
-  readonly path: string;
-  /** The znode's ACL at the time of the change. */
-  readonly acl: readonly ACL[] | null;
-}
+/** The dashboard's view of the change feed: only the newest changes, with their sessions and without data. */
+export class RecentChanges {
+  readonly #hub: FeedHub;
+  /** The cursor at which each recording began. */
+  readonly #firstCursors = new WeakMap<ChangeRecorder, number>();
+  #cursor = -1;
 
-/** Records committed changes for as long as somebody keeps asking for them. */
-export class ChangeFeed {
-  readonly #current: () => ServerMachine;
-  readonly #timer: Timer;
-  /** The entries `#first` to `#next - 1`, each at its number modulo {@link CHANGES_MAX}. */
-  readonly #ring = new Array<Entry | undefined>(CHANGES_MAX);
-  #first = 0;
-  #next = 0;
-  #pathChars = 0;
-  #observed: ServerMachine | undefined;
-  #cancelIdle = (): void => {};
-
-  /** @param current the machine that serves clients; each role and each restore has a new one */
-  constructor(current: () => ServerMachine, timer: Timer) {
-    this.#current = current;
-    this.#timer = timer;
+  constructor(hub: FeedHub) {
+    this.#hub = hub;
   }
 
   /** The changes from the cursor `after` on, of the znodes that `ids` could read then and can still read. */
   read(ids: readonly AuthId[], after?: number): ChangePage {
-    const { authority, database } = this.#keepRecording();
-    const isKnown =
-      after !== undefined && Number.isInteger(after) && after >= this.#first && after <= this.#next;
+    const sources = this.#hub.committed();
+    if (sources === undefined) return { changes: [], cursor: after ?? 0, hasGap: false };
+    const { machine, recorder } = sources;
+    // Skipping a number makes every cursor of an earlier recording report a gap.
+    if (!this.#firstCursors.has(recorder)) this.#firstCursors.set(recorder, this.#cursor + 1);
+    this.#cursor = this.#firstCursors.get(recorder)! + recorder.count;
+    const access = new ReadAccess(machine, ids, "/");
     const changes: CommittedChange[] = [];
-    for (let at = isKnown ? after : this.#first; at < this.#next; at++) {
-      const { header, kind, path, acl } = this.#ring[at % CHANGES_MAX]!;
-      if (!authority.allows(acl, Perms.READ, ids)) continue;
-      const node = database.tree.lookup(path);
-      if (node !== NO_NODE && !authority.allows(database.tree.acl(node), Perms.READ, ids)) continue;
-      changes.push({
-        zxid: zxidText(header.zxid),
-        time: header.time,
-        kind,
-        path,
-        session: String(header.clientId),
-      });
+    let [at, pathChars] = [this.#cursor, 0];
+    for (const [{ zxid, time, session }, { kind, path, after: image, formerAcl }] of newestFirst(recorder)) {
+      if (at === after || this.#cursor - at === CHANGES_MAX || pathChars > PATH_CHARS_MAX) break;
+      at--;
+      pathChars += path.length;
+      if (access.allowsImage(path, image ?? { acl: formerAcl! }))
+        changes.push({ zxid: zxidText(zxid), time, kind, path, session: String(session) });
     }
-    return { changes, cursor: this.#next, hasGap: after !== undefined && !isKnown };
+    return { changes: changes.reverse(), cursor: this.#cursor, hasGap: after !== undefined && at !== after };
   }
+}
 
-  /** Stops recording and forgets the changes. */
-  stop(): void {
-    this.#cancelIdle();
-    if (this.#observed === undefined) return;
-    this.#observed.database.observers.delete(this.#observe);
-    this.#observed = undefined;
-    this.#ring.fill(undefined);
-    this.#pathChars = 0;
-    // Skipping a number makes every earlier cursor report a gap.
-    this.#first = ++this.#next;
-  }
-
-  #keepRecording(): ServerMachine {
-    const machine = this.#current();
-    // Between two roles a member applies txns that may not be committed. This drops them before anybody sees them.
-    if (machine !== this.#observed) this.stop();
-    this.#observed = machine;
-    machine.database.observers.add(this.#observe);
-    this.#cancelIdle();
-    this.#cancelIdle = this.#timer.after(IDLE_MS, () => this.stop());
-    return machine;
-  }
-
-  readonly #observe: TxnObserver = ({ header, body }, sink) => {
-    const { tree } = this.#observed!.database;
-    if (body.type === OpCode.setACL)
-      this.#add({ header, kind: "aclChanged", path: body.path ?? "", acl: body.acl });
-    const recording = (kind: "created" | "deleted" | "dataChanged") => (path: string, aclId: number) => {
-      this.#add({ header, kind, path, acl: tree.aclById(aclId) });
-      sink[kind](path, aclId);
-    };
-    return {
-      created: recording("created"),
-      deleted: recording("deleted"),
-      dataChanged: recording("dataChanged"),
-      childrenChanged: (path, aclId) => sink.childrenChanged(path, aclId),
-    };
-  };
-
-  #add(entry: Entry): void {
-    while (this.#next - this.#first >= CHANGES_MAX || this.#pathChars > PATH_CHARS_MAX) {
-      const oldest = this.#first++ % CHANGES_MAX;
-      this.#pathChars -= this.#ring[oldest]!.path.length;
-      this.#ring[oldest] = undefined;
-    }
-    this.#ring[this.#next++ % CHANGES_MAX] = entry;
-    this.#pathChars += entry.path.length;
+function* newestFirst({ span: { txns } }: ChangeRecorder) {
+  for (let index = txns.length - 1; index >= 0; index--) {
+    const txn = txns.at(index)!;
+    for (let at = txn.changes.length - 1; at >= 0; at--) yield [txn, txn.changes[at]!] as const;
   }
 }

@@ -3,7 +3,8 @@ import type { Insights } from "../../admin/insights.ts";
 import { BackupService } from "../backup/backup-service.ts";
 import type { AdminFoundation } from "./admin-foundation.ts";
 import { openAdminTls } from "./admin-tls.ts";
-import { ChangeFeed } from "./change-feed.ts";
+import { apiAccess } from "./api-access.ts";
+import { RecentChanges } from "./change-feed.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { LoadHistory } from "./load-history.ts";
 import { localAccess } from "./local-access.ts";
@@ -14,14 +15,14 @@ import { settingsInEffect } from "./settings-in-effect.ts";
 export async function startAdmin(foundation: AdminFoundation): Promise<AdminServer> {
   const { config, ports, parts } = foundation;
   const { address, port, commandUrl, idleTimeoutMs, dashboardMode } = config.admin;
+  const { hub } = await parts.feed.load();
   const tls = await openAdminTls(config, ports);
-  const feed = new ChangeFeed(parts.machine, ports.timer);
+  const feed = new RecentChanges(hub);
   const insights = startInsights(foundation, () => server.port);
   const builtIn = async () => (await import("../../dashboard/embedded.ts")).dashboardPlugin;
   const load = dashboardMode === "off" ? undefined : (ports.dashboard ?? builtIn);
   const stop = (): void => {
     tls?.close();
-    feed.stop();
     insights.stop();
   };
   const server: AdminServer = await startAdminServer({
@@ -29,6 +30,11 @@ export async function startAdmin(foundation: AdminFoundation): Promise<AdminServ
     insights,
     backups: new BackupService(foundation),
     dashboard: load === undefined ? undefined : { load, access: localAccess(foundation, feed) },
+    api: {
+      load: async () => (await import("../../http-api/plugin.ts")).apiPlugin,
+      access: apiAccess(foundation, hub, () => insights.members().map(({ host }) => host)),
+      readersMax: config.admin.feedReadersMax,
+    },
     tls,
     log: ports.log,
     address,

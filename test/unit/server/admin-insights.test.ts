@@ -7,11 +7,14 @@ import { hideSecrets } from "../../../src/config/hide-secrets.ts";
 import { configFromEntries, loadConfig } from "../../../src/config/load.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { ServerStats } from "../../../src/core/pipeline/accounting/server-stats.ts";
-import { ChangeFeed } from "../../../src/server/admin/change-feed.ts";
+import { RecentChanges } from "../../../src/server/admin/change-feed.ts";
 import { DiskWatch } from "../../../src/server/admin/disk-watch.ts";
 import { LoadHistory } from "../../../src/server/admin/load-history.ts";
 import { memberLocations } from "../../../src/server/admin/member-locations.ts";
 import { settingsInEffect } from "../../../src/server/admin/settings-in-effect.ts";
+import { FeedHub } from "../../../src/server/feed/feed-hub.ts";
+import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { EVENTS_PER_KIND_MAX, Timeline } from "../../../src/server/timeline.ts";
 import { ManualPorts } from "../../support/manual-ports.ts";
 import { servingCluster, write } from "../../support/peers/scenes.ts";
@@ -105,12 +108,22 @@ describe("the time line", () => {
 
 test("a follower records changes only while somebody asks for them", () => {
   const [cluster, ports] = [servingCluster(3), new ManualPorts()];
-  const feed = new ChangeFeed(() => cluster.peer(1).server!, ports.timer);
+  const feed = new RecentChanges(
+    new FeedHub({
+      machine: () => cluster.peer(1).server!,
+      readPast: async () => "unused",
+      clock: ports.clock,
+      timer: ports.timer,
+      log: SILENT_LOG,
+      readersMax: 1,
+      limits: FEED_LIMITS,
+    }),
+  );
   feed.read([]);
   write(cluster, 3, "/a");
   const { changes, cursor } = feed.read([]);
   expect(changes).toMatchObject([{ kind: "created", path: "/a" }]);
-  ports.tick();
+  for (const end = ports.nowMs + FEED_LIMITS.lingerMs; ports.nowMs < end; ) ports.tick();
   expect(cluster.peer(1).database.observers.size).toBe(0);
   expect(feed.read([], cursor)).toMatchObject({ changes: [], hasGap: true });
 });

@@ -1,0 +1,36 @@
+import type { ApiAccess } from "../../admin/api-host.ts";
+import { FeedEnd } from "../../protocol/feed.ts";
+import type { FeedHub } from "../feed/feed-hub.ts";
+import type { AdminFoundation } from "./admin-foundation.ts";
+import { admissionRefusal, plainTextRefusal } from "./client-admission.ts";
+import { localSessions } from "./local-sessions.ts";
+
+/** Gives the HTTP API the access to the data that its caller would have as a client. */
+export function apiAccess(
+  foundation: AdminFoundation,
+  hub: FeedHub,
+  memberHosts: () => readonly string[],
+): ApiAccess {
+  const { config, parts, entrances, isRunning } = foundation;
+  const { httpApiMode, httpApiOrigins, dashboardMode, dashboardHosts } = config.admin;
+  const { idsOf, ...sessions } = localSessions(
+    foundation,
+    (caller) =>
+      admissionRefusal(caller, entrances(), config) ?? plainTextRefusal(caller, entrances(), config),
+  );
+  return {
+    ...sessions,
+    // Somebody who has restricted the dashboard does not expect an upgrade to open the same port again.
+    mode: httpApiMode === "auto" && dashboardMode !== "on" ? dashboardMode : httpApiMode,
+    allowedOrigins: httpApiOrigins,
+    requiresSasl: config.auth.requiredSchemes.includes("sasl"),
+    allowedHosts: () => [...dashboardHosts, ...memberHosts()],
+    isServing: () => isRunning() && parts.machine().role !== "read-only",
+    follow(session, scope, start) {
+      const ids = idsOf(session);
+      if (ids === undefined)
+        throw new FeedEnd("UNAVAILABLE", "The caller's session was interrupted. Try again.");
+      return hub.open({ scope, start, ids: () => ids });
+    },
+  };
+}
