@@ -124,6 +124,8 @@ const ENTRANCES: Readonly<Record<string, Entrance>> = {
       "/commands/stats",
       "/commands/stat_reset",
       "/commands/snapshot",
+      "/v1/znodes/",
+      "/v1/watch?path=/&from=state",
       "/",
       ...Object.keys(HEALTH_CHECKS),
     ].map(get),

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { onTestFinished } from "vitest";
 import type { DashboardHost, DashboardPlugin, HttpCaller } from "../../src/admin/dashboard-host.ts";
 import { Client } from "../../src/client/client.ts";
@@ -40,7 +41,9 @@ export async function startWithAdmin(
   const plain = "secureClientPort" in entries ? {} : { clientPort: "0", clientPortAddress: "127.0.0.1" };
   const myid = (path: string) =>
     sid !== undefined && path.endsWith("myid") ? Buffer.from(`${sid}`) : undefined;
-  const config = configFromEntries({ ...ENTRIES, ...plain, ...entries }, [], myid);
+  const config = configFromEntries({ ...ENTRIES, ...plain, ...entries }, [], (path) =>
+    path === entries["java.security.auth.login.config"] ? readFileSync(path) : myid(path),
+  );
   const server = await startServer(config, {
     disk: new MemoryDisk(),
     dashboard: async () => plugin,

@@ -112,6 +112,7 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
   whoAmI: [optionsOf()],
   ephemerals: [argument("prefix", "/", "undefined", "text", "empty"), optionsOf()],
   countDescendants: [PATH, optionsOf()],
+  changes: [PATH, optionsOf({ signal: CALL.signal, from: VERSION, recursive: ["undefined", "true"] })],
   config: [WATCHABLE],
   reconfig: [
     {
