@@ -1,3 +1,4 @@
+import { PAST_COMMANDS, type PastName } from "../history/usage.ts";
 import type { ShellCommand } from "./command.ts";
 
 /** A row of the table of commands. */
@@ -97,6 +98,7 @@ export const COMMANDS: readonly CommandRow[] = [
   { ...ours("help", "[command]", async () => (await import("./commands/help.ts")).help), kind: "control" },
   ours("import", "file [path] [-f] [-n]", async () => (await import("./commands/import.ts")).importTree),
   ours("tree", "[-L levels] [-s] path", async () => (await import("./commands/tree.ts")).tree),
+  pastRow("undo"),
   ours("watch", "[-1] [-d] [-n count] path", async () => (await import("./commands/watch.ts")).watch),
 ];
 
@@ -114,6 +116,13 @@ function old(name: string, usage: string, load: CommandRow["load"]): CommandRow 
 
 function ours(name: string, usage: string, load: CommandRow["load"]): CommandRow {
   return { name, usage, origin: "ours", load };
+}
+
+/** The form of a command that looks at the past. */
+export function pastRow(name: PastName): CommandRow {
+  return ours(name, PAST_COMMANDS[name][0], async () =>
+    (await import("./commands/past.ts")).pastCommand(name),
+  );
 }
 
 const BY_NAME = new Map(COMMANDS.map((command) => [command.name, command]));

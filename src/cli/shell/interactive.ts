@@ -45,7 +45,11 @@ class Terminal {
   ) {
     this.#options = options;
     this.#history = new HistoryFile(variables);
-    this.#shell = new Shell({ ...options, console: this.#console() });
+    this.#shell = new Shell({
+      ...options,
+      console: this.#console(),
+      prompt: (question) => this.#ask(question),
+    });
     this.#readline = createInterface({
       input: process.stdin,
       output: process.stdout,
@@ -109,6 +113,17 @@ class Terminal {
       });
     }
     return this.#lines.shift();
+  }
+
+  /** Asks on behalf of the running command. Ctrl-C and the end of the input count as an empty answer. */
+  #ask(question: string): Promise<string> {
+    const { signal } = this.#running!;
+    if (this.#isOver || signal.aborted) return Promise.resolve("");
+    return new Promise((resolve) => {
+      this.#wake = () => resolve("");
+      signal.addEventListener("abort", this.#wake);
+      this.#readline.question(question, { signal }, resolve);
+    });
   }
 
   #prompt(keepsCursor: boolean): void {

@@ -9,6 +9,7 @@ import { plainConsole } from "./console.ts";
 import { painter } from "./painter.ts";
 import { type ProgramArguments, readArguments } from "./program-arguments.ts";
 import { Shell, type ShellOptions } from "./shell.ts";
+import { terminalPrompt } from "./terminal-prompt.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -94,7 +95,7 @@ async function runOnce(
   options: Omit<ShellOptions, "console">,
   output: Output,
 ): Promise<number> {
-  const shell = new Shell({ ...options, console: plainConsole(output) });
+  const shell = new Shell({ ...options, console: plainConsole(output), prompt: terminalPrompt() });
   const interrupt = new AbortController();
   const abort = (): void => interrupt.abort();
   process.once("SIGINT", abort);

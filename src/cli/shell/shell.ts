@@ -1,10 +1,12 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { WatchKind } from "../../client/types.ts";
+import type { AskPast, PastContext } from "../history/past-context.ts";
+import { isAboutPast, PAST_COMMANDS, type PastName } from "../history/usage.ts";
 import { adviceFor, withQuotedData } from "./advice.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
-import { COMMANDS, type CommandRow, commandNamed } from "./command-table.ts";
+import { COMMANDS, type CommandRow, commandNamed, pastRow } from "./command-table.ts";
 import { Connection, type OpenClient } from "./connection.ts";
 import type { Console } from "./console.ts";
 import { commandError } from "./error-text.ts";
@@ -26,6 +28,9 @@ export interface ShellOptions {
   readonly console: Console;
   readonly paint: Painter;
   readonly open: OpenClient;
+  readonly prompt?: PastContext["prompt"];
+  /** Answers questions about the past in place of the server. */
+  readonly askPast?: AskPast | undefined;
 }
 
 /** The shell without its terminal: runs lines and words, keeps the session, the history and the exit code. */
@@ -101,13 +106,14 @@ export class Shell implements ShellControl {
       if (known === undefined) throw error;
       this.exitCode = known.exitCode;
       this.#printError(known, isJson);
-      if (!isJson) await this.#advise(known, plain);
+      // The advice is about the present tree.
+      if (!isJson && !isAboutPast(plain[0] ?? "", plain.slice(1))) await this.#advise(known, plain);
     }
   }
 
   /** Runs a command. Returns true after a `redo`, because the repeated command has already set the exit code. */
   async #run([name = "", ...words]: readonly string[], isJson: boolean): Promise<boolean> {
-    const row = commandNamed(name);
+    const row = isAboutPast(name, words) ? pastRow(name) : commandNamed(name);
     if (row === undefined) throw this.#unknown(name, isJson);
     const command = await row.load();
     if (row.kind === "control") await this.#execute(row, command, words, isJson);
@@ -260,9 +266,23 @@ export class Shell implements ShellControl {
     if (name === undefined) return usageLines();
     const row = commandNamed(name);
     if (row === undefined) throw new CommandError(`There is no command "${name}"`, ShellExit.unknownCommand);
-    return synopsis({ ...row, listsOptions: true }, await row.load())
+    const lines = synopsis({ ...row, listsOptions: true }, await row.load())
       .trimEnd()
       .split("\n");
+    const hasPastForm = Object.hasOwn(PAST_COMMANDS, name) && name !== "undo";
+    return hasPastForm ? [...lines, `${name} ${PAST_COMMANDS[name as PastName].join(" # ")}`] : lines;
+  }
+
+  async past(name: PastName, words: readonly string[], isJson: boolean): Promise<void> {
+    const [{ runPast }, { askServer }] = await Promise.all([
+      import("../history/run-past.ts"),
+      import("../history/ask-server.ts"),
+    ]);
+    const { console, paint, prompt, timeoutMs, askPast } = this.#options;
+    const [connection, signal] = [this.#connection!, this.#signal];
+    const client = guardedClient(connection, timeoutMs, signal);
+    const ask = askPast ?? askServer(connection.client, client, signal);
+    await runPast(name, words, { ask, client, prompt, console, paint, isJson, signal });
   }
 
   addWatch(path: string, mode: WatchMode): Promise<void> {

@@ -1,0 +1,147 @@
+import { structuredPatch } from "diff";
+import type { BeforeAndAfter, ChangeLine, HistoryLine, PastZnodeJson } from "../../protocol/history.ts";
+import { dataFromJson } from "../shell/data-text.ts";
+import { hexDump } from "../shell/hex-dump.ts";
+import type { Painter } from "../shell/painter.ts";
+import type { PastContext } from "./past-context.ts";
+
+/** Comparing can take the square of the length. After this time the whole text counts as replaced. */
+const DIFF_MS_MAX = 500;
+const DIFF_LINES_MAX = 200;
+const LINE_CHARS_MAX = 2000;
+const CAUSES = { sessionEnd: "its session ended", expiry: "it expired", reconfig: "reconfig" };
+
+/** Prints a line of an answer. What is said about the answer goes to standard error, so that pipes get results only. */
+export function printLine(line: HistoryLine, { console, paint, isJson }: PastContext): void {
+  const isResult = line.type !== "note" && line.type !== "range" && line.type !== "hidden";
+  for (const text of isJson ? [JSON.stringify(line)] : textOf(line, paint))
+    console[isResult ? "out" : "err"](text);
+}
+
+function textOf(line: HistoryLine, paint: Painter): string[] {
+  switch (line.type) {
+    case "change":
+      return [heading(line, paint), paint.dim(`  by ${author(line)}`), ...details(line, paint), ""];
+    case "difference":
+      return [
+        paint.bold(
+          `${line.before === null ? "created" : line.after === null ? "deleted" : "changed"} ${line.path}`,
+        ),
+        ...details(line, paint),
+      ];
+    case "step": {
+      const shown =
+        line.op === "setACL"
+          ? aclChange(line)
+          : line.op === "setData"
+            ? dataChange(line, paint)
+            : details(line, paint);
+      return [paint.bold(`${line.op} ${line.path}`), ...shown];
+    }
+    case "conflict":
+    case "skipped":
+      return [paint.yellow(`${line.type} ${line.path}: ${line.reason}`)];
+    case "hidden":
+      return [`Note: ${line.path} is left out, because you may not read it.`];
+    case "note":
+      return [`Note: ${line.text}.`];
+    case "range": {
+      const since = line.fromTime === undefined ? line.from : `${line.from} (${localTime(line.fromTime)})`;
+      return [
+        `This covers the txns ${line.from === "0x0" ? "from the very first" : `after ${since}`} up to ${line.to}.`,
+      ];
+    }
+    case "znode":
+      return [line.path];
+  }
+}
+
+function heading({ time, zxid, kind, path, cause }: ChangeLine, paint: Painter): string {
+  return `${localTime(time)}  ${paint.yellow(zxid)}  ${paint.bold(`${kind} ${path}`)}${cause ? ` (${CAUSES[cause]})` : ""}`;
+}
+
+function author({ session, users = [], addresses = [] }: ChangeLine): string {
+  if (session === "0x0") return "the server";
+  const user = users.length > 0 ? `, user ${users.join(" or ")}` : "";
+  return printable(
+    `session ${session}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,
+  );
+}
+
+/** A time in the local zone, in a form that `--at` accepts. */
+function localTime(iso: string): string {
+  const offsetMs = -new Date(iso).getTimezoneOffset() * 60_000;
+  if (offsetMs === 0) return iso;
+  const zone = (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return new Date(Date.parse(iso) + offsetMs).toISOString().replace("Z", zone);
+}
+
+function details(change: BeforeAndAfter, paint: Painter): string[] {
+  const lines = [
+    ...fieldChange("type", change, typeText, "persistent"),
+    ...aclChange(change),
+    ...dataChange(change, paint),
+  ];
+  return lines.length === 0 && change.before && change.after ? [paint.dim("  (the same as before)")] : lines;
+}
+
+function typeText({ mode, ttlMs, stat }: PastZnodeJson): string {
+  return mode === "ttl"
+    ? `TTL of ${ttlMs} ms`
+    : mode === "ephemeral"
+      ? `ephemeral of ${stat.ephemeralOwner}`
+      : mode;
+}
+
+function aclChange(change: BeforeAndAfter): string[] {
+  return fieldChange("ACL", change, ({ acl }) => acl.join(","), "world:anyone:cdrwa");
+}
+
+/** Shows a field if it has changed, or if a new or deleted znode has an unusual value. */
+function fieldChange(
+  name: string,
+  { before, after }: BeforeAndAfter,
+  read: (znode: PastZnodeJson) => string,
+  usual: string,
+): string[] {
+  const values = [before, after].flatMap((znode) => (znode === null ? [] : [read(znode)]));
+  return values[0] === (values[1] ?? usual) ? [] : [printable(`  ${name}: ${values.join(" -> ")}`)];
+}
+
+function dataChange({ before, after }: BeforeAndAfter, paint: Painter): string[] {
+  const [old, fresh] = [dataLines(before, after), dataLines(after, before)];
+  const terminated = (lines: string[]) => lines.map((line) => `${line}\n`).join("");
+  const patch = structuredPatch("", "", terminated(old), terminated(fresh), "", "", {
+    context: 2,
+    timeout: DIFF_MS_MAX,
+  });
+  const lines = patch?.hunks.flatMap((hunk) =>
+    hunk.oldStart > 1 ? [`@line ${hunk.oldStart}`, ...hunk.lines] : hunk.lines,
+  ) ?? [...old.map((line) => `-${line}`), ...fresh.map((line) => `+${line}`)];
+  const shown = lines.slice(0, DIFF_LINES_MAX).map((line) => {
+    const colour = line[0] === "-" ? paint.red : line[0] === "+" ? paint.green : paint.dim;
+    const more = line.length > LINE_CHARS_MAX ? ` (and ${line.length - LINE_CHARS_MAX} more characters)` : "";
+    return colour(`  ${line[0]} ${printable(line.slice(1, LINE_CHARS_MAX))}${more}`);
+  });
+  return lines.length > shown.length
+    ? [...shown, `  (and ${lines.length - shown.length} more lines; --json has all data)`]
+    : shown;
+}
+
+function dataLines(znode: PastZnodeJson | null, other: PastZnodeJson | null): string[] {
+  if (znode === null) return [];
+  if ("dataBase64" in znode)
+    return hexDump(dataFromJson(znode)!)
+      .split("\n")
+      .filter((line) => /^\|[\da-f]{8}/.test(line));
+  if (znode.data) return znode.data.split("\n");
+  return other === null ? [] : [znode.data === null ? "(null)" : "(empty)"];
+}
+
+/** Escapes control characters, with which a writer could otherwise erase or forge lines on the reader's terminal. */
+function printable(text: string): string {
+  return text.replace(
+    /(?!\t)\p{Cc}/gu,
+    (control) => `\\x${control.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  );
+}

@@ -1,0 +1,70 @@
+import { parsePerms } from "../../client/acl.ts";
+import { KeeperError } from "../../client/errors.ts";
+import type { HistoryQuestion, PastStatJson, PastZnodeJson } from "../../protocol/history.ts";
+import { Int64 } from "../../protocol/int64.ts";
+import { nameOf, parentOf } from "../../protocol/path.ts";
+import type { ACL, Stat } from "../../protocol/records/data.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import { CommandError, ShellExit } from "../shell/command-error.ts";
+import { dataFromJson } from "../shell/data-text.ts";
+import type { ShellClient } from "../shell/shell-client.ts";
+import { printLine } from "./line-text.ts";
+import type { PastContext } from "./past-context.ts";
+
+/** Fetches a past state, and offers it through the reading calls of a client, so that the usual commands can show it. */
+export async function pastClient(
+  question: HistoryQuestion,
+  context: PastContext,
+): Promise<Pick<ShellClient, "get" | "exists" | "children" | "getAcl">> {
+  const znodes = new Map<string | undefined, { znode: PastZnodeJson | undefined; children: string[] }>();
+  let at = "";
+  for await (const line of context.ask(question)) {
+    if (line.type === "znode" || line.type === "hidden") {
+      if (line.path !== question.path) znodes.get(parentOf(line.path))?.children.push(nameOf(line.path));
+      znodes.set(line.path, { znode: line.type === "znode" ? line : undefined, children: [] });
+    } else if (line.type === "range") at = line.to;
+    else printLine(line, context);
+  }
+  if (znodes.size === 0) {
+    const advice = `"history ${question.path}" shows when it was there`;
+    throw new CommandError(
+      `Node does not exist: ${question.path} at ${at}. ${advice}`,
+      ShellExit.failed,
+      "NONODE",
+    );
+  }
+  const read = async (path: string) => {
+    const { znode, children } = znodes.get(path)!;
+    if (znode === undefined) throw new KeeperError(NOAUTH_ARGS);
+    return { data: dataFromJson(znode), stat: statOf(znode.stat), acl: aclOf(znode), children };
+  };
+  return {
+    get: read,
+    children: read,
+    getAcl: read,
+    exists: async (path) => (znodes.get(path)?.znode ? (await read(path)).stat : null),
+  };
+}
+
+/** The ACL of a past znode. Each entry is parsed alone, because the name in a certificate may contain commas. */
+export function aclOf({ acl }: PastZnodeJson): ACL[] {
+  return acl.map((entry) => {
+    const [first, last] = [entry.indexOf(":"), entry.lastIndexOf(":")];
+    return {
+      perms: parsePerms(entry.slice(last + 1)),
+      id: { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) },
+    };
+  });
+}
+
+function statOf(json: PastStatJson): Stat {
+  return {
+    ...(json as Required<PastStatJson>),
+    czxid: Number(json.czxid) as Zxid,
+    mzxid: Number(json.mzxid) as Zxid,
+    pzxid: Number(json.pzxid) as Zxid,
+    ctime: Date.parse(json.ctime),
+    mtime: Date.parse(json.mtime),
+    ephemeralOwner: Int64.fromHex(json.ephemeralOwner),
+  };
+}

@@ -1,0 +1,100 @@
+import type { Output } from "../output.ts";
+import { CommandError, ShellExit } from "../shell/command-error.ts";
+import { plainConsole } from "../shell/console.ts";
+import { commandError } from "../shell/error-text.ts";
+import { painter } from "../shell/painter.ts";
+import { readArguments, takeJson } from "../shell/program-arguments.ts";
+import { terminalPrompt } from "../shell/terminal-prompt.ts";
+import { askFiles } from "./ask-files.ts";
+import { type LongOptions, takeLongOptions } from "./long-options.ts";
+import type { PastContext } from "./past-context.ts";
+import { runPast } from "./run-past.ts";
+import { isAboutPast, type PastName } from "./usage.ts";
+
+type Variables = Readonly<Record<string, string | undefined>>;
+type Terminal = Pick<PastContext, "console" | "paint" | "isJson" | "prompt">;
+
+const FILE_OPTIONS = ["data-dir", "data-log-dir", "index-dir", "audit-log"];
+const SERVER_OPTIONS = ["server", "auth", "client-configuration"];
+
+/** `menagerie history`, `get`, `ls`, `tree`, `export`, `diff` and `undo`. Resolves with the exit code. */
+export async function runProgram(
+  name: PastName,
+  given: readonly string[],
+  variables: Variables,
+  output: Output,
+  prompt: PastContext["prompt"] = terminalPrompt(),
+): Promise<number> {
+  const { words, isJson } = takeJson(given.map((word) => (word === "-server" ? "--server" : word)));
+  const terminal = {
+    console: plainConsole(output),
+    paint: painter(process.stdout.isTTY === true, variables),
+    isJson,
+    prompt,
+  };
+  try {
+    const options = readOptions(name, words);
+    if (!options.has("data-dir") || options.has("server"))
+      return await runOnServer(name, options, terminal, variables);
+    const { signal } = new AbortController();
+    await runPast(name, options.rest, { ...terminal, ask: askFiles(options), client: undefined, signal });
+    return ShellExit.ok;
+  } catch (error) {
+    const known = commandError(error);
+    if (known === undefined) throw error;
+    const { message, code, exitCode } = known;
+    terminal.console.err(isJson ? JSON.stringify({ error: { message, code, exitCode } }) : message);
+    return exitCode;
+  }
+}
+
+function readOptions(name: PastName, words: readonly string[]): LongOptions {
+  const options = takeLongOptions(words, [...FILE_OPTIONS, ...SERVER_OPTIONS]);
+  const aboutFiles = FILE_OPTIONS.find(options.has);
+  if (aboutFiles !== undefined && !options.has("data-dir"))
+    throw new CommandError(`--${aboutFiles} needs --data-dir`);
+  if (aboutFiles !== undefined && options.has("server") && name !== "undo")
+    throw new CommandError("Give either --data-dir or --server");
+  return options;
+}
+
+async function runOnServer(
+  name: PastName,
+  options: LongOptions,
+  terminal: Terminal,
+  variables: Variables,
+): Promise<number> {
+  const [{ connectLazily }, { clientSettings }, { Shell }] = await Promise.all([
+    import("../../client/connect.ts"),
+    import("../shell/client-settings.ts"),
+    import("../shell/shell.ts"),
+  ]);
+  const args = { ...readArguments([]), clientConfiguration: options.value("client-configuration") };
+  const settings = await clientSettings(args, variables);
+  const auth = options.values("auth").map(credentialOf);
+  const shell = new Shell({
+    ...terminal,
+    server: options.value("server") ?? args.server,
+    timeoutMs: settings.timeoutMs,
+    open: (servers, log) => connectLazily(servers, { ...settings.options, auth, log }),
+    askPast: options.has("data-dir") ? askFiles(options) : undefined,
+  });
+  if (options.has("data-dir") && /\/./.test(shell.server))
+    throw new CommandError("The files have full paths, so --server must have no chroot");
+  shell.printsEvents = false;
+  shell.start();
+  try {
+    const isPast: boolean = ["history", "diff", "undo"].includes(name) || isAboutPast(name, options.rest);
+    await (isPast ? shell.past(name, options.rest, terminal.isJson) : shell.words([name, ...options.rest]));
+    return shell.exitCode;
+  } finally {
+    await shell.end();
+  }
+}
+
+function credentialOf(text: string): { scheme: string; auth: string } {
+  const [, scheme, auth] = /^([^:]+):(.+)$/s.exec(text) ?? [];
+  if (scheme === undefined || auth === undefined)
+    throw new CommandError("Write --auth like digest:USER:PASSWORD");
+  return { scheme, auth };
+}

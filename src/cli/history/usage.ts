@@ -1,0 +1,26 @@
+/** The commands that can look at the past: what follows the name, and what each does. */
+export const PAST_COMMANDS = {
+  history: [
+    "path [-R] [--from moment] [--to moment] [--last count]",
+    "list who changed a znode, when and how",
+  ],
+  get: ["[-s] [-b] [-x] path [--at moment]", "print the data of a znode, now or in the past"],
+  ls: ["[-s] [-R] path [--at moment]", "list the children of a znode, now or in the past"],
+  tree: ["[-L levels] [-s] [path] [--at moment]", "draw a subtree, now or in the past"],
+  export: ["path [file] [--at moment]", "write a subtree as JSON, now or in the past"],
+  diff: ["--from moment [--to moment] [path]", "show how a subtree differs between two moments"],
+  undo: [
+    "zxid [path] | --from moment [--to moment] path [--yes] [--partial] [--dry-run]",
+    "take back one txn, or the changes of a period",
+  ],
+} as const;
+
+/** The name of one of those commands. */
+export type PastName = keyof typeof PAST_COMMANDS;
+
+/** Whether a line of the shell asks about the past. Otherwise the command keeps its usual meaning. */
+export function isAboutPast(name: string, words: readonly string[]): name is PastName {
+  if (!Object.hasOwn(PAST_COMMANDS, name)) return false;
+  const mark = name === "history" ? /^(\/|--)/ : name === "diff" ? /^--(from|to)(=|$)/ : /^--at(=|$)/;
+  return words.some((word) => mark.test(word));
+}

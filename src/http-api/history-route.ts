@@ -1,0 +1,60 @@
+import type { OutgoingHttpHeaders } from "node:http";
+import { pipeline } from "node:stream/promises";
+import { setIdleTimeout } from "../admin/http/request-body.ts";
+import { askHistory } from "../client/feed/ask-history.ts";
+import {
+  type ClosingLine,
+  HistoryError,
+  type HistoryLine,
+  type HistoryQuestion,
+} from "../protocol/history.ts";
+import type { ApiCall } from "./api-call.ts";
+import { ApiError } from "./api-error.ts";
+
+const JSON_LINES = "application/x-ndjson";
+/** A server that has to rebuild its index may be silent for minutes. */
+const SILENCE_MS_MAX = 600_000;
+const STATUS: Readonly<Record<HistoryError["code"], number>> = {
+  BADARGUMENTS: 400,
+  NOAUTH: 403,
+  PASTUNKNOWN: 410,
+  BUSY: 503,
+  UNAVAILABLE: 503,
+};
+
+/** `GET /v1/history/:ask`: the answer to a question about the past, as one JSON object a line. */
+export function history({ request, reply, withClient }: ApiCall): Promise<void> {
+  const question = {
+    path: "/",
+    ...(request.query as object),
+    ...(request.params as object),
+  } as HistoryQuestion;
+  const gone = new AbortController();
+  reply.raw.once("close", () => gone.abort());
+  setIdleTimeout(request.raw, SILENCE_MS_MAX);
+  return withClient(async (client) => {
+    const lines = askHistory(client, question, gone.signal);
+    try {
+      // Most errors come before the first line, and can then have a status.
+      const first = await lines.next();
+      reply.type(JSON_LINES).hijack();
+      reply.raw.writeHead(200, reply.getHeaders() as OutgoingHttpHeaders);
+      await pipeline(textOf(first.value, lines), reply.raw);
+    } catch (error) {
+      if (error instanceof HistoryError) throw new ApiError(STATUS[error.code], error.code, error.message);
+      if (!gone.signal.aborted) throw error;
+    }
+  });
+}
+
+async function* textOf(first: HistoryLine, rest: AsyncIterable<HistoryLine>): AsyncGenerator<string> {
+  let closing: ClosingLine = { type: "end" };
+  yield `${JSON.stringify(first)}\n`;
+  try {
+    for await (const line of rest) yield `${JSON.stringify(line)}\n`;
+  } catch (error) {
+    if (!(error instanceof HistoryError)) throw error;
+    closing = { type: "error", code: error.code, message: error.message };
+  }
+  yield `${JSON.stringify(closing)}\n`;
+}

@@ -1,0 +1,91 @@
+import { DiskError } from "../../base/ports.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import { NO_NODE } from "../../core/tree/tree-types.ts";
+import { answer } from "../../history/answers/answer.ts";
+import type { Viewer } from "../../history/answers/past-access.ts";
+import {
+  type ClosingLine,
+  HistoryError,
+  type HistoryLine,
+  type HistoryQuestion,
+} from "../../protocol/history.ts";
+import { upkeepOf } from "./history-upkeep.ts";
+import { type HistoryFoundation, timeMachineOf } from "./time-machine-of.ts";
+
+/** The most questions that a server answers at once. Each may hold copies of a subtree. */
+export const QUESTIONS_MAX = 4;
+
+const RUNNING = new WeakMap<object, number>();
+
+/** Answers a client's question. The last line says whether the answer is complete. */
+export async function* answerClient(
+  server: HistoryFoundation,
+  question: HistoryQuestion,
+  ids: readonly AuthId[],
+): AsyncGenerator<HistoryLine | ClosingLine, void> {
+  let closing: ClosingLine = { type: "end" };
+  try {
+    yield* withinLimits(server, linesFor(server, question, ids));
+  } catch (error) {
+    if (!(error instanceof HistoryError || error instanceof DiskError)) throw error;
+    closing = {
+      type: "error",
+      code: error instanceof HistoryError ? error.code : "UNAVAILABLE",
+      message: error.message,
+    };
+  }
+  yield closing;
+}
+
+async function* withinLimits<T>(
+  { config, storage }: HistoryFoundation,
+  lines: AsyncIterable<T>,
+): AsyncGenerator<T> {
+  if (config.admin.feedReadersMax === 0)
+    throw new HistoryError(
+      "UNAVAILABLE",
+      "History is turned off on this server, together with the change feed",
+    );
+  const running = RUNNING.get(storage) ?? 0;
+  if (running >= QUESTIONS_MAX) {
+    throw new HistoryError(
+      "BUSY",
+      `The server is answering ${running} questions about the past, which is its limit. Try again in a moment`,
+    );
+  }
+  RUNNING.set(storage, running + 1);
+  try {
+    yield* lines;
+  } finally {
+    RUNNING.set(storage, RUNNING.get(storage)! - 1);
+  }
+}
+
+async function* linesFor(
+  server: HistoryFoundation,
+  question: HistoryQuestion,
+  ids: readonly AuthId[],
+): AsyncGenerator<HistoryLine> {
+  const { clock, timer } = server.ports;
+  const upkeep = upkeepOf(server);
+  // If the journal cannot be written, the answer only lacks some names.
+  await upkeep.saveWriters().catch(() => undefined);
+  yield* answer(question, {
+    machine: timeMachineOf(server),
+    viewer: viewerOf(server, ids),
+    findActor: await upkeep.journal.finder(),
+    nowMs: clock.now().wallMs,
+    nextTurn: () => new Promise((resolve) => timer.soon(resolve)),
+  });
+}
+
+function viewerOf({ parts }: HistoryFoundation, ids: readonly AuthId[]): Viewer {
+  return {
+    allows: (acl, perms) => parts.machine().authority.allows(acl, perms, ids),
+    presentAcl(path) {
+      const { tree } = parts.machine().database;
+      const node = tree.lookup(path);
+      return node === NO_NODE ? null : tree.acl(node);
+    },
+  };
+}
