@@ -56,6 +56,8 @@ export const ARGUMENTS = {
   session: options({ id: string.required() }),
   addresses: options({ ids: shortListOf(string, "session ids").required() }),
   changes: options({ after: integer({ from: 0 }), path: znodePath }),
+  history: options({ path, to: searchText(string).default("now") }),
+  past: options({ path, at: searchText(string).required(), after: searchText(string) }),
   search: options({
     text: searchText(nonEmptyString).required(),
     scope: oneOf("names", "data").default("names"),

@@ -6,6 +6,7 @@ import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
 import type { Answers, Operator, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
+import { readPast, readStops } from "./tree/past.ts";
 import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readable, readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { search } from "./tree/search.ts";
@@ -41,6 +42,8 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
   "znode",
   "count",
   "quota",
+  "history",
+  "past",
   "children",
   "search",
   "export",
@@ -85,6 +88,14 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: Call) => Promise<
   znode: async ({ client, given }) => readZnode(await client(), given(ARGUMENTS.path).path),
   count: async ({ client, given }) => (await client()).countDescendants(given(ARGUMENTS.path).path),
   quota: async ({ client, given }) => readQuota(await client(), given(ARGUMENTS.path).path),
+  async history({ client, given }) {
+    const { path, to } = given(ARGUMENTS.history);
+    return readStops(await client(), path, to);
+  },
+  async past({ client, given }) {
+    const { path, at, after } = given(ARGUMENTS.past);
+    return readPast(await client(), path, at, after);
+  },
 
   async create({ client, given }) {
     const { path, data, acl, mode } = given(ARGUMENTS.create);

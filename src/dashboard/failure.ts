@@ -1,4 +1,5 @@
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
+import { HistoryError } from "../protocol/history.ts";
 import type { Failure } from "./shared/api.ts";
 
 /**
@@ -28,7 +29,8 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
 
 /** What to tell the visitor. Undefined for an unexpected error, which belongs in the log. */
 export function failureOf(error: unknown): Failure | undefined {
-  if (error instanceof Refusal) return { code: error.code, message: error.message };
+  if (error instanceof Refusal || error instanceof HistoryError)
+    return { code: error.code, message: error.message };
   if (error instanceof AuthFailedError)
     return { code: "AUTHFAILED", message: "The server only serves authenticated clients. Sign in first." };
   if (error instanceof MisuseError) return { code: "BADARGUMENTS", message: error.message };

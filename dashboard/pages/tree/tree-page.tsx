@@ -7,12 +7,13 @@ import { openZnode, route } from "../../state/route.ts";
 import { SearchResults } from "./search-results.tsx";
 import { TreeModel } from "./tree-model.ts";
 import { TreeView } from "./tree-view.tsx";
-import { ZnodeView } from "./znode-view.tsx";
+import { PastView, ZnodeView } from "./znode-view.tsx";
 
 /** The tree or the results of a search, beside the selected znode. */
 export function TreePage() {
   const model = useMemo(() => new TreeModel(), []);
   const [typed, searched] = [useSignal(""), useSignal("")];
+  const isInPast = useSignal(false);
   const { path } = route.value;
   useSignalEffect(() => {
     if (typed.value === "") searched.value = "";
@@ -40,7 +41,16 @@ export function TreePage() {
           {searched.value && <SearchResults text={searched.value} />}
           <TreeView model={model} selected={path} isHidden={searched.value !== ""} />
         </div>
-        <ZnodeView key={path} path={path} listing={model.listings.value.get(path)} />
+        {isInPast.value ? (
+          <PastView key={path} path={path} onClose={() => (isInPast.value = false)} />
+        ) : (
+          <ZnodeView
+            key={path}
+            path={path}
+            listing={model.listings.value.get(path)}
+            onHistory={() => (isInPast.value = true)}
+          />
+        )}
       </div>
     </Page>
   );

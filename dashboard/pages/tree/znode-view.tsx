@@ -18,6 +18,7 @@ import { QuotaDialog } from "../dialogs/quota.tsx";
 import type { ZnodeDialogProps } from "../dialogs/znode-dialog.ts";
 import { DataCard } from "./data-card.tsx";
 import { FaceCards } from "./face-cards.tsx";
+import { HistoryView } from "./history-view.tsx";
 import type { Listing } from "./tree-model.ts";
 import { AclCard, QuotaCard, StatCard } from "./znode-cards.tsx";
 
@@ -35,7 +36,15 @@ async function reread(path: string, known: Znode | undefined): Promise<Znode> {
 }
 
 /** Everything about one znode, and the buttons that change it. */
-export function ZnodeView({ path, listing }: { path: string; listing: Listing | undefined }) {
+export function ZnodeView({
+  path,
+  listing,
+  onHistory,
+}: {
+  path: string;
+  listing: Listing | undefined;
+  onHistory(): void;
+}) {
   const polled = usePoll<Znode>((known) => reread(path, known), 1000);
   const quota = usePoll(() => call("quota", { path }), 3000).value;
   const opened = useSignal<{ View: ComponentType<ZnodeDialogProps>; znode: Znode } | undefined>(undefined);
@@ -61,6 +70,9 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
           {opener("New child", CreateDialog, mayWrite.value && polled.value?.stat.owner === null)}
           {opener("Set quota", QuotaDialog, isOwn && quota === null)}
           {opener("Import", ImportDialog)}
+          <button type="button" onClick={onHistory}>
+            History
+          </button>
           {opener("Export", ExportDialog, true)}
           {opener("Delete", DeleteDialog, isOwn)}
         </div>
@@ -87,6 +99,21 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
           onClose={() => (opened.value = undefined)}
         />
       )}
+    </div>
+  );
+}
+
+/** The past of one znode and its subtree. The znode need not exist any more. */
+export function PastView({ path, onClose }: { path: string; onClose(): void }) {
+  return (
+    <div class="znode">
+      <div class="znode-head">
+        <Breadcrumbs path={path} />
+        <button type="button" onClick={onClose}>
+          Back to the present
+        </button>
+      </div>
+      <HistoryView path={path} />
     </div>
   );
 }

@@ -1,5 +1,6 @@
 import { parsePerms } from "../../client/acl.ts";
 import { KeeperError } from "../../client/errors.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import type { HistoryQuestion, PastStatJson, PastZnodeJson } from "../../protocol/history.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
@@ -35,7 +36,14 @@ export async function pastClient(
   }
   const read = async (path: string) => {
     const { znode, children } = znodes.get(path)!;
-    if (znode === undefined) throw new KeeperError(NOAUTH_ARGS);
+    if (znode === undefined)
+      throw new KeeperError({
+        code: "NOAUTH",
+        codeNumber: ErrorCode.NOAUTH,
+        path,
+        op: "history",
+        zxid: Number(at) as Zxid,
+      });
     return { data: dataFromJson(znode), stat: statOf(znode.stat), acl: aclOf(znode), children };
   };
   return {

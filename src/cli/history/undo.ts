@@ -66,7 +66,7 @@ async function showPlan(
 
 function multiOf(steps: readonly StepLine[], client: ShellClient): WriteOp[] {
   const operations = steps.filter(({ op }) => op !== "setACL").map(operationOf);
-  if ([...client.batches(operations, { countMax: Math.max(1, operations.length) })].length <= 1)
+  if ([...client.batches(operations, { operationsMax: Math.max(1, operations.length) })].length <= 1)
     return operations;
   throw new CommandError(
     `${UNCHANGED}: ${operations.length} changes exceed the size of one multi (jute.maxbuffer). Undo smaller subtrees, or use export --at and import.`,

@@ -7,7 +7,7 @@ import {
 } from "../../protocol/history.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Client } from "../client.ts";
-import { withChroot } from "../connect-string.ts";
+import { withChroot } from "../client-paths.ts";
 import { FeedError } from "./feed-error.ts";
 import { FEEDS_OF } from "./feeds-of.ts";
 

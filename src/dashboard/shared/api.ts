@@ -3,12 +3,20 @@
  * use nothing of Node. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`.
  */
 import type { HistorySample } from "../../admin/insights.ts";
+import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
 
 /** Every call carries this header, which a page of another site cannot send. Its value is the sign-in token or `-`. */
 export const TOKEN_HEADER = "x-menagerie-dashboard";
 
 /** The most paths or znodes in one call. */
 export const PATHS_MAX = 200;
+
+/** A position of the history slider: a txn, and how many changes it made in the subtree. */
+export interface Stop {
+  readonly zxid: string;
+  readonly time: string | null;
+  readonly changes: number;
+}
 
 /** Why a call failed. The code is ZooKeeper's (`NOAUTH`, `BADVERSION`) or one of the dashboard's own. */
 export interface Failure {
@@ -239,6 +247,12 @@ export interface WalkStep<T> {
 /** The answer of each `POST api/NAME`. The arguments are in `call-arguments.ts`. */
 export interface Answers {
   about: About;
+  history: { readonly stops: readonly Stop[]; readonly notes: readonly string[] };
+  past: {
+    readonly znodes: readonly Extract<HistoryLine, { type: "znode" | "hidden" }>[];
+    readonly hasMore: boolean;
+    readonly changes: readonly ChangeLine[];
+  };
   signIn: { readonly token: string };
   signOut: null;
   overview: Overview;
