@@ -48,6 +48,7 @@ import { AbortedError, type ConnectionError, DeadlineError, KeeperError, MisuseE
 import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
 import { ClientFeeds } from "./feed/client-feeds.ts";
 import { FeedConnection } from "./feed/feed-connection.ts";
+import { FEEDS_OF } from "./feed/feeds-of.ts";
 import { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
@@ -113,6 +114,7 @@ export class Client implements AsyncDisposable {
     this.#desk = new CallDesk(this.#host, where.chroot, options.requestDeadlineMs, tracing);
     this.#watches = new PersistentWatches(this.#desk, this.#host, () => this.#machine.endError !== undefined);
     this.#feeds = new ClientFeeds(this.#machine, this.#desk, () => this.#connectFeeds());
+    FEEDS_OF.set(this, this.#feeds);
     for (const { scheme, auth } of options.auth ?? []) this.addAuth(scheme, auth, FOR_EVER).catch(ignore);
     this.#host.step({ kind: "tick" });
   }

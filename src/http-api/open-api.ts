@@ -123,6 +123,33 @@ export const OPEN_API = {
         },
       },
     },
+    "/v1/history/{ask}": {
+      parameters: [
+        parameter("path", "ask", "string", "`changes`, `state`, `diff` or `undo` (the plan only)."),
+      ],
+      get: {
+        operationId: "history",
+        summary: "Ask about the past",
+        parameters: [
+          parameter("query", "path", "string", "The znode. The default is the root."),
+          parameter("query", "depth", "integer", "How many levels below it are included; -1 for all."),
+          parameter("query", "at", "string", "For `state`: a zxid or a time."),
+          parameter("query", "from", "string", "The range begins after this zxid or time."),
+          parameter("query", "to", "string", "The range ends with this zxid or time."),
+          parameter("query", "zxid", "string", "For `undo`: one txn instead of a range."),
+          parameter("query", "last", "integer", "For `changes`: only so many of the newest."),
+          parameter("query", "dataBytesMax", "integer", "Cuts longer data to this many bytes."),
+        ],
+        responses: {
+          200: {
+            description: "One JSON object a line. The last one has the type `end` or `error`.",
+            content: { "application/x-ndjson": { schema: { type: "object" } } },
+          },
+          410: failure("History does not reach that moment."),
+          ...ERRORS,
+        },
+      },
+    },
     "/v1/openapi.json": {
       get: {
         operationId: "describe",

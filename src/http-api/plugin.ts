@@ -6,6 +6,7 @@ import { isLocal, SECURITY_HEADERS } from "../dashboard/access/request-guard.ts"
 import { type ApiCall, parseBody } from "./api-call.ts";
 import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
 import { guardAgainstOtherSites } from "./browser-guard.ts";
+import { history } from "./history-route.ts";
 import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { Leases } from "./leases.ts";
 import { OPEN_API } from "./open-api.ts";
@@ -24,6 +25,7 @@ export const ROUTES: readonly (readonly [HTTPMethods, string, (call: ApiCall) =>
   ["PUT", "/v1/leases/:lease", renewLease],
   ["DELETE", "/v1/leases/:lease", revokeLease],
   ["GET", "/v1/watch", watch],
+  ["GET", "/v1/history/:ask", history],
   ["GET", "/v1/openapi.json", async () => OPEN_API],
 ];
 

@@ -135,7 +135,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-  /** The most readers of the change feed, over HTTP and the client ports together. 0 turns the feed off. */
+  /** The most readers of the change feed, over HTTP and the client ports together. 0 turns feed and history off. */
   feedReadersMax: passThrough({
     key: "changeFeed.maxReaders",
     type: integer("readers", { min: 0 }),

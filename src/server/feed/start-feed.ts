@@ -1,4 +1,5 @@
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
+import { AnswerPages } from "../history/answer-pages.ts";
 import { timeMachineOf } from "../history/time-machine-of.ts";
 import { FeedHub } from "./feed-hub.ts";
 import { FEED_LIMITS, type FeedLimits } from "./limits.ts";
@@ -26,5 +27,5 @@ export function startFeed(foundation: FeedFoundation, limits: FeedLimits = FEED_
     readersMax: config.admin.feedReadersMax,
     limits,
   });
-  return { hub, wire: new WireFeeds(hub, parts) };
+  return { hub, wire: new WireFeeds(hub, parts, (asker, text) => new AnswerPages(foundation, asker, text)) };
 }

@@ -1,21 +1,28 @@
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import { FeedEnd, type FeedPage, parseFeedStart } from "../../protocol/feed.ts";
 import { encodeFeedReply, FeedRequest } from "../../protocol/feed-wire.ts";
+import { QUESTION_MARK } from "../../protocol/history.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { validatePath } from "../../protocol/path.ts";
 import type { ClientSide } from "../server-parts.ts";
 import type { FeedHub } from "./feed-hub.ts";
-import type { FeedReader } from "./feed-reader.ts";
+import type { FeedReader as ChangeReader } from "./feed-reader.ts";
+
+/** The pages of a change feed, or of the answer to a question about the past. */
+type FeedReader = Pick<ChangeReader, "next" | "close">;
+type AskHistory = (connection: Connection, question: string) => FeedReader;
 
 /** Serves the feed on client connections, with the identities of each connection. */
 export class WireFeeds {
   readonly #hub: FeedHub;
+  readonly #askHistory: AskHistory;
   readonly #clients: Pick<ClientSide, "gateway" | "machine">;
   /** The readers of each connection, by the client's number for them. */
   readonly #readers = new WeakMap<Connection, Map<number, FeedReader>>();
   readonly #busy = new Set<FeedReader>();
 
-  constructor(hub: FeedHub, clients: Pick<ClientSide, "gateway" | "machine">) {
+  constructor(hub: FeedHub, clients: Pick<ClientSide, "gateway" | "machine">, askHistory: AskHistory) {
+    this.#askHistory = askHistory;
     this.#hub = hub;
     this.#clients = clients;
   }
@@ -46,6 +53,11 @@ export class WireFeeds {
   }
 
   #open(connection: Connection, { path, isRecursive, from }: FeedRequest): FeedReader {
+    if (from.startsWith(QUESTION_MARK)) {
+      // The hub does not count questions, and a client that never closes them must not fill the memory.
+      if (this.#readers.get(connection)!.size > 10_000) throw new Error("it has over 10,000 open feeds");
+      return this.#askHistory(connection, from);
+    }
     const start = parseFeedStart(from);
     if (start === undefined || validatePath(path) !== undefined)
       throw new Error("its path or its start is invalid");
