@@ -1,0 +1,32 @@
+import type { CheckText } from "./check.ts";
+import { CERTIFICATE_CHECKS } from "./config/certificate-checks.ts";
+import { HOST_CHECKS } from "./config/host-checks.ts";
+import { LOAD_CHECKS } from "./config/load-checks.ts";
+import { MEMBERSHIP_CHECKS } from "./config/membership-checks.ts";
+import { SECURITY_CHECKS } from "./config/security-checks.ts";
+import { SETTING_CHECKS } from "./config/setting-checks.ts";
+import { DIRECTORY_CHECKS } from "./data/directory-checks.ts";
+import { RECOVERY_CHECKS } from "./data/recovery-checks.ts";
+import { TRAFFIC_CHECKS } from "./data/traffic-checks.ts";
+import { TREE_CHECKS } from "./data/tree-checks.ts";
+import { ENSEMBLE_CHECKS } from "./live/ensemble-checks.ts";
+import { SERVER_CHECKS } from "./live/server-checks.ts";
+
+/** All checks, under the headings of the manual. */
+export const CATALOGUE: Readonly<Record<string, readonly CheckText[]>> = {
+  "Reading zoo.cfg": LOAD_CHECKS,
+  "zoo.cfg and its machine": HOST_CHECKS,
+  Certificates: CERTIFICATE_CHECKS,
+  "Settings, in zoo.cfg or on running servers": SETTING_CHECKS,
+  "Security settings, in zoo.cfg or on running servers": SECURITY_CHECKS,
+  "Membership, in zoo.cfg or on running servers": MEMBERSHIP_CHECKS,
+  "Data directories and their disks": DIRECTORY_CHECKS,
+  "Logs, snapshots and epochs": RECOVERY_CHECKS,
+  "What the logs have recorded": TRAFFIC_CHECKS,
+  "The stored tree": TREE_CHECKS,
+  "A running ensemble": ENSEMBLE_CHECKS,
+  "Each running server": SERVER_CHECKS,
+};
+
+/** All checks in one list. */
+export const ALL_CHECKS: readonly CheckText[] = Object.values(CATALOGUE).flat();

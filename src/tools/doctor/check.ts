@@ -1,0 +1,69 @@
+/**
+ * How urgent a finding is. An error stops a server or endangers data now. A warning will cause trouble later. Advice is
+ * about a state that many healthy installations have, so it is shown only on request.
+ */
+export type Level = "error" | "warning" | "advice";
+
+/** The levels, worst first. */
+export const LEVELS: readonly Level[] = ["error", "warning", "advice"];
+
+/** The part of a check that the manual lists. */
+export interface CheckText {
+  /** Scripts and `--ignore` depend on this name, so it never changes. */
+  readonly id: string;
+  readonly level: Level;
+  /** The condition, with its threshold. */
+  readonly when: string;
+  readonly meaning: string;
+  readonly remedy: string;
+}
+
+type Problem = string | false | undefined;
+
+/** A pure test of facts that were gathered before. */
+export interface Check<Facts> extends CheckText {
+  /** Returns one sentence for each place that has the fault. `false` and `undefined` stand for a healthy place. */
+  find(facts: Facts): Problem | readonly Problem[];
+}
+
+/** A check that has failed. */
+export interface Finding extends Omit<CheckText, "when"> {
+  readonly problems: readonly string[];
+}
+
+/** The result of examining one target. */
+export interface Examination {
+  readonly findings: readonly Finding[];
+  /** What could not be examined and why, so that nobody takes silence for health. */
+  readonly gaps: readonly string[];
+}
+
+/** The tool cannot work with what it was given. The message says what to do. */
+export class BadInput extends Error {}
+
+const PROBLEMS_MAX = 10;
+
+/** Runs the checks and returns those that fail. */
+export function runChecks<Facts>(checks: readonly Check<Facts>[], facts: Facts): Finding[] {
+  return checks.flatMap((check) => {
+    const all = [...new Set(problemsOf(check, facts))];
+    const problems = all.slice(0, PROBLEMS_MAX);
+    if (all.length > PROBLEMS_MAX) problems.push(`There are ${all.length - PROBLEMS_MAX} more.`);
+    const { id, level, meaning, remedy } = check;
+    return all.length === 0 ? [] : [{ id, level, problems, meaning, remedy }];
+  });
+}
+
+/** Turns checks of one thing into checks of several. Each problem then starts with the name of its thing. */
+export function forEachNamed<Facts>(
+  checks: readonly Check<Facts>[],
+): Check<readonly (Facts & { readonly name: string })[]>[] {
+  return checks.map((check) => ({
+    ...check,
+    find: (all) => all.flatMap((one) => problemsOf(check, one).map((problem) => `${one.name}: ${problem}`)),
+  }));
+}
+
+function problemsOf<Facts>(check: Check<Facts>, facts: Facts): string[] {
+  return [check.find(facts)].flat().filter((problem) => typeof problem === "string");
+}

@@ -1,0 +1,104 @@
+import type { X509Certificate } from "node:crypto";
+import { certificateMatchesHost } from "../../../base/certificate-hosts.ts";
+import { certificateNames } from "../../../transport/tls/client-certificate.ts";
+import type { Check } from "../check.ts";
+import { DAY_MS } from "../units.ts";
+import type { CertificateFacts } from "./read-certificates.ts";
+
+const NOTICE_MS = 21 * DAY_MS;
+const USAGES = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" };
+
+/** The checks of one key store. */
+export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
+  {
+    id: "certificate-expired",
+    level: "error",
+    when: "A certificate in a key store has expired.",
+    meaning: "Open connections go on, but every new handshake fails.",
+    remedy: "Renew it before you restart any server, for example with menagerie certs renew.",
+    find: ({ chain, nowMs }) => chain.map((each) => endOf(each) < nowMs && endText(each)),
+  },
+  {
+    id: "certificate-expiring",
+    level: "warning",
+    when: "A certificate in a key store expires within 21 days.",
+    meaning: "New connections will fail from that moment.",
+    remedy: "Renew it, for example with menagerie certs renew.",
+    find: ({ chain, nowMs }) =>
+      chain.map((each) => endOf(each) >= nowMs && endOf(each) < nowMs + NOTICE_MS && endText(each)),
+  },
+  {
+    id: "certificate-not-yet-valid",
+    level: "error",
+    when: "The validity of a certificate starts in the future.",
+    meaning: "Peers refuse it until then, or the clock of this machine is wrong.",
+    remedy: "Check the clocks of this machine and of the one that issued the certificate.",
+    find: ({ chain, nowMs }) =>
+      chain.map(
+        (each) =>
+          Date.parse(each.validFrom) > nowMs &&
+          `${certificateNames(each).subject} is valid from ${each.validFrom}.`,
+      ),
+  },
+  {
+    id: "authority-expiring",
+    level: "warning",
+    when: "The trusted authority that issued the certificate expires within 21 days, or has expired.",
+    meaning: "All certificates of that authority stop working at the same moment.",
+    remedy: "Add a new authority to all trust stores first, then issue new certificates from it.",
+    find: (facts) => {
+      const issuers = trustedIssuers(facts);
+      return issuers.every((each) => endOf(each) < facts.nowMs + NOTICE_MS) && issuers.map(endText);
+    },
+  },
+  {
+    id: "certificate-untrusted",
+    level: "warning",
+    when: "The quorum trust store does not trust the server's own quorum certificate.",
+    meaning: "Members with the same trust store refuse this server.",
+    remedy:
+      "Add the authority to the trust stores, or the missing intermediate certificate to the key store.",
+    find: (facts) =>
+      facts.isForQuorum &&
+      facts.authorities.length > 0 &&
+      trustedIssuers(facts).length === 0 &&
+      "No authority in the trust store has signed it.",
+  },
+  {
+    id: "certificate-wrong-host",
+    level: "warning",
+    when: "The quorum certificate does not name the host of the server's own line.",
+    meaning: "Members that verify this host name refuse the server.",
+    remedy: "Issue a certificate that has the host as a subject alternative name.",
+    find: ({ chain, hosts }) =>
+      hosts.map(
+        (host) =>
+          !certificateMatchesHost(certificateNames(chain[0]!), host) && `It is not issued for ${host}.`,
+      ),
+  },
+  {
+    id: "certificate-wrong-usage",
+    level: "error",
+    when: "The extended key usage lacks serverAuth, or for the quorum also clientAuth.",
+    meaning: "Peers refuse the certificate in that role. A member both accepts and opens connections.",
+    remedy: "Issue a certificate with both usages, as menagerie certs server does.",
+    find: ({ chain, isForQuorum }) =>
+      Object.entries(USAGES)
+        .filter(([usage]) => isForQuorum || usage === "serverAuth")
+        .map(([usage, oid]) => chain[0]!.keyUsage?.includes(oid) === false && `It does not allow ${usage}.`),
+  },
+];
+
+function endOf(certificate: X509Certificate): number {
+  return Date.parse(certificate.validTo);
+}
+
+function endText(certificate: X509Certificate): string {
+  return `The validity of ${certificateNames(certificate).subject} ends on ${certificate.validTo}.`;
+}
+
+function trustedIssuers({ chain, authorities }: CertificateFacts): X509Certificate[] {
+  return authorities.filter((authority) =>
+    chain.some((each) => each.raw.equals(authority.raw) || each.verify(authority.publicKey)),
+  );
+}

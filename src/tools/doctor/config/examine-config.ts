@@ -1,0 +1,85 @@
+import { readdir, readFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { Config } from "../../../config/config.ts";
+import { ConfigError } from "../../../config/config-error.ts";
+import { fullPath } from "../../../config/full-path.ts";
+import { loadConfig, loadSettings } from "../../../config/load.ts";
+import { checkStart } from "../../../server/check-start.ts";
+import { ServerFailure } from "../../../server/exit-code.ts";
+import { SILENT_LOG } from "../../../server/start-server.ts";
+import { type Examination, forEachNamed, runChecks } from "../check.ts";
+import { examineData } from "../data/examine-data.ts";
+import type { Machine } from "../machine.ts";
+import { CERTIFICATE_CHECKS } from "./certificate-checks.ts";
+import { HOST_CHECKS, type HostFacts } from "./host-checks.ts";
+import { LOAD_CHECKS, type LoadFacts } from "./load-checks.ts";
+import { MEMBERSHIP_CHECKS } from "./membership-checks.ts";
+import { readCertificates } from "./read-certificates.ts";
+import { SECURITY_CHECKS } from "./security-checks.ts";
+import { SETTING_CHECKS } from "./setting-checks.ts";
+
+/** How to examine a configuration. */
+export interface ConfigOptions {
+  /** The words of `SERVER_JVMFLAGS` and `JVMFLAGS`. */
+  readonly flags: readonly string[];
+  /** Whether to go on to the data directories that the file names. */
+  readonly withData: boolean;
+}
+
+/** Examines a zoo.cfg and the files that it names. It changes nothing and contacts no server. */
+export async function examineConfig(
+  file: string,
+  options: ConfigOptions,
+  machine: Machine,
+): Promise<Examination> {
+  const { config, ...messages } = await load(fullPath(file), options.flags);
+  const findings = runChecks(LOAD_CHECKS, messages);
+  if (config === undefined)
+    return { findings, gaps: ["the settings and the data, until the file can be loaded."] };
+  const { membership, isDistributed, oraclePath } = config.ensemble;
+  findings.push(
+    ...runChecks(HOST_CHECKS, await hostFacts(fullPath(file), config, machine)),
+    ...runChecks(forEachNamed(CERTIFICATE_CHECKS), await readCertificates(config, machine.nowMs())),
+    ...runChecks([...SETTING_CHECKS, ...SECURITY_CHECKS], config),
+  );
+  if (isDistributed && membership !== null) {
+    const facts = { membership, ownId: config.files.serverId, hasOracle: oraclePath !== null };
+    findings.push(...runChecks(MEMBERSHIP_CHECKS, facts));
+  }
+  if (!options.withData) return { findings, gaps: [] };
+  const data = await examineData({ ...config.files, config }, machine);
+  return { findings: [...findings, ...data.findings], gaps: data.gaps };
+}
+
+/** Does what `menagerie check` does, and keeps the messages. */
+async function load(
+  file: string,
+  flags: readonly string[],
+): Promise<LoadFacts & { config: Config | undefined }> {
+  let config: Config | undefined;
+  let refusals: string[] = [];
+  try {
+    config = loadConfig(file, flags);
+    await checkStart(config, SILENT_LOG);
+  } catch (error) {
+    if (!(error instanceof ConfigError || error instanceof ServerFailure)) throw error;
+    refusals = error.message.split("\n");
+  }
+  const notices = (config?.notices ?? []).filter(({ level, key }) => level !== "info" || key !== undefined);
+  return { config, refusals, notices: notices.map(({ message }) => message) };
+}
+
+async function hostFacts(file: string, config: Config, machine: Machine): Promise<HostFacts> {
+  const servers = config.ensemble.membership?.servers ?? [];
+  const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
+  const resolved = await Promise.all(hosts.map((host) => machine.resolves(host)));
+  return {
+    file,
+    config,
+    machine,
+    bytes: await readFile(file),
+    settings: loadSettings(file),
+    siblings: await readdir(dirname(file)).catch(() => []),
+    unresolvedHosts: hosts.filter((_, at) => !resolved[at]),
+  };
+}

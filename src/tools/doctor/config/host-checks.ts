@@ -1,0 +1,167 @@
+import { basename } from "node:path";
+import type { Config } from "../../../config/config.ts";
+import { hideSecrets } from "../../../config/hide-secrets.ts";
+import { versionOfFileName } from "../../../config/membership.ts";
+import type { FileSettings } from "../../../config/settings.ts";
+import { sameMembers } from "../../../core/quorum/membership.ts";
+import type { Check } from "../check.ts";
+import { everybodyMay, type Machine } from "../machine.ts";
+
+/** A configuration that loads, and its surroundings. */
+export interface HostFacts {
+  readonly file: string;
+  readonly bytes: Buffer;
+  readonly settings: FileSettings;
+  readonly config: Config;
+  /** The names in the file's directory. */
+  readonly siblings: readonly string[];
+  readonly unresolvedHosts: readonly string[];
+  readonly machine: Machine;
+}
+
+/** The checks that need the file itself, because a running server does not tell these things. */
+export const HOST_CHECKS: readonly Check<HostFacts>[] = [
+  {
+    id: "config-encoding",
+    level: "advice",
+    when: "The file is UTF-16, or a byte order mark precedes its first key.",
+    meaning: "Menagerie reads the file. Apache ZooKeeper misses the first key, or with UTF-16 all keys.",
+    remedy: "Save the file as UTF-8 without a byte order mark.",
+    find: ({ file, bytes }) =>
+      (bytes.includes(0) || /^\ufeff\w/.test(bytes.toString())) &&
+      `${file} is UTF-16 or has a byte order mark.`,
+  },
+  {
+    id: "data-in-tmp",
+    level: "warning",
+    when: "A data directory is below /tmp or /var/tmp, as in the sample configuration.",
+    meaning: "The system deletes old files there, and often all of them at a reboot.",
+    remedy:
+      "Stop the server, move the directory to a place such as /var/lib/zookeeper, and change the setting.",
+    find: ({ config: { files } }) =>
+      [files.dataDir, files.dataLogDir].map(
+        (path) => /^(\/var)?\/tmp(\/|$)/.test(path) && `The data is in ${path}.`,
+      ),
+  },
+  {
+    id: "purge-off",
+    level: "advice",
+    when: "autopurge.purgeInterval is not set.",
+    meaning: "Old snapshots and logs stay until the disk is full, unless another job deletes them.",
+    remedy: "Set autopurge.purgeInterval=1 to purge every hour.",
+    find: ({ config }) => config.storage.purgeIntervalMs <= 0 && "Automatic purging is off.",
+  },
+  {
+    id: "host-unresolved",
+    level: "warning",
+    when: "This machine cannot resolve the host of a server line.",
+    meaning: "This server cannot connect to that member, and cannot follow it if it becomes leader.",
+    remedy: "Correct the name or its DNS record. In Kubernetes, set publishNotReadyAddresses on the service.",
+    find: ({ unresolvedHosts }) => unresolvedHosts.map((host) => `${host} has no address.`),
+  },
+  {
+    id: "dynamic-file-outdated",
+    level: "warning",
+    when: "A dynamic file with a higher version lies beside the one in use.",
+    meaning:
+      "A deployment has probably overwritten zoo.cfg after a reconfig. The server starts with old members.",
+    remedy: "Compare both with /zookeeper/config, and point dynamicConfigFile at the current one.",
+    find: ({ file, siblings, config: { ensemble } }) =>
+      ensemble.allowsReconfig &&
+      siblings
+        .filter((name) => name.startsWith(`${basename(file)}.dynamic.`))
+        .map(
+          (name) => versionOfFileName(name) > (ensemble.membership?.version ?? 0) && `${name} is not in use.`,
+        ),
+  },
+  {
+    id: "reconfig-unfinished",
+    level: "warning",
+    when: "A .dynamic.next file proposes other members than the current ones.",
+    meaning:
+      "A reconfig was interrupted. The next leader may complete it, and then needs a quorum of both lists.",
+    remedy: "Start the servers of both lists, and read /zookeeper/config before you retire any of them.",
+    find: ({
+      file,
+      config: {
+        ensemble: { membership: current, lastSeenMembership: next },
+      },
+    }) =>
+      current !== null &&
+      next !== null &&
+      next.version > current.version &&
+      !sameMembers(current, next) &&
+      `${file}.dynamic.next holds a change that was not committed here.`,
+  },
+  {
+    id: "oracle-missing",
+    level: "warning",
+    when: "The file that oraclePath names does not exist.",
+    meaning: "This server cannot go on alone when the other one fails.",
+    remedy: "Start the failure detector that writes the file, or correct the path.",
+    find: ({ config: { ensemble }, machine }) =>
+      ensemble.oraclePath !== null &&
+      machine.stat(ensemble.oraclePath) === undefined &&
+      `${ensemble.oraclePath} does not exist.`,
+  },
+  {
+    id: "config-writable",
+    level: "warning",
+    when: "The mode of zoo.cfg lets every user write it.",
+    meaning: "Any local user can become the super user at the next restart.",
+    remedy: "Run chmod o-w on the file.",
+    find: ({ file, machine }) => everybodyMay("write", machine.stat(file)) && `Everybody may write ${file}.`,
+  },
+  {
+    id: "secrets-readable",
+    level: "warning",
+    when: "The mode of a key store, a JAAS file or a file with passwords lets every user read it.",
+    meaning: "A local user who can reach the file can act as this server or as its clients.",
+    remedy: "Run chmod o-r on the file. Replace the secrets if others use this machine.",
+    find: (facts) =>
+      secretFiles(facts).map(
+        (path) => everybodyMay("read", facts.machine.stat(path)) && `Everybody may read ${path}.`,
+      ),
+  },
+  {
+    id: "super-digest-malformed",
+    level: "warning",
+    when: "superDigest is not a user name and a Base64 hash.",
+    meaning: "The super user cannot log in, which is usually noticed during an emergency.",
+    remedy: "Write user:HASH, where HASH is the Base64 digest of the text user:password.",
+    find: ({ config: { auth } }) =>
+      auth.superDigest !== null &&
+      !isDigestId(auth.superDigest.reveal()) &&
+      "The value of DigestAuthenticationProvider.superDigest holds no hash.",
+  },
+  {
+    id: "quorum-unauthenticated",
+    level: "advice",
+    when: "The members use neither TLS nor SASL with each other.",
+    meaning: "Whoever reaches the quorum port can join as a server and read all data, regardless of ACLs.",
+    remedy: "Restrict the quorum and election ports with a firewall, or enable sslQuorum.",
+    find: ({ config: { ensemble } }) =>
+      ensemble.isDistributed &&
+      !ensemble.hasTls &&
+      !ensemble.sasl.isEnabled &&
+      "sslQuorum and quorum.auth.enableSasl are both off.",
+  },
+];
+
+/** Whether an identity of the digest scheme ends with a Base64 hash of at least 128 bits. */
+export function isDigestId(id: string): boolean {
+  return /:([A-Za-z0-9+/]{4}){5,}[A-Za-z0-9+/=]{4}$/.test(id);
+}
+
+function secretFiles({ file, settings, config: { auth, tls } }: HostFacts): string[] {
+  const hasSecret = [...settings.values()].some(
+    ({ key, value }) => value !== "" && hideSecrets(`${key}=`) !== `${key}=`,
+  );
+  const stores = [tls.client, tls.quorum].flatMap((each) => [
+    each.keyStoreLocation,
+    each.keyStorePasswordPath,
+  ]);
+  // A JAAS file for Kerberos alone holds no password.
+  const logins = auth.saslLogin?.digestUsers.size ? [auth.jaasFile, auth.saslPasswordFile] : [];
+  return [hasSecret ? file : null, ...logins, ...stores].filter((path) => path !== null);
+}

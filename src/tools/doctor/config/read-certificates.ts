@@ -1,0 +1,53 @@
+import { X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import type { Config } from "../../../config/config.ts";
+import { isAnyAddress } from "../../../config/resolve-client-ports.ts";
+import { memberOf } from "../../../core/quorum/membership.ts";
+import { pemBlocks } from "../../../transport/tls/pem.ts";
+import { readStores, StoreError } from "../../../transport/tls/read-store.ts";
+import { readTlsFiles } from "../../../transport/tls/tls-material.ts";
+import type { TlsSettings } from "../../../transport/tls/tls-settings.ts";
+
+/** A key store that is in use, and its trust store. */
+export interface CertificateFacts {
+  /** The path of the key store. */
+  readonly name: string;
+  /** The server's own certificate, then its issuers. */
+  readonly chain: readonly X509Certificate[];
+  readonly authorities: readonly X509Certificate[];
+  readonly isForQuorum: boolean;
+  /** The hosts that the other members expect in the certificate. */
+  readonly hosts: readonly string[];
+  readonly nowMs: number;
+}
+
+/** Reads the stores for clients and for the quorum. A store that cannot be read is left to `config-refused`. */
+export async function readCertificates(config: Config, nowMs: number): Promise<CertificateFacts[]> {
+  const { clients, ensemble, tls, files } = config;
+  const found: CertificateFacts[] = [];
+  if (clients.securePort !== null || clients.isPortUnified) {
+    const stores = await read(tls.client, nowMs);
+    if (stores !== undefined) found.push({ ...stores, isForQuorum: false, hosts: [] });
+  }
+  if (ensemble.hasTls && ensemble.membership !== null) {
+    const stores = await read(tls.quorum, nowMs);
+    const addresses = memberOf(ensemble.membership, files.serverId)?.addresses ?? [];
+    const isByName = tls.quorum.verifiesServerName && !tls.quorum.allowsReverseDns;
+    const hosts = addresses.map(({ host }) => host).filter((host) => isByName && !isAnyAddress(host));
+    if (stores !== undefined) found.push({ ...stores, isForQuorum: true, hosts });
+  }
+  return found;
+}
+
+async function read(settings: TlsSettings, nowMs: number) {
+  if (settings.keyStoreLocation === null) return undefined;
+  try {
+    const { cert = "", ca = [] } = await readStores(await readTlsFiles(settings, readFile), nowMs);
+    const parse = (pem: string) => new X509Certificate(pem);
+    const chain = pemBlocks(cert, "CERTIFICATE").map(parse);
+    return { name: settings.keyStoreLocation, chain, authorities: ca.map(parse), nowMs };
+  } catch (error) {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,240 @@
+import type { MemberStatus, Role } from "../../../dashboard/shared/api.ts";
+import type { Check } from "../check.ts";
+import { voterCount, votingText } from "../config/membership-checks.ts";
+import type { OptionValues } from "../config/option-values.ts";
+import { RESYNC } from "../data/recovery-checks.ts";
+import { isServing, releaseOf } from "./read-server.ts";
+import type { ServerFacts } from "./server-checks.ts";
+
+type Servers = readonly ServerFacts[];
+
+const TIMEOUT_KEYS = ["tickTime", "initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout"];
+
+/** The options that decide whether a server accepts a request. */
+const FEATURES: Readonly<Record<string, (options: OptionValues) => number | boolean>> = {
+  "jute.maxbuffer": ({ requests }) => requests.juteMaxBufferBytes,
+  extendedTypesEnabled: ({ tree }) => tree.hasExtendedTypes,
+  enforceQuota: ({ tree }) => tree.enforcesQuota,
+  skipACL: ({ auth }) => auth.skipsAcl,
+};
+
+/** The checks of roles, and those that compare servers with each other. */
+export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
+  {
+    id: "server-unreachable",
+    level: "error",
+    when: "A server does not answer as ZooKeeper does.",
+    meaning: "It is down or hangs, the address is not its client port, or the port needs TLS.",
+    remedy: "Run the doctor on its zoo.cfg, and start it. For a TLS port, use --client-configuration.",
+    find: (servers) =>
+      withRole(servers, "unreachable", "unknown").map(({ name, problem }) => `${name}: ${problem}.`),
+  },
+  {
+    id: "no-quorum",
+    level: "error",
+    when: "Servers answer, but none of them has a leader.",
+    meaning: "No client of these servers can write or open a session.",
+    remedy: "Start the members that are down, and check the quorum and election ports between all of them.",
+    find: (servers) => !servers.some(isServing) && withRole(servers, "looking", "read-only").map(roleText),
+  },
+  {
+    id: "server-not-joined",
+    level: "error",
+    when: "A server runs without a leader while others have one.",
+    meaning: "It serves nobody, although it answers ruok. It may be cut off, syncing, or repairing its data.",
+    remedy:
+      "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
+    find: (servers) => servers.some(isServing) && withRole(servers, "looking").map(roleText),
+  },
+  {
+    id: "server-read-only",
+    level: "error",
+    when: "A server is in read-only mode.",
+    meaning: "It has lost the quorum. Its clients read data that may be old, and cannot write.",
+    remedy: "Restore its connection to the other members.",
+    find: (servers) => withRole(servers, "read-only").map(roleText),
+  },
+  {
+    id: "several-leaders",
+    level: "error",
+    when: "Several servers lead in both readings.",
+    meaning: "If this lasts longer than syncLimit, they are separate ensembles with separate data.",
+    remedy: "Compare their server lines. Stop the clients and save both trees before you merge the servers.",
+    find: (servers) => {
+      const leaders = withRole(servers, "leader").filter(({ before }) => before.role === "leader");
+      return leaders.length > 1 && leaders.map(roleText);
+    },
+  },
+  {
+    id: "standalone-among-members",
+    level: "error",
+    when: "One of several servers is standalone.",
+    meaning: "It replicates nothing. Clients with this list of servers see different trees.",
+    remedy:
+      "Save its tree, move its version-2 directories aside, and restart it with the ensemble's server lines.",
+    find: (servers) => servers.length > 1 && withRole(servers, "standalone").map(roleText),
+  },
+  {
+    id: "voters-missing",
+    level: "warning",
+    when: "The leader has fewer followers in sync than the membership has.",
+    meaning: "The ensemble survives fewer failures than planned, and perhaps none.",
+    remedy: "Bring the missing voters back before you restart any other.",
+    find: (servers) =>
+      withRole(servers, "leader").map(({ numbers, membership }) => {
+        const voters = membership === undefined ? (numbers.quorum_size ?? 0) : voterCount(membership);
+        const inSync = (numbers.synced_followers ?? voters) + 1;
+        return inSync < voters && `Only ${inSync} of ${voters} voters are in sync.`;
+      }),
+  },
+  {
+    id: "follower-without-vote",
+    level: "warning",
+    when: "The leader has a follower that is not in the membership.",
+    meaning: "That server calls itself a follower, but adds nothing to the fault tolerance.",
+    remedy: "Add it with reconfig, or stop it if it was removed.",
+    find: (servers) =>
+      withRole(servers, "leader").map(
+        ({ name, numbers: { synced_non_voting_followers: count = 0 } }) =>
+          count > 0 && `Followers of ${name} without a vote: ${count}.`,
+      ),
+  },
+  {
+    id: "server-id-repeated",
+    level: "error",
+    when: "Two addresses answer with the same server id.",
+    meaning: "A machine was cloned with its myid, or both addresses lead to the same server.",
+    remedy: "Name each server once. Stop a clone, and give it an id of its own.",
+    find: (servers) =>
+      withRole(servers, "leader", "follower", "observer").map(
+        (server, _, all) =>
+          server.serverId !== undefined &&
+          all.some((other) => other !== server && other.serverId === server.serverId) &&
+          `${server.name} has the id ${server.serverId}.`,
+      ),
+  },
+  {
+    id: "memberships-differ",
+    level: "error",
+    when: "The servers disagree about ids, roles, groups or weights.",
+    meaning: "They count quorums differently, so two leaders may be elected at once.",
+    remedy: "Finish the change of membership: give all servers the same lines, and restart them one by one.",
+    find: (servers) => differences(servers, ({ membership }) => membership && votingText(membership)),
+  },
+  {
+    id: "timeouts-differ",
+    level: "warning",
+    when: "The servers differ in tickTime, initLimit, syncLimit or the limits of session timeouts.",
+    meaning: "Timeouts change with the leader and with the server of a client, so failures seem random.",
+    remedy: "Use the same values on all members.",
+    find: (servers) =>
+      TIMEOUT_KEYS.flatMap((key) =>
+        differences(servers, ({ settings }) => settings.get(key) && `${key}=${settings.get(key)!.value}`),
+      ),
+  },
+  {
+    id: "features-differ",
+    level: "warning",
+    when: "The servers differ in jute.maxbuffer, extendedTypesEnabled, enforceQuota or skipACL.",
+    meaning:
+      "One server accepts what another refuses. A follower may be unable to apply the leader's writes.",
+    remedy: "Use the same values on all members, also in their -D flags.",
+    find: (servers) =>
+      Object.entries(FEATURES).flatMap(([key, read]) =>
+        differences(servers, ({ options, environment }) =>
+          environment.has("command") ? `${key}=${read(options)}` : undefined,
+        ),
+      ),
+  },
+  {
+    id: "releases-differ",
+    level: "advice",
+    when: "The servers run different releases.",
+    meaning: "An upgrade or a migration is not finished.",
+    remedy: "Finish it before you enable a feature that not all of them have.",
+    find: (servers) => differences(servers, releaseOf),
+  },
+  {
+    id: "server-behind",
+    level: "warning",
+    when: "In the second reading, a member has not reached the leader's zxid of the first.",
+    meaning: "Its clients read old data and get their watch events late.",
+    remedy: "Check its disk, its CPU and its network to the leader.",
+    find: (servers) =>
+      withRole(servers, "leader").flatMap(({ before }) =>
+        withRole(servers, "follower", "observer").map(
+          (server) =>
+            !hasReached(server, before.zxid) &&
+            `${server.name} is at ${server.zxid}, and the leader was at ${before.zxid}.`,
+        ),
+      ),
+  },
+  {
+    id: "trees-differ",
+    level: "error",
+    when: "Members that rest at the same zxid have different numbers of znodes.",
+    meaning: "Their data has diverged, so the answer to a read depends on the server.",
+    remedy: `Export and compare the trees to find the member that is wrong. ${RESYNC}`,
+    find: (servers) => {
+      const resting = withRole(servers, "leader", "follower", "observer").filter(
+        ({ zxid, numbers, before }) =>
+          zxid === before.zxid && numbers.znode_count === before.numbers.znode_count,
+      );
+      return resting.flatMap(({ zxid }) =>
+        differences(resting, (each) =>
+          each.zxid === zxid ? `${each.numbers.znode_count} znodes at ${zxid}` : undefined,
+        ),
+      );
+    },
+  },
+  {
+    id: "roles-changing",
+    level: "warning",
+    when: "A server changed its role between the two readings.",
+    meaning: "An election or a restart has just disconnected its clients.",
+    remedy:
+      "Run the doctor again. If this repeats, look in the logs for slow disk writes, pauses and timeouts.",
+    find: (servers) =>
+      servers.map(
+        ({ name, role, before }) => role !== before.role && `${name} went from ${before.role} to ${role}.`,
+      ),
+  },
+  {
+    id: "connections-unbalanced",
+    level: "advice",
+    when: "One of three or more servers has over 100 connections and over 80 % of all.",
+    meaning: "Clients may know only this server, and then cannot fail over.",
+    remedy: "List all members in the connect string of every client.",
+    find: (servers) => {
+      const counts = servers.map(({ numbers }) => numbers.num_alive_connections ?? 0);
+      const total = counts.reduce((sum, count) => sum + count, 0);
+      return (
+        servers.length > 2 &&
+        counts.map(
+          (count, at) =>
+            count > Math.max(100, 0.8 * total) &&
+            `${servers[at]!.name} has ${count} of ${total} connections.`,
+        )
+      );
+    },
+  },
+];
+
+/** Whether a server has applied a leader's zxid. An Apache leader starts at a counter of 0, which no txn has. */
+export function hasReached(server: MemberStatus, leaderZxid = "0x0"): boolean {
+  return BigInt.asUintN(32, BigInt(leaderZxid)) === 0n || BigInt(server.zxid ?? 0) >= BigInt(leaderZxid);
+}
+
+function withRole(servers: Servers, ...roles: readonly Role[]): Servers {
+  return servers.filter(({ role }) => roles.includes(role));
+}
+
+function roleText({ name, role }: MemberStatus): string {
+  return `${name} is ${role === "looking" ? "looking for a leader" : role}.`;
+}
+
+/** One sentence for each server that tells the value, unless all of them agree. */
+function differences(servers: Servers, read: (server: ServerFacts) => string | undefined): string[] {
+  const told = servers.filter((server) => isServing(server) && read(server) !== undefined);
+  return new Set(told.map(read)).size > 1 ? told.map((server) => `${server.name} has ${read(server)}.`) : [];
+}

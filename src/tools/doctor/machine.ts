@@ -1,0 +1,35 @@
+import { lookup } from "node:dns/promises";
+import { type Stats, type StatsFs, statfsSync, statSync } from "node:fs";
+import { wallMs } from "../../base/real-time.ts";
+
+/** What the doctor asks of the machine besides the contents of files. Tests use it to stage a full disk, for example. */
+export interface Machine {
+  nowMs(): number;
+  /** Undefined if the path cannot be reached. */
+  stat(path: string): Stats | undefined;
+  volume(path: string): StatsFs | undefined;
+  resolves(host: string): Promise<boolean>;
+  /** Is told what the doctor does next, to show progress. */
+  onStep?(step: string): void;
+}
+
+/** The machine on which this process runs. */
+export const THIS_MACHINE: Machine = {
+  nowMs: wallMs,
+  stat: (path) => unlessFailing(() => statSync(path)),
+  volume: (path) => unlessFailing(() => statfsSync(path)),
+  resolves: (host) => lookup(host).then(Boolean, () => false),
+};
+
+/** Whether the mode of a file gives every user this right. Modes mean nothing on Windows. */
+export function everybodyMay(right: "read" | "write", stats: Stats | undefined): boolean {
+  return process.platform !== "win32" && ((stats?.mode ?? 0) & (right === "read" ? 0o004 : 0o002)) !== 0;
+}
+
+function unlessFailing<T>(ask: () => T): T | undefined {
+  try {
+    return ask();
+  } catch {
+    return undefined;
+  }
+}

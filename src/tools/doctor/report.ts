@@ -1,0 +1,49 @@
+import { shortened } from "../../base/shortened.ts";
+import { printable } from "../printable.ts";
+import { type Examination, type Finding, LEVELS } from "./check.ts";
+
+/** What the operator wants to see. */
+export interface ReportOptions {
+  readonly json?: boolean;
+  readonly advice?: boolean;
+  readonly ignore: readonly string[];
+}
+
+/** The text to print, and the exit code of a Nagios plugin: 0 for healthy, 1 for warnings, 2 for errors. */
+export function reportOf(
+  target: string,
+  { findings, gaps }: Examination,
+  options: ReportOptions,
+): { readonly text: string; readonly exitCode: number } {
+  const kept = findings.filter(({ id }) => !options.ignore.includes(id));
+  const [errors = [], warnings = [], advice = []] = LEVELS.map((wanted) =>
+    kept.filter(({ level }) => level === wanted),
+  );
+  const shown = [...errors, ...warnings, ...(options.advice ? advice : [])];
+  const exitCode = errors.length > 0 ? 2 : Math.min(warnings.length, 1);
+  if (options.json)
+    return { text: `${JSON.stringify({ target, exitCode, findings: shown, gaps })}\n`, exitCode };
+  const counts = `${counted(errors.length, "error")} and ${counted(warnings.length, "warning")}`;
+  const lines = [
+    ...shown.flatMap(linesOf),
+    ...gaps.map((gap) => `Not examined: ${gap}`),
+    `${exitCode === 0 ? "No problems found" : `Found ${counts}`} in ${target}.`,
+  ];
+  if (!options.advice && advice.length > 0)
+    lines.push(`--advice shows ${counted(advice.length, "suggestion")}.`);
+  return { text: lines.map((line) => `${printable(shortened(line))}\n`).join(""), exitCode };
+}
+
+function linesOf({ id, level, problems, meaning, remedy }: Finding): string[] {
+  return [
+    `${level.toUpperCase()} ${id}`,
+    ...problems.map((problem) => `  ${problem}`),
+    `  What it means: ${meaning}`,
+    `  What to do: ${remedy}`,
+    "",
+  ];
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
