@@ -1,0 +1,49 @@
+import { type Client, type ConnectOptions, connect } from "../../client/index.ts";
+import type { Membership } from "../../core/quorum/membership.ts";
+import type { Member } from "../../dashboard/site.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
+import { isServing, membershipIn, readState, type ServerState } from "../doctor/live/read-server.ts";
+
+/** The running servers, as a migration sees them. */
+export interface Fleet {
+  /** The states of all servers, in the order of the plan. */
+  read(): Promise<ServerState[]>;
+  /** Opens and closes a session on one server. For a global session, these are two writes through the leader. */
+  probe(address: string): Promise<void>;
+}
+
+const DEADLINES = { connectDeadlineMs: 10_000, requestDeadlineMs: 10_000 };
+
+/** The fleet of these members. */
+export function fleetOf(members: readonly Member[], options: ConnectOptions): Fleet {
+  const read = async (member: Member): Promise<ServerState> => {
+    const state = await readState(member);
+    if (state.membership !== undefined || !isServing(state)) return state;
+    // The word conf is refused by default, and the AdminServer tells neither observers nor weights.
+    return {
+      ...state,
+      membership: await inSession(member.address, options, readMembership).catch(() => undefined),
+    };
+  };
+  return {
+    read: () => Promise.all(members.map(read)),
+    probe: (address) => inSession(address, options, async () => {}),
+  };
+}
+
+async function readMembership(client: Client): Promise<Membership | undefined> {
+  return membershipIn(new TextDecoder().decode((await client.get(CONFIG_PATH)).data ?? undefined));
+}
+
+async function inSession<T>(
+  address: string,
+  options: ConnectOptions,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
+  const client = await connect(address, { ...options, ...DEADLINES });
+  try {
+    return await use(client);
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,88 @@
+import { parseConnectString } from "../../client/index.ts";
+import type { FileSettings } from "../../config/settings.ts";
+import { EPOCH_MAX } from "../../protocol/zxid.ts";
+import { BadInput, type Level } from "../doctor/check.ts";
+import { votingText } from "../doctor/config/membership-checks.ts";
+import { examineServers } from "../doctor/live/examine-servers.ts";
+import { isApache, type ServerState } from "../doctor/live/read-server.ts";
+import type { ServerFacts } from "../doctor/live/server-checks.ts";
+import { type Compatibility, compatibilityOf } from "./compatibility.ts";
+import { COMMAND_FLAGS, type CommandName, type Commands, type Plan } from "./plan.ts";
+import { unreadiness } from "./readiness.ts";
+
+/** What a plan is made from. */
+export interface PlanSources {
+  readonly states: readonly ServerState[];
+  /** The doctor's readings of the same servers. */
+  readonly observed: readonly ServerFacts[];
+  /** Copies of their zoo.cfg files. */
+  readonly files: readonly FileSettings[];
+  /** Commands with the placeholders {id}, {host} and {port}. */
+  readonly templates: Partial<Commands>;
+}
+
+/** A plan, and what speaks against it. */
+export interface Assessment extends Compatibility {
+  readonly plan: Plan;
+}
+
+/** Decides whether an ensemble can be migrated without downtime, and fills in the commands for each member. */
+export function makePlan({ states, observed, files, templates }: PlanSources): Assessment {
+  const membership = states.find((state) => state.membership !== undefined)?.membership;
+  const plan: Plan = {
+    format: 1,
+    membership: membership === undefined ? "" : votingText(membership),
+    servers: states.map(({ serverId: id = -1, address }) => ({
+      id,
+      address,
+      commands: commandsFor(id, address, templates),
+    })),
+  };
+  const apache = observed.filter((server) => isApache(server));
+  const verdicts = [...apache.map(({ settings }) => settings), ...files].map(compatibilityOf);
+  const { findings } = examineServers(observed);
+  const found = (wanted: Level): string[] =>
+    findings
+      .filter(({ level }) => level === wanted)
+      .map(({ id, problems }) => `The doctor reports ${id}: ${problems.join(" ")}`);
+  const blockers = [
+    ...unreadiness(plan, states),
+    ...found("error"),
+    ...verdicts.flatMap((each) => each.blockers),
+  ];
+  if (states.some(({ epoch = 0 }) => epoch >= EPOCH_MAX))
+    blockers.push(
+      `Menagerie supports epochs up to ${EPOCH_MAX}. Export the tree into a new ensemble instead.`,
+    );
+  const notes = [
+    ...verdicts.flatMap((each) => each.notes),
+    ...found("warning"),
+    ...sourceNotes(apache, files),
+  ];
+  return { plan, blockers: [...new Set(blockers)], notes: [...new Set(notes)] };
+}
+
+function* sourceNotes(apache: readonly ServerFacts[], files: readonly FileSettings[]): Iterable<string> {
+  if (apache.length === 0) return;
+  if (files.length === 0)
+    yield "Servers do not tell all settings. Name a copy of zoo.cfg with --config to have it read.";
+  if (apache.some(({ environment }) => !environment.has("command")))
+    yield "The -D flags of the servers were not read. That needs --admin.";
+  yield "Menagerie has no JMX, and starts its AdminServer only with admin.enableServer=true. Check your monitoring.";
+}
+
+function commandsFor(id: number, address: string, templates: Partial<Commands>): Commands {
+  const { host, port } = parseConnectString(address).servers[0]!;
+  // The values go into a shell command unquoted. None of them is text from a server.
+  if (!/^[\w:][\w.:-]*$/.test(host))
+    throw new BadInput(`The host ${host} cannot be put into a shell command. Use its address.`);
+  const values: Readonly<Record<string, string | number>> = { id, host, port };
+  const fill = (name: CommandName): string =>
+    (templates[name] ?? "").replace(/(?<![$%{])\{(\w+)\}/g, (text, key: string) => {
+      if (Object.hasOwn(values, key)) return String(values[key]);
+      throw new BadInput(`${COMMAND_FLAGS[name]} has the placeholder ${text}. Use {id}, {host} or {port}.`);
+    });
+  return Object.fromEntries(
+    Object.keys(COMMAND_FLAGS).map((name) => [name, fill(name as CommandName)]),
+  ) as Commands;
+}

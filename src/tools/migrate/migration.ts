@@ -1,0 +1,211 @@
+import { hasReached } from "../doctor/live/ensemble-checks.ts";
+import { isServing, type ServerState } from "../doctor/live/read-server.ts";
+import type { Fleet } from "./fleet.ts";
+import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
+import { programOf, remaining, unreadiness } from "./readiness.ts";
+
+/** Everything outside of the migration's own logic. */
+export interface MigrationPorts extends Fleet {
+  /** Runs a shell command. Resolves with the reason if it fails. */
+  execute(command: string): Promise<string | undefined>;
+  readStep(): Promise<OpenStep | null>;
+  writeStep(step: OpenStep | null): Promise<void>;
+  elapsedMs(): number;
+  sleep(ms: number): Promise<void>;
+  say(line: string): void;
+}
+
+/** What one run is to do. */
+export interface RunOptions {
+  readonly target: Program;
+  /** The run ends after it has replaced this many servers. */
+  readonly stepsMax: number;
+  /** How long a check may take to pass. */
+  readonly timeoutMs: number;
+  /** The pause between two servers, in which clients reconnect and a bad start can show. */
+  readonly settleMs: number;
+}
+
+/** A check or a command has failed. At most the server of the open step is out of service because of the run. */
+export class MigrationStopped extends Error {}
+
+type States = readonly ServerState[];
+
+const POLL_MS = 500;
+
+/**
+ * Replaces one server after the other. A server is only ever stopped right after a reading in which all others were
+ * healthy and were a quorum without it. The open step is recorded before each command, so a run can be cut off anywhere.
+ */
+export class Migration {
+  readonly #plan: Plan;
+  readonly #options: RunOptions;
+  readonly #ports: MigrationPorts;
+
+  constructor(plan: Plan, options: RunOptions, ports: MigrationPorts) {
+    this.#plan = plan;
+    this.#options = options;
+    this.#ports = ports;
+  }
+
+  /**
+   * Resolves with the number of servers that are still to be replaced.
+   * @throws MigrationStopped
+   */
+  async run(): Promise<number> {
+    const { target, stepsMax, settleMs } = this.#options;
+    let steps = stepsMax > 0 && (await this.#resume()) ? 1 : 0;
+    for (const state of remaining(await this.#awaitHealthy(), target))
+      await this.#precheck(this.#serverOf(state.serverId));
+    for (; ; steps++) {
+      if (steps > 0) await this.#ports.sleep(settleMs);
+      // The order is decided anew for each step, because the leader may have changed.
+      const left = remaining(await this.#awaitHealthy(), target);
+      if (left[0] === undefined || steps >= stepsMax) return left.length;
+      this.#ports.say(
+        `Replacing server ${left[0].serverId} (${left[0].role}). Servers left after it: ${left.length - 1}.`,
+      );
+      await this.#replace(this.#serverOf(left[0].serverId), programOf(left[0]));
+    }
+  }
+
+  /** Finishes the step that an earlier run left open, in the direction of this run. Returns whether there was one. */
+  async #resume(): Promise<boolean> {
+    const step = await this.#ports.readStep();
+    if (step === null) return false;
+    const server = this.#serverOf(step.id);
+    this.#ports.say(`Resuming at server ${server.id}.`);
+    // This server may be the unhealthy one, and that must not block the way back.
+    const states = await this.#await(`the servers other than ${server.id} are healthy`, (all) => {
+      const own = this.#stateOf(server, all);
+      if (!isServing(own) || own.role === "standalone") return unreadiness(this.#plan, all, server.id);
+      return unreadiness(
+        this.#plan,
+        all.map((each) => (each === own ? this.#excused(own, server, all) : each)),
+      );
+    });
+    const state = this.#stateOf(server, states);
+    // A server that does not answer may still be loading its data, so it is stopped too.
+    const running = isServing(state) ? programOf(state) : step.program;
+    if (isServing(state) && running === this.#options.target) await this.#finish(server);
+    else await this.#replace(server, running);
+    return true;
+  }
+
+  /** The state of a server without the faults that only concern itself: wrong data, or words that it refuses. */
+  #excused(own: ServerState, { id }: PlannedServer, all: States): ServerState {
+    const { membership } = all.find((other) => other !== own) ?? own;
+    const numbers = { watch_count: 0, ...own.numbers, digest_mismatches_count: 0 };
+    return { ...own, serverId: own.serverId ?? id, membership, numbers };
+  }
+
+  async #precheck(server: PlannedServer): Promise<void> {
+    if (this.#options.target === "Menagerie" && server.commands.check !== "")
+      await this.#command(server, "check");
+  }
+
+  async #replace(server: PlannedServer, running: Program): Promise<void> {
+    const { target } = this.#options;
+    await this.#ports.writeStep({ id: server.id, program: running });
+    await this.#command(server, `stop${running}`);
+    // Apache does not lock its data directory, so nothing else keeps two programs from writing to it.
+    await this.#await(`server ${server.id} is down and the others serve without it`, (all) =>
+      isDown(this.#stateOf(server, all))
+        ? unreadiness(this.#plan, all, server.id)
+        : [`${server.address} does not refuse connections. Check the stop command.`],
+    );
+    await this.#ports.writeStep({ id: server.id, program: target });
+    await this.#command(server, `start${target}`);
+    await this.#finish(server);
+  }
+
+  async #finish(server: PlannedServer): Promise<void> {
+    await this.#awaitMember(server);
+    const state = this.#stateOf(server, await this.#awaitHealthy());
+    if (programOf(state) !== this.#options.target)
+      throw new MigrationStopped(
+        `Server ${server.id} runs ${programOf(state)} again. Check the start command, and what else restarts it.`,
+      );
+    await this.#ports.writeStep(null);
+    this.#ports.say(`Server ${server.id} runs ${programOf(state)} and is in sync.`);
+  }
+
+  /** A server that starts with the wrong zoo.cfg accepts writes that no other server sees, so it is stopped at once. */
+  async #awaitMember(server: PlannedServer): Promise<void> {
+    const states = await this.#await(`server ${server.id} serves`, (all) => {
+      const own = this.#stateOf(server, all);
+      return isServing(own) ? [] : [`It is ${own.role}.`];
+    });
+    const state = this.#stateOf(server, states);
+    if (state.role !== "standalone") return;
+    await this.#command(server, `stop${programOf(state)}`);
+    throw new MigrationStopped(
+      `Server ${server.id} started standalone, and was stopped again. Give it the zoo.cfg of the ensemble. If it has ` +
+        "used the member's data directory, move version-2 aside: it may hold writes that the others do not have.",
+    );
+  }
+
+  /** The probes come first: their writes make each member compare its digest, and the last reading is then fresh. */
+  async #awaitHealthy(): Promise<States> {
+    let leaderZxid: string | undefined;
+    await this.#await("all servers are healthy", async (all) => {
+      leaderZxid = all.find(({ role }) => role === "leader")?.zxid;
+      const problems = unreadiness(this.#plan, all);
+      return problems.length > 0
+        ? problems
+        : (await Promise.all(all.map((state) => this.#probe(state)))).flat();
+    });
+    return this.#await("all servers are in sync", (all) => [
+      ...unreadiness(this.#plan, all),
+      ...all
+        .filter((state) => !hasReached(state, leaderZxid))
+        .map(({ name }) => `${name} has not reached ${leaderZxid}.`),
+    ]);
+  }
+
+  #probe({ address }: ServerState): Promise<string[]> {
+    return this.#ports.probe(address).then(
+      () => [],
+      (error: Error) => [`${address} accepts no session: ${error.message}`],
+    );
+  }
+
+  async #await(what: string, problemsOf: (all: States) => string[] | Promise<string[]>): Promise<States> {
+    const { timeoutMs } = this.#options;
+    const deadline = this.#ports.elapsedMs() + timeoutMs;
+    for (let isFirst = true; ; isFirst = false) {
+      const states = await this.#ports.read();
+      const problems = await problemsOf(states);
+      if (problems.length === 0) return states;
+      if (this.#ports.elapsedMs() >= deadline)
+        throw new MigrationStopped(
+          `The check that ${what} did not pass within ${timeoutMs / 1000} s. ${problems.join(" ")}`,
+        );
+      if (isFirst) this.#ports.say(`  Waiting until ${what}. ${problems[0]}`);
+      await this.#ports.sleep(POLL_MS);
+    }
+  }
+
+  async #command(server: PlannedServer, name: CommandName): Promise<void> {
+    this.#ports.say(`  $ ${server.commands[name]}`);
+    const failure = await this.#ports.execute(server.commands[name]);
+    if (failure !== undefined)
+      throw new MigrationStopped(`The command ${name} of server ${server.id} ${failure}.`);
+  }
+
+  #serverOf(wanted: number | undefined): PlannedServer {
+    const server = this.#plan.servers.find(({ id }) => id === wanted);
+    if (server === undefined)
+      throw new MigrationStopped(`step.json names server ${wanted}, which is not in the plan.`);
+    return server;
+  }
+
+  #stateOf(server: PlannedServer, all: States): ServerState {
+    return all[this.#plan.servers.indexOf(server)]!;
+  }
+}
+
+/** A timeout does not count, because a process that hangs may still write to its files later. */
+function isDown({ role, problem = "" }: ServerState): boolean {
+  return role === "unreachable" && !/no answer|ETIMEDOUT/.test(problem);
+}

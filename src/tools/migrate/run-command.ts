@@ -1,0 +1,19 @@
+import { spawn } from "node:child_process";
+
+/** Runs an operator's command in the system's shell. Resolves with the reason if it fails or takes too long. */
+export function runCommand(command: string, timeoutMs: number): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const child = spawn(command, {
+      shell: true,
+      stdio: "inherit",
+      timeout: timeoutMs,
+      killSignal: "SIGKILL",
+    });
+    child.once("error", (error) => resolve(`could not be run: ${error.message}`));
+    child.once("exit", (code, signal) => {
+      if (child.killed)
+        resolve(`did not return within ${timeoutMs / 1000} s. What it has started may still run`);
+      else resolve(code === 0 ? undefined : `ended with ${signal ?? `exit code ${code}`}`);
+    });
+  });
+}
