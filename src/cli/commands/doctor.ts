@@ -1,0 +1,89 @@
+import { statSync } from "node:fs";
+import { sleep } from "../../base/real-time.ts";
+import { splitFlags } from "../../config/settings.ts";
+import { ALL_CHECKS } from "../../tools/doctor/catalogue.ts";
+import { BadInput, type Examination } from "../../tools/doctor/check.ts";
+import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
+import { examineData } from "../../tools/doctor/data/examine-data.ts";
+import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
+import { type Machine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
+import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
+import type { Output } from "../output.ts";
+import type { Variables } from "../script-environment.ts";
+import { type AccessOptions, accessServers, tellBadInput } from "../server-access.ts";
+import { stepProgress } from "../step-progress.ts";
+
+/** The options of `menagerie doctor`. */
+export interface DoctorOptions extends AccessOptions, ReportOptions {
+  readonly seconds: number;
+  readonly logDir?: string;
+  readonly data: boolean;
+  readonly list?: boolean;
+}
+
+const TARGETS = "Name a zoo.cfg, a data directory, or servers with their ports, such as zk1:2181,zk2:2181.";
+
+/** `menagerie doctor`: prints the findings, and resolves with the exit code. */
+export function doctor(
+  target: string | undefined,
+  options: DoctorOptions,
+  variables: Variables,
+  output: Output,
+): Promise<number> {
+  return tellBadInput(output, async () => {
+    if (options.list) return listChecks(options, output);
+    if (target === undefined) throw new BadInput(TARGETS);
+    const unknown = options.ignore.find((name) => !ALL_CHECKS.some(({ id }) => id === name));
+    if (unknown !== undefined)
+      throw new BadInput(`--ignore: there is no check "${unknown}". --list shows all checks.`);
+    const bar = await stepProgress();
+    const machine = { ...THIS_MACHINE, onStep: (step: string) => bar.update(step) };
+    bar.update("Examining");
+    const examination = await examine(target, options, variables, machine).finally(() => bar.end());
+    const { text, exitCode } = reportOf(target, examination, options);
+    output.out(text);
+    return exitCode;
+  });
+}
+
+async function examine(
+  target: string,
+  options: DoctorOptions,
+  variables: Variables,
+  machine: Machine,
+): Promise<Examination> {
+  // The port is required, so that a mistyped file name is never looked up as a host.
+  const isServers = /^[^/\\]+:\d+(\/.*)?$/.test(target) && machine.stat(target) === undefined;
+  const stats = isServers ? undefined : statSync(target, { throwIfNoEntry: false });
+  if (stats?.isDirectory())
+    return examineData({ dataDir: target, dataLogDir: options.logDir ?? target, config: undefined }, machine);
+  if (!isServers && !stats?.isFile())
+    throw new BadInput(`${target} is not a file or a directory. ${TARGETS}`);
+  if (options.logDir !== undefined)
+    throw new BadInput("--log-dir applies only to a data directory. Leave it out.");
+  if (isServers) {
+    const { members } = accessServers(target, options, variables);
+    return examineServers(
+      await observeServers(members, () => sleep(options.seconds * 1000).then(() => options.seconds)),
+    );
+  }
+  if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
+    throw new BadInput(`${target} is a data file. Name its directory.`);
+  const flags = [variables.SERVER_JVMFLAGS, variables.JVMFLAGS].flatMap(splitFlags);
+  return examineConfig(target, { flags, withData: options.data }, machine);
+}
+
+function listChecks({ json }: DoctorOptions, output: Output): number {
+  const checks = ALL_CHECKS.map(({ id, level, when, meaning, remedy }) => ({
+    id,
+    level,
+    when,
+    meaning,
+    remedy,
+  }));
+  const lines = json
+    ? [JSON.stringify({ checks })]
+    : checks.map(({ id, level, when }) => `${id.padEnd(28)} ${level.padEnd(8)} ${when}`);
+  output.out(`${lines.join("\n")}\n`);
+  return 0;
+}

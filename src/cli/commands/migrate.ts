@@ -1,0 +1,154 @@
+import { basename, dirname, resolve } from "node:path";
+import { performance, sleep } from "../../base/real-time.ts";
+import { loadSettings } from "../../config/load.ts";
+import { BadInput } from "../../tools/doctor/check.ts";
+import { observeServers } from "../../tools/doctor/live/examine-servers.ts";
+import { fleetOf } from "../../tools/migrate/fleet.ts";
+import { makePlan } from "../../tools/migrate/make-plan.ts";
+import { Migration, MigrationStopped, type RunOptions } from "../../tools/migrate/migration.ts";
+import { type Commands, commandProblems, type OpenStep, type Plan } from "../../tools/migrate/plan.ts";
+import { PlanDirectory } from "../../tools/migrate/plan-directory.ts";
+import { planLines } from "../../tools/migrate/plan-text.ts";
+import { runCommand } from "../../tools/migrate/run-command.ts";
+import { printable } from "../../tools/printable.ts";
+import type { Output } from "../output.ts";
+import type { Variables } from "../script-environment.ts";
+import { type AccessOptions, accessServers, tellBadInput } from "../server-access.ts";
+
+/** The options of `menagerie migrate plan`. */
+export interface PlanOptions extends AccessOptions, Partial<Commands> {
+  readonly config: readonly string[];
+  readonly out?: string;
+  readonly json?: boolean;
+}
+
+/** The options of `menagerie migrate run`. Times are in seconds. */
+export interface RunFlags {
+  readonly back?: boolean;
+  readonly steps?: number;
+  readonly timeout: number;
+  readonly settle: number;
+}
+
+/** `menagerie migrate plan`: resolves with 0, or with 1 if the ensemble cannot be migrated as it is. */
+export function migratePlan(
+  servers: string,
+  options: PlanOptions,
+  variables: Variables,
+  output: Output,
+): Promise<number> {
+  return tellBadInput(output, async () => {
+    const { members, client } = accessServers(servers, options, variables);
+    const files = options.config.map(loadSettings);
+    const observed = await observeServers(members, () => sleep(1000).then(() => 1));
+    const states = await fleetOf(members, client).read();
+    const assessment = makePlan({ states, observed, files, templates: options });
+    const isPossible = assessment.blockers.length === 0;
+    const ending = isPossible ? await save(assessment.plan, options) : ["No plan was saved."];
+    output.out(
+      options.json
+        ? `${JSON.stringify(assessment)}\n`
+        : textOf([...planLines(assessment, states), ...ending]),
+    );
+    return isPossible ? 0 : 1;
+  });
+}
+
+/** `menagerie migrate run`: resolves with 0, or with 1 if a check or a command has stopped it. */
+export function migrateRun(
+  path: string,
+  flags: RunFlags,
+  variables: Variables,
+  output: Output,
+): Promise<number> {
+  return tellBadInput(output, async () => {
+    const directory = new PlanDirectory(resolve(basename(path) === "plan.json" ? dirname(path) : path));
+    const plan = await directory.readPlan();
+    const problems = commandProblems(plan);
+    if (problems.length > 0) throw new BadInput(problems.join(" "));
+    const options = runOptions(flags);
+    const migration = migrationOf(plan, options, directory, variables, output);
+    const lock = await directory.lock();
+    try {
+      const left = await migration.run();
+      output.out(
+        `${plan.servers.length - left} of ${plan.servers.length} servers run ${options.target}, and all are healthy.\n`,
+      );
+      return 0;
+    } catch (error) {
+      if (!(error instanceof MigrationStopped)) throw error;
+      output.err(textOf([`Stopped. ${error.message}`, ...waysOn(path, plan, await directory.readStep())]));
+      return 1;
+    } finally {
+      await lock.release();
+    }
+  });
+}
+
+async function save(plan: Plan, { out, admin, clientConfiguration }: PlanOptions): Promise<string[]> {
+  if (out === undefined)
+    return ["To have these steps taken for you, give the commands and --out. See --help."];
+  await new PlanDirectory(resolve(out)).create({
+    ...plan,
+    admin,
+    clientConfiguration: clientConfiguration && resolve(clientConfiguration),
+  });
+  return [
+    ...commandProblems(plan),
+    `The plan is saved. Take a backup, then run: menagerie migrate run ${out}`,
+  ];
+}
+
+function runOptions({ back, steps = Infinity, timeout, settle }: RunFlags): RunOptions {
+  return {
+    target: back ? "Apache" : "Menagerie",
+    stepsMax: steps,
+    timeoutMs: timeout * 1000,
+    settleMs: settle * 1000,
+  };
+}
+
+function migrationOf(
+  plan: Plan,
+  options: RunOptions,
+  directory: PlanDirectory,
+  variables: Variables,
+  output: Output,
+): Migration {
+  const { members, client } = accessServers(
+    plan.servers.map(({ address }) => address).join(","),
+    plan,
+    variables,
+  );
+  if (members.length !== plan.servers.length)
+    throw new BadInput("Each server in plan.json needs one address of its own.");
+  return new Migration(plan, options, {
+    ...fleetOf(members, client),
+    execute: (command) => runCommand(command, options.timeoutMs),
+    readStep: () => directory.readStep(),
+    writeStep: (step) => directory.writeStep(step),
+    elapsedMs: performance.now,
+    sleep,
+    say: (line) => output.out(textOf([line])),
+  });
+}
+
+function waysOn(path: string, plan: Plan, step: OpenStep | null): string[] {
+  const ways = [
+    `To go on to Menagerie, remove the cause and run: menagerie migrate run ${path}`,
+    `To return all servers to Apache, run: menagerie migrate run ${path} --back`,
+  ];
+  const server = plan.servers.find(({ id }) => id === step?.id);
+  if (server === undefined) return ["The migration has left no server stopped.", ...ways];
+  return [
+    `Server ${server.id} may be out of service. Stop no other server until it is back.`,
+    ...ways,
+    `To return only server ${server.id} by hand, run:`,
+    `  ${server.commands[`stop${step!.program}`]}`,
+    `  ${server.commands.startApache}`,
+  ];
+}
+
+function textOf(lines: readonly string[]): string {
+  return lines.map((line) => `${printable(line)}\n`).join("");
+}

@@ -1,0 +1,52 @@
+import { readFileSync } from "node:fs";
+import type { ConnectOptions } from "../client/index.ts";
+import type { Member } from "../dashboard/site.ts";
+import { memberAt } from "../dashboard/standalone.ts";
+import { BadInput } from "../tools/doctor/check.ts";
+import { printable } from "../tools/printable.ts";
+import { remoteServers } from "./commands/dashboard.ts";
+import { fileProblem } from "./file-problems.ts";
+import type { Output } from "./output.ts";
+import type { Variables } from "./script-environment.ts";
+import { clientProperties } from "./shell/client-properties.ts";
+
+/** The options with which `doctor`, `migrate` and `top` reach running servers. */
+export interface AccessOptions {
+  readonly admin?: string | undefined;
+  readonly clientConfiguration?: string | undefined;
+}
+
+/**
+ * The servers of a connect string. An AdminServer is asked only on request, because the usual port may belong to
+ * another server of that host.
+ * @throws BadInput
+ */
+export function accessServers(
+  servers: string,
+  { admin = "none", clientConfiguration: name }: AccessOptions,
+  variables: Variables,
+): { readonly members: Member[]; readonly client: ConnectOptions } {
+  try {
+    const file = name === undefined ? undefined : { name, bytes: readFileSync(name) };
+    const client = clientProperties(file, variables.CLIENT_JVMFLAGS ?? "");
+    // A connect string that is copied from an application may end with a chroot, which does not matter here.
+    const members = remoteServers(servers.replace(/(?<=\d)\/.*/, ""), admin).map((server) =>
+      memberAt(server, client),
+    );
+    return { members, client };
+  } catch (cause) {
+    throw new BadInput(`Cannot ask ${servers}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** Runs one of these tools. Input that it cannot use is reported in one line, with exit code 3. */
+export async function tellBadInput(output: Output, tool: () => Promise<number>): Promise<number> {
+  try {
+    return await tool();
+  } catch (error) {
+    const problem = error instanceof BadInput ? error.message : fileProblem(error);
+    if (problem === undefined) throw error;
+    output.err(`${printable(problem)}\n`);
+    return 3;
+  }
+}

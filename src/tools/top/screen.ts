@@ -1,0 +1,106 @@
+import { hexOf } from "../../dashboard/members/ask.ts";
+import type { MemberStatus } from "../../dashboard/shared/api.ts";
+import { releaseOf } from "../doctor/live/read-server.ts";
+import { printable } from "../printable.ts";
+import type { ClientRow, TopSample } from "./sampler.ts";
+
+/** One line of the screen. Its text has no control characters. */
+export interface Line {
+  readonly text: string;
+  readonly style?: "heading" | "alert";
+}
+
+/** The orders of the list of clients, highest value first. */
+export const ORDERS = {
+  rate: (row: ClientRow) => row.perSecond ?? 0,
+  queued: (row: ClientRow) => row.outstanding_requests,
+  received: (row: ClientRow) => row.packets_received,
+  newest: (row: ClientRow) => row.established,
+};
+
+/** The part of a sample to show. */
+export interface View {
+  readonly order: keyof typeof ORDERS;
+  /** The number of clients that are scrolled off the top. */
+  readonly skipped: number;
+  readonly rows: number;
+  readonly columns: number;
+}
+
+type Columns<Row> = Readonly<Record<string, (row: Row) => string | number | undefined>>;
+
+const SERVER_COLUMNS: Columns<MemberStatus> = {
+  ID: (server) => server.serverId,
+  SERVER: (server) => server.name,
+  ROLE: (server) => server.role,
+  CONNS: ({ numbers }) => numbers.num_alive_connections,
+  QUEUED: ({ numbers }) => numbers.outstanding_requests,
+  "AVG MS": ({ numbers }) => numbers.avg_latency && Math.round(numbers.avg_latency * 10) / 10,
+  LAG: (server) => server.lagTxns,
+  WATCHES: ({ numbers }) => numbers.watch_count,
+  ZXID: (server) => server.zxid,
+  VERSION: (server) => server.version && releaseOf(server),
+};
+
+/** Lays out a sample: a summary, the problems, the servers, and as many clients as fit. */
+export function screenOf(sample: TopSample, view: View): Line[] {
+  const { members, clients, findings, unlisted } = sample;
+  const head: Line[] = [
+    { text: summaryOf(sample) },
+    ...findings.map(
+      ({ title }): Line => ({ text: title.replace("The dashboard", "This machine"), style: "alert" }),
+    ),
+    { text: "" },
+    ...table(SERVER_COLUMNS, members, view.columns),
+    { text: "" },
+    ...unlisted.map((name) => ({ text: `${name} does not list its clients. Allow cons, or use --admin.` })),
+  ];
+  const value = ORDERS[view.order];
+  const shown = clients
+    .toSorted((a, b) => value(b) - value(a) || b.packets_received - a.packets_received)
+    .slice(view.skipped, view.skipped + view.rows);
+  return [...head, ...table(clientColumns(sample), shown, view.columns)]
+    .slice(0, view.rows)
+    .map((line) => ({ ...line, text: printable(line.text).slice(0, view.columns) }));
+}
+
+function summaryOf({ time, members, clients, unlisted }: TopSample): string {
+  const serving = members.filter(({ zxid }) => zxid !== undefined);
+  const { numbers, zxid = "-" } = serving.find(({ role }) => role === "leader") ?? serving[0] ?? {};
+  return [
+    new Date(time).toTimeString().slice(0, 8),
+    `serving: ${serving.length} of ${members.length}`,
+    `znodes: ${numbers?.znode_count ?? "-"}`,
+    `sessions: ${unlisted.length > 0 ? "-" : clients.length}`,
+    `zxid: ${zxid}`,
+  ].join("  ");
+}
+
+function clientColumns({ time, members }: TopSample): Columns<ClientRow> {
+  return {
+    CLIENT: (row) => row.remote_socket_address,
+    SERVER: (row) => members.find(({ name }) => name === row.server)?.serverId ?? row.server,
+    "REQ/S": (row) => row.perSecond,
+    QUEUED: (row) => row.outstanding_requests,
+    RECEIVED: (row) => row.packets_received,
+    SESSION: ({ session_id: id }) => (/^-?\d+$/.test(id) ? hexOf(id) : id),
+    "AGE S": (row) => Math.max(0, Math.round((time - row.established) / 1000)),
+    "TIMEOUT MS": (row) => row.session_timeout,
+  };
+}
+
+/** Columns that do not fit are left out as a whole, because a number that is cut off would mislead. */
+function table<Row>(columns: Columns<Row>, rows: readonly Row[], widthMax: number): Line[] {
+  let lines: string[] = [];
+  for (const [title, read] of Object.entries(columns)) {
+    const values = rows.map(read);
+    const cells = [title, ...values.map((value) => printable(String(value ?? "-")))];
+    const width = cells.reduce((most, cell) => Math.max(most, cell.length), 0);
+    if (lines[0] !== undefined && lines[0].length + width > widthMax) break;
+    const isText = values.some((value) => typeof value === "string");
+    lines = cells.map(
+      (cell, at) => `${lines[at] ?? ""}${isText ? cell.padEnd(width) : cell.padStart(width)}  `,
+    );
+  }
+  return lines.map((line, at) => ({ text: line.trimEnd(), ...(at === 0 ? { style: "heading" } : {}) }));
+}
