@@ -71,7 +71,9 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
       siblings
         .filter((name) => name.startsWith(`${basename(file)}.dynamic.`))
         .map(
-          (name) => versionOfFileName(name) > (ensemble.membership?.version ?? 0) && `${name} is not in use.`,
+          (name) =>
+            versionOfFileName(name) > versionOfFileName(ensemble.dynamicConfigFile ?? "") &&
+            `${name} is not in use.`,
         ),
   },
   {
@@ -145,6 +147,18 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
       !ensemble.hasTls &&
       !ensemble.sasl.isEnabled &&
       "sslQuorum and quorum.auth.enableSasl are both off.",
+  },
+  {
+    id: "plain-port-beside-tls",
+    level: "advice",
+    when: "A plain client port is open on all addresses beside the secure one.",
+    meaning: "Clients can avoid both the encryption and the check of their certificate.",
+    remedy: "Remove clientPort, or set clientPortAddress=127.0.0.1 to keep it for local probes.",
+    find: ({ config: { clients } }) =>
+      clients.securePort !== null &&
+      clients.port !== null &&
+      (clients.address ?? "0.0.0.0") === "0.0.0.0" &&
+      `Port ${clients.port} accepts plain connections.`,
   },
 ];
 

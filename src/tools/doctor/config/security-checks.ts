@@ -86,16 +86,4 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
         .flatMap(({ protocol, enabledProtocols }) => [protocol ?? "", ...enabledProtocols])
         .map((name) => /^(SSLv\d|TLSv1(\.1)?)$/.test(name) && `${name} is enabled.`),
   },
-  {
-    id: "plain-port-beside-tls",
-    level: "advice",
-    when: "A plain client port is open on all addresses beside the secure one.",
-    meaning: "Clients can avoid both the encryption and the check of their certificate.",
-    remedy: "Remove clientPort, or set clientPortAddress=127.0.0.1 to keep it for local probes.",
-    find: ({ clients }) =>
-      clients.securePort !== null &&
-      clients.port !== null &&
-      (clients.address ?? "0.0.0.0") === "0.0.0.0" &&
-      `Port ${clients.port} accepts plain connections.`,
-  },
 ];

@@ -254,7 +254,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
     id: "response-near-limit",
     level: "warning",
-    when: "A server has sent a response above 80 % of jute.maxbuffer.",
+    when: "A server has sent a response above 80 % of jute.maxbuffer, or of its default without --admin.",
     meaning: "A Java client drops its connection when a response exceeds its own limit.",
     remedy: "Run the doctor on the server's zoo.cfg to find the large znode or list of children.",
     find: ({ numbers: { max_client_response_size: bytes = 0 }, options }) =>
