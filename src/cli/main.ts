@@ -5,6 +5,7 @@ import { addCerts } from "./certs-program.ts";
 import type { DashboardOptions } from "./commands/dashboard.ts";
 import type { PasswdOptions } from "./commands/passwd.ts";
 import type { ServerFlags } from "./commands/server.ts";
+import { addDoctorTools } from "./doctor-program.ts";
 import { addHistory } from "./history-program.ts";
 import { processOutput } from "./output.ts";
 import { addToolkits } from "./toolkits-program.ts";
@@ -116,6 +117,7 @@ addBackup(program, exit);
 addToolkits(program, exit);
 addHistory(program, exit);
 addCerts(program, exit);
+addDoctorTools(program, exit);
 
 program
   .command("passwd")
