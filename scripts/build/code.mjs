@@ -76,6 +76,7 @@ async function bundle(root, define) {
     const { output } = await build.generate({
       format: "cjs",
       strict: true,
+      keepNames: true,
       esModule: true,
       // Test frameworks that run CommonJS refuse `import()`.
       dynamicImportInCjs: false,
@@ -102,10 +103,14 @@ async function finish(code) {
   // A `require` of one of Node's modules would fail if a user bundles the package into an ES module.
   const linked = code.replace(/\brequire\("([\w:/-]+)"\)/g, (call, id) => {
     if (id.startsWith(VENDOR_MARK)) return `require("../vendor/${id.slice(VENDOR_MARK.length)}.cjs")`;
-    return isBuiltin(id) ? `process.getBuiltinModule("${id}")` : call;
+    // A bundled package may have a variable named `process`, as commander does.
+    return isBuiltin(id) ? `globalThis.process.getBuiltinModule("${id}")` : call;
   });
   // The bundler declares classes with `var`. V8 can treat a class as a constant only if it is declared as one.
-  const withConstants = linked.replace(/^var(?= [\w$]+ = class\b)/gm, "const");
+  const withConstants = linked
+    // The minifier would rename the second `A` of `const A = class A`, and users see that name.
+    .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
+    .replace(/^var(?= [\w$]+ = class\b)/gm, "const");
   return (await transform(withConstants, { ...SMALL, target: NODE_BUNDLE.target })).code;
 }
 

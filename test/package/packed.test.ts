@@ -62,6 +62,29 @@ describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
     expect(await run(node, [program], { cwd: project.directory, node })).toBe(GREETING);
   });
 
+  test("import and require give the same classes and functions, under their own names", async () => {
+    await project.write(
+      "names.cjs",
+      `for (const entry of ["", "/protocol", "/recipes", "/server", "/testing"]) {
+        const twin = require(\`./node_modules/menagerie/dist\${entry || "/client"}.cjs\`);
+        import("menagerie" + entry).then((exported) => {
+          for (const [name, value] of Object.entries(exported)) {
+            const isRenamed = typeof value === "function" && value.name !== name && !(value.name in exported);
+            if (isRenamed || value !== twin[name]) console.log(name, value.name);
+          }
+        });
+      }`,
+    );
+    expect(await run(node, ["names.cjs"], { cwd: project.directory, node })).toBe("");
+  });
+
+  test("the command menagerie runs, and every file that it may load later loads", async () => {
+    const options = { cwd: packed("dist/lib"), node };
+    expect(await run(node, ["../bin/menagerie.js", "--help"], options)).toContain("Usage: menagerie");
+    const loadAll = 'for (const name of fs.readdirSync(".")) require("./" + name)';
+    expect(await run(node, ["-e", loadAll], options)).toBe("");
+  });
+
   // Node shows the line of the source that has thrown it.
   test("an error that nobody catches can be read", async () => {
     await project.write(
