@@ -62,7 +62,8 @@ write_once() {
 }
 
 [ $# -gt 0 ] || set -- zkServer.sh start-foreground
-[[ ${ZOO_MY_ID:-1} =~ ^[0-9]+$ ]] || refuse "ZOO_MY_ID must be the N of this server's line server.N, not \"$ZOO_MY_ID\"."
+[[ ${ZOO_MY_ID:-1} =~ ^[0-9]+$ ]] ||
+  refuse "ZOO_MY_ID must be the N of this server's line server.N, not \"$ZOO_MY_ID\"."
 mkdir -p "${directories[@]}"
 
 if [[ $EUID = 0 && ${1##*/} =~ ^zkServer(\.sh)?$ ]]; then

@@ -65,6 +65,7 @@ try {
   await replaceOutput();
 } catch (error) {
   await rm(NEXT, { recursive: true, force: true });
-  if (error.errors === undefined) console.error(error.message);
+  // Only the errors of esbuild have `warnings`, and esbuild has printed them.
+  if (error.warnings === undefined) console.error(error.message);
   process.exitCode = 1;
 }

@@ -4,7 +4,7 @@ import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { type EntryFilter, isLater } from "./entry-filter.ts";
 import { ToolkitError } from "./toolkit.ts";
 
-/** Returns `place` if it is a file. For a directory, returns its logs in order, without those outside of the zxid range. */
+/** Returns `place` if it is a file. For a directory, returns in order the logs that the zxid range touches. */
 export function logFilesAt(place: string, { from, to }: EntryFilter): string[] {
   const directory = directoryAt(place);
   if (directory === undefined) return [place];

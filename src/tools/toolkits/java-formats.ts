@@ -45,7 +45,7 @@ const LOAD_FACTOR = 0.75;
 const SMALL_TABLE = 64;
 const CHAIN_MAX = 8;
 
-/** Returns items in the order of a Java HashMap that began with `buckets` buckets: by bucket, then as they were added. */
+/** Orders items like a Java HashMap that began with `buckets` buckets: by bucket, then as they were added. */
 export function inHashOrder<T>(
   items: readonly T[],
   hashOf: (item: T) => number,

@@ -20,7 +20,7 @@ export async function stopProcess(child: ChildProcess): Promise<void> {
 
 /**
  * The image without Docker: the packed package in a temporary directory, installed and started by the instructions of
- * the Dockerfile. Only those that prepare the user and the volumes are left out, because they would change this machine.
+ * the Dockerfile. Only those that prepare the user and the volumes are left out, as they would change this machine.
  */
 export class Image {
   readonly root: string = mkdtempSync(join(tmpdir(), "menagerie-image-"));
