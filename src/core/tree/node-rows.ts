@@ -42,7 +42,7 @@ const ROW_DOUBLES = 2;
 const ROW_INTS = 7;
 const EXTENSION_DOUBLES = 3;
 const EXTENSION_INTS = 10;
-/** The last int of a row. If it is negative, its complement is the row's extension. Otherwise it holds packed fields. */
+/** The last int of a row. If it is negative, its complement is the extension. Otherwise it holds packed fields. */
 const REST = 6;
 const FREE = -2;
 

@@ -32,7 +32,7 @@ export interface SnapshotSink {
   /** `data` is a view: copy it to keep it. The root has path "". */
   node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void;
   /**
-   * Lets a sink decode znodes itself, which is faster. It is called after each `node` with the offset of the next znode.
+   * Lets a sink decode znodes itself, which is faster. After each `node`, it gets the offset of the next znode.
    * The sink takes as many complete znodes as it wants, and returns the offset after them. `node` does not get those.
    */
   encodedNodes?(bytes: Buffer, start: number): number;

@@ -85,7 +85,8 @@ describe("loading siblings from the bytes of a snapshot", () => {
     "gives the same tree for unusual znodes, in chunks of %i bytes",
     (chunkBytes) => {
       const paths =
-        " /é /Ã© /Ã©/a /é/b /é/c /zookeeper /zookeeper/a /zookeeper/b /a /b /ab /a/x /b/y /ab/z /a/y /a/x /a/y /a/y/z";
+        " /é /Ã© /Ã©/a /é/b /é/c /zookeeper /zookeeper/a /zookeeper/b " +
+        "/a /b /ab /a/x /b/y /ab/z /a/y /a/x /a/y /a/y/z";
       const bytes = snapshotOf([
         ...paths.split(" ").map((path): Znode => [path]),
         ["/a/open", 1, -1],
