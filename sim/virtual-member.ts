@@ -4,6 +4,7 @@ import type { Config } from "../src/config/config.ts";
 import type { Database } from "../src/core/tree/database.ts";
 import type { Peer } from "../src/core/zab/peer.ts";
 import type { SessionId } from "../src/protocol/session-id.ts";
+import { prepareMember } from "../src/server/ensemble/member-start.ts";
 import { ServerRun } from "../src/server/running-server.ts";
 import { quorumRuleOf } from "./quorum-rule.ts";
 import type { SlowWalks } from "./slow-walks.ts";
@@ -155,6 +156,7 @@ export class VirtualMember {
           rng: createPrng(this.#rng.uint32()),
           log: { ...log, debug: () => {} },
           network: attached,
+          prepareMember,
           listen: listenOn(attached),
           fileDescriptors: () => null,
         });

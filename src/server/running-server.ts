@@ -9,7 +9,7 @@ import type { ClientListener, ClientListenerOptions } from "../transport/client-
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
 import type { AdminPorts } from "./admin/admin-foundation.ts";
 import { ClientPort } from "./client-port.ts";
-import { prepareMember } from "./ensemble/member-start.ts";
+import type { prepareMember } from "./ensemble/member-start.ts";
 import { ExitCode, ServerFailure } from "./exit-code.ts";
 import { startHistory } from "./history/start-history.ts";
 import { Observability } from "./observability/observability.ts";
@@ -27,6 +27,8 @@ import { Timeline } from "./timeline.ts";
 export interface ServerSystem extends StoragePorts, AdminPorts {
   /** Links to the other servers of an ensemble. */
   readonly network: Network;
+  /** Only a member of an ensemble needs this. A standalone server starts sooner without loading its code. */
+  readonly prepareMember?: typeof prepareMember | undefined;
   /** Binds a client port. */
   readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
   readonly fileDescriptors: ServerFoundation["fileDescriptors"];
@@ -75,7 +77,7 @@ export class ServerRun implements RunningServer {
     try {
       const isMember = config.ensemble.isDistributed;
       if (!isMember) refuseUnconfirmedEmpty(storage);
-      const connect = isMember ? await prepareMember(config, system, storage) : connectStandalone;
+      const connect = isMember ? await system.prepareMember!(config, system, storage) : connectStandalone;
       const configText = await readConfigText(config, system);
       const ephemeralCount = storage.database.tree.ephemeralCount;
       const server = new ServerRun(config, system, storage, metrics, configText, connect);

@@ -49,7 +49,8 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const dashboard = ports.dashboard as AdminPorts["dashboard"];
     const system = { measureDisk, dashboard, disk, clock, timer, rng, log, network, listen, fileDescriptors };
     const { clientTls } = await prepareStart(config, system);
-    server = await ServerRun.recover(config, system);
+    const member = config.ensemble.isDistributed ? await import("./ensemble/member-start.ts") : undefined;
+    server = await ServerRun.recover(config, { ...system, prepareMember: member?.prepareMember });
     await server.listen(clientTls);
     return server;
   } catch (error) {
