@@ -27,7 +27,7 @@ function defineDoctor(command: Command, exit: Exit): void {
     .description("find what is wrong with a zoo.cfg, a data directory or running servers; changes nothing")
     .argument("[target]", `a zoo.cfg, a data directory, or ${SERVERS}`)
     .option("--seconds <seconds>", "running servers: the time between the two readings", between(1, 3600), 3)
-    .option("--log-dir <directory>", "a data directory: its dataLogDir, if that is another one")
+    .option("--data-log-dir <directory>", "a data directory: its dataLogDir, if that is another one")
     .option("--no-data", "a zoo.cfg: do not read the data directories")
     .option("--advice", "also show suggestions, which do not affect the exit code")
     .option(

@@ -16,7 +16,7 @@ import { stepProgress } from "../step-progress.ts";
 /** The options of `menagerie doctor`. */
 export interface DoctorOptions extends AccessOptions, ReportOptions {
   readonly seconds: number;
-  readonly logDir?: string;
+  readonly dataLogDir?: string;
   readonly data: boolean;
   readonly list?: boolean;
 }
@@ -56,11 +56,14 @@ async function examine(
   const isServers = /^[^/\\]+:\d+(\/.*)?$/.test(target) && machine.stat(target) === undefined;
   const stats = isServers ? undefined : statSync(target, { throwIfNoEntry: false });
   if (stats?.isDirectory())
-    return examineData({ dataDir: target, dataLogDir: options.logDir ?? target, config: undefined }, machine);
+    return examineData(
+      { dataDir: target, dataLogDir: options.dataLogDir ?? target, config: undefined },
+      machine,
+    );
   if (!isServers && !stats?.isFile())
     throw new BadInput(`${target} is not a file or a directory. ${TARGETS}`);
-  if (options.logDir !== undefined)
-    throw new BadInput("--log-dir applies only to a data directory. Leave it out.");
+  if (options.dataLogDir !== undefined)
+    throw new BadInput("--data-log-dir applies only to a data directory. Leave it out.");
   if (isServers) {
     const { members } = accessServers(target, options, variables);
     return examineServers(

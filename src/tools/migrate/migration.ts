@@ -71,7 +71,7 @@ export class Migration {
 
   /** Finishes the step that an earlier run left open, in the direction of this run. Returns whether there was one. */
   async #resume(): Promise<boolean> {
-    const step = await this.#ports.readStep();
+    const step = (await this.#ports.readStep()) ?? (await this.#casualty());
     if (step === null) return false;
     const server = this.#serverOf(step.id);
     this.#ports.say(`Resuming at server ${server.id}.`);
@@ -90,6 +90,16 @@ export class Migration {
     if (isServing(state) && running === this.#options.target) await this.#finish(server);
     else await this.#replace(server, running);
     return true;
+  }
+
+  /** The usual reason to go back is a new server that has failed after its step. The way back then begins there. */
+  async #casualty(): Promise<OpenStep | null> {
+    if (this.#options.target !== "Apache") return null;
+    const states = await this.#ports.read();
+    const [failed, ...more] = this.#plan.servers.filter(
+      (server) => !isServing(this.#stateOf(server, states)),
+    );
+    return failed === undefined || more.length > 0 ? null : { id: failed.id, program: "Menagerie" };
   }
 
   /** The state of a server without the faults that only concern itself: wrong data, or words that it refuses. */

@@ -1,5 +1,5 @@
 import type { Check } from "../check.ts";
-import { GIB, HOUR_MS, MIB, MINUTE_MS, mebibytes } from "../units.ts";
+import { DAY_MS, GIB, MIB, MINUTE_MS, mebibytes } from "../units.ts";
 import type { OptionValues } from "./option-values.ts";
 
 /** The checks of values that a server accepts, but that endanger data or availability. */
@@ -146,11 +146,12 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
   {
     id: "purge-too-rare",
     level: "warning",
-    when: "autopurge.purgeInterval is above 744 hours, which is a month.",
+    when: "autopurge.purgeInterval is above two weeks.",
     meaning: "The disk can fill up long before the next purge.",
     remedy: "Write the value in hours, not in seconds or minutes.",
     find: ({ storage: { purgeIntervalMs } }) =>
-      purgeIntervalMs > 744 * HOUR_MS && `The server purges every ${purgeIntervalMs / HOUR_MS} hours.`,
+      purgeIntervalMs > 14 * DAY_MS &&
+      `The server purges every ${Math.floor(purgeIntervalMs / DAY_MS)} days.`,
   },
   {
     id: "flush-delay-long",
