@@ -66,8 +66,8 @@ function* sourceNotes(apache: readonly ServerFacts[], files: readonly FileSettin
   if (apache.length === 0) return;
   if (files.length === 0)
     yield "Servers do not tell all settings. Name a copy of zoo.cfg with --config to have it read.";
-  if (apache.some(({ environment }) => !environment.has("command")))
-    yield "The -D flags of the servers were not read. That needs --admin.";
+  const unread = apache.filter(({ environment }) => !environment.has("command")).map(({ name }) => name);
+  if (unread.length > 0) yield `The -D flags of ${unread.join(", ")} were not read. That needs --admin.`;
   yield "Menagerie has no JMX, and starts its AdminServer only with admin.enableServer=true. Check your monitoring.";
 }
 

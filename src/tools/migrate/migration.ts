@@ -32,6 +32,8 @@ export class MigrationStopped extends Error {}
 type States = readonly ServerState[];
 
 const POLL_MS = 500;
+/** How long the ensemble may be without a leader before a stop is undone. */
+const ELECTION_MS_MAX = 30_000;
 
 /**
  * Replaces one server after the other. A server is only ever stopped right after a reading in which all others were
@@ -118,15 +120,28 @@ export class Migration {
     const { target } = this.#options;
     await this.#ports.writeStep({ id: server.id, program: running });
     await this.#command(server, `stop${running}`);
-    // Apache does not lock its data directory, so nothing else keeps two programs from writing to it.
-    await this.#await(`server ${server.id} is down and the others serve without it`, (all) =>
-      isDown(this.#stateOf(server, all))
-        ? unreadiness(this.#plan, all, server.id)
-        : [`${server.address} does not refuse connections. Check the stop command.`],
-    );
+    await this.#awaitDown(server, running);
     await this.#ports.writeStep({ id: server.id, program: target });
     await this.#command(server, `start${target}`);
     await this.#finish(server);
+  }
+
+  /**
+   * Apache does not lock its data directory, so only this wait keeps two programs from writing to it. If the others
+   * find no leader without the stopped server, its old program is started again to restore the quorum.
+   */
+  async #awaitDown(server: PlannedServer, stopped: Program): Promise<void> {
+    const rescueAtMs = this.#ports.elapsedMs() + Math.min(ELECTION_MS_MAX, this.#options.timeoutMs / 2);
+    await this.#await(`server ${server.id} is down and the others serve without it`, async (all) => {
+      if (!isDown(this.#stateOf(server, all)))
+        return [`${server.address} does not refuse connections. Check the stop command.`];
+      const problems = unreadiness(this.#plan, all, server.id);
+      if (all.some(isServing) || this.#ports.elapsedMs() < rescueAtMs) return problems;
+      await this.#command(server, `start${stopped}`);
+      throw new MigrationStopped(
+        `The others have no leader, so ${stopped} was started again on server ${server.id}. ${problems.join(" ")}`,
+      );
+    });
   }
 
   async #finish(server: PlannedServer): Promise<void> {

@@ -32,7 +32,7 @@ function serverText(state: ServerState): string {
 function stepLines({ address, commands }: PlannedServer, { role }: ServerState): string[] {
   const by = (command: string): string => (command === "" ? "." : `: ${command}`);
   return [
-    `Check that Menagerie accepts its configuration${by(commands.check)}`,
+    `Check its configuration: ${commands.check || "run menagerie check there yourself, or give --check."}`,
     `Stop Apache${by(commands.stopApache)}`,
     `Wait until ${address} is closed and the others ${role === "leader" ? "have elected a leader" : "serve without it"}.`,
     `Start Menagerie with the same zoo.cfg${by(commands.startMenagerie)}`,
