@@ -10,6 +10,8 @@ import type { TxnLog } from "../storage/log/txn-log.ts";
 import type { Recovered } from "../storage/recovery/recovery.ts";
 import type { SnapshotPolicy } from "../storage/snapshot/snapshot-policy.ts";
 import type { SnapshotStore } from "../storage/snapshot/snapshot-store.ts";
+import type { DataRepair } from "./ensemble/repair/data-repair.ts";
+import { recoverMember } from "./ensemble/repair/recover-member.ts";
 import { StorageKit, type StorageObserver, type StoragePorts } from "./storage-kit.ts";
 
 export type { StorageObserver, StoragePorts } from "./storage-kit.ts";
@@ -23,6 +25,8 @@ export interface OpenStorage {
   readonly log: TxnLog;
   readonly snapshots: SnapshotStore;
   readonly policy: SnapshotPolicy;
+  /** Set if this is a member whose data was damaged at the start. `database` is empty in that case. */
+  readonly repair?: DataRepair | undefined;
 }
 
 /**
@@ -39,11 +43,14 @@ export async function openStorage(
   const kit = new StorageKit(config, ports, observer);
   const directory = await openDataDirectory(directoryOptionsOf(config, ports.disk));
   try {
-    const recovered = await kit.recover(directory);
+    const { recovered, repair } = config.ensemble.isDistributed
+      ? await recoverMember(config, ports, kit, directory)
+      : { recovered: await kit.recover(directory), repair: undefined };
     return {
       kit,
       directory,
       recovered,
+      repair,
       database: recovered.target,
       log: kit.openLog(directory, recovered.logTail),
       snapshots: kit.openSnapshots(directory),

@@ -129,6 +129,8 @@ export class ElectionRound {
   }
 
   #countServing(from: number, vote: Vote): RoundResult {
+    // The others may still follow this server's previous process, which had the data that this one lacks.
+    if (vote.leader === this.self.sid && this.self.lastZxid === ZXID_NONE) return "nothing";
     if (vote.electionEpoch === this.#round) {
       this.#votes.set(from, { ...vote, version: 0 });
       if (this.#isElected(this.#votes, vote)) return this.#elect(vote);

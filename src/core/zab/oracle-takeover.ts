@@ -67,8 +67,9 @@ export class OracleTakeover {
   }
 
   #refusal(partner: number): string | undefined {
-    const { mayVote, currentEpoch, lastZxid } = this.#context;
+    const { isDamaged, mayVote, currentEpoch, lastZxid } = this.#context;
     const start = `Start server ${partner}`;
+    if (isDamaged) return `its data is damaged. ${start}`;
     if (!mayVote || currentEpoch === 0)
       return `its data directory has never been part of the ensemble. ${start}`;
     if (this.#wasSyncInterrupted) return `it had not caught up with its leader. ${start}. ${ACCEPT_THE_LOSS}`;

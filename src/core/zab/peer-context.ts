@@ -49,6 +49,8 @@ export class PeerContext {
   /** The database in memory does not match the disk, and must be recovered before it is used. */
   isDatabaseLost = false;
   mayVote: boolean;
+  /** The disk may have lost acknowledged txns, so this server must not count in any quorum (decision 44). */
+  isDamaged: boolean;
   acceptedEpoch: number;
   currentEpoch: number;
   view: QuorumView;
@@ -70,6 +72,7 @@ export class PeerContext {
     this.sid = options.ensemble.sid;
     this.database = options.database;
     this.mayVote = options.mayVote;
+    this.isDamaged = options.isDamaged ?? false;
     this.acceptedEpoch = options.acceptedEpoch;
     this.currentEpoch = options.currentEpoch;
     // A crash can leave the file of a proposal behind after a newer configuration has been committed.
@@ -191,6 +194,13 @@ export class PeerContext {
     invariant(this.#jobsPending > 0, "a storage job was done that nobody asked for");
     this.#jobsPending--;
     if (zxid !== undefined) this.#appended = this.#durable = zxid;
+  }
+
+  /** The damaged data has been mended or replaced on disk, so this server counts again. */
+  repaired(currentEpoch: number): void {
+    this.isDamaged = false;
+    this.mayVote = true;
+    this.currentEpoch = currentEpoch;
   }
 
   /** Applies a txn without triggering watches. It is used while no client is served. */

@@ -79,7 +79,13 @@ export interface EpochsStored {
 export type JobDone =
   | { readonly kind: "snapshotInstalled"; readonly zxid: Zxid }
   /** `lastZxid` is that of the last durable record or snapshot, or -1 if this server must not vote. */
-  | { readonly kind: "recovered"; readonly database: Database; readonly lastZxid: Zxid }
+  | {
+      readonly kind: "recovered";
+      readonly database: Database;
+      readonly lastZxid: Zxid;
+      /** Set if the job has repaired the last damage: the stored currentEpoch, which the data may have raised. */
+      readonly repairedEpoch?: number | undefined;
+    }
   /** The log could not be cut: nothing was changed. */
   | { readonly kind: "truncateRefused"; readonly reason: string };
 
@@ -143,7 +149,13 @@ export type PeerInput =
   | JobDone
   | LogSurveyed
   | RestoreOffered
+  | RepairReady
   | OracleAnswered;
+
+/** The host can mend the damaged log in the next `reload` job. It repeats this input until that has happened. */
+export interface RepairReady {
+  readonly kind: "repairReady";
+}
 
 /** An operator wants to replace all data. If the member accepts, `database` is its database right after this step. */
 export interface RestoreOffered {

@@ -59,6 +59,8 @@ export interface PeerOptions {
   readonly database: Database;
   /** False if the data directory is empty and no operator has confirmed that it should be (`untrusted-empty`). */
   readonly mayVote: boolean;
+  /** The disk may have lost txns that this server has acknowledged. `database` is empty and `mayVote` is false. */
+  readonly isDamaged?: boolean;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** The zxid of the last log record or snapshot on disk. */

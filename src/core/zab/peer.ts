@@ -183,6 +183,9 @@ export class Peer {
       case "restoreOffered":
         this.#roles.restore(input.database);
         break;
+      case "repairReady":
+        this.#roles.repairReady();
+        break;
       case "logSurveyed":
         role?.logSurveyed?.(input);
         break;
@@ -192,10 +195,12 @@ export class Peer {
         break;
       case "snapshotInstalled":
         context.jobDone(input.zxid);
+        if (context.isDamaged) context.repaired(context.currentEpoch);
         this.#roles.jobDone(input);
         break;
       case "recovered":
         context.jobDone(input.lastZxid);
+        if (input.repairedEpoch !== undefined) context.repaired(input.repairedEpoch);
         this.#roles.jobDone(input);
         break;
       case "truncateRefused":

@@ -106,6 +106,14 @@ export class Roles {
     if (role !== undefined) this.#current = role;
   }
 
+  /** Interrupts the search to reload the data. A member that has found a leader takes that one's data instead. */
+  repairReady(): void {
+    if (!this.#context.isDamaged || this.#current !== null || this.#between.isNow) return;
+    this.#context.isDatabaseLost = true;
+    this.#election.stop();
+    this.#between.begin([]);
+  }
+
   /** Processes the election output and role changes caused by the last input, until nothing more changes. */
   settle(): void {
     for (;;) {

@@ -22,6 +22,7 @@ import { MemberNetwork } from "./member-network.ts";
 import { ensembleOptionsOf, memberServerOptionsOf } from "./member-options.ts";
 import { connectMemberStorage, type MemberStorage } from "./member-storage.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
+import { RepairExchange } from "./repair/repair-exchange.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
 
 /** A stall of this length is logged, because the other servers may have taken this one for dead in the meantime. */
@@ -36,11 +37,12 @@ export interface MemberStart {
   readonly security: QuorumSecurity | undefined;
 }
 
-/** The state machine of a member, and the three parts that carry out its decisions. */
+/** The state machine of a member, and the parts that carry out its decisions. */
 interface Member {
   readonly machine: Peer;
   readonly storage: MemberStorage;
   readonly network: MemberNetwork;
+  readonly exchange: RepairExchange;
   readonly clients: ClientSide;
 }
 
@@ -60,7 +62,16 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
     send: (sends) => network.links.sendDurable(sends),
     step,
   });
-  const network = new MemberNetwork(foundation, { ...start, desk: storage.desk, step });
+  const network: MemberNetwork = new MemberNetwork(foundation, {
+    ...start,
+    desk: storage.desk,
+    step: (input) => (input.kind === "notification" ? exchange.received(input) : replica.step(input)),
+  });
+  const exchange = new RepairExchange(foundation, {
+    view: () => machine.view,
+    notify: (to, payload) => network.notify(to, payload),
+    step,
+  });
   const clients = connectMemberClients(foundation, {
     machine,
     startedAt,
@@ -71,7 +82,7 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
   const gauges = memberGauges(machine, () => clock.now().elapsedMs);
   bindPeerStats(foundation.metrics.registry, machine.peerStats, gauges);
 
-  const member = { machine, storage, network, clients };
+  const member = { machine, storage, network, exchange, clients };
   const replica = createReplica(foundation, member);
   return {
     replica,
@@ -95,6 +106,7 @@ function createMachine(
     view,
     database,
     mayVote: recovered.origin !== "untrusted-empty",
+    isDamaged: storage.repair !== undefined,
     acceptedEpoch: epochs.accepted,
     currentEpoch: epochs.current,
     lastZxid: recovered.lastZxid,
@@ -125,7 +137,11 @@ function createReplica(foundation: ServerFoundation, member: Member): Replica<Pe
 }
 
 /** Carries out the decisions of one turn that a standalone server does not have. */
-function perform(foundation: ServerFoundation, { storage, network }: Member, ready: PeerReady): void {
+function perform(
+  foundation: ServerFoundation,
+  { storage, network, exchange }: Member,
+  ready: PeerReady,
+): void {
   storage.durable.add(ready);
   if (ready.sendNow.length > 0) network.links.send(ready.sendNow);
   for (const { link, zxid } of ready.surveys) storage.survey(link, zxid);
@@ -134,13 +150,14 @@ function perform(foundation: ServerFoundation, { storage, network }: Member, rea
     moveClientPort(foundation, network.view.committed, ready.memberships.committed);
     network.setView(ready.memberships);
   }
-  network.perform(ready);
+  network.perform(exchange.withRequests(ready));
 }
 
-function lifeCycleOf({ storage, network }: Member): EnsembleSide {
+function lifeCycleOf({ storage, network, exchange }: Member): EnsembleSide {
   return {
     begin: () => network.open(),
     async end() {
+      exchange.close();
       await Promise.all([storage.durable.stop(), network.close()]);
     },
   };

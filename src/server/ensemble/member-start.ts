@@ -7,6 +7,7 @@ import type { ServerFoundation, ServerParts } from "../server-parts.ts";
 import { refuseStranger } from "../start-check.ts";
 import { connectMember } from "./member-parts.ts";
 import { MembershipKeeper } from "./membership-keeper.ts";
+import { loadQuorumSecurity } from "./optional-parts.ts";
 
 /**
  * Checks that this server is in the configuration and that its epochs fit its data, and reads its credentials. Returns
@@ -32,8 +33,7 @@ export async function prepareMember(
   if (config.ensemble.dynamicConfigFile === null) await memberships.backUp();
   const view = { committed: membership, lastSeen: config.ensemble.lastSeenMembership };
   const { hasTls, isPortUnified, sasl } = config.ensemble;
-  const secure =
-    hasTls || isPortUnified || sasl.isEnabled ? await import("./security/quorum-security.ts") : undefined;
+  const secure = hasTls || isPortUnified || sasl.isEnabled ? await loadQuorumSecurity() : undefined;
   const security = await secure?.QuorumSecurity.open(config, ports, view);
   return (foundation) => connectMember(foundation, { epochs, view, memberships, security });
 }

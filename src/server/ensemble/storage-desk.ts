@@ -10,11 +10,14 @@ import { type Survey, surveyLog } from "../../storage/log/log-survey.ts";
 import type { LogTail } from "../../storage/log/log-tail-repair.ts";
 import { CannotTruncate, truncateLog } from "../../storage/log/log-truncate.ts";
 import type { TxnLog } from "../../storage/log/txn-log.ts";
+import type { Recovered } from "../../storage/recovery/recovery.ts";
+import { diagnose } from "../../storage/repair/diagnosis.ts";
 import { completeInstall } from "../../storage/snapshot/snapshot-install.ts";
 import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { LogWorker } from "../log-worker.ts";
 import type { OpenStorage } from "../open-storage.ts";
 import type { SnapshotWorker } from "../snapshot-worker.ts";
+import type { DataRepair } from "./repair/data-repair.ts";
 
 export interface StorageDeskOptions {
   readonly storage: OpenStorage;
@@ -114,7 +117,7 @@ export class StorageDesk {
     }
   }
 
-  /** Rejects with DiskError or StartRefused, after which the server cannot continue. */
+  /** Rejects if the disk fails or the data is damaged, after which the server cannot continue. */
   perform(job: StorageJob): Promise<JobDone> {
     return this.#options.snapshots.exclusively(async () => {
       await this.#worker.close();
@@ -125,7 +128,7 @@ export class StorageDesk {
         case "truncate":
           return await this.#truncate(job.zxid);
         case "reload":
-          return await this.#recover();
+          return await this.#reload();
         default:
           return unreachable(job, "storage job");
       }
@@ -136,7 +139,9 @@ export class StorageDesk {
     const { disk, storage, snapshots } = this.#options;
     const { directory } = storage;
     await storage.snapshots.writeForInstall(database.snapshotSource());
+    await this.#repair?.damagedFiles.moveReplacedAside();
     await completeInstall({ disk, directory });
+    await this.#repair?.replaced(zxid);
     snapshots.written(zxid);
     this.#wholeFrom = zxid;
     this.#openLog(endsAt(zxid), 0);
@@ -153,12 +158,32 @@ export class StorageDesk {
       this.#openLog(endsAt(this.#log.lastDurableZxid), 0);
       return { kind: "truncateRefused", reason: error.message };
     }
-    return await this.#recover();
+    return this.#continueWith(await this.#recover());
   }
 
-  async #recover(): Promise<JobDone> {
+  /** The repair, while the data is damaged. */
+  get #repair(): DataRepair | undefined {
+    const { repair } = this.#options.storage;
+    return repair?.isDamaged ? repair : undefined;
+  }
+
+  async #reload(): Promise<JobDone> {
+    if (this.#repair === undefined) return this.#continueWith(await this.#recover());
+    const recovered = await this.#repair.reload();
+    return { ...this.#continueWith(recovered), repairedEpoch: recovered.repairedEpoch };
+  }
+
+  /** Damage that has appeared since the start ends the server. Its next start repairs it. */
+  async #recover(): Promise<Recovered<Database>> {
     const { directory, kit } = this.#options.storage;
-    const { target, lastZxid, logTail, recordsReplayed, snapshotZxid } = await kit.recover(directory);
+    const { recovered, damage } = await diagnose(kit.recover(directory));
+    // A start without peers accepts a torn end, which stays in the file until the first append.
+    if (damage === undefined || recovered?.lastZxid === this.#log.lastDurableZxid) return recovered!;
+    throw new Error(`${damage.finding} Start the server again, so that it fetches what it has lost`);
+  }
+
+  #continueWith(recovered: Recovered<Database>): JobDone & { kind: "recovered" } {
+    const { target, lastZxid, logTail, recordsReplayed, snapshotZxid } = recovered;
     this.#wholeFrom = snapshotZxid ?? ZXID_ZERO;
     this.#openLog(logTail, recordsReplayed);
     return { kind: "recovered", database: target, lastZxid };

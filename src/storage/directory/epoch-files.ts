@@ -9,6 +9,9 @@ import { pathIn } from "./file-names.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 
+/** Follows the number in `currentEpoch` while the data is damaged. Servers that cannot repair it refuse that file. */
+const FENCE = " damaged";
+
 /**
  * `acceptedEpoch` and `currentEpoch` in the snapshot directory: decimal text without a newline (quorum-protocol 3.6).
  * A write is durable when it resolves.
@@ -40,13 +43,35 @@ export class EpochFiles {
     return this.#write("currentEpoch", epoch);
   }
 
-  async #read(name: EpochName): Promise<number | undefined> {
+  /** Whether a server has found the data damaged, and has not finished the repair. */
+  async isFenced(): Promise<boolean> {
+    return (await this.#readText("currentEpoch"))?.endsWith(FENCE) ?? false;
+  }
+
+  /** Keeps Apache and older versions from starting on this data (decision 44). `currentEpoch` must exist. */
+  async fence(): Promise<void> {
+    await this.#write("currentEpoch", (await this.readCurrent())!, FENCE);
+  }
+
+  /** Undoes {@link fence}. */
+  async unfence(): Promise<void> {
+    await this.writeCurrent((await this.readCurrent())!);
+  }
+
+  async #readText(name: EpochName): Promise<string | undefined> {
     const path = pathIn(this.#directory, name);
     if ((await this.#disk.size(path)) === undefined) return undefined;
     // Accept any text encoding and surrounding whitespace, because some guides tell operators to write these files.
-    const text = decodeText(await this.#disk.readFile(path)).trim();
-    const epoch = /^\d{1,10}$/.test(text) ? Number.parseInt(text, 10) : Number.NaN;
+    return decodeText(await this.#disk.readFile(path)).trim();
+  }
+
+  async #read(name: EpochName): Promise<number | undefined> {
+    const text = await this.#readText(name);
+    if (text === undefined) return undefined;
+    const digits = text.endsWith(FENCE) ? text.slice(0, -FENCE.length) : text;
+    const epoch = /^\d{1,10}$/.test(digits) ? Number.parseInt(digits, 10) : Number.NaN;
     if (epoch <= EPOCH_MAX) return epoch;
+    const path = pathIn(this.#directory, name);
     throw new StartRefused(
       "epoch-file",
       `${path} should hold an epoch (a number from 0 to ${EPOCH_MAX}) and holds ${JSON.stringify(text.slice(0, 40))}. ` +
@@ -57,11 +82,11 @@ export class EpochFiles {
     );
   }
 
-  async #write(name: EpochName, epoch: number): Promise<void> {
+  async #write(name: EpochName, epoch: number, suffix = ""): Promise<void> {
     invariant(
       Number.isInteger(epoch) && epoch >= 0 && epoch <= EPOCH_MAX,
       `${name} ${epoch} is not an epoch`,
     );
-    await writeAtomically(this.#disk, this.#directory, name, Buffer.from(String(epoch), "latin1"));
+    await writeAtomically(this.#disk, this.#directory, name, Buffer.from(`${epoch}${suffix}`, "latin1"));
   }
 }

@@ -237,7 +237,7 @@ export function countRecords(bytes: Buffer, recordBytesMax: number): number {
 }
 
 /** Size of the complete record at `at`, 0 if there is none. */
-function recordAt(bytes: Buffer, at: number, recordBytesMax: number): number {
+export function recordAt(bytes: Buffer, at: number, recordBytesMax: number): number {
   if (bytes.readInt32BE(at) !== 0) return 0;
   const length = bytes.readInt32BE(at + 8);
   if (length < PAYLOAD_BYTES_MIN || length > recordBytesMax) return 0;

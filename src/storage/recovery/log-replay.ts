@@ -35,6 +35,8 @@ export interface Replayed {
   readonly tail: LogTail;
   /** Where the last record ends; undefined without one. */
   readonly end: { readonly name: string; readonly offset: number } | undefined;
+  /** Where a file was taken to end although intact records follow, because sectors before them are zero. */
+  readonly zeroed: { readonly path: string; readonly offset: number; readonly after: Zxid } | undefined;
   readonly notices: readonly string[];
 }
 
@@ -58,6 +60,7 @@ class LogReplay {
   readonly #empty: string[] = [];
   readonly #notices: string[] = [];
   #end: Replayed["end"];
+  #zeroed: Replayed["zeroed"];
   /** An earlier file ends with a torn record: the next record must follow without a gap. */
   #tornBefore: { readonly path: string; readonly end: LogEnd } | undefined;
 
@@ -73,7 +76,7 @@ class LogReplay {
       unterminated: this.#unterminated,
       empty: this.#empty,
     };
-    return { records: this.#records, tail, end: this.#end, notices: this.#notices };
+    return { records: this.#records, tail, end: this.#end, zeroed: this.#zeroed, notices: this.#notices };
   }
 
   async readFile({ name }: LogName): Promise<void> {
@@ -106,6 +109,8 @@ class LogReplay {
     const before = isNewEpoch ? this.#judge() : "unknown";
     this.#replay(record, path);
     if (isNewEpoch) this.#judgeEpoch(record, path, { isNext, before, bridge });
+    // Zxids do not show whether the end of an epoch is missing, so only a record of the same epoch settles the doubt.
+    if (this.#zeroed?.after === last && !isNewEpoch) this.#zeroed = undefined;
     this.#tornBefore = undefined;
     this.#lastZxid = record.zxid;
     this.#records++;
@@ -199,6 +204,7 @@ class LogReplay {
     if (isHeaderTorn) this.#empty.push(name);
     else this.#torn.push({ name, offset: end.offset });
     if (!isNewest) this.#tornBefore = { path, end };
+    if (end.recordsBehind > 0) this.#zeroed ??= { path, offset: end.offset, after: this.#lastZxid };
     const behind = end.recordsBehind > 0 ? `, with ${end.recordsBehind} later records of the same write` : "";
     this.#notices.push(
       `${path} ends with an incomplete write at offset ${end.offset} (${end.detail}); it was never acknowledged and is ` +

@@ -23,6 +23,11 @@ function waysOut(...ways: readonly string[]): string {
   return `${NOTHING_CHANGED} What can be done: ${ways.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
 }
 
+/** Returns the part of a refusal's message that says what is wrong, without the remedies. */
+export function findingOf({ message }: StartRefused): string {
+  return message.split(NOTHING_CHANGED)[0]!.trimEnd();
+}
+
 /** The position in the log beyond which recovery cannot continue. */
 interface Place {
   readonly file: string;

@@ -11,6 +11,7 @@ import { settleLog } from "../log/log-settle.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import { SnapshotEncoder } from "../snapshot/snapshot-format.ts";
 import type { RecoveryTarget, SnapshotSource } from "../snapshot/snapshot-port.ts";
+import { StartRefused } from "../start-refused.ts";
 import { type Replayed, replayLog } from "./log-replay.ts";
 import {
   type LogBeginning,
@@ -56,6 +57,8 @@ export interface Recovered<T> {
   readonly recordsReplayed: number;
   /** The end of the log, to be passed to `new TxnLog` as `after`. */
   readonly logTail: LogTail;
+  /** Set if intact records were dropped behind zeroed sectors, which a bad disk can cause too. */
+  readonly zeroed?: Replayed["zeroed"];
   /** Newer snapshots that could not be used, and why. */
   readonly skippedSnapshots: readonly SkippedSnapshot[];
   /** Warnings for the server's log, one sentence each. */
@@ -90,10 +93,16 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
   const search = await loadNewestSnapshot({ disk, directory: snapDir, createTarget, fieldBytesMax });
   const logs = logNames(await disk.list(logDir));
   const hasMarker = (await disk.size(markerPath(directory))) !== undefined;
-  const recovered =
+  const recovery =
     search.loaded === undefined
-      ? await recoverWithoutSnapshot(options, search, logs, hasMarker)
-      : await recoverFrom(options, search, search.loaded.target, search.loaded.zxid, logs);
+      ? recoverWithoutSnapshot(options, search, logs, hasMarker)
+      : recoverFrom(options, search, search.loaded.target, search.loaded.zxid, logs);
+  const recovered = await recovery.catch((error: unknown) => {
+    // The data only seems to be damaged if the operating system has failed to read a snapshot.
+    if (error instanceof StartRefused)
+      error.cause = search.skipped.find(({ diskError }) => diskError)?.diskError;
+    throw error;
+  });
   if (hasMarker) {
     await disk.remove(markerPath(directory));
     await disk.syncDirectory(directory.dataLogDir);
@@ -132,6 +141,7 @@ async function recoverFrom<T extends Target>(
     snapshotZxid: search.loaded?.zxid,
     recordsReplayed: replayed.records,
     logTail: replayed.tail,
+    zeroed: replayed.zeroed,
     skippedSnapshots: search.skipped,
     notices: replayed.notices,
   };

@@ -32,8 +32,8 @@ export class CatchUp {
   readonly #end: RoleEnd;
   /** Whether the leader is sending its entire state, which is durable only once it is saved as a snapshot. */
   #isWhole = false;
-  /** Set when the log could not be truncated as the leader asked. The learner then requests the entire state. */
-  #asksForAll = false;
+  /** Set if the data is damaged or the log could not be truncated. The learner then requests the entire state. */
+  #asksForAll: boolean;
   #mode: SyncMode | undefined;
   #newLeader: NewLeader = UNDECIDED;
 
@@ -42,6 +42,7 @@ export class CatchUp {
     this.#link = link;
     this.#proposals = proposals;
     this.#end = end;
+    this.#asksForAll = context.isDamaged;
   }
 
   /** The sync mode that the leader chose on this link, if it has chosen yet. */
@@ -240,7 +241,7 @@ export class CatchUp {
     const context = this.#context;
     this.#proposals.applyCommitted();
     if (this.#isWhole) context.database.endFuzziness();
-    if (!this.#link.isLogging && !this.#mustKeep) {
+    if (!this.#link.isLogging && !this.#mustKeep && !context.isDamaged) {
       context.hasUnlogged = true;
       context.isDatabaseLost = false;
       this.#haveHistory();

@@ -79,7 +79,8 @@ export class EpochAcceptance {
     const context = this.#context;
     let reply = -1;
     if (epoch > context.acceptedEpoch) {
-      reply = context.currentEpoch;
+      // A damaged server cannot tell whether it was ahead of this leader, so it must not count either.
+      if (!context.isDamaged) reply = context.currentEpoch;
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;

@@ -1,0 +1,52 @@
+import type { Config } from "../../../config/config.ts";
+import { quorumSystemOf } from "../../../core/quorum/quorum-system.ts";
+import type { Database } from "../../../core/tree/database.ts";
+import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
+import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
+import type { Recovered } from "../../../storage/recovery/recovery.ts";
+import { diagnose } from "../../../storage/repair/diagnosis.ts";
+import type { StorageKit, StoragePorts } from "../../storage-kit.ts";
+import { loadDataRepair } from "../optional-parts.ts";
+import type { DataRepair } from "./data-repair.ts";
+
+/**
+ * Recovers the data of a member of an ensemble. If the data has damage that the other members can repair, the result is
+ * an empty database and the repair.
+ *
+ * @throws StartRefused if the data can be neither served nor repaired
+ */
+export async function recoverMember(
+  config: Config,
+  ports: StoragePorts,
+  kit: StorageKit,
+  directory: DataDirectory,
+): Promise<{ readonly recovered: Recovered<Database>; readonly repair?: DataRepair }> {
+  const epochs = new EpochFiles(ports.disk, directory.snapDir);
+  const createRepair = async () => new (await loadDataRepair()).DataRepair(kit, directory, ports);
+  const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
+  await interrupted?.damagedFiles.moveReplacedAside();
+  const diagnosis = await diagnose(kit.recover(directory));
+  if (diagnosis.damage !== undefined && hasOtherVoters(config) && (await remembersEpochs(epochs))) {
+    const repair = interrupted ?? (await createRepair());
+    return { recovered: await repair.begin(diagnosis.damage), repair };
+  }
+  if (diagnosis.recovered === undefined) throw diagnosis.refusal;
+  if (interrupted !== undefined) {
+    await epochs.unfence();
+    ports.log.warn({}, "the data of this server was damaged at its last start, and is readable again");
+  }
+  return { recovered: diagnosis.recovered };
+}
+
+function hasOtherVoters({ ensemble: { membership }, files }: Config): boolean {
+  return membership !== null && [...quorumSystemOf(membership).voters].some((sid) => sid !== files.serverId);
+}
+
+/**
+ * Without its epochs, a server could take its data from a leader that has been deposed. Data with epoch 0 has never
+ * been in an ensemble, so no other server has a copy.
+ */
+async function remembersEpochs(epochs: EpochFiles): Promise<boolean> {
+  const current = (await epochs.readCurrent()) ?? 0;
+  return current > 0 && current <= ((await epochs.readAccepted()) ?? 0);
+}

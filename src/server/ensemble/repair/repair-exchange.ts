@@ -1,0 +1,75 @@
+import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
+import type { NotificationReceived, PeerInput, PeerReady } from "../../../core/zab/peer-face.ts";
+import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
+import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
+import type { ServerFoundation } from "../../server-parts.ts";
+import type { RecordBorrower } from "./record-borrower.ts";
+import { encodeLentRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
+
+/** What the exchange needs from the other parts of a member. */
+export interface ExchangeLinks {
+  readonly view: () => QuorumView;
+  /** Sends on the election link to a member. */
+  readonly notify: (to: number, payload: Uint8Array) => void;
+  readonly step: (input: PeerInput) => void;
+}
+
+/**
+ * Sits between the election links and the state machine. It lends log records to damaged members, and lets this member
+ * borrow records while it is damaged itself.
+ */
+export class RepairExchange {
+  readonly #foundation: ServerFoundation;
+  readonly #links: ExchangeLinks;
+  readonly #borrower: RecordBorrower | undefined;
+  /** The newest request of each member that is being served. The log is read once at a time for each of them. */
+  readonly #requests = new Map<number, RepairMessage>();
+
+  constructor(foundation: ServerFoundation, links: ExchangeLinks) {
+    this.#foundation = foundation;
+    this.#links = links;
+    this.#borrower = foundation.storage.repair?.createBorrower(foundation, links);
+  }
+
+  /** Handles a notification from another server. */
+  received(input: NotificationReceived): void {
+    const message = repairMessageIn(input.payload);
+    const isMember = isKnown(input.from, this.#links.view());
+    const borrower = isMember && this.#borrower?.isActive ? this.#borrower : undefined;
+    if (message?.kind === "records") {
+      borrower?.answered(input.from, message);
+      return;
+    }
+    if (message !== undefined && isMember) void this.#lend(input.from, message);
+    if (borrower === undefined) this.#links.step(input);
+    else borrower.notified(input, message);
+  }
+
+  /** Returns the decisions of a turn, with this member's request added to its notifications if it is damaged. */
+  withRequests(ready: PeerReady): PeerReady {
+    return this.#borrower?.isActive ? this.#borrower.withRequests(ready) : ready;
+  }
+
+  close(): void {
+    this.#borrower?.stop();
+  }
+
+  async #lend(to: number, first: RepairMessage): Promise<void> {
+    const { config, ports, storage } = this.#foundation;
+    const { recordBytesMax } = storage.kit;
+    if (first.after < 0 || first.skip > recordBytesMax + RECORD_FRAME_BYTES) return;
+    const isBusy = this.#requests.has(to);
+    this.#requests.set(to, first);
+    if (isBusy) return;
+    const end = first.skip + LENT_BYTES_MAX;
+    const files = { disk: ports.disk, directory: storage.directory, recordBytesMax };
+    const records = await readFramedRecords(files, first.after, end);
+    this.#links.notify(
+      to,
+      encodeLentRecords(config.files.serverId, first, records.subarray(first.skip, end)),
+    );
+    const newest = this.#requests.get(to)!;
+    this.#requests.delete(to);
+    if (newest.after !== first.after || newest.skip !== first.skip) void this.#lend(to, newest);
+  }
+}

@@ -1,0 +1,59 @@
+import { Buffer } from "node:buffer";
+import { encodeAbstention } from "../../../core/election/notification.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
+
+/** The most bytes of records in one answer. A notification may have twice as many. */
+export const LENT_BYTES_MAX = 256 * 1024;
+
+/**
+ * The kinds of messages, by their number on the wire. The first two are requests: the sender is certainly `damaged`, or
+ * it is `doubtful` because a power failure could explain its log too.
+ */
+const KINDS = ["damaged", "doubtful", "records"] as const;
+
+/** A request for log records, or its answer. It travels at the end of an election notification (zab.md, Repair). */
+export interface RepairMessage {
+  readonly kind: (typeof KINDS)[number];
+  /** The records above this zxid are meant. It is -1 if records would not help. */
+  readonly after: Zxid;
+  /** How many of their bytes the damaged member has already. A large record takes several answers. */
+  readonly skip: number;
+  /** Empty in a request. */
+  readonly bytes: Uint8Array;
+}
+
+/** An ordinary notification ends with the text of a configuration, which never has a zero byte. */
+const MAGIC = Buffer.from("\0repair1", "latin1");
+const [LENGTH_AT, KIND_AT, AFTER_AT, SKIP_AT, MAGIC_AT] = [0, 4, 8, 16, 20];
+const FOOTER_BYTES = MAGIC_AT + MAGIC.length;
+
+/** Appends a message to a notification. Servers that do not know such messages ignore the extra bytes. */
+export function withRepairMessage(notification: Uint8Array, message: RepairMessage): Uint8Array {
+  const footer = Buffer.alloc(FOOTER_BYTES);
+  footer.writeUInt32BE(message.bytes.length, LENGTH_AT);
+  footer.writeUInt32BE(KINDS.indexOf(message.kind), KIND_AT);
+  footer.writeBigInt64BE(BigInt(message.after), AFTER_AT);
+  footer.writeUInt32BE(message.skip, SKIP_AT);
+  footer.set(MAGIC, MAGIC_AT);
+  return Buffer.concat([notification, message.bytes, footer]);
+}
+
+/** Encodes the answer of server `sid` to a request, behind a notification that no election counts. */
+export function encodeLentRecords(sid: number, request: RepairMessage, bytes: Uint8Array): Uint8Array {
+  const abstention = Buffer.from(encodeAbstention(sid));
+  // The last field is the version. Version 1 has no configuration, so nobody mistakes the records for one.
+  abstention.writeInt32BE(1, abstention.length - 4);
+  return withRepairMessage(abstention, { ...request, kind: "records", bytes });
+}
+
+/** Returns the message at the end of a notification, or undefined if there is no valid one. */
+export function repairMessageIn(payload: Uint8Array): RepairMessage | undefined {
+  const end = payload.length - FOOTER_BYTES;
+  if (end < 0 || !MAGIC.equals(payload.subarray(end + MAGIC_AT))) return undefined;
+  const footer = Buffer.from(payload.subarray(end));
+  const length = footer.readUInt32BE(LENGTH_AT);
+  const kind = KINDS[footer.readUInt32BE(KIND_AT)];
+  const after = Number(footer.readBigInt64BE(AFTER_AT)) as Zxid;
+  if (length > end || kind === undefined || !Number.isSafeInteger(after + 1)) return undefined;
+  return { kind, after, skip: footer.readUInt32BE(SKIP_AT), bytes: payload.subarray(end - length, end) };
+}

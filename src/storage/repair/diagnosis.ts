@@ -1,0 +1,70 @@
+import { DiskError } from "../../base/ports.ts";
+import { zxidText } from "../../protocol/zxid.ts";
+import type { LogTail } from "../log/log-tail-repair.ts";
+import type { Recovered } from "../recovery/recovery.ts";
+import { findingOf, refuseInaccessible } from "../recovery/recovery-refusals.ts";
+import { StartRefused } from "../start-refused.ts";
+
+/** A loss that the other members of an ensemble can make good. */
+export interface Damage {
+  /** What is damaged and where, in sentences for an operator. */
+  readonly finding: string;
+  /** The log file in which, or just before which, records are lost. */
+  readonly log?: { readonly path: string; readonly isGapBefore: boolean };
+  /** Set if a power failure could have left the same bytes. It tells how to drop them. */
+  readonly tornTail?: LogTail | undefined;
+}
+
+/** The outcome of a recovery. A server without peers goes on with `recovered` in spite of `damage`. */
+export type Diagnosis<T> =
+  | { readonly recovered: Recovered<T>; readonly damage: Damage | undefined }
+  | { readonly recovered: undefined; readonly damage: Damage; readonly refusal: StartRefused };
+
+/**
+ * Waits for a recovery, and finds out whether the server may have lost txns that it has acknowledged.
+ *
+ * @throws StartRefused for problems that no other server can solve, such as a disk that reports errors
+ */
+export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diagnosis<T>> {
+  try {
+    const recovered = await recovery;
+    return { recovered, damage: lostSnapshot(recovered) ?? zeroedSectors(recovered) };
+  } catch (refusal) {
+    if (!(refusal instanceof StartRefused)) throw refusal;
+    const damage = damageBehind(refusal);
+    if (damage === undefined) throw refusal;
+    return { recovered: undefined, damage, refusal };
+  }
+}
+
+function damageBehind(refusal: StartRefused): Damage | undefined {
+  const { reason, file, cause } = refusal;
+  if (cause instanceof DiskError) return undefined;
+  const finding = findingOf(refusal);
+  if (reason === "snapshots-unreadable" || reason === "snapshot-missing") return { finding };
+  if (reason !== "log-corrupt" && reason !== "log-gap") return undefined;
+  return { finding, log: { path: file!, isGapBefore: reason === "log-gap" } };
+}
+
+/** An older snapshot makes up for a damaged one only if the log reaches at least as far as the damaged one did. */
+function lostSnapshot({ skippedSnapshots, lastZxid }: Recovered<unknown>): Damage | undefined {
+  const lost = skippedSnapshots.find(({ zxid, wasComplete }) => wasComplete && zxid > lastZxid);
+  if (lost === undefined) return undefined;
+  if (lost.diskError !== undefined) throw refuseInaccessible(lost.diskError);
+  return {
+    finding: `${lost.file} cannot be used: ${lost.reason}. The other files reach only to ${zxidText(lastZxid)}.`,
+  };
+}
+
+function zeroedSectors({ zeroed, lastZxid, logTail }: Recovered<unknown>): Damage | undefined {
+  if (zeroed === undefined) return undefined;
+  return {
+    finding:
+      `the transaction log ${zeroed.path} has zeroed sectors in the record at offset ${zeroed.offset}, and intact ` +
+      `records behind them. Txns up to ${zxidText(zeroed.after)} are readable. A power failure can cause this, but so ` +
+      "can a bad disk, so the later txns are not dropped before the other servers have been asked.",
+    log: { path: zeroed.path, isGapBefore: false },
+    // A torn write is cut off before the next append, so zeros that a later file follows are certainly damage.
+    tornTail: zeroed.after === lastZxid ? logTail : undefined,
+  };
+}

@@ -1,0 +1,86 @@
+import { Buffer } from "node:buffer";
+import type { Disk } from "../../base/ports.ts";
+import { epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import type { DataDirectory } from "../directory/data-directory.ts";
+import { EpochFiles } from "../directory/epoch-files.ts";
+import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
+import { LogFileReader } from "../log/log-reader.ts";
+import type { Damage } from "./diagnosis.ts";
+import { fileChunks } from "./file-chunks.ts";
+
+/** How much of the file is held in memory. A larger hole is not mended; the server takes a snapshot instead. */
+const HOLE_BYTES_MAX = 16 * 1024 * 1024;
+
+/** The first unreadable place in a log file. Where it ends is known only once it has been filled. */
+export interface LogHole {
+  readonly file: LogName;
+  /** Where the first unreadable record starts, or 0 if the header of the file is damaged. */
+  readonly offset: number;
+  /** The last readable record of the file, if it has one. */
+  readonly previous: Zxid | undefined;
+  /** The file's bytes from {@link offset} on, as far as they are held in memory. */
+  readonly remains: Buffer;
+  /** The distance from {@link offset} to the end of the file's last byte that is not zero. */
+  readonly usedBytes: number;
+  /** Whether this server can have logged nothing but consecutive zxids from here on. */
+  readonly isInLastEpoch: boolean;
+}
+
+/** The files of one server. */
+export interface DataFiles {
+  readonly disk: Disk;
+  readonly directory: DataDirectory;
+  readonly recordBytesMax: number;
+}
+
+/** Finds the hole behind a damage. There is none if a snapshot is damaged or a whole log file is missing. */
+export async function findHole(files: DataFiles, { log }: Damage): Promise<LogHole | undefined> {
+  if (log === undefined) return undefined;
+  const { disk, directory } = files;
+  const logs = logNames(await disk.list(directory.logDir));
+  const named = logs.findIndex(({ name }) => pathIn(directory.logDir, name) === log.path);
+  const file = logs[log.isGapBefore ? named - 1 : named];
+  if (file === undefined) return undefined;
+  const path = pathIn(directory.logDir, file.name);
+  const { previous, end } = await readToEnd(files, path);
+  if (end.kind !== "corrupt" && end.kind !== "foreign" && end.kind !== "torn") return undefined;
+  return {
+    file,
+    offset: end.offset,
+    previous,
+    ...(await readRemains(disk, path, end.offset)),
+    isInLastEpoch: await isInLastEpoch(files, previous ?? file.zxid),
+  };
+}
+
+async function readToEnd({ disk, recordBytesMax }: DataFiles, path: string) {
+  const reader = await LogFileReader.open(disk, path, recordBytesMax);
+  let previous: Zxid | undefined;
+  try {
+    do {
+      for (let record = reader.next(); record !== undefined; record = reader.next()) previous = record.zxid;
+    } while (await reader.read());
+    return { previous, end: reader.end! };
+  } finally {
+    await reader.close();
+  }
+}
+
+async function readRemains(disk: Disk, path: string, offset: number) {
+  const kept: Buffer[] = [];
+  let usedBytes = 0;
+  for await (const { bytes, position } of fileChunks(disk, path, offset)) {
+    if (position - offset < HOLE_BYTES_MAX) kept.push(Buffer.from(bytes));
+    let used = bytes.length;
+    while (used > 0 && bytes[used - 1] === 0) used--;
+    if (used > 0) usedBytes = position - offset + used;
+  }
+  return { remains: Buffer.concat(kept), usedBytes };
+}
+
+/** A later snapshot rules it out, because Apache continues its old log file after a snapshot from its leader. */
+async function isInLastEpoch({ disk, directory }: DataFiles, zxid: Zxid): Promise<boolean> {
+  const accepted = await new EpochFiles(disk, directory.snapDir).readAccepted();
+  const [newest] = snapshotNames(await disk.list(directory.snapDir));
+  return epochOf(zxid) === accepted && zxid >= (newest?.zxid ?? ZXID_ZERO);
+}
