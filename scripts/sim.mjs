@@ -1,24 +1,31 @@
 // npm run sim: bundles sim/ and runs the simulator of an ensemble. `npm run sim -- --help` lists options.
 import { spawn } from "node:child_process";
-import { join } from "node:path";
-import { build } from "esbuild";
+import { dirname, join } from "node:path";
+import { build } from "rolldown";
 
 const repository = join(import.meta.dirname, "..");
 const program = join(repository, ".cache/sim/sim.mjs");
 
 await build({
-  absWorkingDir: repository,
-  entryPoints: ["sim/main.ts"],
-  outfile: program,
-  bundle: true,
+  cwd: repository,
+  input: "sim/main.ts",
   platform: "node",
-  target: "node20",
-  format: "esm",
-  packages: "external",
-  sourcemap: true,
-  logLevel: "warning",
+  external: (id) => !id.startsWith(".") && !id.endsWith(".ts"),
+  transform: { target: "node20" },
+  optimization: { inlineConst: { mode: "all" } },
+  checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
+  output: { dir: dirname(program), entryFileNames: "sim.mjs", chunkFileNames: "[name].mjs", sourcemap: true },
 });
-const child = spawn(process.execPath, ["--enable-source-maps", program, ...process.argv.slice(2)], {
+const options = process.argv.slice(2);
+// Most objects die with their run, so a large young generation saves copying them. Source maps slow every error down,
+// and only the replay of one run needs them.
+const isReplay = options.some((option) => /^--(seed|case)(=|$)/.test(option));
+const flags = [
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+  ...(isReplay ? ["--enable-source-maps"] : []),
+];
+const child = spawn(process.execPath, [...flags, program, ...options], {
   stdio: "inherit",
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill(signal));

@@ -63,7 +63,7 @@ export class ClientExchange {
       this.#speaker = "word";
       return;
     }
-    this.#requests.push(new Uint8Array(bytes));
+    this.#requests.push(Buffer.from(bytes));
     for (let frame = this.#requests.next(); frame !== undefined; frame = this.#requests.next()) {
       if (this.#asked === undefined) {
         const { record } = decodeConnectRequest(frame);
@@ -76,7 +76,7 @@ export class ClientExchange {
   /** Takes bytes that the server sent. */
   reply(bytes: Uint8Array): void {
     if (this.#speaker === "word") return;
-    this.#replies.push(new Uint8Array(bytes));
+    this.#replies.push(Buffer.from(bytes));
     for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next()) {
       if (this.#greeting === undefined) this.#greet(frame);
       else this.#take(this.#greeting, frame);

@@ -17,7 +17,7 @@ export class ClientStream {
   }
 
   push(bytes: Uint8Array): void {
-    this.#frames.push(new Uint8Array(bytes));
+    this.#frames.push(Buffer.from(bytes));
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
       if (this.#session === undefined) this.#session = decodeConnectResponse(frame).record.sessionId.key;
       else if (frame.readInt32BE(0) > XID_MAX_SPECIAL) {

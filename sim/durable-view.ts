@@ -12,7 +12,10 @@ import { CONFIG_FILE } from "./virtual-config.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import type { VirtualFile } from "./virtual-file.ts";
 
-const DIRECTORY = "/data/version-2/";
+/** Where a simulated server keeps its logs, snapshots and epochs. */
+export const DATA_DIRECTORY = "/data/version-2/";
+const ACCEPTED_EPOCH = `${DATA_DIRECTORY}acceptedEpoch`;
+const CURRENT_EPOCH = `${DATA_DIRECTORY}currentEpoch`;
 
 /** What would be on a server's disk after a power failure now. */
 export interface DurableState {
@@ -24,6 +27,14 @@ export interface DurableState {
   readonly configVersion: Zxid;
   /** The sorted lines of the dynamic configuration file; empty if there is no such file. */
   readonly configLines: readonly string[];
+  /** Whether `currentEpoch` keeps other versions from starting. */
+  readonly isFenced?: boolean;
+  /** Whether the data is damaged, or its repair is not complete. */
+  readonly isDamaged?: boolean;
+  /** Whether a leader's complete snapshot is waiting to replace the other files. */
+  readonly isInstalling?: boolean;
+  /** The number of damaged files that the server has kept aside. */
+  readonly keptFiles?: number;
   /** Whether the txn is in the log or covered by a snapshot. */
   has(zxid: Zxid): boolean;
 }
@@ -50,12 +61,18 @@ interface ParsedLog {
  */
 export class DurableView implements DurableState {
   readonly #logged: (record: DurableRecord) => void;
-  readonly #epochs = new Map<string, { file: VirtualFile; version: number; epoch: number }>();
+  readonly #epochs = new Map<
+    string,
+    { file: VirtualFile; version: number; epoch: number; isFenced: boolean }
+  >();
   #disk: VirtualDisk;
   #config: { readonly file: VirtualFile; readonly version: number; readonly zxid: Zxid } | undefined;
   #logs: { readonly name: string; readonly log: ParsedLog }[] = [];
   #snapshots: Zxid[] = [];
   #zxids = new Set<Zxid>();
+  /** The version of the disk's directory entries that `#logs` and `#snapshots` reflect. */
+  #namesVersion = -1;
+  #frozen: { wasFenced: boolean } | undefined;
 
   constructor(disk: VirtualDisk, logged: (record: DurableRecord) => void) {
     this.#disk = disk;
@@ -65,17 +82,51 @@ export class DurableView implements DurableState {
   /** Switches to the disk that a reboot produced. */
   use(disk: VirtualDisk): void {
     this.#disk = disk;
-    this.#logs = [];
+    this.#namesVersion = -1;
     this.#epochs.clear();
     this.refresh();
   }
 
+  /**
+   * Keeps showing the present txns until the server has repaired its files. The server has promised to have them, so
+   * the checkers hold it to that whatever damage does to the files.
+   */
+  freeze(): void {
+    this.#frozen = { wasFenced: false };
+  }
+
+  /** Undoes {@link freeze}. */
+  thaw(): void {
+    this.#frozen = undefined;
+    this.refresh();
+  }
+
+  get isFrozen(): boolean {
+    return this.#frozen !== undefined;
+  }
+
+  get isFenced(): boolean {
+    return this.#epoch(CURRENT_EPOCH)?.isFenced ?? false;
+  }
+
+  get isDamaged(): boolean {
+    return this.isFrozen || this.isFenced;
+  }
+
+  get isInstalling(): boolean {
+    return installNames(this.#names()).length > 0;
+  }
+
+  get keptFiles(): number {
+    return this.#names().filter((name) => name.startsWith("damaged.") && !name.endsWith(".tmp")).length;
+  }
+
   get accepted(): number | undefined {
-    return this.#epoch("acceptedEpoch");
+    return this.#epoch(ACCEPTED_EPOCH)?.epoch;
   }
 
   get current(): number | undefined {
-    return this.#epoch("currentEpoch");
+    return this.#epoch(CURRENT_EPOCH)?.epoch;
   }
 
   get configLines(): readonly string[] {
@@ -128,9 +179,28 @@ export class DurableView implements DurableState {
 
   /** Reads the data that has become durable since the last call. */
   refresh(): void {
+    if (this.#frozen !== undefined) {
+      this.#frozen.wasFenced ||= this.isFenced;
+      const isRepaired = this.isInstalling || (this.#frozen.wasFenced && !this.isFenced);
+      if (!isRepaired) return;
+      this.#frozen = undefined;
+    }
+    // Nearly every call is for an append to the newest log, which needs no look at the directory.
+    const changed = this.#logs.find(({ log }) => log.version !== log.file.durableVersion);
+    const isAppend = changed === undefined || changed === this.#logs.at(-1);
+    if (this.#namesVersion !== this.#disk.durableNamesVersion || !isAppend) this.#readDirectory();
+    else if (changed !== undefined) this.#parse(changed.log);
+  }
+
+  #names(): string[] {
+    const paths = [...this.#disk.durableFiles.keys()].filter((path) => path.startsWith(DATA_DIRECTORY));
+    return paths.map((path) => path.slice(DATA_DIRECTORY.length));
+  }
+
+  #readDirectory(): void {
+    this.#namesVersion = this.#disk.durableNamesVersion;
     const files = this.#disk.durableFiles;
-    const names = [...files.keys()].filter((path) => path.startsWith(DIRECTORY));
-    const local = names.map((path) => path.slice(DIRECTORY.length));
+    const local = this.#names();
     // A completely received leader snapshot defines the state, because a restart finishes installing it regardless of
     // any old files.
     const [install] = installNames(local);
@@ -139,7 +209,7 @@ export class DurableView implements DurableState {
     const known = new Map(this.#logs.map(({ name, log }) => [name, log]));
     this.#logs = [];
     for (const { name } of install === undefined ? logNames(local) : []) {
-      const file = files.get(DIRECTORY + name)!;
+      const file = files.get(DATA_DIRECTORY + name)!;
       const old = known.get(name);
       const isKnown = old?.file === file;
       if (isKnown) known.delete(name);
@@ -163,25 +233,24 @@ export class DurableView implements DurableState {
       log.zxids.length = 0;
       this.#collect();
     }
-    const bytes = Buffer.alloc(Math.max(0, file.durable.size - log.end));
-    file.durable.read(bytes, log.end);
-    let at = 0;
-    while (at + RECORD_HEAD_BYTES <= bytes.length) {
-      const length = bytes.readInt32BE(at + 8);
-      const from = at + RECORD_HEAD_BYTES;
-      if (length < PAYLOAD_BYTES_MIN || from + length >= bytes.length) break;
-      const payload = bytes.subarray(from, from + length);
-      const end = bytes[from + length];
+    const head = Buffer.allocUnsafe(RECORD_HEAD_BYTES);
+    while (file.durable.read(head, log.end) === RECORD_HEAD_BYTES) {
+      const length = head.readInt32BE(8);
+      const from = log.end + RECORD_HEAD_BYTES;
+      if (length < PAYLOAD_BYTES_MIN || from + length >= file.durable.size) break;
+      const bytes = Buffer.allocUnsafe(length + 1);
+      file.durable.read(bytes, from);
+      const payload = bytes.subarray(0, length);
+      const end = bytes[length];
       // A record that lacks only its end byte is valid, because its checksum proves it complete (storage-format.md).
-      if ((end !== END_OF_RECORD && end !== 0) || adlerOf(payload) !== bytes.readUInt32BE(at + 4)) break;
+      if ((end !== END_OF_RECORD && end !== 0) || adlerOf(payload) !== head.readUInt32BE(4)) break;
       const zxid = payloadZxid(payload)!;
       const previous = this.#before(zxid);
       log.zxids.push(zxid);
       this.#zxids.add(zxid);
       this.#logged({ zxid, previous, bytes: payload });
-      at = from + length + 1;
+      log.end = from + length + 1;
     }
-    log.end += at;
   }
 
   /** Finds the record or snapshot that precedes a newly appended record. */
@@ -192,13 +261,14 @@ export class DurableView implements DurableState {
     return Math.max(record, snapshot ?? 0) as Zxid;
   }
 
-  #epoch(name: string): number | undefined {
-    const file = this.#disk.durableFiles.get(DIRECTORY + name);
+  #epoch(path: string): { readonly epoch: number; readonly isFenced: boolean } | undefined {
+    const file = this.#disk.durableFiles.get(path);
     if (file === undefined) return undefined;
-    const known = this.#epochs.get(name);
-    if (known?.file === file && known.version === file.durableVersion) return known.epoch;
-    const epoch = Number(Buffer.from(file.durable.toBytes()).toString("latin1"));
-    this.#epochs.set(name, { file, version: file.durableVersion, epoch });
-    return epoch;
+    const known = this.#epochs.get(path);
+    if (known?.file === file && known.version === file.durableVersion) return known;
+    const [number, fence] = this.#durableText(path).split(" ");
+    const read = { file, version: file.durableVersion, epoch: Number(number), isFenced: fence !== undefined };
+    this.#epochs.set(path, read);
+    return read;
   }
 }

@@ -1,11 +1,15 @@
 import { createPrng } from "../src/base/prng.ts";
 import type { Session } from "../src/client/types.ts";
 import type { Peer } from "../src/core/zab/peer.ts";
+import { loadDataRepair, loadQuorumSecurity } from "../src/server/ensemble/optional-parts.ts";
 import { several } from "./bugs/several.ts";
 import { allCheckers } from "./checkers/all-checkers.ts";
 import { WorkloadClient } from "./ensemble-workload.ts";
+import type { Feature, Stage } from "./features/feature.ts";
+import { featuresOf } from "./features/features-of.ts";
+import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "./features/sasl.ts";
 import { foreignLearners } from "./foreign-learners.ts";
-import { type Mode, type ModeName, modeFlags, modeOf, modeSettings } from "./modes/mode.ts";
+import { type Mode, type ModeName, modeFlags } from "./modes/mode.ts";
 import { modeActs, takesReadOnly } from "./modes/mode-acts.ts";
 import { modeCheckers } from "./modes/mode-checkers.ts";
 import { ModeCounts } from "./modes/mode-counts.ts";
@@ -13,9 +17,10 @@ import { ModeFaults } from "./modes/mode-faults.ts";
 import { Visitors } from "./modes/visitors.ts";
 import { Nemesis } from "./nemesis.ts";
 import { hookPeers, type PeerMutation } from "./peer-hooks.ts";
+import { planOf } from "./run-plan.ts";
 import { MemberOperator } from "./shapes/member-operator.ts";
 import { changeQuorums, changeRole } from "./shapes/operators.ts";
-import { membershipTextOf, type Shape, type ShapeName, shapeOf } from "./shapes/shape.ts";
+import { membershipTextOf, type Shape, type ShapeName } from "./shapes/shape.ts";
 import { TICK_MS, zooCfgOf } from "./shapes/zoo-cfg.ts";
 import { type SlowWalks, walksOf } from "./slow-walks.ts";
 import { Trace, type Write } from "./trace.ts";
@@ -52,6 +57,8 @@ export interface PlantedBug {
   /** Patches production code for one run, and returns a function that undoes the patch. */
   patch?(): () => void;
   readonly wrapDisk?: VirtualMemberOptions["wrapDisk"];
+  /** The settings of the mode that the servers ignore. */
+  readonly ignoredSettings?: RegExp;
   /** The mode that it needs; default: plain. */
   readonly mode?: ModeName;
 }
@@ -110,6 +117,7 @@ const STEADY_MS = 3_000;
  * the seed, so the same options produce the same run.
  */
 export async function runEnsemble(options: EnsembleRunOptions): Promise<EnsembleRun> {
+  await Promise.all([loadDataRepair(), loadQuorumSecurity()]);
   const run = new Run(options);
   const unhooks = [
     hookPeers({ created: (peer) => run.peerCreated(peer) }),
@@ -137,21 +145,20 @@ class Run {
   readonly #shape: Shape;
   readonly #nemesis: Nemesis;
   readonly #mode: Mode;
+  readonly #features: readonly Feature[];
   readonly #modeFaults: ModeFaults;
   readonly #visitors: Visitors;
   readonly #modeCounts = new ModeCounts();
   readonly walks: SlowWalks;
 
   constructor(options: EnsembleRunOptions) {
-    const { seed, write, bug, servers: count = 3 } = options;
+    const { seed, write, bug } = options;
     this.#options = options;
     this.walks = walksOf(seed);
     const clock = this.#clock;
     const nowMs = (): number => clock.now().elapsedMs;
-    const isPlain = bug !== undefined || options.isForeign === true;
-    const mode = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));
+    const { mode, shape } = planOf(options);
     this.#mode = mode;
-    const shape = { ...shapeOf(seed, count, options.shape), settings: modeSettings(mode) };
     const membership = membershipTextOf(shape);
     const servers = [...shape.voters, ...shape.observers, ...shape.spares];
     this.#trace = write === undefined ? new Trace(nowMs) : new Trace(nowMs, write);
@@ -185,7 +192,9 @@ class Run {
       this.#memberOperator = new MemberOperator({ members: this.#members, shape, say });
     }
     this.#shape = shape;
+    this.#features = featuresOf(mode.name, this.#stage());
     this.#nemesis = new Nemesis({
+      features: this.#features,
       rng: createPrng(seed * 3 + 2),
       clock,
       network,
@@ -212,12 +221,30 @@ class Run {
     });
   }
 
+  #stage(): Stage {
+    return {
+      rng: createPrng(this.#options.seed * 13 + 8),
+      clock: this.#clock,
+      world: this.#world,
+      shape: this.#shape,
+      members: this.#members,
+      operator: this.#operator,
+      say: (who, text) => this.#trace.say(who, text),
+      count: (what) => this.#modeCounts.count(what),
+      restartLater: (member) => this.#nemesis.restartLater(member),
+      advanceUntil: (ms, isDone) => this.#advanceUntil(ms, isDone),
+    };
+  }
+
   peerCreated(peer: Peer): PeerMutation | undefined {
     const member = this.#members.find(({ sid }) => sid === peer.sid);
     if (member !== undefined) member.peer = peer;
     const { bug, isForeign = false } = this.#options;
-    const planted = bug?.mutate?.(peer.sid);
-    return isForeign ? several(foreignLearners, () => planted ?? {}) : planted;
+    const mutations = [
+      isForeign ? foreignLearners() : undefined,
+      ...[...this.#features, bug].map((each) => each?.mutate?.(peer.sid)),
+    ].filter((mutation) => mutation !== undefined);
+    return mutations.length > 1 ? several(...mutations.map((mutation) => () => mutation)) : mutations[0];
   }
 
   async toEnd(): Promise<EnsembleRun> {
@@ -261,11 +288,18 @@ class Run {
       for (const client of this.#clients) void client.run();
       void this.#idle.idle();
       void this.#operate();
+      if (this.#mode.name === "sasl") this.#tryWrongPassword();
     });
     this.#nemesis.start();
     this.#modeFaults.start();
     this.#visitors.start();
     await this.#advance(this.#options.faultsMs ?? FAULTS_MS);
+  }
+
+  #tryWrongPassword(): void {
+    const client = this.#client(CLIENT_WITH_WRONG_PASSWORD, this.#shape.voters);
+    void client.run();
+    this.#clock.after(SESSION_TIMEOUT_MS, () => client.kill());
   }
 
   async #operate(): Promise<void> {
@@ -307,6 +341,7 @@ class Run {
     // Kill one client to check that its session expires.
     const gone = this.#clients.at(-1)!;
     gone.kill();
+    for (const feature of this.#features) await feature.finish();
     if (!(await this.#settleMembership())) {
       return void this.#world.ring("liveness", "what the operator has begun does not come to an end");
     }
@@ -355,8 +390,9 @@ class Run {
       this.#world.ring("liveness", "the leader changed although nothing was wrong");
     this.#world.see({ kind: "rest", sessions: this.#knownSessions(gone) });
     if (!isSettled) this.#world.ring("liveness", this.#unsettled(session));
-    for (const { sid, database } of this.#present) {
+    for (const { sid, database, metrics } of this.#present) {
       this.#world.see({ kind: "settled", server: sid, database: database! });
+      this.#world.see({ kind: "measured", server: sid, values: metrics });
     }
   }
 
@@ -403,7 +439,10 @@ class Run {
   }
 
   #client(name: string, servers: readonly number[], followsEnsemble = false): WorkloadClient {
+    const login =
+      name === CLIENT_WITH_WRONG_PASSWORD ? { ...CLIENT_LOGIN, password: "mistyped" } : CLIENT_LOGIN;
     return new WorkloadClient({
+      sasl: this.#mode.name === "sasl" ? login : undefined,
       name,
       servers,
       followsEnsemble,

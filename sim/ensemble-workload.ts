@@ -1,10 +1,11 @@
+import { createHash } from "node:crypto";
 import type { Rng } from "../src/base/ports.ts";
 import { createPrng } from "../src/base/prng.ts";
 import { Client } from "../src/client/client.ts";
 import { followEnsemble } from "../src/client/ensemble-follower.ts";
 import { ZooKeeperError } from "../src/client/errors.ts";
 import { op } from "../src/client/operations.ts";
-import { resolveOptions } from "../src/client/options.ts";
+import { resolveOptions, type SaslOptions } from "../src/client/options.ts";
 import type { Stat } from "../src/protocol/records/data.ts";
 import type { Zxid } from "../src/protocol/zxid.ts";
 import type { Observation } from "./observation.ts";
@@ -26,6 +27,8 @@ export interface WorkloadClientOptions {
   readonly thinkMs: number;
   /** Whether the client accepts a read-only server. */
   readonly takesReadOnly?: boolean;
+  /** How the client logs in, if it does. */
+  readonly sasl?: SaslOptions | undefined;
   /** Actions to perform in addition to the standard ones. */
   readonly acts?: readonly Act[];
   readonly clock: VirtualClock;
@@ -98,6 +101,7 @@ export class WorkloadClient {
         requestDeadlineMs: DEADLINE_MS,
         readOnly: takesReadOnly === true ? "allowed" : "refused",
         backoff: { initialMs: 50, maxMs: 400 },
+        ...(options.sasl === undefined ? {} : { sasl: options.sasl }),
       }),
       {
         clock: this.#process,
@@ -105,7 +109,7 @@ export class WorkloadClient {
         rng: createPrng(this.#rng.uint32()),
         log: SILENT,
         dial: dialOn(network.attach(name, this.#process)),
-        md5: () => new Uint8Array(16),
+        md5: (bytes) => createHash("md5").update(bytes).digest(),
       },
     );
     if (followsEnsemble === true) followEnsemble(this.client, SILENT);

@@ -1,14 +1,15 @@
 import { isMainThread } from "node:worker_threads";
+import { runMatrix } from "./damage/matrix-command.ts";
 import type { EnsembleRun } from "./ensemble-run.ts";
 import { KNOWN_BUGS, type KnownBug } from "./planted-bugs.ts";
-import { number, run, USAGE, values } from "./run-options.ts";
+import { matrixCase, matrixOptions, number, run, USAGE, values } from "./run-options.ts";
 import { runInThreads, serveSeeds } from "./seed-threads.ts";
 import { Tally } from "./tally.ts";
 
 /** scripts/sim.mjs bundles and runs this file. See docs/simulation.md. */
 
-function report({ seed, alarm, hash }: EnsembleRun): void {
-  if (alarm === undefined) return;
+/** The command that runs these seeds with the present options. */
+function commandOf(seeds: string): string {
   const extra = [
     values.servers === "3" ? "" : ` --servers ${values.servers}`,
     values.shape === undefined ? "" : ` --shape ${values.shape}`,
@@ -18,10 +19,15 @@ function report({ seed, alarm, hash }: EnsembleRun): void {
     values.outcomes ? " --outcomes" : "",
     values.bug === undefined ? "" : ` --bug ${values.bug}`,
   ];
+  return `npm run sim -- ${seeds}${extra.join("")}`;
+}
+
+function report({ seed, alarm, hash }: EnsembleRun): void {
+  if (alarm === undefined) return;
   console.log(
     `seed ${seed}: ${alarm.checker} rang after ${(alarm.atMs / 1000).toFixed(3)} s: ${alarm.message}`,
   );
-  console.log(`  trace ${hash}; again: npm run sim -- --seed ${seed}${extra.join("")}`);
+  console.log(`  trace ${hash}; again: ${commandOf(`--seed ${seed}`)}`);
 }
 
 /** Runs up to `--seeds` seeds with the bug, until one of its expected checkers fails. */
@@ -44,19 +50,51 @@ async function ringAll(): Promise<number> {
   return missed === 0 ? 0 : 1;
 }
 
-/** Runs `count` seeds starting at `first`, and reports each failure as it occurs. */
+/** The exit code of a run that a signal has ended early, without an alarm so far. */
+const INTERRUPTED = 130;
+
+/**
+ * Runs `count` seeds starting at `first`, and reports each failure as it occurs. After SIGINT or SIGTERM it finishes
+ * the seeds that have begun, so that one number says where to resume.
+ */
 async function runMany(first: number, count: number): Promise<number> {
   const tally = new Tally();
+  const end = first + count;
+  let next = first;
+  let isInterrupted = false;
+  for (const signal of ["SIGINT", "SIGTERM"]) {
+    process.on(signal, () => {
+      isInterrupted = true;
+      // A seed that hangs must not make the program unstoppable.
+      setTimeout(() => process.exit(summarize()), 60_000).unref();
+    });
+  }
+  const running = new Set<number>();
+  const summarize = (): number => {
+    for (const line of tally.lines()) console.log(line);
+    const resume = Math.min(next, ...running);
+    if (resume < end)
+      console.log(`interrupted; to resume: ${commandOf(`--from ${resume} --seeds ${end - resume}`)}`);
+    if (tally.alarms > 0) return 1;
+    return resume < end ? INTERRUPTED : 0;
+  };
+  const nextSeed = (): number | undefined => {
+    if (isInterrupted || next === end) return undefined;
+    running.add(next);
+    return next++;
+  };
   const take = (done: EnsembleRun): void => {
+    running.delete(done.seed);
     report(done);
     tally.add(done);
-    if (tally.seeds % 500 === 0) console.log(`${tally.seeds} seeds, ${tally.alarms} with an alarm`);
+    if (tally.seeds % 500 === 0) console.log(tally.progress());
   };
-  const jobs = Math.min(number("jobs"), count);
-  if (jobs > 1) await runInThreads(first, count, jobs, take);
-  else for (let seed = first; seed < first + count; seed++) take(await run(seed, false));
-  for (const line of tally.lines()) console.log(line);
-  return tally.alarms === 0 ? 0 : 1;
+  await runInThreads(nextSeed, Math.min(number("jobs"), count), take, (seed, error) => {
+    running.delete(seed);
+    tally.addCrash();
+    console.log(`seed ${seed}: the run threw ${error}\n  again: ${commandOf(`--seed ${seed}`)}`);
+  });
+  return summarize();
 }
 
 async function runOne(seed: number): Promise<number> {
@@ -74,10 +112,15 @@ async function main(): Promise<number> {
     console.log(USAGE);
     return 0;
   }
+  if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await ringAll();
   if (values.seed !== undefined) return await runOne(number("seed"));
   return await runMany(number("from"), number("seeds"));
 }
 
-if (isMainThread) process.exitCode = await main();
+// There is no top-level await here, because chunks that are loaded later import this one and would wait for it.
+if (isMainThread)
+  void main().then((code) => {
+    process.exitCode = code;
+  });
 else serveSeeds();

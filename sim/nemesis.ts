@@ -1,5 +1,6 @@
 import type { Rng } from "../src/base/ports.ts";
 import type { WorkloadClient } from "./ensemble-workload.ts";
+import type { Feature } from "./features/feature.ts";
 import type { Trace } from "./trace.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { CrashKind } from "./virtual-disk.ts";
@@ -15,6 +16,8 @@ export interface NemesisOptions {
   readonly trace: Trace;
   /** Mean pause between two faults, ms. */
   readonly pauseMs: number;
+  /** Further faults that the mode has, such as damage to files. */
+  readonly features?: readonly Feature[];
 }
 
 const CRASHES: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
@@ -95,7 +98,8 @@ export class Nemesis {
   }
 
   #strike(): void {
-    let at = this.#below(WEIGHT);
+    const { features = [] } = this.#options;
+    let at = this.#below(features.reduce((sum, { weight }) => sum + weight, WEIGHT));
     for (const { name, weight, strike } of KINDS) {
       at -= weight;
       if (at >= 0) continue;
@@ -103,6 +107,7 @@ export class Nemesis {
       strike(this);
       return;
     }
+    features.find(({ weight }) => (at -= weight) < 0)!.strike();
   }
 
   kill(): void {

@@ -47,6 +47,12 @@ export type Observation =
   | { readonly kind: "started"; readonly server: number }
   /** An operator has written the configuration of a stopped server. */
   | { readonly kind: "configured"; readonly server: number }
+  /** Files of a stopped server have been damaged, or an operator has put them back from a backup. */
+  | { readonly kind: "damaged" | "putBack"; readonly server: number }
+  /** An operator has changed the password with which a stopped server logs in to the others. */
+  | { readonly kind: "password"; readonly server: number; readonly isRight: boolean }
+  /** A server's metrics by name, after the faults. */
+  | { readonly kind: "measured"; readonly server: number; readonly values: ReadonlyMap<string, number> }
   /** A server has refused to start from its data. */
   | {
       readonly kind: "refused";

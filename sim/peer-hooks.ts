@@ -17,29 +17,43 @@ export interface PeerHooks {
   created(peer: Peer): PeerMutation | undefined;
 }
 
+/** The hooks of the run in progress. */
+let current: PeerHooks | undefined;
+let isPatched = false;
+
 /**
  * Gives the simulator access to the state machines that the production host creates, so that production code needs no
- * test hooks. It patches the prototype of Peer, so runs must not overlap. Returns a function that undoes the patch.
+ * test hooks. It patches the prototype of Peer, so runs must not overlap. Returns a function that removes the hooks.
  */
 export function hookPeers(hooks: PeerHooks): () => void {
+  // The patch stays, because each change of a prototype makes V8 discard the optimized code that depends on it.
+  if (!isPatched) patchPeer();
+  isPatched = true;
+  current = hooks;
+  return () => {
+    current = undefined;
+  };
+}
+
+function patchPeer(): void {
   const { step, takeReady } = Peer.prototype;
-  const mutations = new WeakMap<Peer, { readonly mutation: PeerMutation | undefined }>();
-  const mutationOf = (peer: Peer): PeerMutation | undefined => {
+  const mutations = new WeakMap<Peer, PeerMutation | null>();
+  const mutationOf = (peer: Peer): PeerMutation | null => {
     let known = mutations.get(peer);
-    if (known === undefined) mutations.set(peer, (known = { mutation: hooks.created(peer) }));
-    return known.mutation;
+    if (known === undefined) mutations.set(peer, (known = current?.created(peer) ?? null));
+    return known;
   };
   Peer.prototype.step = function (this: Peer, input: PeerInput, now: Instant): void {
     const mutation = mutationOf(this);
-    for (const injected of mutation?.injected?.() ?? []) step.call(this, injected, now);
-    for (const each of mutation?.step?.(input, this) ?? [input]) step.call(this, each, now);
+    if (mutation === null) {
+      step.call(this, input, now);
+      return;
+    }
+    for (const injected of mutation.injected?.() ?? []) step.call(this, injected, now);
+    for (const each of mutation.step?.(input, this) ?? [input]) step.call(this, each, now);
   };
   Peer.prototype.takeReady = function (this: Peer): PeerReady {
     const ready = takeReady.call(this);
     return mutationOf(this)?.ready?.(ready, this) ?? ready;
-  };
-  return () => {
-    Peer.prototype.step = step;
-    Peer.prototype.takeReady = takeReady;
   };
 }

@@ -1,5 +1,6 @@
 import type { KnownBug } from "./bugs/known-bug.ts";
 import { BUGS_OF_DISKS } from "./bugs/of-disks.ts";
+import { BUGS_OF_FEATURES } from "./bugs/of-features.ts";
 import { BUGS_OF_SERVICE } from "./bugs/of-service.ts";
 import { BUGS_OF_SYNC } from "./bugs/of-sync.ts";
 import { BUGS_OF_WORDS } from "./bugs/of-words.ts";
@@ -14,6 +15,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...BUGS_OF_DISKS,
   ...BUGS_OF_SERVICE,
   ...MODE_BUGS,
+  ...BUGS_OF_FEATURES,
 ];
 
 /** The known bugs by name. */

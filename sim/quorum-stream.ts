@@ -15,6 +15,19 @@ const NO_BYTES = Buffer.alloc(0);
 /** The signature that ends a SNAP stream: a length-prefixed string of ten bytes. */
 const SIGNATURE = Buffer.from("\0\0\0\x0aBenWasHere", "latin1");
 const HEAD_BYTES = 16;
+/** The first four bytes of a SASL packet. No packet type and no length of a notification looks like them. */
+const SASL_START = 0x5f243501;
+
+function isSaslPacket(bytes: Buffer): boolean {
+  return bytes.length >= 4 && bytes.readInt32BE(0) === SASL_START;
+}
+
+/** The length of the SASL packet at the start of `bytes`, or undefined while it is incomplete. */
+function saslPacketLength(bytes: Buffer): number | undefined {
+  if (bytes.length < HEAD_BYTES) return undefined;
+  const length = HEAD_BYTES + Math.max(0, bytes.readInt32BE(12));
+  return bytes.length < length ? undefined : length;
+}
 
 /** Splits one direction of a quorum connection into packets, without using the production decoder. Skips snapshots. */
 export class QuorumStream {
@@ -28,15 +41,15 @@ export class QuorumStream {
   }
 
   push(chunk: Uint8Array): void {
-    const view = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+    const view = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk);
     let bytes = this.#rest.length === 0 ? view : Buffer.concat([this.#rest, view]);
     for (;;) {
       const length = this.#isSnapshot ? this.#snapshotLength(bytes) : this.#packetLength(bytes);
       if (length === undefined) break;
       this.#offset += length;
       if (this.#isSnapshot) this.#isSnapshot = false;
-      else this.#take(bytes.subarray(0, length));
-      bytes = bytes.subarray(length);
+      else if (!isSaslPacket(bytes)) this.#take(bytes);
+      bytes = length === bytes.length ? NO_BYTES : bytes.subarray(length);
     }
     if (this.#isSnapshot && bytes.length > SIGNATURE.length) {
       this.#offset += bytes.length - SIGNATURE.length;
@@ -51,6 +64,7 @@ export class QuorumStream {
   }
 
   #packetLength(bytes: Buffer): number | undefined {
+    if (isSaslPacket(bytes)) return saslPacketLength(bytes);
     if (bytes.length < HEAD_BYTES + 4) return undefined;
     let at = HEAD_BYTES + Math.max(0, bytes.readInt32BE(12));
     if (bytes.length < at + 4) return undefined;
@@ -100,6 +114,12 @@ export class ElectionStream {
   push(chunk: Uint8Array): void {
     let bytes = Buffer.concat([this.#rest, chunk]);
     for (;;) {
+      if (isSaslPacket(bytes)) {
+        const length = saslPacketLength(bytes);
+        if (length === undefined) break;
+        bytes = bytes.subarray(length);
+        continue;
+      }
       const lengthAt = this.#isIntroduced ? 0 : HEAD_BYTES;
       if (bytes.length < lengthAt + 4) break;
       const end = lengthAt + 4 + bytes.readInt32BE(lengthAt);

@@ -1,5 +1,7 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { MATRIX_CASES } from "./damage/matrix.ts";
+import type { TrioOptions } from "./damage/trio.ts";
 import { type EnsembleRun, type PlantedBug, runEnsemble } from "./ensemble-run.ts";
 import { MODE_NAMES, type ModeName } from "./modes/mode.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
@@ -9,7 +11,7 @@ import { SHAPE_NAMES, type ShapeName } from "./shapes/shape.ts";
 export const USAGE = `npm run sim -- [options]
   --seed N       one run with a readable trace
   --seeds N      runs of N seeds, from --from (default 1) on; default 100
-  --from N       the first seed of --seeds
+  --from N       the first seed of --seeds; after Ctrl-C the summary says where to resume
   --jobs N       threads that run seeds of --seeds side by side, default one per processor
   --servers N    voting servers: 3 (default) or 5
   --shape NAME   how the ensemble is set up, instead of the seed's choice: ${SHAPE_NAMES.join(", ")}
@@ -19,6 +21,8 @@ export const USAGE = `npm run sim -- [options]
   --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
   --bug all      for each of them the first of --seeds seeds that a checker rings at
   --outcomes     only checkers of what clients and histories show, not of each step that leads there
+  --matrix       all ${MATRIX_CASES} ways to damage four log entries on three servers; --seed varies damage and timing
+  --case N       only this case of --matrix, from 0 to ${MATRIX_CASES - 1}, with a readable trace
   --quiet        --seed without its trace`;
 
 /** The checkers of outcomes that a user would notice or that cannot be repaired. */
@@ -57,6 +61,8 @@ export const { values } = parseArgs({
     shape: { type: "string" },
     mode: { type: "string" },
     bug: { type: "string" },
+    matrix: { type: "boolean", default: false },
+    case: { type: "string" },
     foreign: { type: "boolean", default: false },
     outcomes: { type: "boolean", default: false },
     quiet: { type: "boolean", default: false },
@@ -89,6 +95,22 @@ function modeNamed(name: string): ModeName {
   const mode = MODE_NAMES.find((known) => known === name);
   if (mode === undefined) throw new Error(`no mode is called ${name}; there are ${MODE_NAMES.join(", ")}`);
   return mode;
+}
+
+/** The value of `--case`, if it is given. */
+export function matrixCase(): number | undefined {
+  if (values.case === undefined) return undefined;
+  if (/^\d+$/.test(values.case) && Number(values.case) < MATRIX_CASES) return Number(values.case);
+  throw new Error(`--case ${values.case} must be a whole number from 0 to ${MATRIX_CASES - 1}`);
+}
+
+/** The options that apply to `--matrix`. */
+export function matrixOptions(): TrioOptions {
+  return {
+    seed: values.seed === undefined ? 1 : number("seed"),
+    bug: values.bug === undefined ? undefined : bugOf(values.bug),
+    write: values.case === undefined || values.quiet ? undefined : console.log,
+  };
 }
 
 /** Runs one seed with the command-line options. */

@@ -4,23 +4,28 @@ import type { EnsembleRun } from "./ensemble-run.ts";
 import { run } from "./run-options.ts";
 
 /**
- * Runs `count` seeds starting at `first` on `jobs` worker threads. Calls `take` with each result in order of
- * completion. Rejects if a thread fails.
+ * Runs the seeds that `next` hands out on `jobs` worker threads. Calls `take` with each result in order of completion.
+ * If a seed ends its thread, `crashed` is called and a new thread goes on.
  */
 export async function runInThreads(
-  first: number,
-  count: number,
+  next: () => number | undefined,
   jobs: number,
   take: (done: EnsembleRun) => void,
+  crashed: (seed: number, error: unknown) => void,
 ): Promise<void> {
-  let next = first;
+  const start = (): Worker => new Worker(fileURLToPath(import.meta.url), { argv: process.argv.slice(2) });
   const serve = async (): Promise<void> => {
-    const worker = new Worker(fileURLToPath(import.meta.url), { argv: process.argv.slice(2) });
-    try {
-      while (next < first + count) take(await answerTo(worker, next++));
-    } finally {
-      await worker.terminate();
+    let worker = start();
+    for (let seed = next(); seed !== undefined; seed = next()) {
+      try {
+        take(await answerTo(worker, seed));
+      } catch (error) {
+        crashed(seed, error);
+        await worker.terminate();
+        worker = start();
+      }
     }
+    await worker.terminate();
   };
   await Promise.all(Array.from({ length: jobs }, serve));
 }
@@ -38,6 +43,8 @@ function answerTo(worker: Worker, seed: number): Promise<EnsembleRun> {
 /** The entry point of a worker thread, which runs the seeds that it receives. */
 export function serveSeeds(): void {
   const parent = parentPort!;
+  // Faults cause many errors whose stacks nobody reads. The replay of a single seed has them.
+  Error.stackTraceLimit = 0;
   parent.on("message", (seed: number) => {
     void run(seed, false).then((done) => parent.postMessage(done));
   });

@@ -40,6 +40,17 @@ export class Tally {
     addAll(this.#modeCounts, done.modeCounts);
   }
 
+  /** Counts a seed whose run threw an error as one with an alarm. */
+  addCrash(): void {
+    this.#seeds++;
+    this.#alarms++;
+  }
+
+  /** Formats one line about a run that is still going on. */
+  progress(): string {
+    return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#alarms} with an alarm`;
+  }
+
   /** Formats a summary. Speeds are measured from the creation of the tally. */
   lines(): readonly string[] {
     const elapsedMs = performance.now() - this.#beganMs;
@@ -49,12 +60,18 @@ export class Tally {
       `${this.#seeds} seeds in ${(elapsedMs / 1000).toFixed(1)} s: ${perMinute.toFixed(0)} seeds per minute, ` +
         `${(this.#simulatedMs / elapsedMs).toFixed(0)} s simulated per second; ${this.#acknowledged} writes acknowledged, ` +
         `${this.#committed} txns committed, ${this.#epochs} epochs`,
+      `simulated time: ${durationText(this.#simulatedMs)} (${(this.#simulatedMs / 1000).toFixed(0)} s)`,
       `${faults} faults: ${listed(this.#faults)}; learners brought up to date: ${listed(this.#syncs)}`,
       `shapes: ${listed(this.#shapes)}${this.#changes.size === 0 ? "" : `; servers: ${listed(this.#changes)}`}`,
       `modes: ${listed(this.#modes)}; ${listed(this.#modeCounts)}`,
       `${this.#alarms} of ${this.#seeds} seeds with an alarm`,
     ];
   }
+}
+
+function durationText(ms: number): string {
+  const hours = ms / 3_600_000;
+  return hours < 48 ? `${hours.toFixed(2)} hours` : `${(hours / 24).toFixed(1)} days`;
 }
 
 function addAll(to: Map<string, number>, from: ReadonlyMap<string, number>): void {

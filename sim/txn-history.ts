@@ -1,3 +1,6 @@
+import { Int64 } from "../src/protocol/int64.ts";
+import { OpCode } from "../src/protocol/opcode.ts";
+import { encodeTxn } from "../src/protocol/txn.ts";
 import type { Zxid } from "../src/protocol/zxid.ts";
 import { counterOf, epochOf, ZXID_ZERO, zxidToHex } from "../src/protocol/zxid.ts";
 
@@ -19,6 +22,7 @@ export class TxnHistory {
   readonly #committedZxids = new Set<Zxid>();
   /** For each epoch, the last txn of its leader's initial history. The zxid (epoch, 0) stands for that txn. */
   readonly #beginnings = new Map<number, Zxid>();
+  #lastRestore = ZXID_ZERO;
 
   get(zxid: Zxid): KnownTxn | undefined {
     return this.#txns.get(zxid);
@@ -59,6 +63,22 @@ export class TxnHistory {
     return `epoch ${epoch} begins behind ${show(last)} and behind ${show(known)}`;
   }
 
+  /** Records a restore. In the history it takes the place of a txn that changes nothing (decision 43). */
+  addRestore(zxid: Zxid, previous: Zxid | undefined): string | undefined {
+    const header = { clientId: Int64.ZERO, cxid: 0, zxid, time: 0, type: OpCode.error };
+    if (zxid > this.#lastRestore) this.#lastRestore = zxid;
+    return this.add(
+      zxid,
+      previous,
+      encodeTxn({ header, body: { type: OpCode.error, err: 0 }, digest: undefined }),
+    );
+  }
+
+  /** Whether a restore may have undone this txn. Clients are not told of that. */
+  isRestoredSince(zxid: Zxid): boolean {
+    return this.#lastRestore > zxid;
+  }
+
   /** Maps (epoch, 0) to the last txn before that epoch. Any other zxid maps to itself. */
   resolve(zxid: Zxid): Zxid | undefined {
     if (zxid === ZXID_ZERO || counterOf(zxid) > 0) return zxid;
@@ -70,7 +90,7 @@ export class TxnHistory {
     const usable = previous === undefined ? undefined : this.resolve(previous);
     const known = this.#txns.get(zxid);
     if (known === undefined) {
-      this.#txns.set(zxid, { zxid, bytes: new Uint8Array(bytes), previous: usable });
+      this.#txns.set(zxid, { zxid, bytes: Buffer.from(bytes), previous: usable });
       return undefined;
     }
     if (!isEqual(known.bytes, bytes)) return `two different txns have zxid ${show(zxid)}`;

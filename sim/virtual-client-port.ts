@@ -74,7 +74,7 @@ class VirtualSocket extends EventEmitter {
 
   write(bytes: Uint8Array): boolean {
     // Copy the bytes, because the writer may reuse its buffer.
-    this.#link.write(new Uint8Array(bytes));
+    this.#link.write(Buffer.from(bytes));
     const isTaken = this.#link.bufferedBytes === 0;
     if (!isTaken) this.#link.whenDrained(() => this.emit("drain"));
     return isTaken;
@@ -131,7 +131,7 @@ class ClientSideLink implements ClientLink {
   }
 
   write(bytes: Uint8Array): void {
-    if (!this.#isOver) this.#link?.write(new Uint8Array(bytes));
+    if (!this.#isOver) this.#link?.write(Buffer.from(bytes));
   }
 
   close(): void {

@@ -3,6 +3,7 @@ import { EventQueue } from "./event-queue.ts";
 
 /** More callbacks than this at one instant indicate a busy loop that keeps time from advancing. */
 const CALLBACKS_PER_MOMENT_MAX = 200_000;
+const RESOLVED = Promise.resolve();
 
 /**
  * A clock that advances only on request and jumps from one timer to the next, so waiting costs no real time. Callbacks
@@ -80,10 +81,23 @@ export class VirtualClock implements Clock, Timer {
   async advance(ms: number): Promise<void> {
     const target = this.#elapsedMs + ms;
     await settle();
-    while (this.nextDeadlineMs <= target) {
-      this.runNext();
-      await settle();
-    }
+    await new Promise<void>((resolve, reject) => {
+      // A tick that a microtask schedules runs after all microtasks. That is far cheaper than a turn of the event loop.
+      const afterMicrotasks = (): void => process.nextTick(step);
+      const step = (): void => {
+        if (this.nextDeadlineMs > target) {
+          resolve();
+          return;
+        }
+        try {
+          this.runNext();
+          void RESOLVED.then(afterMicrotasks);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      step();
+    });
     this.#elapsedMs = target;
   }
 

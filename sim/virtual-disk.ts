@@ -84,6 +84,7 @@ export class VirtualDisk implements Disk {
   readonly #locks = new Set<string>();
   readonly #faults: { readonly fault: Fault; skip: number; times: number }[] = [];
   #changes = 0;
+  #durableNamesVersion = 0;
   #powerOffAt = Number.POSITIVE_INFINITY;
   #isOff = false;
   /** The space for file contents. Change it to simulate another program filling or freeing the disk. */
@@ -97,6 +98,11 @@ export class VirtualDisk implements Disk {
   /** The files that would be there after a power failure, each with its {@link VirtualFile.durable} contents. */
   get durableFiles(): ReadonlyMap<string, VirtualFile> {
     return this.#durableNames;
+  }
+
+  /** Increases whenever {@link durableFiles} gains, loses or replaces a file. */
+  get durableNamesVersion(): number {
+    return this.#durableNamesVersion;
   }
 
   /** The space that files occupy, in bytes. */
@@ -165,6 +171,7 @@ export class VirtualDisk implements Disk {
   #adopt(path: string, file: VirtualFile): void {
     this.#names.set(path, file);
     this.#durableNames.set(path, file);
+    this.#durableNamesVersion++;
   }
 
   /** Creates a durable file and its directories, to set up a test. */
@@ -275,7 +282,9 @@ export class VirtualDisk implements Disk {
   async syncDirectory(directory: string): Promise<void> {
     await this.#begin("syncDirectory", directory);
     for (const change of this.#pendingNames) {
-      if (change.directory === directory) change.apply(this.#durableNames);
+      if (change.directory !== directory) continue;
+      change.apply(this.#durableNames);
+      this.#durableNamesVersion++;
     }
     this.#pendingNames = this.#pendingNames.filter((change) => change.directory !== directory);
     this.#options.onDurable?.();

@@ -73,7 +73,7 @@ export class VirtualFile {
   write(bytes: Uint8Array, position: number): void {
     this.#current.write(bytes, position);
     // Writers reuse their buffers, so copy the bytes. Buffer.slice() would only create a view.
-    this.#pending.push({ kind: "write", position, bytes: new Uint8Array(bytes) });
+    this.#pending.push({ kind: "write", position, bytes: Buffer.from(bytes) });
   }
 
   truncate(size: number): void {

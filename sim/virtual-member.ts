@@ -6,7 +6,7 @@ import type { Peer } from "../src/core/zab/peer.ts";
 import type { SessionId } from "../src/protocol/session-id.ts";
 import { prepareMember } from "../src/server/ensemble/member-start.ts";
 import { ServerRun } from "../src/server/running-server.ts";
-import { quorumRuleOf } from "./quorum-rule.ts";
+import { type QuorumRule, quorumRuleOf } from "./quorum-rule.ts";
 import type { SlowWalks } from "./slow-walks.ts";
 import { listenOn } from "./virtual-client-port.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
@@ -54,6 +54,7 @@ export class VirtualMember {
   isWanted: boolean;
   /** The state machine of the running process, as captured by {@link hookPeers}. */
   peer: Peer | undefined;
+  #server: ServerRun | undefined;
   #isExcused = false;
   #crash: CrashKind = "torn";
   #lives = 0;
@@ -103,11 +104,25 @@ export class VirtualMember {
 
   /** Sids of the configuration that the server would start with. */
   get storedMembers(): readonly number[] {
+    return [...this.#storedRule.lines.keys()];
+  }
+
+  /** Whether the server may refuse to start, because it has nobody to repair damaged data from. */
+  get #isDamagedAndAlone(): boolean {
+    const isAlone = this.#storedRule.voters.every((voter) => voter === this.sid);
+    return isAlone && this.#options.world.durable(this.sid).isDamaged;
+  }
+
+  /** The running server's metrics, as `mntr` reports them. */
+  get metrics(): Map<string, number> {
+    return new Map([...(this.#server?.view.monitorValues() ?? [])].map(({ name, value }) => [name, value]));
+  }
+
+  get #storedRule(): QuorumRule {
     const text = (path: string): string => Buffer.from(this.#disk.get(path) ?? []).toString("latin1");
     const config = text(CONFIG_FILE);
     const dynamic = /^dynamicConfigFile=(.*)$/m.exec(config)?.[1];
-    const { lines } = quorumRuleOf(dynamic === undefined ? config : text(dynamic));
-    return [...lines.keys()];
+    return quorumRuleOf(dynamic === undefined ? config : text(dynamic));
   }
 
   /** Whether the stored configuration lists this server. If not, the server refuses to start. */
@@ -161,13 +176,15 @@ export class VirtualMember {
           fileDescriptors: () => null,
         });
         if (process.isDead) return;
+        this.#server = server;
         await server.listen();
         const failure = await server.ended;
         if (!process.isDead) this.#endedByItself(failure?.message ?? "it was closed");
       } catch (error) {
         if (process.isDead) return;
         const reason = error instanceof Error ? error.message : String(error);
-        const isExcused = this.#isExcused || (this.#options.mayBeStranger && !this.listsItself);
+        const isExcused =
+          this.#isExcused || this.#isDamagedAndAlone || (this.#options.mayBeStranger && !this.listsItself);
         world.see({ kind: "refused", server: sid, reason, isExcused });
         this.#endedByItself(undefined);
       }
@@ -218,7 +235,7 @@ export class VirtualMember {
     if (this.#process === undefined) return false;
     this.#process.kill();
     this.#process = undefined;
-    this.peer = undefined;
+    this.peer = this.#server = undefined;
     this.#options.world.see({ kind: "ended", server: this.sid });
     return true;
   }

@@ -124,7 +124,7 @@ export class VirtualStream {
       const portion = isCutShort ? arrived.subarray(0, 1 + rng.below(arrived.length - 1)) : arrived;
       if (isCutShort) this.#putBack(arrived.subarray(portion.length), nowMs + rng.below(3));
       this.#bytes -= portion.length;
-      if (!to.received(new Uint8Array(portion))) {
+      if (!to.received(Buffer.from(portion))) {
         refused();
         return;
       }
@@ -151,7 +151,7 @@ export class VirtualStream {
     const segments = this.#segments.slice(this.#at, end);
     this.#forget(end);
     if (segments.length === 1) return segments[0]!.bytes!;
-    const out = new Uint8Array(length);
+    const out = Buffer.allocUnsafe(length);
     let at = 0;
     for (const { bytes } of segments) {
       out.set(bytes!, at);

@@ -1,7 +1,7 @@
 import type { Log } from "../src/base/ports.ts";
 import { Database } from "../src/core/tree/database.ts";
 import { PacketType } from "../src/core/zab/packets.ts";
-import type { Zxid } from "../src/protocol/zxid.ts";
+import { counterOf, type Zxid } from "../src/protocol/zxid.ts";
 import { ClientExchange } from "./client-exchange.ts";
 import { ClientStream } from "./client-stream.ts";
 import { DurableView } from "./durable-view.ts";
@@ -46,6 +46,11 @@ export function memberAddress(server: number, role: "participant" | "observer"):
   return `${hostOf(server)}:${QUORUM_PORT}:${ELECTION_PORT}:${role};${CLIENT_PORT}`;
 }
 
+/** Creates a database with the options of the simulated servers. */
+export function emptyDatabase(): Database {
+  return new Database({ hasDigest: true, hasExtendedTypes: false, emulate353TTLNodes: false });
+}
+
 function isLearnerPort(port: number): boolean {
   return port === QUORUM_PORT || port === OBSERVER_MASTER_PORT;
 }
@@ -73,11 +78,9 @@ interface LinkState {
 export class World implements Facts, NetworkTap {
   rule: QuorumRule;
   readonly history = new TxnHistory();
-  readonly expected = new Database({
-    hasDigest: true,
-    hasExtendedTypes: false,
-    emulate353TTLNodes: false,
-  });
+  expected = emptyDatabase();
+  /** The data of each restore, by the zxid that its leader gave it. */
+  readonly #restores = new Map<Zxid, Database>();
   readonly #options: WorldOptions;
   readonly #disks = new Map<number, DurableView>();
   readonly #links = new Map<number, LinkState>();
@@ -110,7 +113,11 @@ export class World implements Facts, NetworkTap {
     const txns = this.history.commit(zxid);
     if (typeof txns === "string") return txns;
     if (txns.length === 0) return undefined;
-    for (const { bytes } of txns) this.expected.replay(bytes);
+    for (const txn of txns) {
+      const restored = this.#restores.get(txn.zxid);
+      if (restored === undefined) this.expected.replay(txn.bytes);
+      else this.expected = restored;
+    }
     this.see({ kind: "committed", txns });
     for (const { bytes } of txns) this.rule = quorumRuleIn(bytes) ?? this.rule;
     return undefined;
@@ -151,6 +158,28 @@ export class World implements Facts, NetworkTap {
     if (disk === undefined) return;
     disk.refresh();
     this.see({ kind: "durable", server });
+  }
+
+  /** Called when files are damaged that a stopped server needs for its next start. */
+  damaged(server: number): void {
+    this.durable(server).freeze();
+    this.see({ kind: "damaged", server });
+  }
+
+  /** Called when an operator has undone that damage. */
+  putBack(server: number): void {
+    this.durable(server).thaw();
+    this.see({ kind: "putBack", server });
+  }
+
+  /** Called when a leader begins a restore. `database` becomes the expected data if that zxid is committed. */
+  restoreProposed(leader: number, zxid: Zxid, database: Database): void {
+    database.tree.lastProcessedZxid = zxid;
+    this.#restores.set(zxid, database);
+    // A leader that is a quorum by itself has not shown anybody where its epoch began.
+    const previous = counterOf(zxid) === 1 ? this.durable(leader).lastZxid : undefined;
+    const contradiction = this.history.addRestore(zxid, previous);
+    if (contradiction !== undefined) this.ring("log-agreement", contradiction);
   }
 
   /** Creates the logger for a server. */
@@ -207,7 +236,12 @@ export class World implements Facts, NetworkTap {
     };
     const under = { leader: [] as SeenPacket[], learner: [] as SeenPacket[] };
     const seen = (isFromLeader: boolean) => (packet: SeenPacket) => {
-      (isFromLeader ? under.learner : under.leader).push({ ...packet, data: null });
+      (isFromLeader ? under.learner : under.leader).push({
+        type: packet.type,
+        zxid: packet.zxid,
+        data: null,
+        endsAt: packet.endsAt,
+      });
       this.#tellPacket(link, isFromLeader, packet);
       this.#countSync(link, packet);
       this.see({ kind: "sent", link, isFromLeader, packet });

@@ -13,10 +13,12 @@ import { LeaderCompleteness } from "./leader-completeness.ts";
 import { LinkOrder } from "./link-order.ts";
 import { LogAgreement } from "./log-agreement.ts";
 import { Membership } from "./membership.ts";
+import { Metrics } from "./metrics.ts";
 import { NewLeaderAck } from "./newleader-ack.ts";
 import { OneLeader } from "./one-leader.ts";
 import { OwnWrites } from "./own-writes.ts";
 import { ProposalAck } from "./proposal-ack.ts";
+import { Repair } from "./repair.ts";
 import { SameTrees } from "./same-trees.ts";
 import { Service } from "./service.ts";
 import { SessionOrder } from "./session-order.ts";
@@ -37,6 +39,7 @@ export function allCheckers(): Checker[] {
     new OneLeader(),
     new Electable(),
     new EpochFiles(),
+    new Repair(),
     new AckEpoch(),
     new NewLeaderAck(),
     new ProposalAck(),
@@ -55,5 +58,6 @@ export function allCheckers(): Checker[] {
     new WatchOrder(),
     new SameTrees(),
     new AcknowledgedWrites(),
+    new Metrics(),
   ];
 }

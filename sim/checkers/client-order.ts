@@ -36,6 +36,7 @@ export class ClientOrder implements Checker {
         const shown = this.#shown.get(key);
         this.#shown.set(key, seen.mzxid);
         if (shown === undefined || seen.mzxid >= shown || !history.isCommitted(shown)) return undefined;
+        if (history.isRestoredSince(shown)) return undefined;
         return `${seen.client} reads ${seen.path} as of ${show(seen.mzxid)}, and has read it as of ${show(shown)}`;
       }
       default:

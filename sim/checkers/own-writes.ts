@@ -1,5 +1,5 @@
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Facts, Observation } from "../observation.ts";
 import { show } from "../txn-history.ts";
 
 /** S22: a session's writes are applied in the order in which they were sent, and the session reads its own writes. */
@@ -8,13 +8,14 @@ export class OwnWrites implements Checker {
   /** The zxid and sequence number of the last acknowledged write, by client and path. */
   readonly #last = new Map<string, { readonly zxid: Zxid; readonly sequence: number }>();
 
-  see(seen: Observation): string | undefined {
+  see(seen: Observation, { history }: Facts): string | undefined {
     if (seen.kind === "session") this.#forget(seen.client);
     if (seen.kind !== "acknowledged" && seen.kind !== "read") return undefined;
     const key = `${seen.client} ${seen.path}`;
     const last = this.#last.get(key);
     if (seen.kind === "read") {
-      if (last === undefined || seen.mzxid >= last.zxid) return undefined;
+      if (last === undefined || seen.mzxid >= last.zxid || history.isRestoredSince(last.zxid))
+        return undefined;
       return `${seen.client} reads ${seen.path} as of ${show(seen.mzxid)}, and has written it in ${show(last.zxid)}`;
     }
     const sequence = Number(seen.data?.split(":")[1] ?? 0);

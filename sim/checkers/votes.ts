@@ -6,11 +6,16 @@ const LOOKING = 0;
 /** S17: a server that votes for itself reports the last zxid and the epoch that are on its disk (ZOOKEEPER-2845). */
 export class Votes implements Checker {
   readonly name = "votes";
+  /** The servers that have been damaged since their start. An abstention may be repeated after the repair. */
+  readonly #abstaining = new Set<number>();
 
   see(seen: Observation, facts: Facts): string | undefined {
+    if (seen.kind === "ended") this.#abstaining.delete(seen.server);
+    if (seen.kind === "durable" && facts.durable(seen.server).isFenced) this.#abstaining.add(seen.server);
     if (seen.kind !== "voted") return undefined;
     const { state, leader, zxid, peerEpoch } = seen.notification;
     if (state !== LOOKING || leader !== seen.from) return undefined;
+    if (zxid === -1 && this.#abstaining.has(seen.from)) return undefined;
     const { lastZxid, current = 0 } = facts.durable(seen.from);
     const { history } = facts;
     if (zxid !== lastZxid && history.resolve(zxid) !== history.resolve(lastZxid)) {

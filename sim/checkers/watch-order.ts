@@ -1,5 +1,5 @@
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Facts, Observation } from "../observation.ts";
 import { show } from "../txn-history.ts";
 
 /** A client receives the watch event for a change before any read shows that change. */
@@ -8,7 +8,7 @@ export class WatchOrder implements Checker {
   /** The mzxid returned by the read that set each watch, by client and path. */
   readonly #watched = new Map<string, Zxid>();
 
-  see(seen: Observation): string | undefined {
+  see(seen: Observation, { history }: Facts): string | undefined {
     switch (seen.kind) {
       case "session":
         for (const key of this.#watched.keys())
@@ -17,7 +17,8 @@ export class WatchOrder implements Checker {
       case "watched": {
         const key = keyOf(seen);
         const before = this.#watched.get(key);
-        if (before !== undefined && seen.mzxid > before) return early(seen);
+        if (before !== undefined && seen.mzxid > before && !history.isRestoredSince(before))
+          return early(seen);
         this.#watched.set(key, seen.mzxid);
         return undefined;
       }
@@ -26,7 +27,9 @@ export class WatchOrder implements Checker {
         return undefined;
       case "read": {
         const before = this.#watched.get(keyOf(seen));
-        return before !== undefined && seen.mzxid > before ? early(seen) : undefined;
+        return before !== undefined && seen.mzxid > before && !history.isRestoredSince(before)
+          ? early(seen)
+          : undefined;
       }
       default:
         return undefined;

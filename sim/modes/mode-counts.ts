@@ -22,19 +22,26 @@ export class ModeCounts implements Checker {
   see(seen: Observation): undefined {
     if (seen.kind === "ended") this.#led.delete(seen.server);
     else if (seen.kind === "voted" && seen.notification.state === LOOKING) this.#led.delete(seen.from);
+    else if (seen.kind === "said") this.#said(seen.message);
     else if (seen.kind === "greeted") this.#greeted(seen.greeting);
     else if (seen.kind === "state" && seen.state === "connectedReadOnly")
-      this.#count("clients gone read-only");
+      this.count("clients gone read-only");
     else if (seen.kind === "sent" && seen.isFromLeader && !seen.link.isRelayed) {
       if (seen.packet.type === PacketType.NEWLEADER)
         this.#newLeader(seen.link.leader, epochOf(seen.packet.zxid));
     }
   }
 
+  #said(message: string): void {
+    if (message.startsWith("mended the log")) this.count("holes mended");
+    else if (message.includes("has taken the leader's data")) this.count("repairs by a leader's snapshot");
+    else if (message.startsWith("leading without server")) this.count("leaders without their partner");
+  }
+
   #greeted({ session, isReadOnly, asked }: Greeting): void {
-    if (session === undefined) this.#count("sessions refused");
-    else if (isReadOnly) this.#count("connections read-only");
-    else if (asked.session !== undefined) this.#count("sessions continued");
+    if (session === undefined) this.count("sessions refused");
+    else if (isReadOnly) this.count("connections read-only");
+    else if (asked.session !== undefined) this.count("sessions continued");
   }
 
   #newLeader(leader: number, epoch: number): void {
@@ -44,10 +51,11 @@ export class ModeCounts implements Checker {
     this.#epochs.add(epoch);
     if (before === undefined) return;
     this.#changed.add(epoch);
-    this.#count("epochs changed without an election");
+    this.count("epochs changed without an election");
   }
 
-  #count(what: string): void {
+  /** Counts one event. */
+  count(what: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
   }
 }

@@ -1,7 +1,19 @@
 import { createPrng } from "../../src/base/prng.ts";
+import { ORACLE_FILE } from "../features/oracle-operator.ts";
+import { SASL_FLAG, SASL_SETTINGS } from "../features/sasl.ts";
 
 /** The modes, each of which selects a set of optional features. */
-export const MODE_NAMES = ["plain", "read-only", "local-sessions", "epoch-ends", "mixed"] as const;
+export const MODE_NAMES = [
+  "plain",
+  "read-only",
+  "local-sessions",
+  "epoch-ends",
+  "mixed",
+  "damage",
+  "sasl",
+  "restore",
+  "oracle",
+] as const;
 export type ModeName = (typeof MODE_NAMES)[number];
 
 /**
@@ -23,7 +35,11 @@ export interface Mode {
 
 /** How many seeds in twenty choose each mode. */
 const SHARES: readonly (readonly [ModeName, number])[] = [
-  ["plain", 12],
+  ["plain", 7],
+  ["damage", 2],
+  ["sasl", 1],
+  ["restore", 1],
+  ["oracle", 1],
   ["read-only", 3],
   ["local-sessions", 2],
   ["epoch-ends", 2],
@@ -50,12 +66,15 @@ export function modeOf(seed: number, name?: ModeName): Mode {
 }
 
 /** Returns the mode's lines for zoo.cfg. */
-export function modeSettings({ sessions }: Mode): readonly string[] {
+export function modeSettings({ name, sessions }: Mode): readonly string[] {
+  if (name === "sasl") return SASL_SETTINGS;
+  if (name === "oracle") return [`oraclePath=${ORACLE_FILE}`];
   if (sessions === "global") return [];
   return ["localSessionsEnabled=true", `localSessionsUpgradingEnabled=${sessions === "upgrading"}`];
 }
 
 /** Returns the mode's `-D` flags for the server process. */
-export function modeFlags({ hasReadOnly }: Mode): readonly string[] {
+export function modeFlags({ name, hasReadOnly }: Mode): readonly string[] {
+  if (name === "sasl") return [SASL_FLAG];
   return hasReadOnly ? ["-Dreadonlymode.enabled=true"] : [];
 }

@@ -1,0 +1,136 @@
+import { Oracle } from "../../src/core/zab/oracle.ts";
+import { PacketType } from "../../src/core/zab/packets.ts";
+import type { DurablePacket } from "../../src/core/zab/peer-face.ts";
+import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
+import { LogTailGatherer } from "../../src/storage/log/log-tail.ts";
+import { DamagedFiles } from "../../src/storage/repair/damaged-files.ts";
+import type { PeerMutation } from "../peer-hooks.ts";
+import type { KnownBug } from "./known-bug.ts";
+import { typeOf, withInt, withLong, zxidOf } from "./packet-bytes.ts";
+
+/** The offset of the zxid in a notification, and of the epoch in ACKEPOCH. */
+const [VOTE_ZXID_AT, ACKED_EPOCH_AT] = [12, 16];
+
+/** Returns a patch that replaces one method for a run. */
+function replacing<T, K extends keyof T>(prototype: T, name: K, make: (original: T[K]) => T[K]) {
+  return () => {
+    const original = prototype[name];
+    prototype[name] = make(original);
+    return () => {
+      prototype[name] = original;
+    };
+  };
+}
+
+const votesWithNothing = (): PeerMutation => ({
+  ready: (ready) => ({
+    ...ready,
+    notify: ready.notify.map(({ to, payload }) => {
+      const abstains = Buffer.from(payload).readBigInt64BE(VOTE_ZXID_AT) === -1n;
+      return { to, payload: abstains ? withLong(payload, VOTE_ZXID_AT, 0) : payload };
+    }),
+  }),
+});
+
+const countsWithNothing = (): PeerMutation => ({
+  ready: (ready, { currentEpoch }) => ({
+    ...ready,
+    sendAfterPersist: ready.sendAfterPersist.map(({ link, bytes }) => {
+      const isEmpty = typeOf(bytes) === PacketType.ACKEPOCH && zxidOf(bytes) === 0 && currentEpoch > 0;
+      return {
+        link,
+        bytes: isEmpty ? (withInt(bytes, ACKED_EPOCH_AT, currentEpoch) as DurablePacket) : bytes,
+      };
+    }),
+  }),
+});
+
+const OF_REPAIR = { source: "S27", mode: "damage", rings: ["repair"] } as const;
+
+/** Bugs in the repair of damaged data, SASL, restores and the oracle. */
+export const BUGS_OF_FEATURES: readonly KnownBug[] = [
+  {
+    ...OF_REPAIR,
+    name: "damaged-log-is-cut",
+    source: "F58, S27",
+    seed: 1,
+    patch: replacing(
+      LogTailGatherer.prototype,
+      "judge",
+      (judge) =>
+        function (this: LogTailGatherer) {
+          const end = judge.call(this);
+          return end.kind === "corrupt" ? { ...end, kind: "torn" } : end;
+        },
+    ),
+  },
+  { ...OF_REPAIR, name: "damaged-server-votes", seed: 1, mutate: votesWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 1, mutate: countsWithNothing },
+  {
+    ...OF_REPAIR,
+    name: "mending-drops-the-rest",
+    seed: 1,
+    patch: replacing(
+      DamagedFiles.prototype,
+      "mend",
+      (mend) =>
+        function (this: DamagedFiles, hole, bytes) {
+          return mend.call(this, hole, Buffer.concat([bytes], hole.remains.length));
+        },
+    ),
+  },
+  {
+    ...OF_REPAIR,
+    name: "damaged-files-deleted",
+    seed: 1,
+    patch: replacing(DamagedFiles.prototype, "moveReplacedAside", () => async () => {}),
+  },
+  {
+    ...OF_REPAIR,
+    name: "damage-not-fenced",
+    rings: ["repair", "votes"],
+    seed: 1,
+    patch: replacing(EpochFiles.prototype, "fence", () => async () => {}),
+  },
+  {
+    name: "peers-need-no-login",
+    source: "quorum-protocol 1.8",
+    mode: "sasl",
+    rings: ["logins"],
+    seed: 1,
+    ignoredSettings: /^quorum\.auth\./,
+  },
+  {
+    name: "oracle-allows-both",
+    source: "quorum-protocol 2.9",
+    mode: "oracle",
+    rings: ["commit-quorum", "service", "committed-order"],
+    seed: 1,
+    patch: replacing(
+      Oracle.prototype,
+      "answered",
+      (answered) =>
+        function (this: Oracle) {
+          answered.call(this, true);
+        },
+    ),
+  },
+  {
+    name: "restore-keeps-old-data",
+    source: "S20",
+    mode: "restore",
+    rings: ["digest", "same-trees"],
+    seed: 1,
+    mutate: () => ({
+      step: (input, { database }) => {
+        if (input.kind === "restoreOffered") {
+          const newer = [...database.committed].find(
+            ({ zxid }) => zxid === input.database.lastProcessedZxid + 1,
+          );
+          if (newer !== undefined) input.database.replay(newer.bytes);
+        }
+        return [input];
+      },
+    }),
+  },
+];

@@ -1,0 +1,117 @@
+import { nextZxid } from "../../src/protocol/zxid.ts";
+import { logNames, snapshotNames } from "../../src/storage/directory/file-names.ts";
+import { filesFrom } from "../../src/storage/log/log-reader.ts";
+import { DATA_DIRECTORY } from "../durable-view.ts";
+import { type Feature, pick, type Stage } from "../features/feature.ts";
+import type { VirtualMember } from "../virtual-member.ts";
+import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
+
+const SECTOR_BYTES = 512;
+/** How long the servers have after the last fault, before an operator helps those that no leader can repair. */
+const PATIENCE_MS = 8_000;
+
+/** Damages the logs and snapshots of any number of servers, each while its power is off. */
+export class DiskDamage implements Feature {
+  readonly weight = 8;
+  readonly #stage: Stage;
+  /** For each server, the earlier contents of its damaged files by path. They serve as the operator's backup. */
+  readonly #originals = new Map<number, Map<string, Uint8Array>>();
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+  }
+
+  strike(): void {
+    const { members, rng, world, say, count, restartLater } = this.#stage;
+    const member = pick(members, rng)!;
+    if (!member.isOn) return;
+    member.powerFailed("torn");
+    restartLater(member);
+    const { current = 0, isDamaged, isInstalling } = world.durable(member.sid);
+    const what = current === 0 || isDamaged || isInstalling ? undefined : this.#damage(member);
+    say("FAULT", `power failure of ${member.host}${what === undefined ? "" : `, and ${what}`}`);
+    if (what !== undefined) count(what);
+    if (rng.below(3) === 0) member.powerFailsAt(rng.below(30), "reordered");
+  }
+
+  async finish(): Promise<void> {
+    const { members, world, advanceUntil } = this.#stage;
+    const damaged = () => members.filter(({ sid }) => world.durable(sid).isDamaged);
+    await advanceUntil(PATIENCE_MS, () => damaged().every(({ isWanted }) => !isWanted));
+    if (!this.#isQuorumLeft()) for (const member of damaged()) this.#putBack(member);
+  }
+
+  /** Whether the undamaged servers can surely elect a leader. During a reconfig, they may need more than this rule. */
+  #isQuorumLeft(without?: number): boolean {
+    const { world, shape } = this.#stage;
+    const sound = world.rule.voters.filter((sid) => sid !== without && !world.durable(sid).isDamaged);
+    return shape.operator === "none" && world.rule.isQuorum(sound);
+  }
+
+  /** Returns what was done, or undefined if the server has no such file. */
+  #damage(member: VirtualMember): string | undefined {
+    const { rng, world } = this.#stage;
+    const names = member.disk.paths().map((path) => path.replace(DATA_DIRECTORY, ""));
+    const snapshots = snapshotNames(names);
+    // Older log files are not read at a start, so damage in them would have no effect.
+    const log = pick(filesFrom(logNames(names), nextZxid(snapshots[0]!.zxid)), rng);
+    const kind = rng.below(8);
+    if (kind > 1) return log && this.#damageLog(member, DATA_DIRECTORY + log.name, kind);
+    const hit = kind === 0 ? snapshots : snapshots.slice(0, 1);
+    for (const { name } of hit) {
+      const bytes = Buffer.from(member.disk.get(DATA_DIRECTORY + name)!);
+      bytes.set(rng.bytes(8), 16 + rng.below(bytes.length >> 1));
+      this.#replace(member, DATA_DIRECTORY + name, bytes);
+    }
+    if (hit.length < snapshots.length) return "damage to the newest snapshot";
+    world.damaged(member.sid);
+    return "damage to all snapshots";
+  }
+
+  #damageLog(member: VirtualMember, path: string, kind: number): string | undefined {
+    const { rng, world } = this.#stage;
+    const bytes = Buffer.from(member.disk.get(path)!);
+    const records = recordsOf(bytes);
+    if (records.length === 0) return undefined;
+    const sectors = Math.floor((records.at(-1)!.byteOffset - bytes.byteOffset) / SECTOR_BYTES);
+    let what = "damage to records";
+    if (kind === 2) {
+      what = "damage to the header of a log";
+      flipBit(bytes.subarray(0, 4), rng);
+    } else if (kind <= 4 && sectors > 0 && this.#isQuorumLeft(member.sid)) {
+      // Without a quorum of other servers, zeros pass for a torn write in the end (decision 44).
+      what = "a zeroed sector";
+      const from = rng.below(sectors) * SECTOR_BYTES;
+      bytes.fill(0, from, from + SECTOR_BYTES);
+    } else {
+      const hit = new Set([pick(records, rng)!, kind === 5 ? records.at(-1)! : pick(records, rng)!]);
+      for (const record of hit) damageRecord(record, rng);
+    }
+    world.damaged(member.sid);
+    this.#replace(member, path, bytes);
+    return what;
+  }
+
+  #replace({ sid, disk }: VirtualMember, path: string, bytes: Uint8Array): void {
+    const originals = this.#originals.get(sid) ?? new Map<string, Uint8Array>();
+    // A log that was damaged earlier has been repaired and may have changed. A snapshot may still be damaged.
+    for (const earlier of originals.keys()) if (earlier.includes("/log.")) originals.delete(earlier);
+    if (!originals.has(path)) originals.set(path, disk.get(path)!);
+    this.#originals.set(sid, originals);
+    disk.put(path, bytes);
+  }
+
+  #putBack(member: VirtualMember): void {
+    const { world, say, count } = this.#stage;
+    say("OPERATOR", `the damaged files of ${member.host} are put back from a backup`);
+    if (member.isWanted) count("repairs by an operator");
+    member.powerFailed("lost");
+    const disk = world.durable(member.sid);
+    for (const [path, bytes] of this.#originals.get(member.sid) ?? []) {
+      const isStale = path.includes("/log.") && !disk.isFrozen;
+      if (!isStale && member.disk.get(path) !== undefined) member.disk.put(path, bytes);
+    }
+    world.putBack(member.sid);
+    if (member.isWanted) member.start();
+  }
+}

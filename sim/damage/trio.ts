@@ -1,0 +1,93 @@
+import { createPrng } from "../../src/base/prng.ts";
+import { loadDataRepair } from "../../src/server/ensemble/optional-parts.ts";
+import { allCheckers } from "../checkers/all-checkers.ts";
+import type { PlantedBug } from "../ensemble-run.ts";
+import { WorkloadClient } from "../ensemble-workload.ts";
+import { hookPeers } from "../peer-hooks.ts";
+import { membershipTextOf, shapeOf } from "../shapes/shape.ts";
+import { zooCfgOf } from "../shapes/zoo-cfg.ts";
+import { Trace, type Write } from "../trace.ts";
+import { VirtualClock } from "../virtual-clock.ts";
+import { VirtualMember } from "../virtual-member.ts";
+import { VirtualNetwork } from "../virtual-network.ts";
+import { World } from "../world.ts";
+
+const STEP_MS = 50;
+const RESTART_MS = 100;
+
+export interface TrioOptions {
+  readonly seed: number;
+  readonly bug?: PlantedBug | undefined;
+  /** Where a readable trace goes. */
+  readonly write?: Write | undefined;
+}
+
+/** Three voters under all checkers, without a nemesis: a script decides what happens to them. */
+export class Trio {
+  readonly clock = new VirtualClock();
+  readonly world: World;
+  readonly network: VirtualNetwork;
+  /** They are stopped at first. One that fails or loses power at a write is restarted. */
+  readonly members: readonly VirtualMember[];
+  #clients = 0;
+
+  /** Runs a script on a new trio. */
+  static async run<T>(options: TrioOptions, script: (trio: Trio) => Promise<T>): Promise<T> {
+    await loadDataRepair();
+    const trio = new Trio(options);
+    const unpatch = options.bug?.patch?.();
+    const unhook = hookPeers({
+      created(peer) {
+        trio.members[peer.sid - 1]!.peer = peer;
+        return options.bug?.mutate?.(peer.sid);
+      },
+    });
+    try {
+      return await script(trio);
+    } finally {
+      for (const member of trio.members) member.kill();
+      unhook();
+      unpatch?.();
+    }
+  }
+
+  private constructor({ seed, write }: TrioOptions) {
+    const { clock } = this;
+    const nowMs = (): number => clock.now().elapsedMs;
+    const shape = { ...shapeOf(seed, 3, "plain"), observers: [], operator: "none", snapCount: 1000 } as const;
+    const membership = membershipTextOf(shape);
+    this.world = new World({ membership, checkers: allCheckers(), trace: new Trace(nowMs, write), nowMs });
+    this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world });
+    const ended = (member: VirtualMember): void => void clock.after(RESTART_MS, () => member.start());
+    const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeStranger: false };
+    this.members = shape.voters.map(
+      (sid) => new VirtualMember({ sid, config: zooCfgOf(sid, membership, shape), ...machine }),
+    );
+  }
+
+  /** Creates a client of these servers. */
+  client(servers: readonly number[] = [1, 2, 3]): WorkloadClient {
+    const { clock, network, world } = this;
+    const seed = ++this.#clients;
+    const pace = { sessionTimeoutMs: 4000, thinkMs: 1 };
+    return new WorkloadClient({ name: `c${seed}`, servers, seed, ...pace, clock, network, world });
+  }
+
+  /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */
+  async advanceUntil(ms: number, isDone: () => boolean): Promise<boolean> {
+    for (let left = ms; left > 0 && this.world.alarm === undefined && !isDone(); left -= STEP_MS) {
+      await this.clock.advance(STEP_MS);
+    }
+    return this.world.alarm === undefined && isDone();
+  }
+
+  /** Waits until these servers serve all committed txns, and has their trees checked. */
+  async settle(ms: number, members = this.members): Promise<boolean> {
+    const { world } = this;
+    const isUpToDate = ({ database }: VirtualMember): boolean =>
+      database?.lastProcessedZxid === world.history.tip;
+    if (!(await this.advanceUntil(ms, () => members.every(isUpToDate)))) return false;
+    for (const { sid, database } of members) world.see({ kind: "settled", server: sid, database: database! });
+    return world.alarm === undefined;
+  }
+}

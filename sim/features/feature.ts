@@ -1,0 +1,42 @@
+import type { Rng } from "../../src/base/ports.ts";
+import type { WorkloadClient } from "../ensemble-workload.ts";
+import type { PeerMutation } from "../peer-hooks.ts";
+import type { Shape } from "../shapes/shape.ts";
+import type { VirtualClock } from "../virtual-clock.ts";
+import type { VirtualMember } from "../virtual-member.ts";
+import type { World } from "../world.ts";
+
+/** The parts of a run on which a feature acts. */
+export interface Stage {
+  readonly rng: Rng;
+  readonly clock: VirtualClock;
+  readonly world: World;
+  readonly shape: Shape;
+  readonly members: readonly VirtualMember[];
+  /** A client that is idle unless the shape has an operator. */
+  readonly operator: WorkloadClient;
+  /** Adds a line to the trace. */
+  say(who: "FAULT" | "OPERATOR", text: string): void;
+  /** Counts an event for the summary. */
+  count(what: string): void;
+  restartLater(member: VirtualMember): void;
+  /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */
+  advanceUntil(ms: number, isDone: () => boolean): Promise<boolean>;
+}
+
+/** A fault or an operator's action that only some modes have. The nemesis mixes it with its own faults. */
+export interface Feature {
+  /** Its frequency, relative to the weights in nemesis.ts. */
+  readonly weight: number;
+  /** Acts once, if that is possible now. */
+  strike(): void;
+  /** Undoes what the servers cannot undo themselves. It runs after the last fault. */
+  finish(): Promise<void>;
+  /** Returns a hook for the state machine of a server that has just started. */
+  mutate?(sid: number): PeerMutation;
+}
+
+/** Returns a random element, or undefined if there is none. */
+export function pick<T>(from: readonly T[], rng: Rng): T | undefined {
+  return from.length === 0 ? undefined : from[rng.below(from.length)];
+}

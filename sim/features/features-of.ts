@@ -1,0 +1,22 @@
+import { DiskDamage } from "../damage/disk-damage.ts";
+import type { ModeName } from "../modes/mode.ts";
+import type { Feature, Stage } from "./feature.ts";
+import { OracleOperator } from "./oracle-operator.ts";
+import { Restores } from "./restores.ts";
+import { WrongPasswords } from "./sasl.ts";
+
+/** Creates the features of a mode. */
+export function featuresOf(mode: ModeName, stage: Stage): Feature[] {
+  switch (mode) {
+    case "damage":
+      return [new DiskDamage(stage)];
+    case "sasl":
+      return [new WrongPasswords(stage), new DiskDamage(stage)];
+    case "restore":
+      return [new Restores(stage)];
+    case "oracle":
+      return [new OracleOperator(stage)];
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,65 @@
+import type { QuorumRule } from "../quorum-rule.ts";
+import type { VirtualMember } from "../virtual-member.ts";
+import { type Feature, pick, type Stage } from "./feature.ts";
+
+/** The value of `oraclePath`. */
+export const ORACLE_FILE = "/conf/oracle";
+
+/**
+ * The oracle of two servers. It knows nothing about failures and allows any server at any time, but it keeps the rule
+ * of docs/two-servers.md: it changes sides only after a write has succeeded while neither server was allowed.
+ */
+export class OracleOperator implements Feature {
+  readonly weight = 14;
+  readonly #stage: Stage;
+  readonly #ruleOfBoth: QuorumRule;
+  /** The server that was allowed last, as long as the other one may lack writes. */
+  #favoured: VirtualMember | undefined;
+  #isAllowed = false;
+  #grants = 0;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.#ruleOfBoth = stage.world.rule;
+    for (const member of stage.members) member.disk.put(ORACLE_FILE, Buffer.from("0"));
+  }
+
+  strike(): void {
+    if (this.#isAllowed) void this.#withdraw();
+    else this.#allow();
+  }
+
+  async finish(): Promise<void> {
+    if (this.#isAllowed) void this.#withdraw();
+  }
+
+  #allow(): void {
+    const { members, shape, rng, world, count } = this.#stage;
+    const voters = members.filter(({ sid }) => shape.voters.includes(sid));
+    const { sid } = (this.#favoured ??= pick(voters, rng)!);
+    world.rule = { ...this.#ruleOfBoth, isQuorum: (servers) => [...servers].includes(sid) };
+    this.#grants++;
+    count("grants of the oracle");
+    this.#write(true);
+  }
+
+  async #withdraw(): Promise<void> {
+    const { operator, world } = this.#stage;
+    const grants = this.#grants;
+    this.#write(false);
+    const isWritten = await operator.setShared().then(
+      () => true,
+      () => false,
+    );
+    if (!isWritten || grants !== this.#grants) return;
+    this.#favoured = undefined;
+    world.rule = this.#ruleOfBoth;
+  }
+
+  #write(isAllowed: boolean): void {
+    const { host, disk } = this.#favoured!;
+    this.#isAllowed = isAllowed;
+    this.#stage.say("OPERATOR", `the oracle ${isAllowed ? "allows" : "no longer allows"} ${host}`);
+    disk.put(ORACLE_FILE, Buffer.from(isAllowed ? "1" : "0"));
+  }
+}

@@ -1,0 +1,164 @@
+import { describe, expect, it } from "vitest";
+import { recordsOf } from "../../sim/damage/record-damage.ts";
+import { Trio } from "../../sim/damage/trio.ts";
+import { DATA_DIRECTORY } from "../../sim/durable-view.ts";
+import type { VirtualMember } from "../../sim/virtual-member.ts";
+
+const LOG = `${DATA_DIRECTORY}log.100000001`;
+const SNAPSHOT = `${DATA_DIRECTORY}snapshot.0`;
+const WAIT_MS = 10_000;
+
+type Harm = (bytes: Buffer) => void;
+const flipIn =
+  (record: number): Harm =>
+  (log) => {
+    recordsOf(log).at(record)![50]! ^= 1;
+  };
+const zeroSector: Harm = (log) => void log.fill(0, 512, 1024);
+const scramble: Harm = (snapshot) => void snapshot.fill(0x55, 40, 60);
+
+/** Runs a script on three serving members, and returns the trace. No checker may fail. */
+async function scenario(script: (trio: Trio, ...members: VirtualMember[]) => Promise<void>): Promise<string> {
+  const lines: string[] = [];
+  await Trio.run({ seed: 1, write: (line) => lines.push(line) }, async (trio) => {
+    for (const member of trio.members) member.start();
+    await trio.settle(WAIT_MS);
+    await script(trio, ...trio.members).finally(() => expect(trio.world.alarm).toBeUndefined());
+  });
+  return lines.join("\n");
+}
+
+async function write(trio: Trio, sizes = [400, 400, 400, 400]): Promise<void> {
+  const { client } = trio.client();
+  for (const size of sizes) {
+    await trio.clock.runUntil(client.create("/n", { data: "x".repeat(size), mode: "persistent-sequential" }));
+  }
+  await trio.clock.advance(200);
+}
+
+/** Stops a member and damages one of its files. Returns the damaged bytes. */
+function damage({ world }: Trio, member: VirtualMember, path: string, harm: Harm): Buffer {
+  member.kill();
+  const bytes = Buffer.from(member.disk.get(path)!);
+  harm(bytes);
+  world.damaged(member.sid);
+  member.disk.put(path, bytes);
+  return bytes;
+}
+
+function keeps({ disk }: VirtualMember, bytes: Buffer): boolean {
+  return disk.paths().some((path) => /\/damaged\.(?!.*tmp$)/.test(path) && bytes.equals(disk.get(path)!));
+}
+
+describe("a damaged member", { timeout: 120_000 }, () => {
+  it.each([
+    ["a record in the middle", flipIn(1)],
+    ["the last record", flipIn(-1)],
+    ["a zeroed sector", zeroSector],
+  ])("forms no quorum with a server that never had the txn: %s", async (_, harm) => {
+    await scenario(async (trio, lagging, damaged, holder) => {
+      lagging.kill();
+      await write(trio);
+      holder.kill();
+      const original = Buffer.from(damaged.disk.get(LOG)!);
+      const bytes = damage(trio, damaged, LOG, harm);
+      for (const member of [lagging, damaged]) member.start();
+      expect(await trio.advanceUntil(WAIT_MS, () => lagging.database !== undefined)).toBe(false);
+      holder.start();
+      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(original.equals(damaged.disk.get(LOG)!)).toBe(true);
+      expect(keeps(damaged, bytes)).toBe(true);
+    });
+  });
+
+  it.each([
+    ["mends its log", LOG, flipIn(2), "mended the log"],
+    ["takes a snapshot", SNAPSHOT, scramble, "has taken the leader's data"],
+  ])("loses power at each write while it %s", async (_, path, harm, said) => {
+    let cuts = 0;
+    let trace = "";
+    for (let wasCut = true; wasCut; cuts++) {
+      trace = await scenario(async (trio, member) => {
+        await write(trio, [20, 20, 20]);
+        const bytes = damage(trio, member, path, harm);
+        member.powerFailsAt(cuts, cuts % 2 === 0 ? "reordered" : "kept");
+        member.start();
+        expect(await trio.settle(WAIT_MS)).toBe(true);
+        expect(keeps(member, bytes)).toBe(true);
+        wasCut = member.lives > 2;
+      });
+    }
+    expect(cuts).toBeGreaterThan(20);
+    expect(trace).toContain(said);
+  });
+
+  it("fetches a record that is larger than a notification", async () => {
+    await scenario(async (trio, damaged, holder, absent) => {
+      await write(trio, [600_000, 10]);
+      absent.kill();
+      damage(trio, damaged, LOG, flipIn(1));
+      damaged.start();
+      expect(await trio.settle(WAIT_MS, [damaged, holder])).toBe(true);
+    });
+  });
+
+  it("does not lead the servers that still follow its previous process", async () => {
+    const trace = await scenario(async (trio) => {
+      await write(trio);
+      const leader = trio.members.find(({ peer }) => peer?.state === "leading")!;
+      leader.powerFailed("kept");
+      damage(trio, leader, SNAPSHOT, scramble);
+      leader.start();
+      expect(await trio.settle(WAIT_MS)).toBe(true);
+    });
+    expect(trace).toContain("has taken the leader's data");
+  });
+
+  it("drops a write that a power failure has torn on every server", async () => {
+    const trace = await scenario(async (trio, ...members) => {
+      await write(trio, [10]);
+      for (const member of members) member.kill();
+      for (const member of members) {
+        // The first sector of a later write is missing, and a record behind it has reached the disk.
+        const log = Buffer.from(member.disk.get(LOG)!);
+        log.set(Buffer.from(recordsOf(log)[1]!), 512);
+        member.disk.put(LOG, log);
+        member.start();
+      }
+      expect(await trio.settle(WAIT_MS)).toBe(true);
+    });
+    expect(trace).toContain("the log is cut there");
+  });
+
+  it("says what it waits for, and accepts the file from a backup", async () => {
+    const trace = await scenario(async (trio, member, ...others) => {
+      await write(trio);
+      for (const other of others) other.kill();
+      const original = member.disk.get(LOG)!;
+      damage(trio, member, LOG, flipIn(1));
+      member.start();
+      await trio.clock.advance(62_000);
+      expect(trio.world.durable(member.sid).isFenced).toBe(true);
+      member.kill();
+      member.disk.put(LOG, original);
+      trio.world.putBack(member.sid);
+      member.start();
+      await trio.clock.advance(100);
+      expect(trio.world.durable(member.sid).isFenced).toBe(false);
+    });
+    expect(trace).toMatch(
+      /still damaged: .*log\.100000001 is damaged at offset 77.*reconnect server 2 and 3/,
+    );
+  });
+
+  it("refuses to start if it has lost its epochs too", async () => {
+    const alarm = await Trio.run({ seed: 1 }, async (trio) => {
+      const member = trio.members[0]!;
+      member.disk.put(`${DATA_DIRECTORY}snapshot.5`, Buffer.from("no snapshot"));
+      member.start();
+      await trio.clock.advance(50);
+      return trio.world.alarm;
+    });
+    expect(alarm?.message).toMatch(/does not start from its own data: .*snapshot\.5/);
+  });
+});
