@@ -40,6 +40,8 @@ export interface ExchangeHandlers {
 
 /** Decodes both directions of one client connection and pairs each reply with its request. */
 export class ClientExchange {
+  /** The xids of the SASL requests. Their replies carry zxid 0, as in Apache. */
+  readonly saslXids = new Set<number>();
   readonly #handlers: ExchangeHandlers;
   readonly #requests = new FrameReader(FRAME_MAX);
   readonly #replies = new FrameReader(FRAME_MAX);
@@ -69,7 +71,11 @@ export class ClientExchange {
         const { record } = decodeConnectRequest(frame);
         const session = record.sessionId.isZero() ? undefined : record.sessionId.key;
         this.#asked = { session, allowsReadOnly: record.readOnly };
-      } else this.#ops.set(frame.readInt32BE(0), frame.readInt32BE(4));
+      } else {
+        const [xid, op] = [frame.readInt32BE(0), frame.readInt32BE(4)];
+        this.#ops.set(xid, op);
+        if (op === OpCode.sasl) this.saslXids.add(xid);
+      }
     }
   }
 

@@ -8,11 +8,11 @@ const XID_MAX_SPECIAL = -1;
 
 /** Decodes what a client receives on one connection, to report its session and the zxid of each reply. */
 export class ClientStream {
-  readonly #answered: (session: string, zxid: Zxid) => void;
+  readonly #answered: (session: string, zxid: Zxid, xid: number) => void;
   readonly #frames = new FrameReader(0x7fffffff);
   #session: string | undefined;
 
-  constructor(answered: (session: string, zxid: Zxid) => void) {
+  constructor(answered: (session: string, zxid: Zxid, xid: number) => void) {
     this.#answered = answered;
   }
 
@@ -21,7 +21,11 @@ export class ClientStream {
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
       if (this.#session === undefined) this.#session = decodeConnectResponse(frame).record.sessionId.key;
       else if (frame.readInt32BE(0) > XID_MAX_SPECIAL) {
-        this.#answered(this.#session, zxidFromHalves(frame.readInt32BE(4), frame.readInt32BE(8)));
+        this.#answered(
+          this.#session,
+          zxidFromHalves(frame.readInt32BE(4), frame.readInt32BE(8)),
+          frame.readInt32BE(0),
+        );
       }
     }
   }

@@ -319,9 +319,10 @@ export class World implements Facts, NetworkTap {
   #client(info: ConnectionInfo): ClientStream {
     let stream = this.#clients.get(info.id);
     if (stream === undefined) {
-      stream = new ClientStream((session, zxid) =>
-        this.see({ kind: "answered", client: info.from, session, zxid }),
-      );
+      const { saslXids } = this.#exchanges.get(info.id)!;
+      stream = new ClientStream((session, zxid, xid) => {
+        if (!saslXids.has(xid)) this.see({ kind: "answered", client: info.from, session, zxid });
+      });
       this.#clients.set(info.id, stream);
     }
     return stream;
