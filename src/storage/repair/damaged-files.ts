@@ -7,7 +7,7 @@ import type { DataFiles, LogHole } from "./log-hole.ts";
 
 /** Changes the files of a damaged server, and keeps the old ones under names that no server reads or purges. */
 export class DamagedFiles {
-  /** What the names of the kept files start with, such as `damaged.20260102T030405Z.`. */
+  /** What the names of the kept files start with, such as `damaged.20260102T030405678Z.`. */
   readonly prefix: string;
   readonly #disk: Disk;
   readonly #directory: DataDirectory;
@@ -16,7 +16,7 @@ export class DamagedFiles {
   constructor({ disk, directory }: DataFiles, wallMs: number) {
     this.#disk = disk;
     this.#directory = directory;
-    this.prefix = `damaged.${new Date(wallMs).toISOString().replace(/[-:]|\.\d+/g, "")}.`;
+    this.prefix = `damaged.${new Date(wallMs).toISOString().replace(/[-:.]/g, "")}.`;
   }
 
   /** Keeps a copy of a log file. A file with several holes is copied once, as it was found. */
