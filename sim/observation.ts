@@ -122,6 +122,8 @@ export interface Facts {
 export interface Checker {
   /** The checker's name, which matches its file name. */
   readonly name: string;
+  /** The kinds of observation that it looks at; all by default. Skipping the others makes runs faster. */
+  readonly kinds?: readonly Observation["kind"][];
   /** Returns a description of the violation, or undefined if the property holds. */
   see(seen: Observation, facts: Facts): string | undefined;
 }

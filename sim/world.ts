@@ -82,6 +82,7 @@ export class World implements Facts, NetworkTap {
   /** The data of each restore, by the zxid that its leader gave it. */
   readonly #restores = new Map<Zxid, Database>();
   readonly #options: WorldOptions;
+  readonly #checkersByKind = new Map<string, readonly Checker[]>();
   readonly #disks = new Map<number, DurableView>();
   readonly #links = new Map<number, LinkState>();
   readonly #elections = new Map<string, ElectionStream>();
@@ -127,11 +128,20 @@ export class World implements Facts, NetworkTap {
    * Passes an observation to every checker. Only the first violation is kept, because later ones may result from it.
    */
   see(seen: Observation): void {
-    for (const checker of this.#options.checkers) {
+    for (const checker of this.#checkersOf(seen.kind)) {
       if (this.#alarm !== undefined) return;
       const message = checker.see(seen, this);
       if (message !== undefined) this.ring(checker.name, message);
     }
+  }
+
+  #checkersOf(kind: Observation["kind"]): readonly Checker[] {
+    let checkers = this.#checkersByKind.get(kind);
+    if (checkers === undefined) {
+      checkers = this.#options.checkers.filter(({ kinds }) => kinds?.includes(kind) ?? true);
+      this.#checkersByKind.set(kind, checkers);
+    }
+    return checkers;
   }
 
   ring(checker: string, message: string): void {
@@ -147,7 +157,9 @@ export class World implements Facts, NetworkTap {
     else {
       this.#disks.set(
         server,
-        new DurableView(disk, (record) => this.see({ kind: "logged", server, ...record })),
+        new DurableView(disk, ({ zxid, previous, bytes }) =>
+          this.see({ kind: "logged", server, zxid, previous, bytes }),
+        ),
       );
     }
   }

@@ -9,6 +9,7 @@ import { show } from "../txn-history.ts";
  */
 export class AckEpoch implements Checker {
   readonly name = "ack-epoch";
+  readonly kinds = ["sent"] as const;
   readonly #offered = new Map<number, number>();
   readonly #counted = new Set<string>();
 

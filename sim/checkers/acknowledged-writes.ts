@@ -13,6 +13,7 @@ interface Written {
 /** No acknowledged write is lost: each one is a committed txn that matches the client's request. */
 export class AcknowledgedWrites implements Checker {
   readonly name = "acknowledged-writes";
+  readonly kinds = ["acknowledged", "settled"] as const;
   readonly #written: Written[] = [];
 
   see(seen: Observation, facts: Facts): string | undefined {

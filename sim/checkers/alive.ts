@@ -3,6 +3,7 @@ import type { Checker, Observation } from "../observation.ts";
 /** No server exits by itself, for example on a broken invariant, unless a disk fault was injected. */
 export class Alive implements Checker {
   readonly name = "alive";
+  readonly kinds = ["failed"] as const;
 
   see(seen: Observation): string | undefined {
     if (seen.kind !== "failed" || seen.isExcused) return undefined;

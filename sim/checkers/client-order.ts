@@ -9,6 +9,7 @@ import { show } from "../txn-history.ts";
  */
 export class ClientOrder implements Checker {
   readonly name = "client-order";
+  readonly kinds = ["committed", "answered", "watched", "read"] as const;
   readonly #last = new Map<string, Zxid>();
   /** The latest change that was read, by client and path. */
   readonly #shown = new Map<string, Zxid>();

@@ -10,6 +10,7 @@ import { show } from "../txn-history.ts";
  */
 export class CommitQuorum implements Checker {
   readonly name = "commit-quorum";
+  readonly kinds = ["committed"] as const;
 
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind !== "committed") return undefined;

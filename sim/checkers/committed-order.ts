@@ -20,6 +20,7 @@ const SYNCS_TO: ReadonlySet<number> = new Set([PacketType.DIFF, PacketType.SNAP]
  */
 export class CommittedOrder implements Checker {
   readonly name = "committed-order";
+  readonly kinds = ["sent", "acknowledged"] as const;
   /** Epoch by link, from NEWLEADER on. */
   readonly #epochs = new Map<number, number>();
 

@@ -5,6 +5,7 @@ import { show } from "../txn-history.ts";
 /** S16: each record has the next zxid of its epoch, or starts a higher epoch. */
 export class ContiguousLog implements Checker {
   readonly name = "contiguous-log";
+  readonly kinds = ["logged"] as const;
 
   see(seen: Observation): string | undefined {
     if (seen.kind !== "logged") return undefined;

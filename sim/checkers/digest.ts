@@ -4,6 +4,7 @@ import { show } from "../txn-history.ts";
 /** S20: no server reports a digest mismatch, and every committed txn carries the digest of the expected tree. */
 export class Digest implements Checker {
   readonly name = "digest";
+  readonly kinds = ["committed", "said"] as const;
 
   see(seen: Observation, { expected }: Facts): string | undefined {
     if (seen.kind === "said" && /digest/i.test(seen.message) && seen.level !== "debug") {

@@ -8,6 +8,7 @@ import type { QuorumRule } from "../quorum-rule.ts";
  */
 export class Electable implements Checker {
   readonly name = "electable";
+  readonly kinds = ["sent"] as const;
   #rule: QuorumRule | undefined;
 
   see(seen: Observation, { rule }: Facts): string | undefined {

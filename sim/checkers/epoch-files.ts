@@ -5,6 +5,7 @@ import { show } from "../txn-history.ts";
 /** S10, S11: stored epochs never decrease, and neither currentEpoch nor any record's epoch exceeds acceptedEpoch. */
 export class EpochFiles implements Checker {
   readonly name = "epoch-files";
+  readonly kinds = ["durable", "started"] as const;
   readonly #accepted = new Map<number, number>();
   readonly #current = new Map<number, number>();
 

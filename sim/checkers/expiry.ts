@@ -6,6 +6,7 @@ import { show } from "../txn-history.ts";
 /** quorum-protocol 3.12: the session of a connected client does not expire. Checked only while there are no faults. */
 export class Expiry implements Checker {
   readonly name = "expiry";
+  readonly kinds = ["committed", "calm"] as const;
   #living: ReadonlySet<string> = new Set();
 
   see(seen: Observation): string | undefined {

@@ -11,6 +11,7 @@ import { show } from "../txn-history.ts";
  */
 export class LeaderCompleteness implements Checker {
   readonly name = "leader-completeness";
+  readonly kinds = ["sent"] as const;
   readonly #epochs = new Map<number, number>();
   readonly #begun = new Set<number>();
   /** For each epoch, the learners that acknowledged it before any txn of a later epoch was committed. */

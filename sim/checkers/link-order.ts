@@ -18,6 +18,7 @@ interface Sent {
  */
 export class LinkOrder implements Checker {
   readonly name = "link-order";
+  readonly kinds = ["sent", "linkClosed"] as const;
   readonly #sent = new Map<number, Sent>();
 
   see(seen: Observation, facts: Facts): string | undefined {

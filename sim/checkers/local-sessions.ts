@@ -20,6 +20,7 @@ interface Home {
  */
 export class LocalSessions implements Checker {
   readonly name = "local-sessions";
+  readonly kinds = ["voted", "logged", "ended", "greeted"] as const;
   readonly #kind: SessionKind;
   readonly #homes = new Map<string, Home>();
   /** Sessions whose createSession txn is on at least one disk. */

@@ -7,6 +7,7 @@ import type { Checker, Observation } from "../observation.ts";
  */
 export class Logins implements Checker {
   readonly name = "logins";
+  readonly kinds = ["sent", "voted", "password", "acknowledged", "watched", "read"] as const;
   #lockedOut: number | undefined;
 
   see(seen: Observation): string | undefined {

@@ -6,6 +6,7 @@ import { show } from "../txn-history.ts";
 /** S23: a server activates only committed configurations, stores them unchanged, and never returns to an older one. */
 export class Membership implements Checker {
   readonly name = "membership";
+  readonly kinds = ["durable", "configured", "committed"] as const;
   readonly #versions = new Map<number, number>();
 
   see(seen: Observation, facts: Facts): string | undefined {

@@ -3,6 +3,7 @@ import type { Checker, Facts, Observation } from "../observation.ts";
 /** After the faults, every metric is a number, and the gauges of the data agree with the committed txns. */
 export class Metrics implements Checker {
   readonly name = "metrics";
+  readonly kinds = ["measured"] as const;
 
   see(seen: Observation, { expected }: Facts): string | undefined {
     if (seen.kind !== "measured") return undefined;

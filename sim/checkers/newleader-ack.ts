@@ -18,6 +18,7 @@ interface Sync {
  */
 export class NewLeaderAck implements Checker {
   readonly name = "newleader-ack";
+  readonly kinds = ["sent", "arrived", "linkClosed", "durable"] as const;
   readonly #syncs = new Map<number, Sync>();
   /** Closed links. A learner may still send on one until it notices, but those packets are never delivered. */
   readonly #closed = new Set<number>();

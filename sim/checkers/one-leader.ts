@@ -5,6 +5,7 @@ import type { Checker, Observation } from "../observation.ts";
 /** S1: each epoch has only one leader, which cannot lead it again after a restart. */
 export class OneLeader implements Checker {
   readonly name = "one-leader";
+  readonly kinds = ["sent", "started"] as const;
   readonly #epochs = new Map<number, number>();
   readonly #lives = new Map<number, number>();
   readonly #leaders = new Map<number, string>();

@@ -5,6 +5,7 @@ import { show } from "../txn-history.ts";
 /** S22: a session's writes are applied in the order in which they were sent, and the session reads its own writes. */
 export class OwnWrites implements Checker {
   readonly name = "own-writes";
+  readonly kinds = ["acknowledged", "session", "read"] as const;
   /** The zxid and sequence number of the last acknowledged write, by client and path. */
   readonly #last = new Map<string, { readonly zxid: Zxid; readonly sequence: number }>();
 

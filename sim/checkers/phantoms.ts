@@ -5,6 +5,7 @@ import type { Checker, Facts, Observation } from "../observation.ts";
  */
 export class Phantoms implements Checker {
   readonly name = "phantoms";
+  readonly kinds = ["rest"] as const;
 
   see(seen: Observation, { expected }: Facts): string | undefined {
     if (seen.kind !== "rest") return undefined;

@@ -8,6 +8,7 @@ import { show } from "../txn-history.ts";
  */
 export class ProposalAck implements Checker {
   readonly name = "proposal-ack";
+  readonly kinds = ["sent", "linkClosed"] as const;
   readonly #proposed = new Map<number, Zxid[]>();
 
   see(seen: Observation, facts: Facts): string | undefined {

@@ -29,6 +29,17 @@ const WRITES: ReadonlySet<number> = new Set([
  */
 export class ReadOnly implements Checker {
   readonly name = "read-only";
+  readonly kinds = [
+    "sent",
+    "arrived",
+    "logged",
+    "durable",
+    "started",
+    "ended",
+    "greeted",
+    "replied",
+    "committed",
+  ] as const;
   /** The servers that most recently served in read-only mode, each with its stored epochs. */
   readonly #serving = new Map<number, string>();
   /** The sessions created in read-only mode, each with its server. */
@@ -59,6 +70,7 @@ export class ReadOnly implements Checker {
         if (this.#serving.get(seen.server) === epochsOf(seen.server, facts)) return undefined;
         return `server ${seen.server} is read-only and changes its epochs`;
       case "committed":
+        if (this.#sessions.size === 0) return undefined;
         for (const { zxid, bytes } of seen.txns) {
           const { key } = decodeTxn(bytes).header.clientId;
           if (this.#sessions.has(key))

@@ -18,6 +18,7 @@ interface Before {
  */
 export class Repair implements Checker {
   readonly name = "repair";
+  readonly kinds = ["sent", "voted", "durable", "started", "damaged", "putBack", "served"] as const;
   readonly #before = new Map<number, Before>();
 
   see(seen: Observation, facts: Facts): string | undefined {

@@ -9,6 +9,7 @@ import { orphanIn } from "./sessions.ts";
  */
 export class SameTrees implements Checker {
   readonly name = "same-trees";
+  readonly kinds = ["settled"] as const;
 
   see(seen: Observation, { expected, history }: Facts): string | undefined {
     if (seen.kind !== "settled") return undefined;

@@ -10,6 +10,7 @@ const LOOKING = 0;
  */
 export class Service implements Checker {
   readonly name = "service";
+  readonly kinds = ["sent", "arrived", "voted", "started", "ended", "served"] as const;
   /**
    * The last time at which each server may serve. A time is needed because the outputs of one turn are sent in any
    * order.

@@ -5,6 +5,7 @@ import { show } from "../txn-history.ts";
 /** S22: the zxids in a session's replies never decrease, whichever server replies. */
 export class SessionOrder implements Checker {
   readonly name = "session-order";
+  readonly kinds = ["answered"] as const;
   readonly #last = new Map<string, Zxid>();
 
   see(seen: Observation): string | undefined {

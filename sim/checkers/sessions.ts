@@ -3,6 +3,7 @@ import type { Checker, Facts, Observation } from "../observation.ts";
 /** S21: every ephemeral has a session, and none outlives it. */
 export class Sessions implements Checker {
   readonly name = "sessions";
+  readonly kinds = ["committed"] as const;
 
   see(seen: Observation, { expected }: Facts): string | undefined {
     if (seen.kind !== "committed") return undefined;

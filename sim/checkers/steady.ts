@@ -3,6 +3,7 @@ import type { Checker, Observation } from "../observation.ts";
 /** quorum-protocol 3.14: without faults no client is disconnected, even when an epoch runs out of zxids. */
 export class Steady implements Checker {
   readonly name = "steady";
+  readonly kinds = ["state", "steady"] as const;
   #clients: ReadonlySet<string> = new Set();
 
   see(seen: Observation): string | undefined {

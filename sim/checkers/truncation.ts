@@ -15,6 +15,7 @@ const COMMITS: ReadonlySet<number> = new Set([COMMIT, COMMITANDACTIVATE, INFORM,
  */
 export class Truncation implements Checker {
   readonly name = "truncation";
+  readonly kinds = ["sent"] as const;
   /** By link, the epoch of its leader. */
   readonly #epochs = new Map<number, number>();
   /** For each epoch, the last txn that its leader announced as committed. */

@@ -6,6 +6,7 @@ const LOOKING = 0;
 /** S17: a server that votes for itself reports the last zxid and the epoch that are on its disk (ZOOKEEPER-2845). */
 export class Votes implements Checker {
   readonly name = "votes";
+  readonly kinds = ["voted", "durable", "ended"] as const;
   /** The servers that have been damaged since their start. An abstention may be repeated after the repair. */
   readonly #abstaining = new Set<number>();
 

@@ -5,6 +5,7 @@ import { show } from "../txn-history.ts";
 /** A client receives the watch event for a change before any read shows that change. */
 export class WatchOrder implements Checker {
   readonly name = "watch-order";
+  readonly kinds = ["session", "watched", "notified", "read"] as const;
   /** The mzxid returned by the read that set each watch, by client and path. */
   readonly #watched = new Map<string, Zxid>();
 

@@ -8,6 +8,7 @@ const LOOKING = 0;
 /** Counts the events that are specific to a mode. It never reports a violation. */
 export class ModeCounts implements Checker {
   readonly name = "mode-counts";
+  readonly kinds = ["sent", "voted", "ended", "greeted", "state", "said"] as const;
   readonly counts = new Map<string, number>();
   /** The latest epoch of each current leader. An entry is removed when the server starts an election. */
   readonly #led = new Map<number, number>();

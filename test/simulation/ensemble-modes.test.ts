@@ -19,4 +19,17 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
     const once = () => runEnsemble({ seed: 8, faultsMs: 3000, mode });
     expect(await once()).toEqual(await once());
   });
+
+  it.each([
+    ["damage", "holes mended"],
+    ["sasl", "holes mended"],
+    ["restore", "restores"],
+    ["oracle", "leaders without their partner"],
+  ] as const)("mode %s has %s", async (mode, what) => {
+    for (let seed = 1; seed <= 30; seed++) {
+      const { modeCounts } = await expectQuiet({ seed, mode, faultsMs: 8000 });
+      if (modeCounts.has(what)) return;
+    }
+    expect.fail("it did not happen in 30 seeds");
+  });
 });
