@@ -19,6 +19,9 @@ const KINDS: Readonly<Record<CreateMode, CreateKind>> = {
   "persistent-sequential-ttl": { op: OpCode.createTTL, flags: 6, path: sequentialPath },
 };
 
+/** The names of all modes. */
+export const CREATE_MODES: readonly string[] = Object.keys(KINDS);
+
 export function createKind(mode: CreateMode = "persistent"): CreateKind {
   return KINDS[mode];
 }

@@ -1,3 +1,5 @@
+import { CREATE_MODES } from "../client/create-flags.ts";
+
 /** Refers to one of {@link SCHEMAS}. */
 export const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 
@@ -29,15 +31,7 @@ const newZnode = {
   data,
   encoding,
   acl: text("`scheme:id:perms,…` as in the shell. The default is `world:anyone:cdrwa`."),
-  mode: oneOf(
-    "persistent",
-    "ephemeral",
-    "persistent-sequential",
-    "ephemeral-sequential",
-    "container",
-    "persistent-ttl",
-    "persistent-sequential-ttl",
-  ),
+  mode: oneOf(...CREATE_MODES),
   ttlMs: { type: "integer", format: "int64", minimum: 1, description: "For the TTL modes." },
 };
 
