@@ -149,6 +149,17 @@ test("a member that is behind a reader waits, and then sends it elsewhere instea
   await expect(elsewhere.changes("/", { from: 2 ** 50 }).next()).rejects.toMatchObject({ code: "BEHIND" });
 });
 
+test("a member without a quorum hands out nothing, because its tree may have uncommitted txns", async () => {
+  const feeds = withLimits({});
+  await using ensemble = await startTestEnsemble();
+  const zk = await ensemble.server(1).connect();
+  await take(zk.changes("/", { from: "state" }), 1);
+  const reader = feeds[0]!.hub.open({ ...ALL, start: "now" });
+  await Promise.all([ensemble.kill(2), ensemble.kill(3), zk.when("suspended")]);
+  await expect(reader.next()).rejects.toThrow("no leader");
+  expect(() => feeds[0]!.hub.open({ ...ALL, start: "state" })).toThrow("no leader");
+});
+
 test.each(["return", "abort", "close"])("%s ends a waiting feed and its connection", async (way) => {
   await using server = await startTestServer();
   const [zk, stop] = [await server.connect(), new AbortController()];

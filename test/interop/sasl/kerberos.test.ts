@@ -1,6 +1,6 @@
 import { copyFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { CREATOR_ACL, connect } from "../../../src/client/index.ts";
 import { hashed } from "../../../src/config/resolve-login.ts";
 import { type Subject, startSubject } from "../../support/apache.ts";
 import { until } from "../../support/until.ts";
@@ -212,4 +212,12 @@ describe("our client", () => {
     const clients = await Promise.all(Array.from({ length: 40 }, () => logIn(server, login)));
     expect(new Set(await Promise.all(clients.map(saslName)))).toEqual(new Set([ALICE]));
   });
+});
+
+it("the change feed logs in with the client's Kerberos identity", async () => {
+  const server = await startSubject("menagerie", saslServer(kdc));
+  onTestFinished(() => server.dispose());
+  const zk = await logIn(server, { keyTab });
+  await zk.create("/own", { acl: CREATOR_ACL });
+  expect((await zk.changes("/own", { from: 0 }).next()).value).toMatchObject({ kind: "created" });
 });

@@ -1,0 +1,87 @@
+import { execFile, spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { connect, op } from "../../../src/client/index.ts";
+import { startSubject } from "../../support/apache.ts";
+import { launchChromium } from "../../support/dashboard/browser.ts";
+import { Stage } from "../../support/dashboard/stage.ts";
+import { until } from "../../support/until.ts";
+
+const CURL = ["--silent", "--noproxy", "*"];
+let stage: Stage;
+
+beforeAll(async () => {
+  stage = await Stage.start("menagerie", { config: { maxSessionTimeout: 60_000 } });
+}, 120_000);
+
+afterAll(() => stage?.[Symbol.asyncDispose]());
+
+async function curl(sid: number, path: string, ...words: string[]) {
+  const { stdout } = await promisify(execFile)("curl", [...CURL, `${stage.urlOf(sid)}v1/${path}`, ...words]);
+  return JSON.parse(stdout);
+}
+
+test("curl uses a lease on other servers than its own, and sees it expire", async () => {
+  const { lease } = await curl(1, "leases", "-d", '{"ttlMs": 5000}');
+  const { stat } = await curl(
+    2,
+    "znodes/leased",
+    "-u",
+    "bob:secret",
+    "-d",
+    JSON.stringify({ lease, acl: "auth::r" }),
+  );
+  expect(await curl(3, `leases/${lease}`, "-X", "PUT")).toMatchObject({ session: stat.ephemeralOwner });
+  const reader = spawn("curl", [
+    ...CURL,
+    "-N",
+    "-u",
+    "bob:secret",
+    `${stage.urlOf(3)}v1/watch?path=/leased&from=0`,
+  ]);
+  onTestFinished(() => void reader.kill());
+  const kinds: string[] = [];
+  for await (const line of createInterface(reader.stdout))
+    if (line.startsWith("data: ") && kinds.push(JSON.parse(line.slice(6)).kind) === 2) break;
+  expect(kinds).toEqual(["created", "deleted"]);
+  expect(await curl(1, `leases/${lease}`, "-X", "PUT")).toMatchObject({ error: { code: "SESSIONEXPIRED" } });
+}, 120_000);
+
+test("a browser's EventSource misses nothing while its server is killed, and another site gets nothing", async () => {
+  await using browser = await launchChromium();
+  const page = await browser.newPage();
+  await page.goto(`${stage.urlOf(1)}commands`);
+  const zk = await stage.client();
+  await page.evaluate(`new Promise((opened) => {
+    window.seen = [];
+    const source = new EventSource("/v1/watch?path=/app&recursive");
+    source.onmessage = ({ data }) => seen.push(JSON.parse(data).path);
+    source.onopen = () => opened();
+  })`);
+  await page.evaluate(
+    `fetch("${stage.urlOf(2)}v1/znodes/forged", { method: "POST", mode: "no-cors" }).catch(() => {})`,
+  );
+  // The reader has had no event yet, so only the id without data tells it where it was.
+  await stage.ensemble.kill(1);
+  await stage.ensemble.leaderOtherThan(1);
+  await until("a connection", () => zk.exists("/"), 60_000);
+  await zk.multi([op.create("/app"), op.create("/app/missed")]);
+  await stage.ensemble.startMembers(1);
+  await until("the missed events", () => page.evaluate("seen.length >= 2"), 60_000);
+  await page.evaluate(`fetch("/v1/znodes/app/own", { method: "PUT", body: '{"data": ""}' })`);
+  await until("the page's own write", () => page.evaluate("seen.includes('/app/own')"), 60_000);
+  expect(await page.evaluate("seen")).toEqual(["/app", "/app/missed", "/app/own"]);
+  expect(await zk.exists("/forged")).toBeNull();
+}, 240_000);
+
+test("on Apache's server, changes() fails clearly and leaves the client's connection alone", async () => {
+  const apache = await startSubject("apache-3.9");
+  onTestFinished(() => apache.dispose());
+  await using zk = await connect(`127.0.0.1:${apache.port}`);
+  const states: string[] = [];
+  zk.on("state", (state) => states.push(state));
+  await expect(zk.changes("/").next()).rejects.toThrow(/UNIMPLEMENTED.* has no change feed/);
+  await zk.sync();
+  expect(states).toEqual([]);
+}, 120_000);
