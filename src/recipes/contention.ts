@@ -52,8 +52,9 @@ export class Contention {
   async acquire(patience: Patience): Promise<OwnedZnode> {
     for (;;) {
       try {
-        const place = await this.join(patience);
-        return await this.waitTurn(place, patience);
+        const joined = this.join(patience);
+        const listed = this.#listEarly(patience);
+        return await this.waitTurn(await joined, patience, listed);
       } catch (error) {
         if (!isSessionExpired(error) && !(error instanceof PlaceLost)) throw error;
         await patience.until(this.#client.when("connected"));
@@ -63,9 +64,11 @@ export class Contention {
 
   /** Joins the queue. If another contender blocks us, leaves again and resolves with undefined. */
   async tryAcquire(patience: Patience): Promise<OwnedZnode | undefined> {
-    const place = await this.join(patience);
+    const joined = this.join(patience);
+    const listed = this.#listEarly(patience);
+    const place = await joined;
     try {
-      if ((await this.#blocker(place, patience)) === undefined) return place;
+      if ((await this.#blocker(place, patience, listed)) === undefined) return place;
     } catch (error) {
       void this.leave(place).catch(() => {});
       throw error;
@@ -83,16 +86,29 @@ export class Contention {
     return createOwned(this.#client, this.#base, options, patience);
   }
 
-  /** Waits until no contender blocks `place`. Leaves the queue if the wait fails, times out or is aborted. */
-  async waitTurn(place: OwnedZnode, patience: Patience): Promise<OwnedZnode> {
+  /**
+   * Lists the contenders right behind our create, without waiting for its reply. A session's requests run in order, so
+   * the list normally has our znode, and a free lock costs one round trip instead of two.
+   */
+  #listEarly(patience: Patience): Promise<string[]> {
+    // An empty list makes `#blocker` ask again, which reports the error if it lasts.
+    return this.contenders(patience).catch(() => []);
+  }
+
+  /**
+   * Waits until no contender blocks `place`. Leaves the queue if the wait fails, times out or is aborted.
+   * @param listed a list of the contenders that was requested together with the create
+   */
+  async waitTurn(place: OwnedZnode, patience: Patience, listed?: Promise<string[]>): Promise<OwnedZnode> {
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
-      for (;;) {
-        const blocker = await this.#blocker(place, patience);
-        if (blocker === undefined) return place;
+      let blocker = await this.#blocker(place, patience, listed);
+      while (blocker !== undefined) {
         if (await this.#watch(blocker, wakeup, patience)) await wakeup.wait(patience);
+        blocker = await this.#blocker(place, patience);
       }
+      return place;
     } catch (error) {
       // Delete the znode in the background, so that a timeout or abort reaches the caller immediately.
       if (!(error instanceof PlaceLost)) void this.leave(place).catch(() => {});
@@ -117,8 +133,14 @@ export class Contention {
     }
   }
 
-  async #blocker(place: OwnedZnode, patience: Patience): Promise<string | undefined> {
-    const sorted = await this.contenders(patience);
+  async #blocker(
+    place: OwnedZnode,
+    patience: Patience,
+    listed?: Promise<string[]>,
+  ): Promise<string | undefined> {
+    // An early list without our znode was made before a repeated create, so it may also miss contenders ahead of us.
+    const early = await listed;
+    const sorted = early?.includes(place.name) ? early : await this.contenders(patience);
     if (!sorted.includes(place.name)) throw new PlaceLost(`${place.path} is gone`);
     return this.#rules.blockerOf(place.name, sorted);
   }

@@ -38,8 +38,7 @@ export class Hold implements AsyncDisposable {
   readonly #client: Client;
   readonly #owner: Int64;
   readonly #controller = new AbortController();
-  /** Aborted with a {@link LostError} when the hold may have been lost. Releasing the hold does not abort it. */
-  readonly signal: AbortSignal = lookingSignal(this.#controller.signal, () => this.#look());
+  #signal: AbortSignal | undefined;
   #isLost = false;
   readonly #options: HoldOptions;
   readonly #stopListening: () => void;
@@ -57,6 +56,13 @@ export class Hold implements AsyncDisposable {
     this.#options = options;
     this.#stopListening = client.on("state", (state) => this.#stateChanged(state));
     this.#look();
+  }
+
+  /** Aborted with a {@link LostError} when the hold may have been lost. Releasing the hold does not abort it. */
+  get signal(): AbortSignal {
+    // Node.js is slow to create an AbortSignal, and many holders never ask for it.
+    this.#signal ??= lookingSignal(this.#controller.signal, () => this.#look());
+    return this.#signal;
   }
 
   /** True until the hold is lost or released. */
