@@ -3,6 +3,8 @@ import type { Column, Figures } from "./report.ts";
 
 /** A JVM counts as warm when its JIT compilers use less than this share of its CPU time. */
 const COMPILER_SHARE_WARM = 0.05;
+/** V8's compiler has no threads of its own to watch, so a new process must use this many warm-ups of CPU time. */
+const NEW_PROCESS_WARMUPS = 2;
 
 /** Prints the figures of one round as progress, and returns them. */
 export function shown(label: string, figures: number[]): number[] {
@@ -28,7 +30,7 @@ export async function inTurns<Side extends Column>(
 }
 
 /**
- * Runs `load` for `seconds`, and repeats it while the processes are JVMs that are still compiling. Several JVMs on one
+ * Runs `load` for `seconds`, and repeats it while the processes are new or still compiling. Several JVMs on one
  * machine need longer, so the limit grows with their number. Returns whether they became warm.
  */
 export async function warmUp(
@@ -38,11 +40,14 @@ export async function warmUp(
 ): Promise<boolean> {
   const total = (secondsOf: (pid: number) => number): number =>
     pids.reduce((sum, pid) => sum + secondsOf(pid), 0);
+  let isCompiling = true;
   for (let left = 6 + 4 * pids.length; left > 0; left--) {
     const [compilerBefore, allBefore] = [total(compilerCpuSeconds), total(processCpuSeconds)];
     await load(seconds * 1000);
     const compiler = total(compilerCpuSeconds) - compilerBefore;
-    if (compiler <= COMPILER_SHARE_WARM * (total(processCpuSeconds) - allBefore)) return true;
+    const all = total(processCpuSeconds);
+    isCompiling = compiler > COMPILER_SHARE_WARM * (all - allBefore);
+    if (!isCompiling && all >= NEW_PROCESS_WARMUPS * seconds * pids.length) break;
   }
-  return false;
+  return !isCompiling;
 }

@@ -142,12 +142,12 @@ async function watchOthers(
  */
 export async function runWatchers(job: WatchersJob): Promise<LoadResult> {
   const crowd = new WatcherCrowd();
-  const writer = await SetupClient.connect(job.ports[0]!);
   const watchers = await openWatchers(job, crowd);
+  await watchOthers(watchers, crowd, job.otherWatches ?? 0);
+  const writer = await SetupClient.connect(job.ports[0]!);
   const request = { path: WATCHED_PATH, data: Buffer.alloc(8), version: -1 };
   const frame = encodeFrame(OpCode.setData, (w) => SetDataRequest.write(w, request));
   try {
-    await watchOthers(watchers, crowd, job.otherWatches ?? 0);
     const histogram = new LatencyHistogram();
     const measureAt = performance.now() + job.warmupMs;
     let interval: Interval | undefined;

@@ -4,6 +4,7 @@ import { median } from "../statistics.ts";
 
 const WIDTH = 960;
 const HEIGHT = 336;
+const LABEL_WIDTH = 42;
 const MARGIN = 20;
 const PANEL_WIDTH = 312;
 /** The plot inside of a panel. Its first and last points are inset to leave room for their labels. */
@@ -54,6 +55,14 @@ function ticksOf(low: number, high: number): number[] {
   return ticks.filter((tick) => tick >= low && tick <= high);
 }
 
+/** Returns where the label of a point is centred. The labels of two close points move apart. */
+function labelX(points: readonly MetricReport[], index: number, x: Scale): number {
+  const [before, own = 0, after] = [index - 1, index, index + 1].map((i) => points[i] && x(points[i].at!));
+  const push = (other = Number.POSITIVE_INFINITY): number =>
+    Math.max(0, LABEL_WIDTH - Math.abs(other - own)) / 2;
+  return own + push(before) - push(after);
+}
+
 /** The higher of the two curves has its labels above it and the other one below, so that they never meet. */
 function curve(side: SubjectName, points: readonly MetricReport[], x: Scale, y: Scale): string[] {
   const marks = points.map((point) => {
@@ -64,7 +73,9 @@ function curve(side: SubjectName, points: readonly MetricReport[], x: Scale, y: 
   return [
     `<g class="${side}"><polyline points="${marks.map(({ cx, cy }) => `${cx},${cy}`).join(" ")}"/>`,
     ...marks.map(({ cx, cy }) => `<circle cx="${cx}" cy="${cy}" r="4"/>`),
-    ...marks.map(({ value, cx, cy, offset }) => text(cx, cy + offset, short(value), "middle", "value")),
+    ...marks.map(({ value, cy, offset }, i) =>
+      text(labelX(points, i, x), cy + offset, short(value), "middle", "value"),
+    ),
     "</g>",
   ];
 }
@@ -81,9 +92,9 @@ function panel(heading: string, axis: string, points: readonly MetricReport[]): 
       `<path class="rule" d="M${PLOT.left} ${y(tick)}H${PLOT.right}"/>`,
       text(PLOT.left - 6, y(tick) + 4, short(tick), "end"),
     ]),
-    ...points.flatMap(({ at }) => [
+    ...points.flatMap(({ at }, i) => [
       `<path class="rule" d="M${x(at!)} ${PLOT.top}V${PLOT.bottom}"/>`,
-      text(x(at!), PLOT.bottom + 17, short(at!)),
+      text(labelX(points, i, x), PLOT.bottom + 17, short(at!)),
     ]),
     text((PLOT.left + PLOT.right) / 2, PLOT.bottom + 37, axis),
     ...curve("apache", points, x, y),

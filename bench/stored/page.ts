@@ -29,10 +29,8 @@ function ceilingText(metric: MetricReport, column: "ceiling" | "disk"): string {
 }
 
 function rowOf(result: StoredResult, metric: MetricReport): Record<string, string> {
-  const notes = notesOf(result);
-  const title = notes === "" ? result.title : `${result.title} *(${notes})*`;
   return {
-    workload: metric === result.metrics[0] ? title : "",
+    workload: metric === result.metrics[0] ? result.title : "",
     figure: labelOf(metric),
     [result.suite === "client" ? "Java" : "Apache"]: middle(metric.apache),
     native: middle(metric.native),
@@ -48,10 +46,16 @@ function rowOf(result: StoredResult, metric: MetricReport): Record<string, strin
 function resultTable(results: readonly StoredResult[]): string {
   const rows = results.flatMap((result) => result.metrics.map((metric) => rowOf(result, metric)));
   const head = Object.keys(rows[0]!).filter((column) => rows.some((row) => row[column] !== ""));
-  return tableOf(
+  const table = tableOf(
     head,
     rows.map((row) => head.map((column) => row[column]!)),
   );
+  const notes = results
+    .filter((each) => notesOf(each) !== "")
+    .map((each) => `- ${each.title}: ${notesOf(each)}\n`);
+  return notes.length === 0
+    ? table
+    : `${table}\nConditions that may have affected these figures:\n\n${notes.join("")}`;
 }
 
 function groupBy(

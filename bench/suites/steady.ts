@@ -11,7 +11,7 @@ import { type Measured, RATE, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
 
 /** Returns the worst that the load generator and other programs did to any of these intervals. */
-export function caveatsOf(results: readonly LoadResult[]): Caveats {
+function caveatsOf(results: readonly LoadResult[]): Caveats {
   return {
     loadCpuShare: Math.max(...results.map(({ loadCpu, seconds }) => loadCpu / seconds)),
     otherCpuShare: Math.max(...results.map(({ otherCpu, seconds }) => otherCpu / seconds / cpus().length)),

@@ -1,5 +1,4 @@
 import { setTimeout as wait } from "node:timers/promises";
-import type { LoadResult } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
 import { counted, type Figures } from "../report.ts";
@@ -34,7 +33,7 @@ async function during(
   const takeStall = async () =>
     Math.max(...(await Promise.all(cluster.processes.map((each) => each.takeStallMs()))));
   let stallMs = Number.NaN;
-  const result: LoadResult = await stage.load.measureDuring(cluster, TRICKLE, async () => {
+  const result = await stage.load.measureDuring(cluster, TRICKLE, async () => {
     await takeStall();
     await disturbance();
     stallMs = await takeStall();
@@ -57,15 +56,18 @@ async function whileRolling(
   const kind = znodes > 0 ? "snapshot" : "log";
   let isCold = false;
   for (const name of subjects) if (!(await warm(stage, await clusterOf(name)))) isCold = true;
+  const countFiles = () =>
+    Promise.all(subjects.map(async (name) => (await clusterOf(name)).countFiles(kind)));
+  const filesBefore = await countFiles();
   const figures = await inTurns(subjects, rounds, async (name) => {
     const cluster = await clusterOf(name);
-    const filesBefore = cluster.countFiles(kind);
     const round = await during(stage, cluster, () => wait(roundSeconds * 1000));
     await cluster.settle();
-    if (cluster.countFiles(kind) === filesBefore)
-      throw new Error(`${name} wrote no new ${kind} during the round`);
     return round;
   });
+  const idle = (await countFiles()).findIndex((count, i) => count === filesBefore[i]);
+  if (idle >= 0)
+    throw new Error(`${subjects[idle]} finished no ${kind} while it was measured; raise --seconds`);
   return { metrics: METRICS, figures, isCold };
 }
 

@@ -1,0 +1,104 @@
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { parseOptions } from "../../../bench/options.ts";
+import { REPOSITORY } from "../../../bench/places.ts";
+import { type Figures, metricReports } from "../../../bench/report.ts";
+import { confirmedLosses, resultsToCheck } from "../../../bench/stored/check.ts";
+import { pageFiles } from "../../../bench/stored/page.ts";
+import { readStored, type StoredResult, store } from "../../../bench/stored/stored-results.ts";
+import { CPU_COST, P99, PEAK, RATE } from "../../../bench/workloads.ts";
+
+const PAGE = "docs/performance.md";
+
+/** A result in which Apache has 100 for the rate, the p99 and the CPU time. */
+function multi(ours: number[], others: Figures = {}): StoredResult {
+  const metrics = metricReports([RATE, P99, CPU_COST], {
+    apache: [[100, 100, 100]],
+    menagerie: [ours],
+    ...others,
+  });
+  return { suite: "standalone", name: "multi", title: "a multi", sizes: { rounds: 1 }, machine: {}, metrics };
+}
+
+function checkoutWith(...results: StoredResult[]): string {
+  const directory = mkdtempSync(join(tmpdir(), "bench-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  mkdirSync(join(directory, "bench/stored"), { recursive: true });
+  cpSync(join(REPOSITORY, PAGE), join(directory, PAGE));
+  for (const result of results) store(directory, result);
+  return directory;
+}
+
+describe("bench --check", () => {
+  const lossesAfter = (...runs: number[][]) =>
+    confirmedLosses(multi([200, 50, 50]), async () => multi(runs.shift()!));
+
+  it("accepts a loss of 15 %, and any loss of a further figure without a target", async () => {
+    expect(await lossesAfter([170, 500, 58])).toEqual([]);
+  });
+
+  it("reports a larger loss of a rate or a cost, if a second measurement confirms it", async () => {
+    expect(await lossesAfter([169, 50, 60], [160, 50, 100])).toEqual([
+      "standalone multi, rate /s: was 2.00 times better, is now 1.69 and 1.60",
+      "standalone multi, CPU µs/op: was 2.00 times better, is now 1.67 and 1.00",
+    ]);
+    expect(await lossesAfter([100, 50, 50], [200, 50, 50])).toEqual([]);
+  });
+
+  it("does not pass a figure that could not be measured", async () => {
+    expect(await lossesAfter([Number.NaN, 50, 50], [Number.NaN, 50, 50])).toHaveLength(1);
+  });
+
+  it("covers all suites unless one is named, and refuses to check nothing", () => {
+    const all: StoredResult[] = [multi([1, 1, 1]), { ...multi([1, 1, 1]), suite: "ensemble" }];
+    expect(resultsToCheck(all, parseOptions(["--check"]))).toEqual(all);
+    expect(resultsToCheck(all, parseOptions(["ensemble", "multi"]))).toEqual([all[1]]);
+    expect(() => resultsToCheck(all, parseOptions(["get"]))).toThrow("run with --store first");
+  });
+});
+
+describe("bench --store", () => {
+  it("replaces one workload's result and keeps the others", () => {
+    const checkout = checkoutWith(
+      multi([100, 1, 1]),
+      { ...multi([200, 1, 1]), name: "get-50x1" },
+      multi([300, 1, 1]),
+    );
+    expect(readStored(checkout).map(({ name, metrics }) => `${name} ${metrics[0]!.ratio}`)).toEqual([
+      "get-50x1 2",
+      "multi 3",
+    ]);
+  });
+
+  it("shows targets, shares of the ceilings and the command", () => {
+    const page = pageFiles(checkoutWith(multi([200, 50, 70], { ceiling: [[250]], disk: [[800]] }))).get(PAGE);
+    expect(page).toContain("| a multi | rate /s | 100 | 200 | 2.00 | ≥ 1.5, met | 250 (80 %) | 800 (25 %) |");
+    expect(page).toContain("| CPU µs/op | 100 | 70.0 | 0.70 | ≤ 0.6, **missed** |");
+    expect(page).toContain("`npm run bench -- standalone multi --rounds 1`");
+  });
+
+  it("compares the client with the best of its rivals", () => {
+    const { metrics } = multi([200, 50, 50], { native: [[400, 200, 25]] });
+    expect(metrics.map(({ ratio }) => ratio)).toEqual([0.5, 2, 0.5]);
+  });
+
+  it("draws a growth curve for each product and metric", () => {
+    const points = [1, 3].flatMap((at) => [RATE, P99, PEAK].map((metric) => ({ ...metric, at })));
+    const metrics = metricReports(points, {
+      apache: [[1, 2, 3, 4, 5, 6]],
+      menagerie: [[12_345, 1, 1, 9, 1, 1]],
+    });
+    const files = pageFiles(checkoutWith({ ...multi([]), suite: "growth", name: "servers", metrics }));
+    const chart = files.get("docs/images/growth-servers.svg")!;
+    expect(files.get(PAGE)).toContain("![a multi](images/growth-servers.svg)");
+    expect(chart.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(12);
+    expect(chart).toContain(">12.3K<");
+  });
+
+  it("agrees with docs/performance.md; if not, run `npm run bench -- --render`", () => {
+    for (const [path, text] of pageFiles(REPOSITORY))
+      expect(readFileSync(join(REPOSITORY, path), "utf8")).toBe(text);
+  });
+});
