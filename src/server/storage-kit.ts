@@ -98,16 +98,26 @@ export class StorageKit {
     const { fieldBytesMax, recordBytesMax } = this;
     const times: LoadTimes = { beganMs: 0, snapshotLoadedMs: 0 };
     await completeInstall({ disk, directory });
+    // A mismatch is reported only if the recovery succeeds. A refused tree is discarded, and the refusal says why.
+    const options = this.#databaseOptions();
+    let held: (() => void)[] | undefined = [];
+    const onDigestMismatch: DatabaseOptions["onDigestMismatch"] = (mismatch) => {
+      const report = () => options.onDigestMismatch?.(mismatch);
+      if (held === undefined) report();
+      else held.push(report);
+    };
     const recovered = await recover<Database>({
       disk,
       directory,
-      createTarget: () => new TimedDatabase(this.#databaseOptions(), times, clock),
+      createTarget: () => new TimedDatabase({ ...options, onDigestMismatch }, times, clock),
       isEmptySnapshotTrusted: storage.trustsEmptySnapshot,
       isDbAutocreated: storage.createsDatabase,
       recordBytesMax,
       fieldBytesMax,
       isLastZxidWritten: storage.writesLastProcessedZxid,
     });
+    for (const report of held) report();
+    held = undefined;
     this.#observer.recovered(
       times.snapshotLoadedMs - times.beganMs,
       clock.now().elapsedMs - times.snapshotLoadedMs,

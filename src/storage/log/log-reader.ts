@@ -4,6 +4,9 @@ import { type LogName, logNames, pathIn } from "../directory/file-names.ts";
 import type { LogEnd, LogRecord } from "./log-format.ts";
 import { LogScanner } from "./log-scanner.ts";
 
+/** A file of at most this size does not need the scanner's large buffer. */
+const SMALL_FILE_BYTES = 64 * 1024;
+
 /** Reads the records of one log file sequentially, in large chunks. */
 export class LogFileReader {
   readonly path: string;
@@ -14,7 +17,8 @@ export class LogFileReader {
   private constructor(path: string, reader: DiskReader, recordBytesMax: number | undefined) {
     this.path = path;
     this.#reader = reader;
-    this.#scanner = new LogScanner(recordBytesMax === undefined ? {} : { recordBytesMax });
+    const buffer = reader.size <= SMALL_FILE_BYTES ? { bufferBytes: SMALL_FILE_BYTES } : {};
+    this.#scanner = new LogScanner(recordBytesMax === undefined ? buffer : { ...buffer, recordBytesMax });
   }
 
   static async open(disk: Disk, path: string, recordBytesMax?: number): Promise<LogFileReader> {
