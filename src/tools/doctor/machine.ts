@@ -2,7 +2,7 @@ import { lookup } from "node:dns/promises";
 import { type Stats, type StatsFs, statfsSync, statSync } from "node:fs";
 import { wallMs } from "../../base/real-time.ts";
 
-/** What the doctor asks of the machine besides the contents of files. Tests use it to stage a full disk, for example. */
+/** What the doctor asks of the machine besides the contents of files. Tests use it to stage a full disk. */
 export interface Machine {
   nowMs(): number;
   /** Undefined if the path cannot be reached. */

@@ -37,7 +37,7 @@ const ELECTION_MS_MAX = 30_000;
 
 /**
  * Replaces one server after the other. A server is only ever stopped right after a reading in which all others were
- * healthy and were a quorum without it. The open step is recorded before each command, so a run can be cut off anywhere.
+ * healthy and were a quorum without it. The open step is recorded before each command, so a run can end anywhere.
  */
 export class Migration {
   readonly #plan: Plan;

@@ -1,0 +1,251 @@
+import { counterOf, EPOCH_MAX, epochOf, zxidText } from "../../../protocol/zxid.ts";
+import { LOG_HEADER_BYTES } from "../../../storage/log/log-format.ts";
+import type { Check } from "../check.ts";
+import type { DataFacts } from "./data-facts.ts";
+
+/** How to replace the data of one member with that of the leader. */
+export const RESYNC =
+  "Check that the other members are healthy. Then stop this one, move its version-2 directories aside, keep myid, and start it.";
+const REPAIR =
+  "A Menagerie member repairs this from its peers at its next start. On an Apache member, move version-2 aside while " +
+  "all others are healthy. On a standalone server, restore a backup; see Damaged data in docs/operations.md.";
+
+/** The checks of whether a server can start from its files, and with all of its data. */
+export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
+  {
+    id: "file-unreadable",
+    level: "error",
+    when: "A log or a snapshot cannot be read.",
+    meaning: "If the server gets the same error, it cannot start from that file.",
+    remedy:
+      "Run the doctor as the server's user. If the error stays, check permissions, links and the kernel log.",
+    find: (facts) => [...facts.unreadable, ...refusals("data-inaccessible")(facts)],
+  },
+  {
+    id: "log-damaged",
+    level: "error",
+    when: "A log that the next start needs has a damaged record.",
+    meaning: "This server has lost transactions that may have been acknowledged. Its disk may be failing.",
+    remedy: REPAIR,
+    find: refusals("log-corrupt"),
+  },
+  {
+    id: "log-gap",
+    level: "error",
+    when: "Transactions are missing between the snapshot and the end of the log.",
+    meaning: "A log file was deleted or cut. Apache before 3.9.4 starts anyway, and serves wrong data.",
+    remedy: `Put the missing file back if you have it. ${REPAIR}`,
+    find: refusals("log-gap"),
+  },
+  {
+    id: "histories-mixed",
+    level: "error",
+    when: "The log has different transactions with the same zxid.",
+    meaning: "Files of a backup or of another server were copied over existing data.",
+    remedy: "Decide which history is to stay, and move the files of the other one out of version-2.",
+    find: refusals("log-order"),
+  },
+  {
+    id: "snapshot-missing",
+    level: "error",
+    when: "There are logs but no snapshot.",
+    meaning: "The snapshots are on another disk or were deleted, or the data is from a young 3.4 server.",
+    remedy: `Check dataDir and its mount. After 3.4, start once with snapshot.trust.empty=true. ${REPAIR}`,
+    find: refusals("snapshot-missing"),
+  },
+  {
+    id: "no-usable-snapshot",
+    level: "error",
+    when: "Every snapshot is damaged.",
+    meaning: "The server cannot rebuild its tree from this directory.",
+    remedy: REPAIR,
+    find: refusals("snapshots-unreadable"),
+  },
+  {
+    id: "format-too-new",
+    level: "error",
+    when: "A file has a newer format than this release reads.",
+    meaning: "A later release has written the data, and this one refuses to start on it.",
+    remedy: "Use the release that wrote the file.",
+    find: refusals("newer-format"),
+  },
+  {
+    id: "snapshot-damaged",
+    level: "warning",
+    when: "A snapshot is incomplete or has a wrong checksum.",
+    meaning:
+      "It is useless for a start or as a backup. A crash, a full disk or a failing disk has caused this.",
+    remedy: "Check the disk. Keep all older snapshots and logs until there is a newer valid snapshot.",
+    find: ({ snapshots, recovered }) => [
+      ...snapshots.map(({ path, damage }) => damage !== undefined && `${path}: ${damage}.`),
+      ...(recovered?.skippedSnapshots ?? []).map(({ file, reason }) => `${file}: ${reason}.`),
+    ],
+  },
+  {
+    id: "old-log-damaged",
+    level: "warning",
+    when: "A log that the next start does not read has a damaged record.",
+    meaning:
+      "The server can start, but it cannot fall back to an older snapshot or tell that part of the history.",
+    remedy: "Check the disk, and take a new backup.",
+    find: ({ logs, recovered }) =>
+      recovered !== undefined &&
+      logs.map(
+        ({ path, end }) =>
+          (end.kind === "corrupt" || end.kind === "foreign") &&
+          `${path}, offset ${end.offset}: ${end.detail}.`,
+      ),
+  },
+  {
+    id: "log-torn",
+    level: "advice",
+    when: "The log ends with an incomplete write.",
+    meaning:
+      "The server crashed, or the file was copied while in use. After a crash nothing acknowledged is lost.",
+    remedy: "Leave the file as it is: the next start drops that write. Find out why the server stopped.",
+    find: ({ recovered }) =>
+      recovered?.logTail.torn.map(({ name, offset }) => `${name} is incomplete from offset ${offset}.`),
+  },
+  {
+    id: "log-without-header",
+    level: "warning",
+    when: "A log file is too short for its header.",
+    meaning: "The disk was probably full. Most Apache releases refuse to start with such a file.",
+    remedy:
+      "Make room on the disk, and delete that file while the server is stopped. It holds no transaction.",
+    find: ({ logs }) =>
+      logs.map(({ path, bytes }) => bytes < LOG_HEADER_BYTES && `${path} has ${bytes} bytes.`),
+  },
+  {
+    id: "log-misnamed",
+    level: "warning",
+    when: "The name of a log differs from its first zxid.",
+    meaning:
+      "Recovery and purging select files by name, so they can skip or delete transactions that are needed.",
+    remedy: "Stop the server, and name the file log.ZXID after its first transaction, without 0x.",
+    find: ({ logs }) =>
+      logs.map(
+        ({ path, zxid, firstZxid = zxid }) =>
+          firstZxid !== zxid && `${path} starts with ${zxidText(firstZxid)}.`,
+      ),
+  },
+  {
+    id: "logs-missing",
+    level: "warning",
+    when: "A voter has taken several snapshots, but its dataLogDir has no log.",
+    meaning: "The server would start from its snapshot, without any of the writes that came after it.",
+    remedy:
+      "Before you start it, check dataLogDir and its mount. Make sure that no job deletes log.* as text logs.",
+    find: ({ config, logs, logDir, snapshots }) =>
+      config?.ensemble.peerType === "participant" &&
+      logs.length === 0 &&
+      snapshots.filter(({ zxid }) => counterOf(zxid) > 0).length > 1 &&
+      `There is no log in ${logDir}.`,
+  },
+  {
+    id: "log-ends-inside-snapshot",
+    level: "warning",
+    when: "The log ends before the last transaction that ran while the snapshot was written.",
+    meaning:
+      "The tree may hold only a part of those transactions. A backup has probably copied the logs first.",
+    remedy: "Get the rest of the log. In a backup, always copy the snapshots before the logs.",
+    find: ({ recovered, logs }) => {
+      const needed = recovered?.target.tree.digests.fuzzyUntil;
+      return (
+        needed !== undefined && logs.length > 0 && `The snapshot needs the log up to ${zxidText(needed)}.`
+      );
+    },
+  },
+  {
+    id: "stored-digest-mismatch",
+    level: "error",
+    when: "The recovered tree does not have the digest that was recorded with it.",
+    meaning: "The checksums are right, but the data differs from what the leader had at that zxid.",
+    remedy: `${RESYNC} On a standalone server, restore a backup.`,
+    find: ({ mismatchZxid }) =>
+      mismatchZxid !== undefined && `The digest first differs at ${zxidText(mismatchZxid)}.`,
+  },
+  {
+    id: "repair-pending",
+    level: "error",
+    when: "A member has marked its data as damaged.",
+    meaning:
+      "It neither votes nor serves until it has the data from its peers. Apache cannot start here meanwhile.",
+    remedy: "Keep it running, and start all other members. Do not edit currentEpoch.",
+    find: ({ isUnderRepair, snapDir }) => isUnderRepair && `currentEpoch in ${snapDir} has the mark.`,
+  },
+  {
+    id: "epoch-file-invalid",
+    level: "error",
+    when: "acceptedEpoch or currentEpoch holds no valid number.",
+    meaning: "The member does not know what it has promised to a leader, and does not start.",
+    remedy: RESYNC,
+    find: refusals("epoch-file"),
+  },
+  {
+    id: "epochs-inconsistent",
+    level: "error",
+    when: "acceptedEpoch is lower than currentEpoch or than the epoch of the data.",
+    meaning: "The files come from different servers or times, and the member does not start.",
+    remedy: RESYNC,
+    find: refusals("epoch-order"),
+  },
+  {
+    id: "current-epoch-behind",
+    level: "warning",
+    when: "currentEpoch is lower than the epoch of the data.",
+    meaning:
+      "The member crashed during a sync. Menagerie corrects this at its start, but Apache refuses to start.",
+    remedy: `For an Apache member: ${RESYNC}`,
+    find: ({ recovered, currentEpoch, acceptedEpoch = 0 }) => {
+      const epoch = recovered === undefined ? 0 : epochOf(recovered.lastZxid);
+      return (
+        (currentEpoch ?? epoch) < epoch &&
+        epoch <= acceptedEpoch &&
+        `currentEpoch is ${currentEpoch}, but the data is of epoch ${epoch}.`
+      );
+    },
+  },
+  {
+    id: "epochs-without-data",
+    level: "error",
+    when: "A member has been in an epoch, but has neither snapshots nor logs.",
+    meaning: "Elections compare epochs first, so this empty server can win against one that has older data.",
+    remedy: `Put the files back if you have them. Otherwise: ${RESYNC}`,
+    find: ({ currentEpoch = 0, snapshots, logs, isUnderRepair }) =>
+      currentEpoch > 0 &&
+      snapshots.length + logs.length === 0 &&
+      !isUnderRepair &&
+      `currentEpoch is ${currentEpoch}, and there is no data.`,
+  },
+  {
+    id: "epoch-near-limit",
+    level: "warning",
+    when: "The epoch is above half of Menagerie's limit of 2,097,151.",
+    meaning:
+      "Elections have run in a loop for a long time, or the file was edited. Menagerie stops at the limit.",
+    remedy:
+      "Find the cause of the elections. To start at epoch 1 again, export the tree into a new ensemble.",
+    find: ({ acceptedEpoch = 0 }) => acceptedEpoch > EPOCH_MAX / 2 && `acceptedEpoch is ${acceptedEpoch}.`,
+  },
+  {
+    id: "member-data-standalone",
+    level: "warning",
+    when: "The data is that of a member, but zoo.cfg describes a standalone server.",
+    meaning:
+      "The server accepts writes alone. They conflict with those of its ensemble if it ever joins again.",
+    remedy: "Restore the server lines. If it is to stay alone, delete currentEpoch and acceptedEpoch.",
+    find: ({ config, currentEpoch = 0 }) =>
+      config?.ensemble.isDistributed === false &&
+      currentEpoch > 0 &&
+      `The server was a member in epoch ${currentEpoch}.`,
+  },
+];
+
+/** Finds the refusals of one kind, without the list of remedies that the server would log after them. */
+function refusals(wanted: string): (facts: DataFacts) => string[] {
+  return (facts) =>
+    facts.refusals
+      .filter(({ reason }) => reason === wanted)
+      .map(({ message }) => message.split(" Nothing on disk was changed")[0]!);
+}

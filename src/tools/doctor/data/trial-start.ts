@@ -1,0 +1,63 @@
+import type { Disk } from "../../../base/ports.ts";
+import type { Config } from "../../../config/config.ts";
+import { Database } from "../../../core/tree/database.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
+import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
+import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
+import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
+import { type Recovered, recover } from "../../../storage/recovery/recovery.ts";
+import { StartRefused } from "../../../storage/start-refused.ts";
+import { frozenDisk } from "./frozen-disk.ts";
+import { RECORD_BYTES_MAX } from "./scan-log.ts";
+import type { FileSurvey } from "./survey-files.ts";
+
+/** What would happen if a server started on the data. */
+export interface TrialStart {
+  readonly refusals: StartRefused[];
+  recovered?: Recovered<Database> | undefined;
+  /** The first txn after which the tree had another digest than the recorded one. */
+  mismatchZxid?: Zxid;
+  currentEpoch?: number | undefined;
+  acceptedEpoch?: number | undefined;
+}
+
+/** Runs the server's own recovery on the surveyed files, so that the doctor and a real start reach the same verdict. */
+export async function trialStart(
+  realDisk: Disk,
+  directory: DataDirectory,
+  survey: FileSurvey,
+  config: Config | undefined,
+): Promise<TrialStart> {
+  const disk = frozenDisk(realDisk, lengthsOf(survey));
+  const trial: TrialStart = { refusals: [] };
+  const refused = (error: unknown): undefined => {
+    if (!(error instanceof StartRefused)) throw error;
+    trial.refusals.push(error);
+  };
+  const limits = { recordBytesMax: RECORD_BYTES_MAX, fieldBytesMax: RECORD_BYTES_MAX };
+  const createTarget = () =>
+    new Database({
+      ...limits,
+      hasDigest: config?.tree.hasDigest ?? true,
+      hasExtendedTypes: config?.tree.hasExtendedTypes ?? false,
+      emulate353TTLNodes: config?.tree.emulates353TtlNodes ?? false,
+      onDigestMismatch: ({ zxid }) => (trial.mismatchZxid ??= zxid),
+    });
+  const isEmptySnapshotTrusted = config?.storage.trustsEmptySnapshot ?? false;
+  trial.recovered = await recover({ disk, directory, createTarget, isEmptySnapshotTrusted, ...limits }).catch(
+    refused,
+  );
+  const epochs = new EpochFiles(disk, directory.snapDir);
+  trial.currentEpoch = await epochs.readCurrent().catch(refused);
+  trial.acceptedEpoch = await epochs.readAccepted().catch(refused);
+  if (trial.recovered !== undefined && config?.ensemble.isDistributed !== false)
+    await openEpochs(epochs, directory.snapDir, trial.recovered.lastZxid).catch(refused);
+  return trial;
+}
+
+function lengthsOf({ snapshots, logs }: FileSurvey): Map<string, number> {
+  return new Map([
+    ...snapshots.map(({ path, bytes }) => [path, bytes] as const),
+    ...logs.map(({ path, bytes, end }) => [path, end.kind === "clean" ? end.offset : bytes] as const),
+  ]);
+}
