@@ -65,11 +65,12 @@ describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
   test("import and require give the same classes and functions, under their own names", async () => {
     await project.write(
       "names.cjs",
-      `for (const entry of ["", "/protocol", "/recipes", "/server", "/testing"]) {
+      `const aliases = { epochOf: "zxidHigh", counterOf: "zxidLow" };
+      for (const entry of ["", "/protocol", "/recipes", "/server", "/testing"]) {
         const twin = require(\`./node_modules/menagerie/dist\${entry || "/client"}.cjs\`);
         import("menagerie" + entry).then((exported) => {
           for (const [name, value] of Object.entries(exported)) {
-            const isRenamed = typeof value === "function" && value.name !== name && !(value.name in exported);
+            const isRenamed = typeof value === "function" && value.name !== (aliases[name] ?? name);
             if (isRenamed || value !== twin[name]) console.log(name, value.name);
           }
         });
