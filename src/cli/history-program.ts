@@ -6,7 +6,7 @@ const HELP = `  --json      one JSON object a line
 
 On a running server:
   --server HOST:PORT           default: localhost:2181
-  --auth digest:USER:PASSWORD  an identity, as for addauth in the shell
+  --auth USER:PASSWORD         a digest identity; default: $MENAGERIE_AUTH
   --client-configuration FILE  client properties for TLS and SASL
 
 On the files of Menagerie or Apache ZooKeeper, which are only read:

@@ -71,7 +71,9 @@ async function runOnServer(
   ]);
   const args = { ...readArguments([]), clientConfiguration: options.value("client-configuration") };
   const settings = await clientSettings(args, variables);
-  const auth = options.values("auth").map(credentialOf);
+  const auth = (
+    options.has("auth") || !variables.MENAGERIE_AUTH ? options.values("auth") : [variables.MENAGERIE_AUTH]
+  ).map(credentialOf);
   const shell = new Shell({
     ...terminal,
     server: options.value("server") ?? args.server,
@@ -92,9 +94,7 @@ async function runOnServer(
   }
 }
 
-function credentialOf(text: string): { scheme: string; auth: string } {
-  const [, scheme, auth] = /^([^:]+):(.+)$/s.exec(text) ?? [];
-  if (scheme === undefined || auth === undefined)
-    throw new CommandError("Write --auth like digest:USER:PASSWORD");
-  return { scheme, auth };
+function credentialOf(auth: string): { scheme: string; auth: string } {
+  if (!auth.includes(":")) throw new CommandError("Write --auth and MENAGERIE_AUTH like USER:PASSWORD");
+  return { scheme: "digest", auth };
 }

@@ -7,7 +7,7 @@ import { type Client, connect, op, parseAcl } from "../../../src/client/index.ts
 import { jsonLines, runPastCommand } from "../../support/past/run-command.ts";
 import { startTestServer, stopTestServers, type TestServer } from "../../support/test-server.ts";
 
-const ALICE = "--auth digest:alice:secret";
+const ALICE = "--auth alice:secret";
 const ONLY_ALICE = parseAcl("auth::cdrwa");
 let server: TestServer;
 let address: string;

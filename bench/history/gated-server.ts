@@ -1,0 +1,36 @@
+// A server whose reads of files can be held up. Once it serves, only the indexer reads, so that switches indexing off.
+// The parent sends true or false for "open", and is told how many bytes have been read.
+import type { Disk } from "../../src/base/ports.ts";
+import { configFromEntries, startServer } from "../../src/server/index.ts";
+import { createNodeDisk } from "../../src/storage/node-disk.ts";
+
+let gate = Promise.resolve();
+let open = (): void => {};
+let bytesRead = 0;
+
+const disk: Disk = createNodeDisk();
+const openRead = disk.openRead.bind(disk);
+disk.openRead = async (path) => {
+  const reader = await openRead(path);
+  const read = async (into: Uint8Array, position: number) => {
+    await gate;
+    bytesRead += into.length;
+    return reader.read(into, position);
+  };
+  return { size: reader.size, read, close: () => reader.close() };
+};
+
+const entries = {
+  dataDir: process.argv[2]!,
+  clientPort: "0",
+  clientPortAddress: "127.0.0.1",
+  "admin.enableServer": "false",
+};
+const server = await startServer(configFromEntries(entries), { disk });
+process.on("disconnect", () => process.exit());
+process.on("message", (isOpen) => {
+  open();
+  if (!isOpen) gate = new Promise((resolve) => (open = resolve));
+  process.send!(bytesRead);
+});
+process.send!(server.clientPort);
