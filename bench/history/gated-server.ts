@@ -8,8 +8,9 @@ let gate = Promise.resolve();
 let open = (): void => {};
 let bytesRead = 0;
 
-const disk: Disk = createNodeDisk();
-const openRead = disk.openRead.bind(disk);
+// The class is patched, because a server with a disk of its own does no work in the background.
+const disk: Disk = Object.getPrototypeOf(createNodeDisk());
+const openRead = disk.openRead.bind(createNodeDisk());
 disk.openRead = async (path) => {
   const reader = await openRead(path);
   const read = async (into: Uint8Array, position: number) => {
@@ -26,7 +27,7 @@ const entries = {
   clientPortAddress: "127.0.0.1",
   "admin.enableServer": "false",
 };
-const server = await startServer(configFromEntries(entries), { disk });
+const server = await startServer(configFromEntries(entries));
 process.on("disconnect", () => process.exit());
 process.on("message", (isOpen) => {
   open();

@@ -88,7 +88,9 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
 
   test("expiries and reconfigurations are shown as such", async () => {
     await using zk = await open();
-    await zk.reconfig({ joining: `server.9=127.0.0.1:${await freePort()}:${await freePort()}:observer` });
+    await zk.reconfig({
+      joining: `server.9=127.0.0.1:${await freePort()}:${await freePort()}:observer;127.0.0.1:${await freePort()}`,
+    });
     const [change] = jsonLines((await run("history /zookeeper/config --json")).out);
     expect(change).toMatchObject({
       cause: "reconfig",

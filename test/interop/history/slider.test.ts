@@ -24,7 +24,6 @@ test("the slider moves a deleted subtree through time", async () => {
   await tab.see("<b>hi</b>", "Subtree");
   expect(await tab.card("Change").locator("del").textContent()).toBe("host=db1\n");
   expect(await tab.violations()).toEqual([]);
-  await tab.page.screenshot({ path: "/tmp/w/history-shot.png" });
   await tab.press("Earlier");
   await tab.see("host=db1", "Subtree");
   await tab.page.getByRole("slider").press("Home");
