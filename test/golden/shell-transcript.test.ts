@@ -163,7 +163,20 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
     const changed = ["\tget [-s] [-w] path", "\tset [-s] [-v version] path data"];
     expect(apache.filter((line) => !ours.includes(line))).toEqual(changed);
     const added = ours.filter((line) => !apache.includes(line)).map((line) => line.trim().split(" ")[0]);
-    const names = ["exit", "get", "set", "diff", "du", "export", "find", "help", "import", "tree", "watch"];
+    const names = [
+      "exit",
+      "get",
+      "set",
+      "diff",
+      "du",
+      "export",
+      "find",
+      "help",
+      "import",
+      "tree",
+      "undo",
+      "watch",
+    ];
     expect(added).toEqual(names);
   });
 

@@ -38,6 +38,8 @@ export interface StretchSummary {
   /** The tree's digest before the first txn. It is known only if that txn does not change the tree. */
   readonly digestBefore: string | undefined;
   readonly digestAfter: string | undefined;
+  /** Those of the rare keys that occur. The others need no lookup. */
+  readonly rareKeys: readonly number[];
 }
 
 /** Reads a part of an index. */

@@ -15,6 +15,11 @@ export const ACL_KEY = 1;
 /** Every end of a session that does not list its ephemerals, and so may have deleted any of them. */
 const UNLISTED_KEY = 2;
 
+/** Whether this is one of the two keys above. Most questions ask for them, and few stretches have them. */
+export function isRareKey(key: number): boolean {
+  return key === ACL_KEY || key === UNLISTED_KEY;
+}
+
 const HASH_START = 0x811c9dc5 | 0;
 const HASH_PRIME = 0x01000193;
 const SLASH = 0x2f;

@@ -1,6 +1,7 @@
 import type { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import { logNames, pathIn } from "../../storage/directory/file-names.ts";
 import {
   LOG_HEADER_BYTES,
@@ -13,6 +14,7 @@ import { type HistoryFiles, openLog } from "../history-files.ts";
 import { PastUnknown } from "../past-unknown.ts";
 import { BLOCK_BYTES, crcOf, findBlocks, type StretchSummary, summaryOf } from "./index-format.ts";
 import { IndexStore, indexName } from "./index-store.ts";
+import { isRareKey } from "./keys.ts";
 import { endOf, readAt, readRecords } from "./read-records.ts";
 import { type Pace, SLICE_BYTES, STRETCH_BYTES, scanStretch } from "./scan-stretch.ts";
 
@@ -37,6 +39,7 @@ export class LogIndex {
   readonly #store: IndexStore;
   /** The finished log files that {@link update} has been through, with the names of their indexes. */
   readonly #updated = new Map<string, string[]>();
+  readonly #settled = new Map<string, Stretch[]>();
 
   constructor(files: HistoryFiles) {
     this.#files = files;
@@ -69,11 +72,25 @@ export class LogIndex {
     }
   }
 
+  /**
+   * The stretches of a file whose successor begins with the committed txn `next`. No truncation can reach such a file,
+   * so it is compared with its index only once, if it leads right up to that txn.
+   */
+  async settledStretches(logName: string, next: Zxid): Promise<Stretch[]> {
+    const known = this.#settled.get(logName);
+    if (known?.at(-1)?.last === next - 1) return known;
+    const found = await this.stretches(logName, false);
+    this.#settled.set(logName, found);
+    return found;
+  }
+
   /** Indexes every finished stretch, newest file first, and removes the indexes of purged logs. */
   async update(pace: Pace): Promise<void> {
     const { disk, directory } = this.#files;
     const names = logNames(await disk.list(directory.logDir)).map(({ name }) => name);
-    await this.#store.prune(new Set(names));
+    const present = new Set(names);
+    await this.#store.prune(present);
+    for (const name of this.#settled.keys()) if (!present.has(name)) this.#settled.delete(name);
     for (const [name, indexes] of this.#updated) {
       if (!indexes.every((index) => this.#store.has(index))) this.#updated.delete(name);
     }
@@ -87,8 +104,10 @@ export class LogIndex {
   }
 
   /** The blocks of a stretch that may have txns with one of the keys. A damaged index is rebuilt. */
-  async blocks(stretch: Stretch, keys: readonly number[]): Promise<number[]> {
-    const { logName, start, end, head } = stretch;
+  async blocks(stretch: Stretch, wanted: readonly number[]): Promise<number[]> {
+    const { logName, start, end, head, rareKeys } = stretch;
+    const keys = wanted.filter((key) => !isRareKey(key) || rareKeys.includes(key));
+    if (keys.length === 0) return [];
     const name = indexName(logName, start);
     const known = await this.#store.blocks(name, head, keys);
     if (known !== undefined) return known;

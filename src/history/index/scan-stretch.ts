@@ -4,7 +4,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import { DIGEST_VERSION, decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { BLOCK_BYTES, crcOf, IndexWriter } from "./index-format.ts";
-import { addKeysOfTxn } from "./keys.ts";
+import { addKeysOfTxn, isRareKey } from "./keys.ts";
 import { endOf, parseRecords, RECORD_BYTES_MAX, readChunk, timeOf } from "./read-records.ts";
 
 /** A stretch ends at about this size. It bounds what a query has to scan at the growing end of the log. */
@@ -33,7 +33,11 @@ export async function scanStretch(
 class StretchScan {
   readonly #start: number;
   readonly #writer = new IndexWriter();
-  readonly #add = (key: number): void => this.#writer.add(key, this.#block);
+  readonly #rareKeys = new Set<number>();
+  readonly #add = (key: number): void => {
+    this.#writer.add(key, this.#block);
+    if (isRareKey(key)) this.#rareKeys.add(key);
+  };
   #block = 0;
   #first: LogRecord | undefined;
   #last: LogRecord | undefined;
@@ -72,6 +76,7 @@ class StretchScan {
       last: last.zxid,
       firstTimeMs: timeOf(first),
       timeMsMax: this.#timeMsMax,
+      rareKeys: [...this.#rareKeys],
       lastOffset: last.offset,
       lastCrc: crcOf(last.bytes),
       digestBefore: leavesTreeAlone(opening) ? digestOf(opening) : undefined,

@@ -40,6 +40,8 @@ export class Archive {
   present: Zxid = ZXID_ZERO;
   /** The last zxid in the files. */
   stored: Zxid = ZXID_ZERO;
+  /** The last zxid that a server has confirmed. */
+  #committed: Zxid = ZXID_ZERO;
   readonly #stretches = new Map<string, Stretch[]>();
 
   private constructor(files: HistoryFiles, index: LogIndex, snapshots: SnapshotName[], logs: LogName[]) {
@@ -54,6 +56,7 @@ export class Archive {
     const { disk, directory } = files;
     const snapshots = snapshotNames(await disk.list(directory.snapDir));
     const archive = new Archive(files, index, snapshots, logNames(await disk.list(directory.logDir)));
+    archive.#committed = committed ?? ZXID_ZERO;
     let newest: Stretch | undefined;
     for (const log of archive.logs.toReversed()) newest ??= (await archive.stretchesOf(log)).at(-1);
     archive.stored = Math.max(newest?.last ?? 0, snapshots[0]?.zxid ?? 0) as Zxid;
@@ -65,7 +68,11 @@ export class Archive {
   async stretchesOf(log: LogName): Promise<Stretch[]> {
     const known = this.#stretches.get(log.name);
     if (known !== undefined) return known;
-    const found = await this.index.stretches(log.name, log === this.logs.at(-1));
+    const next = this.logs[this.logs.indexOf(log) + 1];
+    const found =
+      next !== undefined && next.zxid <= this.#committed
+        ? await this.index.settledStretches(log.name, next.zxid)
+        : await this.index.stretches(log.name, next === undefined);
     this.#stretches.set(log.name, found);
     this.files.onProgress?.(this.#stretches.size, this.logs.length);
     return found;

@@ -182,6 +182,17 @@ describe("an incomplete log", () => {
     await expect(machine.state({ path: "/", depth: 0, at: zx(4) })).rejects.toThrow("History ends at 0x3");
   });
 
+  test("a server forgets the txns that a new leader has truncated", async () => {
+    const files = new PastFiles().log(creates(1, 2)).log(creates(3, 4)).log(creates(5, 6));
+    let committed = 3;
+    const machine = files.machine({ server: { committed: () => zx(committed), timer: TURNS } });
+    expect(await listed(machine)).toEqual([1, 2, 3]);
+    await files.disk.remove("/d/log.5");
+    committed = EPOCH + 1;
+    files.log(creates(3, 3)).log(creates(committed, committed));
+    expect((await listed(machine)).slice(0, 4)).toEqual([1, 2, 3, committed]);
+  });
+
   test("txns that were logged twice count once, and a damaged end is named", async () => {
     const files = new PastFiles().log(creates(1, 3)).log(creates(2, 5));
     expect(await listed(files.machine(), "/", 2)).toEqual([4, 5]);
