@@ -36,6 +36,7 @@ ln -s . menagerie
 \`\`\`
 `,
   },
+  "docs/history.md": { text: serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080") },
   "docs/monitoring.md": {
     text: serverOf(
       "zookeeper",
