@@ -3,6 +3,8 @@ import type { Int64 } from "./int64.ts";
 import { type Zxid, zxidHigh } from "./zxid.ts";
 
 const EMPTY = Buffer.alloc(0);
+/** Large data is mostly followed by a few small fields. Room for them saves copying all of it again. */
+const SPARE_BYTES = 128;
 
 /** Appends jute values to a buffer that grows as needed. `bytes()` is a view; `take()` hands the memory over. */
 export class JuteWriter {
@@ -44,7 +46,7 @@ export class JuteWriter {
     const at = this.#at;
     const needed = at + count;
     if (needed > this.#bytes.length) {
-      const grown = Buffer.allocUnsafe(Math.max(needed, this.#bytes.length * 2));
+      const grown = Buffer.allocUnsafe(Math.max(needed + SPARE_BYTES, this.#bytes.length * 2));
       this.#bytes.copy(grown, 0, 0, at);
       this.#bytes = grown;
     }
