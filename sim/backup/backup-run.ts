@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { BackupArchive, isReadable, type Part } from "../../src/backup/backup-archive.ts";
+import { isRefusal } from "../../src/backup/backup-refused.ts";
+import { directorySource } from "../../src/backup/directory-source.ts";
+import { seriesOf } from "../../src/backup/format/part-name.ts";
+import { restoreBackup, verifyBackups } from "../../src/backup/restore-backup.ts";
+import { decodeSnapshot } from "../../src/backup/snapshot-stream.ts";
+import { directoryStore } from "../../src/backup/stores/directory-store.ts";
+import { FileStore } from "../../src/backup/stores/file-store.ts";
+import { takeBackup } from "../../src/backup/take-backup.ts";
+import { writeDataDirectory } from "../../src/backup/write-data-directory.ts";
+import { DiskError, type Rng } from "../../src/base/ports.ts";
+import { createPrng } from "../../src/base/prng.ts";
+import { StartRefused } from "../../src/storage/start-refused.ts";
+import { type CrashKind, VirtualDisk } from "../virtual-disk.ts";
+import { ChangingSource, modelOf } from "./changing-source.ts";
+
+const ROUNDS = 8;
+const KEEP_COUNT = 2;
+const CRASHES: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
+const FAILING = ["create", "write", "sync", "rename", "remove", "syncDirectory", "read"] as const;
+
+/**
+ * Takes backups while the power fails, the disk fills or fails, the source breaks off and its log is purged. After each
+ * attempt the machine crashes. Every acknowledged backup must then still be there and restore to the model.
+ */
+export class BackupSimulation {
+  /** How many attempts a fault has ended. */
+  interrupted = 0;
+  readonly #rng: Rng;
+  readonly #source: ChangingSource;
+  readonly #isOneFile: boolean;
+  readonly #acknowledged: Part[] = [];
+  readonly #seriesSeen = new Set<string>();
+  #disk: VirtualDisk;
+
+  constructor(seed: number) {
+    this.#rng = createPrng(seed);
+    this.#source = new ChangingSource(this.#rng).write(1);
+    this.#disk = new VirtualDisk({ rng: this.#rng });
+    this.#isOneFile = seed % 2 === 0;
+  }
+
+  /**
+   * @param plantBug changes each disk, to prove that the checks can fail
+   * @throws AssertionError if a promise is broken
+   */
+  async run(plantBug?: (disk: VirtualDisk) => void): Promise<void> {
+    for (let round = 1; round <= ROUNDS; round++) {
+      this.#source.write(this.#rng.below(6));
+      plantBug?.(this.#disk);
+      // The last round has no fault: whatever the others have left, a backup must work again.
+      if (round === ROUNDS) await this.#backUp();
+      else await this.#underFault(() => this.#backUp());
+      this.#crash();
+      await this.#checkBackups();
+    }
+    await this.#checkInterruptedRestore();
+  }
+
+  get #archive(): BackupArchive {
+    const disk = this.#disk;
+    return new BackupArchive(
+      this.#isOneFile ? new FileStore(disk, this.#rng, "/b/zk.backup") : directoryStore(disk, "/b"),
+    );
+  }
+
+  async #backUp(): Promise<void> {
+    const policy = { isFull: this.#rng.below(5) === 0, fullIntervalMs: 9000, keepCount: KEEP_COUNT };
+    this.#acknowledged.push(...(await takeBackup(this.#source, this.#archive, this.#rng, policy)).added);
+  }
+
+  /** Returns whether the work succeeded. */
+  async #underFault(work: () => Promise<unknown>): Promise<boolean> {
+    const [disk, rng, source] = [this.#disk, this.#rng, this.#source];
+    const fault = rng.below(8);
+    if (fault < 4) disk.cutPowerAt(disk.changes + rng.below(fault < 2 ? 12 : 50));
+    if (fault === 4) disk.capacityBytes = disk.usedBytes + rng.below(1000);
+    if (fault === 5) disk.inject({ operation: this.#oneOf(FAILING), code: "EIO", skip: rng.below(3) });
+    if (fault === 6) source.isBreaking = true;
+    if (fault === 7) source.purgedZxid = source.past.at(-1)!.zxid;
+    try {
+      await work();
+      return true;
+    } catch (error) {
+      if (!(error instanceof DiskError || error instanceof StartRefused || isRefusal(error, "unreachable")))
+        throw error;
+      this.interrupted++;
+      return false;
+    }
+  }
+
+  #crash(): void {
+    this.#disk = this.#disk.reboot(this.#oneOf(CRASHES));
+    this.#source.isBreaking = false;
+  }
+
+  async #checkBackups(): Promise<void> {
+    const archive = this.#archive;
+    const names = (await archive.catalog()).map(({ name }) => name);
+    for (const name of [...names, ...this.#acknowledged.map((part) => part.name)])
+      this.#seriesSeen.add(seriesOf(name));
+    const kept = [...this.#seriesSeen].sort().slice(-KEEP_COUNT);
+    const owed = this.#acknowledged.filter(({ name }) => kept.includes(seriesOf(name)));
+    for (const { name } of owed) assert(names.includes(name), `the acknowledged backup ${name} is lost`);
+    if (names.length > 0) assert((await verifyBackups(archive)).every(isReadable), "a backup is damaged");
+    if (owed.length === 0) return;
+    const { from, to } = this.#oneOf(owed);
+    const { zxid, timeMs, model } = this.#oneOf(
+      this.#source.past.filter((txn) => txn.zxid >= from.zxid && txn.zxid <= to.zxid),
+    );
+    const { database } = await restoreBackup(archive, this.#oneOf([{ zxid }, { timeMs }]));
+    assert.deepEqual([database.lastProcessedZxid, modelOf(database)], [zxid, model]);
+  }
+
+  /** An interrupted restore leaves all data or none, and can then be repeated. */
+  async #checkInterruptedRestore(): Promise<void> {
+    const directories = { dataDir: "/new", dataLogDir: "/new" };
+    const restore = async () =>
+      writeDataDirectory(this.#disk, directories, await restoreBackup(this.#archive));
+    const isAcknowledged = await this.#underFault(restore);
+    this.#crash();
+    if (!isAcknowledged && !this.#disk.paths().some((path) => /snapshot\.\w+$/.test(path))) await restore();
+    const clock = { now: () => ({ wallMs: 0, elapsedMs: 0 }) };
+    const { checkpoint, chunks } = await (
+      await directorySource({ disk: this.#disk, clock }, directories)
+    ).snapshot();
+    assert.deepEqual(modelOf(await decodeSnapshot(chunks, checkpoint.zxid)), this.#source.past.at(-1)!.model);
+  }
+
+  #oneOf<T>(choices: readonly T[]): T {
+    return choices[this.#rng.below(choices.length)]!;
+  }
+}

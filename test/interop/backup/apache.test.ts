@@ -1,0 +1,37 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { op, parseAcl } from "../../../src/client/index.ts";
+import { walkTree } from "../support/tree-walk.ts";
+import { menagerie, scratch, serve } from "./backup-world.ts";
+
+test.each(["apache-3.8", "apache-3.9"] as const)(
+  "%s is backed up while it runs, and opens the restore",
+  async (kind) => {
+    const [dataDir, newDir, file] = [scratch(), scratch(), join(scratch(), "zk.backup")];
+    const options = {
+      config: { snapCount: 20 },
+      systemProperties: { "zookeeper.extendedTypesEnabled": "true" },
+    };
+    const { zk, port } = await serve(kind, { ...options, dataDir });
+    const write = async (top: string) => {
+      await zk.create(top, { mode: "container" });
+      for (let at = 0; at < 30; at++) await zk.create(`${top}/größe-${at}`, { data: `${at}` });
+      await zk.create(`${top}/ttl`, { ttlMs: 3_600_000 });
+      await zk.multi([op.set(`${top}/größe-1`, "changed"), op.delete(`${top}/größe-2`)]);
+      await expect(zk.create(top)).rejects.toThrow();
+      await zk.setAcl(`${top}/größe-3`, parseAcl("ip:127.0.0.1:ra"));
+      return (await zk.set(top, "done")).mzxid;
+    };
+    await write("/first");
+    expect(await menagerie(["backup", file, "--data-dir", dataDir])).toContain("Wrote the full");
+    const moment = await write("/second");
+    const tree = await walkTree(port);
+    const last = await write("/third");
+    expect(await menagerie(["backup", file, "--data-dir", dataDir])).toContain("Wrote the incremental");
+
+    await menagerie(["restore", file, "--at", `${moment}`, "--data-dir", newDir]);
+    const restored = await serve(kind, { ...options, dataDir: newDir });
+    expect(await walkTree(restored.port)).toEqual(tree);
+    expect((await restored.zk.set("/first", "later")).mzxid).toBeGreaterThan(last);
+  },
+);

@@ -1,0 +1,171 @@
+import { describe, expect, test } from "vitest";
+import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
+import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
+import { BackupPassword, checksum } from "../../../src/backup/format/frame-seal.ts";
+import { openArchive } from "../../../src/backup/open-archive.ts";
+import { restoreBackup, verifyBackups } from "../../../src/backup/restore-backup.ts";
+import { directoryStore } from "../../../src/backup/stores/directory-store.ts";
+import { FileStore } from "../../../src/backup/stores/file-store.ts";
+import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import { Secret } from "../../../src/base/secret.ts";
+import { newDisk, zx } from "../../support/storage.ts";
+
+const PASSWORD = new BackupPassword(new Secret("right"));
+const sourceOf = (seed: number) => new ChangingSource(createPrng(seed));
+const refusal = (kind: string, text = "") => ({ kind, message: expect.stringContaining(text) });
+
+/** A full backup of 3 txns, and two incremental ones of 3 each. */
+async function threeBackups({ password = undefined as BackupPassword | undefined, isOneFile = false } = {}) {
+  const [disk, rng, source] = [newDisk(), createPrng(9), sourceOf(1)];
+  const archive = new BackupArchive(
+    isOneFile ? new FileStore(disk, rng, "/b/zk.bak") : directoryStore(disk, "/b"),
+    password,
+  );
+  const take = (policy?: BackupPolicy, from = source) => takeBackup(from, archive, rng, policy);
+  for (let count = 0; count < 3; count++) await take({}, source.write(3));
+  return { disk, source, archive, take, paths: disk.paths() as [string, string, string] };
+}
+
+describe("taking backups", () => {
+  test("every zxid and second can be restored, also between two full backups", async () => {
+    const { source, archive, take } = await threeBackups();
+    await take({ isFull: true }, source.write(4));
+    await take({}, source.write(2));
+    for (const { zxid, timeMs, model } of source.past.slice(2, -1)) {
+      for (const at of [{ zxid }, { timeMs }, { timeMs: timeMs + 999 }]) {
+        expect(modelOf((await restoreBackup(archive, at)).database)).toEqual(model);
+      }
+    }
+    for (const at of [{ zxid: zx(1) }, { timeMs: source.past.at(-1)!.timeMs + 1 }]) {
+      await expect(restoreBackup(archive, at)).rejects.toMatchObject(
+        refusal("out-of-range", "can be restored"),
+      );
+    }
+  });
+
+  test("nothing is written if nothing is new, and a purged log leads to a full backup", async () => {
+    const { source, take } = await threeBackups();
+    expect((await take()).added).toEqual([]);
+    source.purgedZxid = source.write(2).past.at(-1)!.zxid;
+    expect(await take()).toMatchObject({
+      added: [{ parent: null }],
+      warnings: [expect.stringContaining("purged")],
+    });
+  });
+
+  test("retention removes whole series and leftovers, but no other files", async () => {
+    const { disk, source, take, paths } = await threeBackups();
+    for (const path of ["/b/notes.tmp", `${paths[1]}.tmp`]) disk.put(path, Buffer.from("x"));
+    expect((await take({ fullIntervalMs: 5000, keepCount: 2 })).removed).toEqual([]);
+    await take({ fullIntervalMs: 5000, keepCount: 2 }, source.write(5));
+    expect(new Set(disk.paths().map((path) => path.split("-")[0]))).toEqual(
+      new Set(["/b/00000002", "/b/00000003", "/b/notes.tmp"]),
+    );
+  });
+
+  test.each([false, true])("two at once lose no acknowledged backup (one file: %s)", async (isOneFile) => {
+    const { source, archive, take } = await threeBackups({ isOneFile });
+    source.write(2);
+    const results = await Promise.allSettled([take(), take()]);
+    await take({}, source.write(2));
+    const catalog = await verifyBackups(archive);
+    expect(catalog.every(isReadable)).toBe(true);
+    expect(catalog).toEqual(
+      expect.arrayContaining(results.flatMap((result) => ("value" in result ? result.value.added : []))),
+    );
+  });
+
+  test("a backup that does not restore to its source is withdrawn, and nothing old is removed", async () => {
+    const { disk, source, take, paths } = await threeBackups();
+    const wrong = { ...(await source.checkpoint()), digest: "1" };
+    source.checkpoint = async () => wrong;
+    await expect(take({ isFull: true, keepCount: 1 })).rejects.toMatchObject(refusal("broken", "digest"));
+    expect(disk.paths()).toEqual(paths);
+  });
+
+  test.each([
+    ["foreign", "another ensemble", () => sourceOf(2).write(20)],
+    ["diverged", "an emptied server", () => sourceOf(1)],
+    [
+      "diverged",
+      "a server that was set back and went on",
+      () => sourceOf(1).write(4).write(60, createPrng(5)),
+    ],
+  ])("refuses as %s: %s", async (kind, _what, other) => {
+    const { disk, take, paths } = await threeBackups();
+    await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(refusal(kind, kind));
+    expect(disk.paths()).toEqual(paths);
+    expect(await take({ isFull: true }, other())).toMatchObject({
+      added: [{ parent: null }],
+      warnings: { length: 1 },
+    });
+  });
+});
+
+describe("damage", () => {
+  test.each([
+    ["plain", {}],
+    ["encrypted", { password: PASSWORD }],
+    ["one file", { isOneFile: true }],
+  ])("changed bytes and cuts are refused by name: %s", async (_what, options) => {
+    const { disk, archive, paths } = await threeBackups(options);
+    const path = paths.at(-1)!;
+    const whole = disk.get(path)!;
+    // Cutting 20 bytes removes exactly the last frame of a part.
+    const places = [1, whole.length - 20, whole.length - 1];
+    for (let at = 11; at < whole.length; at += Math.floor(whole.length / 25)) places.push(at);
+    for (const at of places) {
+      disk.put(path, whole.subarray(0, at));
+      await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("cut", `${path} is cut`));
+      disk.put(path, whole.with(at, whole[at]! ^ 1));
+      await expect(restoreBackup(archive)).rejects.toThrow(new RegExp(`${path}.* is (broken|cut|foreign)`));
+    }
+  });
+
+  test("a missing part spoils only what follows it, and the next backup is a full one", async () => {
+    const { disk, source, archive, take, paths } = await threeBackups();
+    await disk.remove(paths[1]);
+    await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("missing", paths[1]));
+    const { zxid, model } = source.past[2]!;
+    expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
+    expect((await take()).warnings).toEqual([expect.stringContaining(paths[1])]);
+    expect((await verifyBackups(archive)).map(isReadable)).toEqual([true, false, true]);
+  });
+
+  test("a part under another name, and a newer format, are refused", async () => {
+    const { disk, archive, paths } = await threeBackups();
+    const bytes = Buffer.from(disk.get(paths[1])!);
+    disk.put(paths[2], bytes);
+    await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("foreign", paths[2]));
+    bytes.writeInt32BE(2, 8);
+    bytes.set(checksum(bytes.subarray(0, 64)), 64);
+    disk.put(paths[2], bytes);
+    await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("newer-format", "version 2"));
+  });
+
+  test("a file that is not a backup is never overwritten", async () => {
+    const ports = { disk: newDisk(), rng: createPrng(1) };
+    ports.disk.put("/notes", Buffer.from("my notes"));
+    const archive = await openArchive({ location: "/notes" }, ports);
+    await expect(takeBackup(sourceOf(1), archive, ports.rng)).rejects.toMatchObject(
+      refusal("foreign", "/notes"),
+    );
+  });
+});
+
+test("an encrypted backup shows nothing and needs its password, and a plain one cannot stand in for it", async () => {
+  const [secret, plain] = [await threeBackups({ password: PASSWORD }), await threeBackups()];
+  expect(
+    [secret, plain].map(({ disk, paths }) => Buffer.from(disk.get(paths[0])!).includes("znodes")),
+  ).toEqual([false, true]);
+  for (const [{ archive }, password, text] of [
+    [secret, undefined, "is encrypted"],
+    [secret, new BackupPassword(new Secret("wrong")), "another password"],
+    [plain, PASSWORD, "is not encrypted"],
+  ] as const) {
+    await expect(restoreBackup(new BackupArchive(archive.store, password))).rejects.toMatchObject(
+      refusal("password", text),
+    );
+  }
+});
