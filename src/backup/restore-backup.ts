@@ -31,7 +31,18 @@ export async function restoreBackup(archive: BackupArchive, at?: Moment): Promis
   const catalog = await archive.filledCatalog();
   const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, archive.store.location);
   const zxidMax = catalog.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
-  return { ...(await restoreChain(archive, archive.chainTo(last, catalog), at)), zxidMax };
+  const chain = archive.chainTo(last, catalog);
+  let state = await restoreChain(archive, chain, at);
+  if (at === undefined || "zxid" in at) return { ...state, zxidMax };
+  // A txn is stamped before it is committed, so the next part can begin with txns from before its own start.
+  let end = chain.at(-1)!.to;
+  for (const part of catalog.slice(catalog.indexOf(last) + 1).filter(isReadable)) {
+    if (state.position.zxid !== end.zxid) break;
+    if (part.parent === null || part.from.zxid !== end.zxid || part.from.timeMs !== end.timeMs) continue;
+    state = await restorePart(archive, part, state, at);
+    end = part.to;
+  }
+  return { ...state, zxidMax };
 }
 
 /** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRefused */

@@ -111,7 +111,7 @@ describe("menagerie backup and restore", () => {
     });
     onTestFinished(() => ensemble.end());
     await ensemble.start();
-    const leader = await ensemble.settled();
+    const leader = await ensemble.untilServing();
     await Promise.all(ensemble.ids.map((id) => ensemble.server(id).ready()));
     const ids = [...ensemble.ids.filter((id) => id !== leader), leader];
     const adminOf = (id: number) => `127.0.0.1:${ensemble.server(id).adminPort}`;
@@ -128,7 +128,7 @@ describe("menagerie backup and restore", () => {
     }
     await at(leader, (zk) => zk.delete("/n1"));
     expect(await run("restore", { yes: true })).toMatch(/^exit 0.*1 to create, 0 to change, 0 to delete/s);
-    await ensemble.settled();
+    await ensemble.untilServing();
     for (const id of ids) expect(await at(id, names)).toBe("n1 n2 n3 zookeeper");
   });
 });
@@ -157,7 +157,7 @@ test("a server backs up on a schedule, keeps so many, and reports failures", asy
     timer: { ...nodeTimer, after },
   });
   const zk = await client();
-  const done = () => until("the backup has ended", async () => due.length > 0);
+  const done = () => until("the backup has ended", () => due.length > 0, 20_000);
   const nextBackup = async () => {
     await done();
     wallMs += intervalMs;

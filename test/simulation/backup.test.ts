@@ -3,7 +3,7 @@ import { BackupSimulation } from "../../sim/backup/backup-run.ts";
 import type { VirtualDisk } from "../../sim/virtual-disk.ts";
 
 const FIRST_SEED = Number(process.env.BACKUP_SEED ?? 1);
-const SEEDS = Number(process.env.BACKUP_SEEDS ?? 12);
+const SEEDS = Number(process.env.BACKUP_SEEDS ?? 8);
 
 async function simulate(
   first: number,

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
 import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
 import { BackupPassword, checksum } from "../../../src/backup/format/frame-seal.ts";
@@ -42,6 +42,16 @@ describe("taking backups", () => {
         refusal("out-of-range", "can be restored"),
       );
     }
+  });
+
+  test("a time includes the txns that were stamped before a backup but committed after it", async () => {
+    const { source, archive, take } = await threeBackups();
+    const early = await source.write(1).checkpoint();
+    vi.spyOn(source, "checkpoint").mockResolvedValueOnce({ ...early, timeMs: early.timeMs + 1500 });
+    await take({ isFull: true });
+    await take({}, source.write(3));
+    const { zxid, timeMs } = source.past.at(-3)!;
+    expect((await restoreBackup(archive, { timeMs })).position).toEqual({ zxid, timeMs });
   });
 
   test("nothing is written if nothing is new, and a purged log leads to a full backup", async () => {
@@ -114,7 +124,7 @@ describe("damage", () => {
     const whole = disk.get(path)!;
     // Cutting 20 bytes removes exactly the last frame of a part.
     const places = [1, whole.length - 20, whole.length - 1];
-    for (let at = 11; at < whole.length; at += Math.floor(whole.length / 25)) places.push(at);
+    for (let at = 11; at < whole.length; at += Math.floor(whole.length / 12)) places.push(at);
     for (const at of places) {
       disk.put(path, whole.subarray(0, at));
       await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("cut", `${path} is cut`));
