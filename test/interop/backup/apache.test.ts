@@ -16,7 +16,7 @@ test.each(["apache-3.8", "apache-3.9"] as const)(
     const write = async (top: string) => {
       await zk.create(top, { mode: "container" });
       for (let at = 0; at < 30; at++) await zk.create(`${top}/größe-${at}`, { data: `${at}` });
-      await zk.create(`${top}/ttl`, { ttlMs: 3_600_000 });
+      await zk.create(`${top}/ttl`, { mode: "persistent-ttl", ttlMs: 3_600_000 });
       await zk.multi([op.set(`${top}/größe-1`, "changed"), op.delete(`${top}/größe-2`)]);
       await expect(zk.create(top)).rejects.toThrow();
       await zk.setAcl(`${top}/größe-3`, parseAcl("ip:127.0.0.1:ra"));
