@@ -63,7 +63,11 @@ describe("menagerie backup and restore", () => {
     const { zk, run, disk } = await serverWith(entries);
     const paths: string[] = [];
     for (const kind of ["full", "incremental"]) {
-      for (const options of [{ mode: "ephemeral" }, { mode: "container" }, { mode: "persistent-ttl", ttlMs: 3_600_000 }] as const) {
+      for (const options of [
+        { mode: "ephemeral" },
+        { mode: "container" },
+        { mode: "persistent-ttl", ttlMs: 3_600_000 },
+      ] as const) {
         paths.push((await zk.create(`/n${paths.length}`, options)).path);
       }
       expect(await run("backup", { dataDir: "/data" })).toContain(`Wrote the ${kind}`);
