@@ -44,6 +44,13 @@ ln -s . menagerie
       "4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=8080",
     ),
   },
+  "docs/backup.md": {
+    text: serverOf(
+      "zookeeper",
+      2181,
+      "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
+    ),
+  },
   "docs/operations.md": {
     text: serverOf(
       "zookeeper",

@@ -6,7 +6,13 @@ import { bare, type Step, stepsOf } from "./page-steps.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 
 /** Pages whose commands take long: test/package follows them, with the others, on the oldest and the newest Node. */
-const SLOW = new Set(["docs/benchmarks.md", "docs/ensemble.md", "docs/security.md", "docs/simulation.md"]);
+const SLOW = new Set([
+  "docs/backup.md",
+  "docs/benchmarks.md",
+  "docs/ensemble.md",
+  "docs/security.md",
+  "docs/simulation.md",
+]);
 
 /** The README and the manual, from the root of the repository. */
 export const PAGES: readonly string[] = [
