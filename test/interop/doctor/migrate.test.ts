@@ -1,0 +1,194 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { memberAt } from "../../../src/dashboard/standalone.ts";
+import type { Examination } from "../../../src/tools/doctor/check.ts";
+import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
+import { freePort } from "../../support/free-port.ts";
+import { Workload } from "../../support/history/history-workload.ts";
+import { REPOSITORY } from "../support/peers.ts";
+
+/** These tell the truth about a busy test machine and its temporary directory. */
+const OF_THE_MACHINE =
+  "data-in-tmp,data-in-memory,disk-nearly-full,server-disk-nearly-full,fsync-slow,writes-slow,reads-slow,server-behind";
+const APACHE = ["apache-3.9", "apache-3.8", "apache-3.9"] as const;
+
+let ensemble: EnsembleProcesses;
+let workload: Workload;
+let admin: string;
+let planDirectory: string;
+let lastChild: ChildProcess;
+/** Is called before a start. If it returns false, the command fails instead. */
+let beforeStart: () => boolean | Promise<boolean> = () => true;
+/** For each stop, the number of other servers that were serving. */
+const othersServing: number[] = [];
+
+/** Stands in for ssh and systemctl: the commands of the plan ask it to stop and start the real processes. */
+const control = createServer(async (request, response) => {
+  const [, verb, program = "", id] = request.url!.split("/");
+  const member = ensemble.member(Number(id));
+  if (verb === "stop") {
+    const answers = ensemble.members
+      .filter((other) => other !== member)
+      .map((other) => other.ask("srvr").catch(() => ""));
+    othersServing.push((await Promise.all(answers)).filter((answer) => answer.includes("Mode: ")).length);
+    if (member.kind.startsWith(program)) await member.stop();
+  } else if (await beforeStart()) {
+    member.become(program === "apache" ? APACHE[member.sid - 1]! : "menagerie");
+    member.launch();
+  } else response.statusCode = 500;
+  response.end();
+});
+
+async function menagerie(...words: string[]): Promise<{ code: number | null; text: string }> {
+  const child = (lastChild = spawn(process.execPath, [join(REPOSITORY, "dist/bin/menagerie.js"), ...words]));
+  let text = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (piece) => (text += piece));
+  const [code] = await once(child, "close");
+  return { code, text };
+}
+
+const run = (...flags: string[]) =>
+  menagerie("migrate", "run", planDirectory, "--settle", "0", "--timeout", "90", ...flags);
+const kinds = () => ensemble.members.filter(({ isRunning }) => isRunning).map(({ kind }) => kind);
+
+async function expectSilentDoctor(): Promise<void> {
+  const targets = [
+    [ensemble.connectString, "--admin", admin, "--seconds", "1"],
+    [join(ensemble.member(1).directory, "zoo.cfg")],
+    [ensemble.member(2).dataDir],
+  ];
+  const results = await Promise.all(
+    targets.map((target) => menagerie("doctor", ...target, "--json", "--ignore", OF_THE_MACHINE)),
+  );
+  for (const { code, text } of results) {
+    const { findings, gaps } = JSON.parse(text) as Examination;
+    expect([findings, code]).toEqual([[], 0]);
+    expect(gaps.filter((gap) => !/^(most settings|the membership) of/.test(gap))).toEqual([]);
+  }
+}
+
+beforeAll(async () => {
+  await once(control.listen(0, "127.0.0.1"), "listening");
+  const adminPort = await freePort();
+  admin = `${adminPort},none,none`;
+  // Server 1 refuses conf, as Apache does by default, and is read through its AdminServer.
+  const config = {
+    "admin.enableServer": true,
+    "admin.serverAddress": "127.0.0.1",
+    "admin.serverPort": adminPort,
+    "4lw.commands.whitelist": "srvr,mntr",
+  };
+  ensemble = await EnsembleProcesses.start({
+    members: [{ kind: APACHE[0], config }, APACHE[1], APACHE[2]],
+    config: { initLimit: 120, syncLimit: 60 },
+  });
+  planDirectory = join(ensemble.member(1).directory, "migration");
+  workload = await Workload.start({
+    servers: ensemble.members.map(({ address }) => address),
+    sessions: 3,
+    depth: 2,
+    pauseMs: 40,
+    sessionTimeoutMs: 60_000,
+  });
+  await workload.acknowledged(100);
+});
+
+afterAll(async () => {
+  lastChild?.kill("SIGKILL");
+  control.close();
+  await workload?.[Symbol.asyncDispose]();
+  await ensemble?.dispose();
+});
+
+describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
+  it("gets no complaint from the doctor, in its answers or its files", expectSilentDoctor);
+
+  it("has every metric that a check reads", async () => {
+    const members = ensemble.members.map(({ clientPort: port }) =>
+      memberAt({ host: "127.0.0.1", port, adminUrl: undefined }, {}),
+    );
+    const servers = await observeServers(members, async () => 1);
+    const isTold = new Map<string, boolean>();
+    const get = (numbers: Record<string, number>, name: string) => {
+      isTold.set(name, (isTold.get(name) ?? true) && name in numbers);
+      return numbers[name];
+    };
+    examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
+    expect(isTold.size).toBeGreaterThan(20);
+    expect([...isTold.keys()].filter((name) => !isTold.get(name))).toEqual([]);
+  });
+
+  it("gets a plan with the leader last", async () => {
+    const { port } = control.address() as AddressInfo;
+    const flags = ["stop-apache", "start-menagerie", "stop-menagerie", "start-apache"].flatMap((name) => [
+      `--${name}`,
+      `'${process.execPath}' -e 'http.get("http://127.0.0.1:${port}/${name.replace("-", "/")}/{id}", (r) => process.exit(r.statusCode === 200 ? 0 : 1))'`,
+    ]);
+    const file = join(ensemble.member(2).directory, "zoo.cfg");
+    expect(
+      await menagerie(
+        "migrate",
+        "plan",
+        ensemble.connectString,
+        "--admin",
+        admin,
+        "--config",
+        file,
+        "--out",
+        planDirectory,
+        ...flags,
+      ),
+    ).toEqual({
+      code: 0,
+      text: expect.stringContaining(`Step 3: server ${(await ensemble.leader()).sid} (leader)`),
+    });
+  });
+
+  it("keeps two servers when a start fails, and is told the way back", async () => {
+    beforeStart = () => false;
+    expect(await run()).toEqual({
+      code: 1,
+      text: expect.stringMatching(/Stopped\. The command startMenagerie.*--back/s),
+    });
+    expect(kinds()).toHaveLength(2);
+    await workload.acknowledged(50);
+  });
+
+  it("allows one run at a time, and is migrated after that run is killed", async () => {
+    let second: unknown;
+    beforeStart = async () => {
+      const first = lastChild;
+      second = await run();
+      return first.kill("SIGKILL");
+    };
+    expect((await run()).code).toBeNull();
+    expect(second).toEqual({ code: 3, text: expect.stringContaining("Another run") });
+    beforeStart = () => true;
+    expect(await run()).toEqual({
+      code: 0,
+      text: expect.stringMatching(/^Resuming.*3 of 3 servers run Menagerie/s),
+    });
+    expect(kinds()).toEqual(["menagerie", "menagerie", "menagerie"]);
+    await workload.acknowledged(50);
+  });
+
+  it("gets no complaint from the doctor as Menagerie", expectSilentDoctor);
+
+  it("goes back, and has lost no write and no session", async () => {
+    expect(await run("--back")).toEqual({
+      code: 0,
+      text: expect.stringContaining("3 of 3 servers run Apache"),
+    });
+    expect(kinds()).toEqual(APACHE);
+    await workload.acknowledged(50);
+    expect(new Set(othersServing)).toEqual(new Set([2]));
+    expect(workload.expired).toEqual([]);
+    expect((await verdict(ensemble, workload)).slice(0, 20)).toEqual([]);
+  });
+});

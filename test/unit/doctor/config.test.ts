@@ -1,0 +1,204 @@
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
+import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
+import { DAY_MS } from "../../../src/tools/doctor/units.ts";
+import { SAVED } from "../../support/saved-text.ts";
+import { range } from "../../support/storage.ts";
+import { TestAuthority, validDays } from "../../support/test-authority.ts";
+import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
+
+type Entries = Record<string, string | number | boolean | undefined>;
+
+const newDirectory = directories();
+const authority = new TestAuthority();
+const line = (host: string, port = 2888): string => `${host}:${port}:${port + 1000}`;
+const voters = (count: number): Entries =>
+  Object.fromEntries(range(1, count).map((id) => [`server.${id}`, line(`zk${id}`)]));
+const NO_SERVERS = { "server.1": undefined, "server.2": undefined, "server.3": undefined };
+const textOf = (entries: Entries): string =>
+  Object.entries(entries)
+    .map(([key, value]) => (value === undefined ? "" : `${key}=${value}\n`))
+    .join("");
+
+/** The files of a healthy member, to which a test adds one fault. */
+class Site {
+  readonly directory = newDirectory();
+  readonly myid = this.write("myid", "1");
+  readonly machine = machineWith();
+  mode = 0o600;
+  encode = (text: string): string | Buffer => text;
+
+  write(name: string, content: string | Buffer, mode = 0o600): string {
+    const path = join(this.directory, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, content);
+    chmodSync(path, mode);
+    return path;
+  }
+
+  tls(
+    content: Parameters<TestAuthority["issue"]>[1] = {},
+    issuer = authority,
+    prefix = "ssl.quorum",
+  ): Entries {
+    return {
+      sslQuorum: prefix === "ssl.quorum",
+      [`${prefix}.keyStore.location`]: this.write(
+        "key.pem",
+        issuer.issue("zk1", { hosts: ["zk1"], ...validDays(-1, 90), ...content }),
+      ),
+      [`${prefix}.trustStore.location`]: this.write("trust.pem", authority.pem),
+    };
+  }
+
+  dynamic(text = textOf(voters(3))): Entries {
+    return {
+      ...NO_SERVERS,
+      reconfigEnabled: true,
+      dynamicConfigFile: this.write("zoo.cfg.dynamic.100000000", text),
+    };
+  }
+
+  examine(entries: Entries = {}, flags: string[] = []) {
+    const healthy = {
+      tickTime: 2000,
+      initLimit: 10,
+      syncLimit: 5,
+      clientPort: 2181,
+      "autopurge.purgeInterval": 1,
+    };
+    const text = textOf({ ...healthy, dataDir: this.directory, ...voters(3), ...entries });
+    return examineConfig(
+      this.write("zoo.cfg", this.encode(text), this.mode),
+      { flags, withData: false },
+      this.machine,
+    );
+  }
+}
+
+const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = {
+  "myid-missing": (site) => void rmSync(site.myid),
+  "myid-invalid": (site) => void site.write("myid", "{{ id }}"),
+  "myid-not-listed": (site) => void site.write("myid", "7"),
+  "port-conflict": { clientPort: 2888 },
+  "dynamic-file-missing": (site) => ({ ...NO_SERVERS, dynamicConfigFile: join(site.directory, "gone") }),
+  "files-misplaced": (site) => {
+    site.write("version-2/log.1", "");
+    return { dataLogDir: join(site.write("logs/version-2/log.9", ""), "../..") };
+  },
+  "config-refused": { tickTime: "2s" },
+  "dynamic-file-empty": (site) => site.dynamic(""),
+  "servers-share-address quorum-on-one-host": { "server.3": line("zk2") },
+  "single-server-line": { ...NO_SERVERS, ...voters(1) },
+  "peer-type-mismatch": { peerType: "observer" },
+  "key-misspelled": { maxClientCnxn: 100 },
+  "key-unknown": { "our.own.plugin": "on" },
+  "key-repeated": { " tickTime": 3000 },
+  "comment-in-value": (site) => ({ dataLogDir: `${site.directory}/logs # the fast disk` }),
+  "path-relative": { dataLogDir: "txn-logs" },
+  "path-misread": { dataLogDir: "$HOME/logs" },
+  "auth-provider-unknown": { "authProvider.1": "com.example.LdapProvider" },
+  "sasl-without-users": { "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider" },
+  "value-not-applied": { "autopurge.snapRetainCount": 1 },
+  "config-encoding": (site) => void (site.encode = (text) => `\ufeff${text}`),
+  "data-in-tmp": { dataLogDir: "/tmp/menagerie-doctor-never-made" },
+  "purge-off": { "autopurge.purgeInterval": undefined },
+  "host-unresolved": { "server.3": line("zk3.invalid") },
+  "dynamic-file-outdated": (site) => {
+    site.write("zoo.cfg.dynamic.200000005", textOf(voters(5)));
+    return site.dynamic();
+  },
+  "reconfig-unfinished": (site) => {
+    site.write("zoo.cfg.dynamic.next", textOf({ ...voters(5), version: 200000005 }));
+    return site.dynamic();
+  },
+  "oracle-missing": (site) => ({ "server.3": undefined, oraclePath: join(site.directory, "oracle") }),
+  "config-writable": (site) => void (site.mode = 0o666),
+  "secrets-readable": (site) => {
+    site.mode = 0o644;
+    return { "DigestAuthenticationProvider.superDigest": "root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=" };
+  },
+  "super-digest-malformed": { "DigestAuthenticationProvider.superDigest": "root:hunter2" },
+  "quorum-unauthenticated": { sslQuorum: false },
+  "certificate-expired": (site) => site.tls(validDays(-9, -1)),
+  "certificate-expiring": (site) => site.tls(validDays(-9, 5)),
+  "certificate-not-yet-valid": (site) => site.tls(validDays(2, 90)),
+  "authority-expiring": (site) => {
+    site.machine.nowMs = () => Date.now() + 20 * DAY_MS;
+    return site.tls();
+  },
+  "certificate-untrusted": (site) => site.tls({}, new TestAuthority("Other")),
+  "certificate-wrong-host": (site) => site.tls({ hosts: ["zk2"] }),
+  "certificate-wrong-usage": (site) => site.tls({ use: "client" }),
+  "force-sync-off": { forceSync: "no" },
+  "digest-off": { "digest.enabled": false },
+  "empty-snapshot-trusted": { "snapshot.trust.empty": true },
+  "tick-too-short sync-limit-short session-timeout-capped": { tickTime: 2 },
+  "sync-limit-short": { tickTime: 200, syncLimit: 2 },
+  "sync-limit-long": { initLimit: 20000, syncLimit: 10000 },
+  "init-limit-below-sync-limit": { initLimit: 5, syncLimit: 10 },
+  "session-timeout-below-tick": { minSessionTimeout: 500 },
+  "session-timeout-capped": { minSessionTimeout: 2000, maxSessionTimeout: 3000 },
+  "session-timeout-forced-long": { minSessionTimeout: 600000, maxSessionTimeout: 600000 },
+  "max-buffer-small": { "jute.maxbuffer": 4096 },
+  "max-buffer-large": { "jute.maxbuffer": 100_000_000 },
+  "snapshots-too-frequent": { snapCount: 10 },
+  "snapshots-too-rare": { snapCount: 1e9 },
+  "preallocation-huge": { preAllocSize: 4194304 },
+  "purge-too-rare value-not-applied": { "autopurge.purgeInterval": 3600 },
+  "flush-delay-long": { flushDelay: 1000 },
+  "snapshot-sync-forced": { forceSnapshotSync: true },
+  "local-sessions-not-upgraded": { localSessionsEnabled: true },
+  "connections-unlimited": { maxClientCnxns: 0 },
+  "acls-skipped": { skipACL: "yes" },
+  "costly-words-open": { "4lw.commands.whitelist": "*" },
+  "whitelist-malformed": { "4lw.commands.whitelist": "ruok mntr" },
+  "forwarded-address-trusted": { "IPAuthenticationProvider.usexforwardedfor": true },
+  "quorum-sasl-optional sasl-without-users": { "quorum.auth.enableSasl": true },
+  "quorum-tls-optional": (site) => ({ ...site.tls(), portUnification: true }),
+  "quorum-peers-unverified": (site) => ({ ...site.tls(), "ssl.quorum.hostnameVerification": false }),
+  "tls-protocol-obsolete": (site) => ({ ...site.tls(), "ssl.quorum.enabledProtocols": "TLSv1.1,TLSv1.2" }),
+  "plain-port-beside-tls": (site) => ({ ...site.tls({}, authority, "ssl"), secureClientPort: 2281 }),
+  "two-voters": { "server.3": undefined },
+  "even-voters": voters(4),
+  "many-voters": voters(9),
+  "voter-indispensable": { "group.1": "1:2:3", "weight.1": 3 },
+  "quorum-on-one-host": { "server.3": line("zk2", 2889) },
+  "member-on-loopback": { "server.1": line("localhost") },
+  "peer-on-wildcard": { "server.2": line("0.0.0.0") },
+  "server-id-too-large": { "server.3": undefined, "server.1003": line("zk3") },
+};
+
+describe("the doctor on a zoo.cfg", () => {
+  it.each(Object.entries(FAULTS))("reports %s", async (title, fault) => {
+    const site = new Site();
+    const examination = await site.examine(typeof fault === "function" ? fault(site) : fault);
+    const unavoidable = ["data-in-tmp", "quorum-unauthenticated"].filter((id) => id !== title);
+    expect(idsOf(examination, ...unavoidable)).toEqual(expectedBy(title));
+    expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|hunter2|wCq26/);
+  });
+
+  it("has a fault for every check", () => {
+    expect(untested(Object.values(CATALOGUE).slice(0, 6), FAULTS)).toEqual([]);
+  });
+
+  it("has not even advice for a careful member, or for a single server outside of /tmp", async () => {
+    const site = new Site();
+    const member = { ...site.tls(), "server.1": line("0.0.0.0"), "server.4": `${line("zk4")}:observer` };
+    expect(idsOf(await site.examine(member, ["-Xmx1g"]), "data-in-tmp")).toEqual([]);
+    expect(idsOf(await site.examine({ ...NO_SERVERS, dataDir: "/tmpfiles/zookeeper" }))).toEqual([]);
+  });
+
+  it("applies -D flags", async () => {
+    expect(idsOf(await new Site().examine({}, ["-Dzookeeper.skipACL=yes"]))).toContain("acls-skipped");
+  });
+
+  it.each(Object.entries(SAVED))("reads a file that is saved as: %s", async (_, encode) => {
+    const examination = await Object.assign(new Site(), { encode }).examine({ forceSync: "no" });
+    expect(idsOf(examination, "data-in-tmp", "quorum-unauthenticated", "config-encoding")).toEqual([
+      "force-sync-off",
+    ]);
+  });
+});

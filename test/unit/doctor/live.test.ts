@@ -1,0 +1,315 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { type ConnectOptions, connectLazily } from "../../../src/client/index.ts";
+import type { Member } from "../../../src/dashboard/site.ts";
+import { memberAt } from "../../../src/dashboard/standalone.ts";
+import {
+  startTestServer as startInMemory,
+  startTestEnsemble,
+  type TestEnsemble,
+} from "../../../src/testing/index.ts";
+import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
+import type { Examination } from "../../../src/tools/doctor/check.ts";
+import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
+import { range } from "../../support/storage.ts";
+import { TestAuthority } from "../../support/test-authority.ts";
+import { startTestServer, stopTestServers } from "../../support/test-server.ts";
+import { until } from "../../support/until.ts";
+import { WireClient } from "../../support/wire-client.ts";
+import { directories, expectedBy, idsOf, untested } from "./stage.ts";
+
+type Faults = Record<string, () => Promise<Examination>>;
+type Settings = Record<string, string>;
+
+const SETTINGS = {
+  tickTime: "2000",
+  initLimit: "20",
+  syncLimit: "20",
+  minSessionTimeout: "4000",
+  maxClientCnxns: "60",
+};
+/** These depend on the machine that runs the tests, or on the whitelist that they need. */
+const UNAVOIDABLE = [
+  "runs-as-root",
+  "server-disk-nearly-full",
+  "fsync-slow",
+  "writes-slow",
+  "reads-slow",
+  "costly-words-open",
+];
+const newDirectory = directories();
+const at = (port: number, adminUrl?: string): Member => memberAt({ host: "127.0.0.1", port, adminUrl }, {});
+
+/** Ensembles of three: with all members, with two, with one, and with one that has a read-only mode. */
+let healthy: TestEnsemble;
+let weakened: TestEnsemble;
+let lost: TestEnsemble;
+let readOnly: TestEnsemble;
+
+beforeAll(async () => {
+  const start = (more: Settings = {}) => startTestEnsemble({ settings: { ...SETTINGS, ...more } });
+  [healthy, weakened, lost, readOnly] = await Promise.all([
+    start(),
+    start(),
+    start(),
+    start({ "readonlymode.enabled": "true" }),
+  ]);
+  await (await healthy.connect()).close();
+  await weakened.stop(sidsOf(weakened, "follower")[0]!);
+  for (const ensemble of [lost, readOnly])
+    for (const sid of [await ensemble.leader(), sidsOf(ensemble, "follower")[0]!]) await ensemble.stop(sid);
+  await until(
+    "read-only mode",
+    () => readOnly.advanceClock(2000).then(() => sidsOf(readOnly, "read-only").length > 0),
+    30_000,
+  );
+  await until(
+    "the loss is noticed",
+    async () =>
+      sidsOf(lost, "follower").length === 0 &&
+      (await leaderOf(weakened).word("mntr")).includes("synced_followers\t1"),
+    30_000,
+  );
+  await until(
+    "all have the last write",
+    () => new Set(healthy.sids.map((sid) => healthy.server(sid).lastZxid)).size === 1,
+    30_000,
+  );
+});
+afterAll(() => Promise.all([healthy, weakened, lost, readOnly].map((ensemble) => ensemble?.close())));
+afterEach(stopTestServers);
+
+function sidsOf(ensemble: TestEnsemble, role: string): number[] {
+  return ensemble.sids.filter((sid) => ensemble.server(sid).role === role);
+}
+
+function running(ensemble: TestEnsemble): Member[] {
+  return ensemble.sids
+    .map((sid) => ensemble.server(sid))
+    .filter(({ isRunning }) => isRunning)
+    .map(({ port }) => at(port));
+}
+
+function leaderOf(ensemble: TestEnsemble): Member {
+  return at(ensemble.server(sidsOf(ensemble, "leader")[0]!).port);
+}
+
+async function examine(members: Member[], between: () => unknown = () => {}): Promise<Examination> {
+  return examineServers(await observeServers(members, () => Promise.resolve(between()).then(() => 1)));
+}
+
+async function single(settings: Settings = {}) {
+  const server = await startInMemory({ settings: { ...SETTINGS, ...settings } });
+  onTestFinished(() => server.close());
+  return server;
+}
+
+async function withAdmin(settings: Settings = {}): Promise<Member> {
+  const { server, port } = await startTestServer({
+    "admin.enableServer": "true",
+    "admin.serverPort": "0",
+    "admin.serverAddress": "127.0.0.1",
+    "4lw.commands.whitelist": "srvr",
+    ...settings,
+  });
+  await server.ready();
+  return at(port, `http://127.0.0.1:${server.adminPort}/commands`);
+}
+
+/** Examines a single server on which something happens between the readings. */
+async function during(
+  settings: Settings,
+  act: (server: Awaited<ReturnType<typeof single>>) => Promise<unknown>,
+) {
+  const server = await single(settings);
+  return examine([at(server.port)], () => act(server));
+}
+
+/** Lets a client try to connect until the server has counted its failure. */
+async function failingClient(
+  port: number,
+  counter: string,
+  options: ConnectOptions = {},
+  dialedPort = port,
+): Promise<void> {
+  const client = connectLazily(`127.0.0.1:${dialedPort}`, options);
+  await until(
+    counter,
+    async () => new RegExp(`${counter}\t[1-9]`).test(await at(port).word("mntr")),
+    30_000,
+  ).finally(() => client.close());
+}
+
+async function oneVoter(settings: Settings): Promise<Member> {
+  const ensemble = await startTestEnsemble({ size: 1, settings: { ...SETTINGS, ...settings } });
+  onTestFinished(() => ensemble.close());
+  return leaderOf(ensemble);
+}
+
+const REAL: Faults = {
+  "server-unreachable": () =>
+    examine([at(weakened.server(weakened.sids.find((sid) => !weakened.server(sid).isRunning)!).port)]),
+  "no-quorum": () => examine(running(lost)),
+  "server-not-joined": () => examine([leaderOf(healthy), ...running(lost)]),
+  "server-read-only no-quorum": () => examine(running(readOnly)),
+  "several-leaders server-id-repeated": async () => examine(await Promise.all([oneVoter({}), oneVoter({})])),
+  "standalone-among-members": async () => examine([leaderOf(healthy), at((await single()).port)]),
+  "voters-missing": () => examine(running(weakened)),
+  "server-id-repeated": () =>
+    examine(range(1, 2).map(() => at(healthy.server(sidsOf(healthy, "follower")[0]!).port))),
+  "memberships-differ": async () =>
+    examine([at(healthy.server(sidsOf(healthy, "follower")[1]!).port), await oneVoter({})]),
+  "timeouts-differ standalone-among-members": async () =>
+    examine([leaderOf(healthy), at((await single({ tickTime: "1000" })).port)]),
+  "features-differ standalone-among-members": async () =>
+    examine([await withAdmin(), await withAdmin({ "jute.maxbuffer": "4000000" })]),
+  "roles-changing server-unreachable": () => during({}, (server) => server.close()),
+  "host-near-connection-limit": () =>
+    during({ maxClientCnxns: "20" }, (server) => Promise.all(range(1, 17).map(() => server.connect()))),
+  "connections-rejected": () =>
+    during({ connection_throttle_tokens: "1", connection_throttle_fill_time: "3600000" }, (server) =>
+      server.connect().then(() => failingClient(server.port, "connection_rejected")),
+    ),
+  "reconnect-storm": () => during({}, (server) => Promise.all(range(1, 21).map(() => server.connect()))),
+  "sessions-expiring": () =>
+    during({}, async (server) => {
+      const sessions = await Promise.all([1, 2].map(() => WireClient.connect(server.port)));
+      for (const session of sessions) session.destroy();
+      await server.advanceClock(70_000);
+    }),
+  "logins-failing": () =>
+    during({}, ({ port }) =>
+      failingClient(port, "auth_failed_count", { auth: [{ scheme: "ldap", auth: "nobody-at-all" }] }),
+    ),
+  "clients-of-other-ensemble logins-failing": () =>
+    during(
+      {
+        "authProvider.1": "org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider",
+        ensembleAuthName: "production",
+      },
+      ({ port }) =>
+        failingClient(port, "ensemble_auth_fail", { auth: [{ scheme: "ensemble", auth: "staging" }] }),
+    ),
+  "handshakes-failing": async () => {
+    const store = join(newDirectory(), "key.pem");
+    const authority = new TestAuthority();
+    writeFileSync(store, authority.issue("server"));
+    const { server, port } = await startTestServer({
+      secureClientPort: "0",
+      secureClientPortAddress: "127.0.0.1",
+      "ssl.keyStore.location": store,
+    });
+    return examine([at(port)], () =>
+      failingClient(port, "unsuccessful_handshake", { tls: { ca: authority.pem } }, server.secureClientPort!),
+    );
+  },
+  "requests-shed": () =>
+    during({ largeRequestThreshold: "1000", largeRequestMaxBytes: "2000" }, async (server) => {
+      await expect((await server.connect()).set("/", Buffer.alloc(5000))).rejects.toThrow();
+    }),
+  "response-near-limit": () =>
+    during({}, async (server) => {
+      const client = await server.connect();
+      await client.create("/big", { data: Buffer.alloc(900_000) });
+      await client.get("/big");
+    }),
+};
+
+/** Replaces the values of lines in the real answers of one member of the healthy ensemble. */
+function edited(role: string, values: Record<string, string | number>): () => Promise<Examination> {
+  return async () => {
+    const unused = new Set(Object.keys(values));
+    const edit = (text: string): string =>
+      text.replace(/^(.+?)(\t|: |=).*$/gm, (line, key: string, separator: string) => {
+        unused.delete(key);
+        return key in values ? key + separator + values[key] : line;
+      });
+    const index = sidsOf(healthy, role)[0]! - 1;
+    const members = running(healthy);
+    const examination = await examine(
+      members.with(index, { ...members[index]!, word: (word) => members[index]!.word(word).then(edit) }),
+    );
+    expect([...unused]).toEqual([]);
+    return examination;
+  };
+}
+
+const APACHE = { "Zookeeper version": "3.9.4-0123abc, built on 2025-08-19 19:55 UTC" };
+
+/** These faults need another release, a bug, hours of load or a broken machine. */
+const EDITED: Faults = {
+  "follower-without-vote": edited("leader", { zk_synced_non_voting_followers: 1 }),
+  "releases-differ": edited("follower", APACHE),
+  "server-behind": edited("follower", { Zxid: "0x1" }),
+  "trees-differ": edited("follower", { zk_znode_count: 77 }),
+  "connections-unbalanced": edited("follower", { zk_num_alive_connections: 400 }),
+  "digest-mismatch": edited("follower", { zk_digest_mismatches_count: 1 }),
+  "critical-thread-failed": edited("follower", { zk_unrecoverable_error_count: 1 }),
+  "release-unsupported release-acknowledges-early releases-differ": edited("follower", {
+    "Zookeeper version": "3.5.10-abc",
+  }),
+  "release-acknowledges-early releases-differ": edited("follower", { "Zookeeper version": "3.9.3-abc" }),
+  "zxid-near-rollover server-behind releases-differ": edited("leader", { ...APACHE, Zxid: "0x9f0000000" }),
+  "server-disk-nearly-full": async () => {
+    const member = await withAdmin();
+    return examine([
+      {
+        ...member,
+        command: async (name) => (await member.command(name)).replace(/(?<="free_bytes" ?: ?)\d+/g, "1000"),
+      },
+    ]);
+  },
+  "descriptors-nearly-used": edited("follower", {
+    zk_open_file_descriptor_count: 1000,
+    zk_max_file_descriptor_count: 1024,
+  }),
+  "heap-too-small releases-differ": edited("follower", {
+    ...APACHE,
+    zk_approximate_data_size: 6e8,
+    "os.memory.max": "1000MB",
+  }),
+  "runs-as-root": edited("follower", { "user.name": "root" }),
+  "requests-queued": edited("follower", { zk_outstanding_requests: 900 }),
+  "fsync-slow": edited("follower", { zk_cnt_fsynctime: 50, zk_sum_fsynctime: 10_000 }),
+  "writes-slow": edited("follower", { zk_cnt_updatelatency: 50, zk_sum_updatelatency: 50_000 }),
+  "reads-slow": edited("follower", { zk_cnt_readlatency: 50, zk_sum_readlatency: 50_000 }),
+  "pause-longer-than-session": edited("follower", { zk_max_jvm_pause_time_ms: 9000 }),
+  "init-limit-nearly-used": edited("follower", { zk_max_follower_sync_time: 35_000 }),
+  "watches-leaking": edited("follower", { zk_watch_count: 500_000 }),
+};
+
+describe("the doctor on running servers", () => {
+  const faults = { ...REAL, ...EDITED };
+
+  it.each(Object.entries(faults))("reports %s", async (title, examineFault) => {
+    const examination = await examineFault();
+    expect(idsOf(examination, ...UNAVOIDABLE.filter((id) => id !== title))).toEqual(expectedBy(title));
+    expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object/);
+  });
+
+  it("has a fault for every check", () => {
+    expect(untested(Object.values(CATALOGUE).slice(10), faults)).toEqual([]);
+  });
+
+  it("is silent on a healthy ensemble", async () => {
+    expect(idsOf(await examine(running(healthy)), "runs-as-root")).toEqual([]);
+    const sound = await edited("leader", {
+      "user.name": "zookeeper",
+      zk_cnt_fsynctime: 50,
+      zk_sum_fsynctime: 5000,
+    })();
+    expect(JSON.stringify(sound.findings)).not.toContain(`${leaderOf(healthy).name}:`);
+  });
+
+  it("checks the settings that an AdminServer tells", async () => {
+    const examination = await examine([await withAdmin({ forceSync: "no" })]);
+    expect([idsOf(examination, ...UNAVOIDABLE), examination.gaps]).toEqual([["force-sync-off"], []]);
+  });
+
+  it("says what it could not examine", async () => {
+    const { findings, gaps } = await during({ "4lw.commands.whitelist": "srvr" }, async () => {});
+    expect([findings, gaps[0]]).toEqual([[], expect.stringContaining("Add mntr to 4lw.commands.whitelist")]);
+    expect((await examine([leaderOf(healthy)])).gaps).toContain("2 of the 3 members. Name all of them.");
+  });
+});

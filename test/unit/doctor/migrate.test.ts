@@ -1,0 +1,210 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { readSettings } from "../../../src/config/settings.ts";
+import { membershipIn, type ServerState } from "../../../src/tools/doctor/live/read-server.ts";
+import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
+import { MigrationStopped } from "../../../src/tools/migrate/migration.ts";
+import { commandProblems } from "../../../src/tools/migrate/plan.ts";
+import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
+import { SAVED } from "../../support/saved-text.ts";
+import { LINES, ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
+import { directories } from "./stage.ts";
+
+const newDirectory = directories();
+const programsOf = (model: ModelEnsemble) =>
+  [1, 2, 3, 4].map((id) => model.programs.get(id)?.[0] ?? "-").join("");
+const stoppedIn = (model: ModelEnsemble) =>
+  model.commands
+    .filter((text) => text.startsWith("stop"))
+    .map((text) => text.at(-1))
+    .join("");
+
+/** Calls `test` once for each action of a whole migration, with a model on which `event` happens just before it. */
+async function atEveryAction(
+  event: (model: ModelEnsemble) => void,
+  test: (model: ModelEnsemble) => Promise<void>,
+) {
+  let total = 0;
+  await Object.assign(new ModelEnsemble(), { beforeAction: () => total++ }).run();
+  expect(total).toBeGreaterThan(40);
+  for (let moment = 0; moment < total; moment++) {
+    const model = new ModelEnsemble();
+    let count = 0;
+    model.beforeAction = () => void (count++ === moment && event(model));
+    await test(model);
+  }
+}
+
+describe("migrate run", () => {
+  it("takes observers first and the current leader last, and does nothing the second time", async () => {
+    const model = new ModelEnsemble();
+    expect([await model.run({ stepsMax: 0 }), await model.run({ stepsMax: 1 })]).toEqual([4, 3]);
+    model.leader = 1;
+    expect([await model.run(), await model.run()]).toEqual([0, 0]);
+    expect([stoppedIn(model), programsOf(model)]).toEqual(["4231", "MMMM"]);
+  });
+
+  it.each(["Menagerie", "Apache"] as const)("can be killed at every moment, and then go on to %s", (target) =>
+    atEveryAction(
+      () => {
+        throw new Error("killed");
+      },
+      async (model) => {
+        await expect(model.run()).rejects.toThrow("killed");
+        expect(await model.run({ target })).toBe(0);
+        expect(programsOf(model)).toBe(target[0]!.repeat(4));
+      },
+    ),
+  );
+
+  it("stops nothing if another voter has failed while it was interrupted", () =>
+    atEveryAction(
+      () => {
+        throw new Error("killed");
+      },
+      async (model) => {
+        await expect(model.run()).rejects.toThrow("killed");
+        // The server that fails is neither that of the current step nor that of the next one.
+        model.programs.delete(["4", "41"].includes(stoppedIn(model)) ? 2 : 1);
+        const before = [...model.commands];
+        await expect(model.run()).rejects.toThrow(MigrationStopped);
+        expect(model.commands).toEqual(before);
+      },
+    ));
+
+  it.each<[string, number, Partial<ServerState>]>([
+    ["is not serving", 3, { role: "looking" }],
+    ["differs from the leader's", 3, { numbers: { watch_count: 0, digest_mismatches_count: 1 } }],
+    ["has not reached", 3, { zxid: "0x100000002" }],
+    ["does not tell its state", 3, { numbers: {} }],
+    ["the plan expects server 3", 3, { serverId: 1 }],
+    ["has the members", 3, { membership: membershipIn(LINES.replace(":observer", "")) }],
+    ["2 of these servers lead", 3, { role: "leader" }],
+    ["counts 1 followers", 2, { numbers: { watch_count: 0, synced_followers: 1 } }],
+    ["is no member", 2, { numbers: { watch_count: 0, synced_followers: 2, synced_non_voting_followers: 1 } }],
+  ])("stops no server while a check says: %s", async (words, id, distortion) => {
+    const model = new ModelEnsemble();
+    model.distort = ({ serverId }) => serverId === id && distortion;
+    await expect(model.run()).rejects.toThrow(words);
+    expect(model.commands).toEqual([]);
+  });
+
+  it("stops no server while one accepts no session", async () => {
+    const model = Object.assign(new ModelEnsemble(), { probe: () => Promise.reject(new Error("timed out")) });
+    await expect(model.run()).rejects.toThrow("accepts no session");
+    expect(model.commands).toEqual([]);
+  });
+
+  it.each([
+    ["check Menagerie 2", "failed", "check of server 2 failed", "AAAA"],
+    ["stop Apache 1", "failed", "stopApache of server 1 failed", "AAAM"],
+    ["stop Apache 1", undefined, "Check the stop command", "AAAM"],
+    ["start Menagerie 1", "failed", "startMenagerie of server 1 failed", "-AAM"],
+    ["start Menagerie 1", undefined, "server 1 serves did not pass", "-AAM"],
+  ])("stops where %s has no effect (%s), and can go back", async (command, failure, words, programs) => {
+    const model = new ModelEnsemble();
+    model.broken.set(command, failure);
+    await expect(model.run()).rejects.toThrow(words);
+    expect(programsOf(model)).toBe(programs);
+    await model.run({ target: "Apache" });
+    expect(programsOf(model)).toBe("AAAA");
+  });
+
+  it.each<[string, Partial<ServerState>, string]>([
+    ["started standalone", { role: "standalone" }, "AAA-"],
+    ["differs from the leader's", { numbers: { watch_count: 0, digest_mismatches_count: 1 } }, "AAAM"],
+    ["does not tell its state", { numbers: {}, serverId: undefined, membership: undefined }, "AAAM"],
+  ])("can go back from a new server that %s", async (words, distortion, programs) => {
+    const model = new ModelEnsemble();
+    model.distort = ({ version = "" }) => version.includes("menagerie") && distortion;
+    await expect(model.run()).rejects.toThrow(words);
+    expect(programsOf(model)).toBe(programs);
+    await model.run({ target: "Apache" });
+    expect(programsOf(model)).toBe("AAAA");
+  });
+
+  it("can go back when a server that was replaced earlier crashes", async () => {
+    const model = new ModelEnsemble();
+    await model.run({ stepsMax: 3 });
+    model.programs.delete(1);
+    await model.run({ target: "Apache" });
+    expect(programsOf(model)).toBe("AAAA");
+  });
+
+  it("starts the old leader again if the others cannot elect a new one", async () => {
+    const model = new ModelEnsemble();
+    model.distort = ({ role }) => !model.programs.has(2) && role !== "unreachable" && { role: "looking" };
+    await expect(model.run()).rejects.toThrow("Apache was started again on server 2");
+    expect(programsOf(model)).toBe("MAMM");
+  });
+
+  it("starts nothing beside a server that only hangs", async () => {
+    const model = new ModelEnsemble();
+    model.distort = ({ role }) =>
+      role === "unreachable" && { problem: "no answer from zk4:2181 within 4000 ms" };
+    await expect(model.run()).rejects.toThrow("does not refuse connections");
+    expect(model.commands).toEqual(["stop Apache 4"]);
+  });
+});
+
+describe("migrate plan", () => {
+  it.each<[string, Partial<ServerState>]>([
+    ["too old", { version: "3.4.14-abc" }],
+    ["is standalone", { role: "standalone" }],
+    ["epochs up to", { epoch: 3_000_000 }],
+    ["Server 5 is named 0 times", { membership: membershipIn(`${LINES}\nserver.5=e:1:2:observer`) }],
+    ["no quorum without server 1", { membership: membershipIn(LINES.replace("c:1:2", "c:1:2:observer")) }],
+    ["no quorum without server 3", { membership: membershipIn(`${LINES}\ngroup.1=1:2:3\nweight.3=2`) }],
+  ])("refuses: %s", (words, distortion) => {
+    const model = new ModelEnsemble();
+    expect(model.assess().blockers).toEqual([]);
+    model.distort = () => distortion;
+    expect(model.assess().blockers.join()).toContain(words);
+  });
+
+  it.each([
+    ["authProvider.1=com.example.Ldap", "blockers", "needs Java"],
+    ["ssl.keyStore.type=BCFKS", "blockers", "Convert the store"],
+    ["ssl.authProvider=own", "blockers", "needs Java"],
+    ["electionAlg=0", "blockers", "would refuse electionAlg=0"],
+    ["authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "notes", "JAAS"],
+    ["jute.maxbuffer=4000000", "notes", "SERVER_JVMFLAGS"],
+  ])("judges %s", (line, list, words) => {
+    expect(compatibilityOf(readSettings("zoo.cfg", Buffer.from(line)))).toEqual({
+      blockers: [],
+      notes: [],
+      [list]: [expect.stringContaining(words)],
+    });
+  });
+
+  it("fills in commands, and refuses those that do not act on one server", () => {
+    const planWith = (stopApache: string) => new ModelEnsemble().assess({ ...TEMPLATES, stopApache }).plan;
+    expect(planWith("ssh ${USER}@{host} stop {port}").servers[1]!.commands.stopApache).toBe(
+      "ssh ${USER}@zk2 stop 2181",
+    );
+    expect(() => planWith("ssh {hots}")).toThrow("--stop-apache has the placeholder {hots}");
+    expect(commandProblems(planWith("stop {port}")).join()).toContain("the same for several servers");
+    expect(commandProblems(planWith("")).join()).toContain("Give --stop-apache");
+  });
+
+  it("reads a plan however an editor saves it, keeps it, and names its mistakes", async () => {
+    const path = newDirectory();
+    const directory = new PlanDirectory(path);
+    const { plan } = new ModelEnsemble();
+    await expect(directory.readPlan()).rejects.toThrow("no such file");
+    for (const save of Object.values(SAVED)) {
+      writeFileSync(join(path, "plan.json"), save(`${JSON.stringify(plan, null, 2)}\n`));
+      expect(await directory.readPlan()).toEqual(plan);
+    }
+    await expect(directory.create(plan)).rejects.toThrow("exists already");
+    for (const [text, words] of [
+      ["{", "not valid JSON"],
+      ["[]", "format 1"],
+      [JSON.stringify(plan).replace("stopApache", "stop"), "servers[0].commands.stopApache"],
+    ]) {
+      writeFileSync(join(path, "plan.json"), text!);
+      await expect(directory.readPlan()).rejects.toThrow(words);
+    }
+  });
+});
