@@ -50,13 +50,13 @@ export async function createOwned(
   options: OwnedZnodeOptions,
   patience: Patience,
 ): Promise<OwnedZnode> {
-  const { prefix, parentMode, ...create } = options;
+  const { prefix, parentMode, mode, data, acl } = options;
   const ensureParent = parentMode === "persistent" ? ensurePersistent : ensureContainer;
   const path = childOf(parent, prefix);
   try {
     for (;;) {
       try {
-        const made = await client.create(path, { ...create, ...patience.call });
+        const made = await client.create(path, { mode, data, acl, ...patience.call });
         return { path: made.path, name: nameOf(made.path), stat: made.stat };
       } catch (error) {
         if (isCode(error, "NONODE")) await ensureParent(client, parent, patience);
