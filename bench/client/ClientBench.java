@@ -1,5 +1,6 @@
-import com.sun.management.OperatingSystemMXBean;
-import java.lang.management.ManagementFactory;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,12 +72,25 @@ public final class ClientBench {
     }
   }
 
+  /** The CPU time of all threads. Java's own figure moves in steps of 10 ms, which is too coarse for a slice. */
+  private static long cpuNanos() throws IOException {
+    long sum = 0;
+    for (File thread : new File("/proc/self/task").listFiles()) {
+      try {
+        sum += Long.parseLong(Files.readString(thread.toPath().resolve("schedstat")).split(" ")[0]);
+      } catch (IOException error) {
+        if (thread.exists()) throw error;
+      }
+    }
+    return sum;
+  }
+
   private void slice(String operation, int inFlight, long ms, long callsMax) throws Exception {
-    OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    long cpuBefore = system.getProcessCpuTime();
+    long cpuBefore = cpuNanos();
     long startedAt = System.nanoTime();
     AtomicLong calls = new AtomicLong();
-    BooleanSupplier mayCall = () -> System.nanoTime() - startedAt < ms * 1_000_000 && calls.incrementAndGet() <= callsMax;
+    BooleanSupplier mayCall =
+        () -> System.nanoTime() - startedAt < ms * 1_000_000 && calls.incrementAndGet() <= callsMax;
     if (inFlight == 1) {
       while (mayCall.getAsBoolean()) call(operation);
     } else {
@@ -86,7 +100,7 @@ public final class ClientBench {
     }
     long count = Math.min(calls.get(), callsMax);
     double perSecond = count * 1e9 / (System.nanoTime() - startedAt);
-    System.out.println("measured " + perSecond + " " + (system.getProcessCpuTime() - cpuBefore) / 1e3 / count);
+    System.out.println("measured " + perSecond + " " + (cpuNanos() - cpuBefore) / 1e3 / count);
   }
 
   public static void main(String[] args) throws Exception {

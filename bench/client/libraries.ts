@@ -23,7 +23,7 @@ function promised(start: (done: Callback) => void): Promise<unknown> {
   return new Promise((resolve, reject) => start((error, value) => (error ? reject(error) : resolve(value))));
 }
 
-/** The npm clients have no lock. They make only the three calls of the textbook recipe, with no recovery from errors. */
+/** The npm clients have no lock. They make only the three calls of the textbook recipe, without error recovery. */
 function textbookLocker(
   create: (prefix: string) => Promise<unknown>,
   list: Library["list"],

@@ -1,5 +1,5 @@
 // One library in a process of its own, run as `measure.mjs LIBRARY ADDRESS BASE-PATH`. It answers each line
-// `OPERATION IN-FLIGHT MS CALLS-MAX` with `measured CALLS-PER-SECOND CPU-µS-PER-CALL`, so that libraries can take turns.
+// `OPERATION IN-FLIGHT MS CALLS-MAX` with `measured CALLS-PER-SECOND CPU-µS-PER-CALL`.
 import { createInterface } from "node:readline";
 import { openLibrary } from "./libraries.ts";
 

@@ -23,7 +23,10 @@ async function measureCalls(stage: Stage, operation: string, inFlight: number): 
       const client = await clientOf(stage, library, server);
       // The Java client goes first, and warms up the server for the others.
       const watched = library === "apache" ? [client.pid, ...pids] : [];
-      if (!(await warmUp(watched, warmup, (ms) => client.measure(operation, inFlight, ms)))) isCold = true;
+      // Only a JVM repeats its warm-up, so the others get a longer one.
+      const warmupSeconds = library === "apache" ? warmup : 2 * warmup;
+      if (!(await warmUp(watched, warmupSeconds, (ms) => client.measure(operation, inFlight, ms))))
+        isCold = true;
     }
   }
   const figures = await inTurns(LIBRARIES, rounds, async (library) => {

@@ -92,7 +92,7 @@ function sectionOf({ suite, name }: StoredResult): string {
   return group === "tail" || group === "memory" ? `${suite} ${group}` : suite;
 }
 
-/** Returns the page and its charts as the stored results make them, by path. Sections without results stay as they are. */
+/** Returns the page and its charts as the stored results make them, by path. A section without results is kept. */
 export function pageFiles(repository: string): Map<string, string> {
   const stored = readStored(repository);
   let page = readFileSync(join(repository, PAGE), "utf8");

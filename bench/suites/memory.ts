@@ -7,7 +7,7 @@ import type { Stage } from "../stage.ts";
 import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
 import { CROWD_SETTINGS } from "./tails.ts";
 
-/** Before each restart the 1,000 data znodes are set this many times, so that both sides have the same log to replay. */
+/** Before each restart the 1,000 data znodes are set this many times, so that both sides replay the same log. */
 const PASSES_BEFORE_RESTART = 10;
 const SLOW_ROUNDS_MAX = 3;
 const PINGS = 3;
