@@ -24,6 +24,10 @@ export interface SubjectOptions {
   readonly directory?: string;
   /** Our server program (for kind "menagerie"); default: the one that is built, or what INTEROP_SERVER names. */
   readonly program?: string;
+  /** A command that runs the server in its own process, such as `env` or `nsenter`, with its arguments. */
+  readonly launcher?: readonly string[] | undefined;
+  /** The address at which clients reach the server; default 127.0.0.1. */
+  readonly host?: string | undefined;
   /** Default: one that is free right now. */
   readonly port?: number;
   /** How long the server may take until it answers `srvr`, in milliseconds. */
@@ -88,9 +92,10 @@ export function fourLetterWord(
   port: number,
   word: string | Uint8Array,
   patienceMs = 10_000,
+  host = "127.0.0.1",
 ): Promise<string> {
   return new Promise((resolveAnswer, reject) => {
-    const socket = connect(port, "127.0.0.1");
+    const socket = connect(port, host);
     socket.setTimeout(patienceMs, () => socket.destroy(new Error(`no answer from port ${port}`)));
     let answer = "";
     socket.setEncoding("utf8");
@@ -133,7 +138,7 @@ export class Subject {
 
   /** `host:port` for clients. */
   get address(): string {
-    return `127.0.0.1:${this.port}`;
+    return `${this.#options.host ?? "127.0.0.1"}:${this.port}`;
   }
 
   get pid(): number {
@@ -164,7 +169,7 @@ export class Subject {
     const ours = [process.execPath, this.#options.program ?? OUR_SERVER, "start-foreground", this.configFile];
     const command = this.kind === "menagerie" ? ours : javaCommand(this.kind, this.configFile, flags);
     const log = openSync(this.logFile, "a");
-    const words = [...WITH_ITS_PARENT, ...command];
+    const words = [...WITH_ITS_PARENT, ...(this.#options.launcher ?? []), ...command];
     const child = spawn(words[0]!, words.slice(1), {
       cwd: this.#directory,
       env: { ...process.env, ZOO_LOG_DIR: this.#directory, SERVER_JVMFLAGS: flags.join(" "), JVMFLAGS: "" },
@@ -181,7 +186,7 @@ export class Subject {
   async #awaitReady(): Promise<void> {
     const deadline = Date.now() + (this.#options.readyTimeoutMs ?? READY_TIMEOUT_MS);
     while (this.#process !== undefined) {
-      const answer = await fourLetterWord(this.port, "srvr", 500).catch(() => "");
+      const answer = await fourLetterWord(this.port, "srvr", 500, this.#options.host).catch(() => "");
       if (answer.includes("Mode: ")) return;
       if (Date.now() > deadline) {
         await this.kill();

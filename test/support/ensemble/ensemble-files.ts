@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 export type MemberRole = "participant" | "observer";
 
-/** Where a member listens, on 127.0.0.1. */
+/** Where a member listens. */
 export interface MemberPorts {
   readonly client: number;
   readonly quorum: number;
@@ -14,10 +14,13 @@ export interface MemberPorts {
 export interface ServerLine extends MemberPorts {
   readonly sid: number;
   readonly role: MemberRole;
+  /** Default 127.0.0.1. */
+  readonly host?: string | undefined;
 }
 
-export function serverAddress({ quorum, election, role, client }: Omit<ServerLine, "sid">): string {
-  return `127.0.0.1:${quorum}:${election}:${role};127.0.0.1:${client}`;
+export function serverAddress(line: Omit<ServerLine, "sid">): string {
+  const { quorum, election, role, client, host = "127.0.0.1" } = line;
+  return `${host}:${quorum}:${election}:${role};${host}:${client}`;
 }
 
 /** `server.N` keys for zoo.cfg. */

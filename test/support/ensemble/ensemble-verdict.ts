@@ -1,4 +1,4 @@
-import { checkHistory } from "../history/history-checker.ts";
+import { checkHistory, type Evidence } from "../history/history-checker.ts";
 import { equalTrees } from "../history/history-checks-servers.ts";
 import type { Workload } from "../history/history-workload.ts";
 import { readServerTree, type ServerTree } from "../server-tree.ts";
@@ -14,6 +14,15 @@ const READ_DEADLINE_MS = 30_000;
  * Empty when all is well. The sessions of the workload live on.
  */
 export async function verdict(ensemble: EnsembleProcesses, workload: Workload): Promise<string[]> {
+  const { evidence, complaints } = await gatherEvidence(ensemble, workload);
+  return [...checkHistory(evidence), ...complaints];
+}
+
+/** Stops the load and reads every server. Returns the input of the history checks, and where the digests differ. */
+export async function gatherEvidence(
+  ensemble: EnsembleProcesses,
+  workload: Workload,
+): Promise<{ evidence: Evidence; complaints: string[] }> {
   await workload.stop();
   const living = new Set(
     workload.sessions.filter((each) => !each.isLeft && !each.isExpired).map(({ id }) => id),
@@ -26,7 +35,7 @@ export async function verdict(ensemble: EnsembleProcesses, workload: Workload): 
   // A machine with much to do may make a leader late, and with the next one all is read again.
   const seen = await until("every server is read", () => look(ensemble), READ_DEADLINE_MS);
   const evidence = { history: workload.history, trees: seen.trees, livingSessions: living };
-  return [...checkHistory(evidence), ...seen.complaints];
+  return { evidence, complaints: seen.complaints };
 }
 
 async function look(ensemble: EnsembleProcesses) {

@@ -17,7 +17,7 @@ import { MemberLink } from "./member-link.ts";
 /** What `srvr` says a member is; "none" when it does not serve (or does not answer). */
 export type Standing = "leader" | "follower" | "observer" | "read-only" | "standalone" | "none";
 
-export interface MemberOptions {
+export interface MemberOptions extends Pick<SubjectOptions, "host" | "launcher"> {
   readonly kind: SubjectKind;
   /** Default "participant". */
   readonly role?: MemberRole;
@@ -170,7 +170,7 @@ export class Member {
 
   /** Answer to a four-letter word. */
   ask(word: string, patienceMs?: number): Promise<string> {
-    return fourLetterWord(this.clientPort, word, patienceMs);
+    return fourLetterWord(this.clientPort, word, patienceMs, this.#line.host);
   }
 
   async standing(): Promise<Standing> {
@@ -209,9 +209,9 @@ export class EnsembleProcesses implements AsyncDisposable {
     const wanted = options.members.map(
       (each): MemberOptions => (typeof each === "string" ? { kind: each } : each),
     );
-    for (const [index, { role = "participant" }] of wanted.entries()) {
+    for (const [index, { role = "participant", host }] of wanted.entries()) {
       const ports = { client: await freePort(), quorum: await freePort(), election: await freePort() };
-      lines.push({ sid: index + 1, role, ...ports });
+      lines.push({ sid: index + 1, role, host, ...ports });
     }
     const links = options.links === "proxied" ? await openLinks(lines) : [];
     const members = lines.map((line, index) => {
@@ -424,6 +424,8 @@ function createMember(
       : serverLines(view);
   return new Member(line, member, directory, {
     dataDir,
+    host: member.host,
+    launcher: member.launcher,
     config: {
       ...CONFIG,
       ...membership,

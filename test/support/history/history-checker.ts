@@ -16,7 +16,7 @@ export interface Evidence {
   readonly livingSessions: ReadonlySet<string>;
 }
 
-const CHECKS = [
+const CHECKS = {
   createdZnodes,
   refusedWrites,
   invented,
@@ -26,17 +26,25 @@ const CHECKS = [
   sessionOrder,
   oneOrder,
   reads,
-];
+};
 
 /**
  * What contradicts the promises: every acknowledged write is on every server (or properly superseded), what was refused
  * is not, all servers have the same tree, the order of zxids is that of each session and of real time, no version has
  * two writers, sequence numbers are unique, ephemerals are those of the living sessions. Empty when all is well.
  */
-export function checkHistory({ history, trees, livingSessions }: Evidence): string[] {
+export function checkHistory(evidence: Evidence): string[] {
+  return Object.values(findingsByCheck(evidence)).flat();
+}
+
+/** The findings of {@link checkHistory}, by the name of the check. */
+export function findingsByCheck({ history, trees, livingSessions }: Evidence): Record<string, string[]> {
   const [first] = trees.values();
-  if (first === undefined) return ["no server was read"];
+  if (first === undefined) return { equalTrees: ["no server was read"] };
   const index = indexHistory(history, first);
-  const found = CHECKS.flatMap((check) => [...check(index)]);
-  return [...equalTrees(trees), ...ephemerals(index, livingSessions), ...found];
+  return {
+    equalTrees: [...equalTrees(trees)],
+    ephemerals: [...ephemerals(index, livingSessions)],
+    ...Object.fromEntries(Object.entries(CHECKS).map(([name, check]) => [name, [...check(index)]])),
+  };
 }
