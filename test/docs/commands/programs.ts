@@ -17,12 +17,20 @@ socket.pipe(process.stdout);
   curl: `#!${node}
 const url = process.argv.slice(2).find((word) => /^(http|localhost|127)/.test(word));
 const fs = require("node:fs");
-const [user, output, upload] = ["-u", "-o", "--data-binary"].map((flag) => process.argv.find((_, at, all) => all[at - 1] === flag));
+const [user, output, upload, method, data, seconds, retries] = ["-u", "-o", "--data-binary", "-X", "-d", "--max-time", "--retry"].map((flag) => process.argv.find((_, at, all) => all[at - 1] === flag));
 const headers = user ? { Authorization: "Basic " + btoa(user) } : {};
-fetch(url, { headers, ...(upload && { method: "POST", body: fs.readFileSync(upload.slice(1)) }) }).then(async (answer) => {
-  if (!answer.ok && process.argv.some((word) => word.startsWith("--fail"))) process.exitCode = 22;
+const body = upload ? fs.readFileSync(upload.slice(1)) : data;
+const ask = (left) => fetch(url, { headers, body, method: method ?? (body ? "POST" : "GET") })
+  .catch((error) => (left > 0 ? require("node:timers/promises").setTimeout(1000, left - 1).then(ask) : Promise.reject(error)));
+ask(Number(retries)).then(async (answer) => {
+  if (!answer.ok && process.argv.some((word) => /^(--fail|-f$)/.test(word))) process.exitCode = 22;
   if (output) fs.writeFileSync(output, Buffer.from(await answer.arrayBuffer()));
-  else console.log(await answer.text());
+  else if (!seconds) console.log(await answer.text());
+  // A stream ends at its first event instead of at --max-time, so that no clock decides the test.
+  else for await (const chunk of answer.body) {
+    process.stdout.write(chunk);
+    if (Buffer.from(chunk).includes("data:")) break;
+  }
 });
 `,
   jq: `#!${node}
