@@ -14,7 +14,8 @@ const PANELS = {
   p99: "p99 latency in ms (lower is better)",
   "peak RSS": "Peak memory in MiB (lower is better)",
 };
-const STYLE = `
+/** The colours and fonts of all charts, in a light and a dark scheme. */
+export const STYLE = `
 svg { --paper: #fff; --ink: #1f2328; --faint: #59636e; --rule: #e4e8ec; --ours: #0969da; --theirs: #bc4c00 }
 @media (prefers-color-scheme: dark) {
   svg { --paper: #0d1117; --ink: #f0f6fc; --faint: #9198a1; --rule: #2a313c; --ours: #58a6ff; --theirs: #f0883e }
@@ -36,7 +37,8 @@ type Scale = (value: number) => number;
 const short = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format;
 const escaped = (words: string): string => words.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
-function text(x: number, y: number, words: string, anchor = "middle", kind = "label"): string {
+/** Draws escaped text. `kind` is a class of {@link STYLE}. */
+export function text(x: number, y: number, words: string, anchor = "middle", kind = "label"): string {
   return `<text x="${x}" y="${y}" text-anchor="${anchor}" class="${kind}">${escaped(words)}</text>`;
 }
 
