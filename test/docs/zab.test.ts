@@ -11,7 +11,7 @@ function filesBelow(directory: string): Set<string> {
 
 it("docs/zab.md says of every invariant who guards it, and names nothing that is not there", () => {
   const rows = tableRows(readDocs("zab.md").split("## What must hold")[1]!);
-  expect(rows.map(([id]) => id)).toEqual(Array.from({ length: 26 }, (_, at) => `S${at + 1}`));
+  expect(rows.map(([id]) => id)).toEqual(Array.from({ length: 27 }, (_, at) => `S${at + 1}`));
   const known = new Set([...filesBelow("sim"), ...filesBelow("test")]);
   for (const [id, , guards] of rows) {
     const names = [...guards!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!.replace(/\/$/, ""));

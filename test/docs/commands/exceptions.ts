@@ -103,6 +103,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/simulation.md",
+    command: "npm run sim -- --matrix",
+    why: "takes minutes; test/simulation runs a sample",
+  },
+  {
+    page: "docs/simulation.md",
     command: "npm run sim -- --bug all",
     why: "takes minutes; test/simulation plants each bug",
   },
