@@ -1,9 +1,13 @@
 import { Buffer } from "node:buffer";
 import { writeSync } from "node:fs";
 import { type Server, Socket } from "node:net";
+import { CloseQueue } from "./close-queue.ts";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
+
+/** All listeners share one event loop, and so one queue. */
+const CLOSES = new CloseQueue();
 
 /** Receives data from a socket. The next read of any socket overwrites `bytes`. */
 export type OnBytes = (bytes: Buffer) => void;
@@ -110,6 +114,12 @@ class SharingSocket extends Socket {
       // The socket is full or broken. The stream will find out which, and wait or report it.
     }
     return written === chunk.length || super.write(chunk.subarray(written));
+  }
+
+  override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
+    // Node does not expect bytes for a socket that is destroyed.
+    (this as { _handle?: { readStop(): void } | null })._handle?.readStop();
+    CLOSES.add(() => super._destroy(error, done));
   }
 }
 
