@@ -4,7 +4,7 @@ import type { Peer } from "../src/core/zab/peer.ts";
 import { loadDataRepair, loadQuorumSecurity } from "../src/server/ensemble/optional-parts.ts";
 import { several } from "./bugs/several.ts";
 import { allCheckers } from "./checkers/all-checkers.ts";
-import { WorkloadClient } from "./ensemble-workload.ts";
+import { type Act, WorkloadClient } from "./ensemble-workload.ts";
 import type { Feature, Stage } from "./features/feature.ts";
 import { featuresOf } from "./features/features-of.ts";
 import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "./features/sasl.ts";
@@ -46,6 +46,8 @@ export interface EnsembleRunOptions {
   readonly isForeign?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
+  /** Returns further actions for the client of this name. */
+  readonly acts?: (client: string) => readonly Act[];
   /** Where a readable trace goes. */
   readonly write?: Write;
 }
@@ -450,7 +452,7 @@ class Run {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       thinkMs: THINK_MS,
       takesReadOnly: takesReadOnly(this.#mode, name),
-      acts: modeActs(this.#mode),
+      acts: [...modeActs(this.#mode), ...(this.#options.acts?.(name) ?? [])],
       clock: this.#clock,
       network: this.#network,
       world: this.#world,
