@@ -2,6 +2,7 @@ import type { Clock, Disk } from "../base/ports.ts";
 import type { Database } from "../core/tree/database.ts";
 import { TimeMachine } from "../history/time-machine.ts";
 import { nextZxid, zxidText } from "../protocol/zxid.ts";
+import { EpochFiles } from "../storage/directory/epoch-files.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../storage/directory/file-names.ts";
 import { filesFrom } from "../storage/log/log-reader.ts";
 import { replayLog } from "../storage/recovery/log-replay.ts";
@@ -33,6 +34,13 @@ export async function directorySource(
   if (installNames(names).length > 0)
     throw refuse("is being replaced by a snapshot: let its server finish that");
   if (snapshotNames(names).length === 0) throw refuse("has no snapshot: name the dataDir of a server");
+  if (await new EpochFiles(disk, snapDir).isFenced()) {
+    throw damaged(
+      "broken",
+      snapDir,
+      "its server has found damage and not repaired it yet. Back up another member",
+    );
+  }
   // A backup of the snapshot alone would silently lack all recent writes.
   if (dataLogDir === undefined && logNames(names).length === 0) {
     throw refuse(

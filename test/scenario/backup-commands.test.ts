@@ -83,10 +83,13 @@ describe("menagerie backup and restore", () => {
   test("explain mistakes, and write nothing", async () => {
     const { run, disk, http } = await serverWith({ dataLogDir: "/log" });
     disk.put("/random", Buffer.from([65, 10, 1, 2, 3]));
+    disk.put("/fenced/version-2/snapshot.0", disk.get("/data/version-2/snapshot.0")!);
+    disk.put("/fenced/version-2/currentEpoch", Buffer.from("1 damaged"));
     const mistakes: [BackupVerb, Partial<BackupFlags>, string][] = [
       ["backup", { auth: "nobody:x" }, "status 403"],
       ["backup", { auth: "super" }, "user:password"],
       ["backup", { dataDir: "/data" }, "add --data-log-dir"],
+      ["backup", { dataDir: "/fenced" }, "has found damage"],
       ["backup", { dataDir: "/nowhere" }, "has no snapshot"],
       ["backup", { location: "gs://bucket" }, "is not a file, a directory or s3"],
       ["backup", { passwordFile: "/nowhere" }, "cannot be read"],
@@ -100,6 +103,7 @@ describe("menagerie backup and restore", () => {
       const result = await run(verb, flags);
       expect([result.slice(0, 6), result]).toEqual(["exit 1", expect.stringContaining(text)]);
     }
+    expect(disk.paths().filter((path) => /^\/(backups|new)/.test(path))).toEqual([]);
     expect((await http("/commands/backup?part=snapshot")).status).toBe(401);
     expect(await (await serverWith({ "admin.snapshot.enabled": "false" })).run("backup")).toContain(
       "disabled",
