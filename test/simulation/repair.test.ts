@@ -102,6 +102,19 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     });
   });
 
+  it("notices that the log of an earlier epoch was cut off inside a record", async () => {
+    const trace = await scenario(async (trio, member) => {
+      await write(trio);
+      for (const each of trio.members) each.kill();
+      for (const each of trio.members) each.start();
+      await write(trio);
+      damage(trio, member, LOG, (log) => void log.fill(0, 1024));
+      member.start();
+      expect(await trio.settle(WAIT_MS)).toBe(true);
+    });
+    expect(trace).toContain("is damaged: txns are missing");
+  });
+
   it("does not lead the servers that still follow its previous process", async () => {
     const trace = await scenario(async (trio) => {
       await write(trio);

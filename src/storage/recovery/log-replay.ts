@@ -136,8 +136,8 @@ class LogReplay {
   /**
    * Checks for missing txns at an epoch boundary, where zxids alone do not reveal a gap. Such gaps exist because Apache
    * keeps its old log when it receives a snapshot from its leader. One is suspected if the epoch does not start with
-   * its first txn, if an unreadable snapshot lies between the two records, or if there is no snapshot at all. In those
-   * cases only the tree digest can show whether the log is complete.
+   * its first txn, if an unreadable snapshot lies between the two records, if the file before ends inside a record, or
+   * if there is no snapshot at all. In those cases only the tree digest can show whether the log is complete.
    */
   #judgeEpoch(
     record: LogRecord,
@@ -150,9 +150,10 @@ class LogReplay {
   ): void {
     const { context } = this.#options;
     const verdict = this.#judge();
-    const isWhole = isNext && (verdict !== "differs" || context.snapshot !== undefined);
+    const isCutOff = this.#tornBefore !== undefined && before === "agrees" && verdict === "differs";
+    const isWhole = isNext && !isCutOff && (verdict !== "differs" || context.snapshot !== undefined);
     if (verdict !== "agrees" && !isWhole) {
-      throw refuseGap(context, this.#lastZxid, record, path, { torn: undefined, bridge });
+      throw refuseGap(context, this.#lastZxid, record, path, { torn: this.#tornBefore, bridge });
     }
     if (verdict === "differs" && before !== "differs") {
       this.#notices.push(
