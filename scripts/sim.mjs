@@ -17,14 +17,9 @@ await build({
   output: { dir: dirname(program), entryFileNames: "sim.mjs", chunkFileNames: "[name].mjs", sourcemap: true },
 });
 const options = process.argv.slice(2);
-// Most objects die with their run, so a large young generation saves copying them. Source maps slow every error down,
-// and only the replay of one run needs them.
+// Source maps slow every error down, and only the replay of one run needs them.
 const isReplay = options.some((option) => /^--(seed|case)(=|$)/.test(option));
-const flags = [
-  "--min-semi-space-size=64",
-  "--max-semi-space-size=64",
-  ...(isReplay ? ["--enable-source-maps"] : []),
-];
+const flags = isReplay ? ["--enable-source-maps"] : [];
 const child = spawn(process.execPath, [...flags, program, ...options], {
   stdio: "inherit",
 });

@@ -3,6 +3,7 @@ import { runMatrix } from "./damage/matrix-command.ts";
 import type { EnsembleRun } from "./ensemble-run.ts";
 import { KNOWN_BUGS, type KnownBug } from "./planted-bugs.ts";
 import { matrixCase, matrixOptions, number, run, USAGE, values } from "./run-options.ts";
+import { SeedRange } from "./seed-range.ts";
 import { runInThreads, serveSeeds } from "./seed-threads.ts";
 import { Tally } from "./tally.ts";
 
@@ -52,49 +53,36 @@ async function ringAll(): Promise<number> {
 
 /** The exit code of a run that a signal has ended early, without an alarm so far. */
 const INTERRUPTED = 130;
+/** How long the seeds that have begun may take after a signal. One that hangs must not keep the program alive. */
+const FINISH_MAX_MS = 60_000;
 
-/**
- * Runs `count` seeds starting at `first`, and reports each failure as it occurs. After SIGINT or SIGTERM it finishes
- * the seeds that have begun, so that one number says where to resume.
- */
-async function runMany(first: number, count: number): Promise<number> {
+/** Runs the seeds and reports each failure as it occurs. After SIGINT or SIGTERM it begins no further seed. */
+async function runMany(seeds: SeedRange, jobs: number): Promise<number> {
   const tally = new Tally();
-  const end = first + count;
-  let next = first;
-  let isInterrupted = false;
   for (const signal of ["SIGINT", "SIGTERM"]) {
     process.on(signal, () => {
-      isInterrupted = true;
-      // A seed that hangs must not make the program unstoppable.
-      setTimeout(() => process.exit(summarize()), 60_000).unref();
+      seeds.interrupt();
+      setTimeout(() => process.exit(summarize(tally, seeds)), FINISH_MAX_MS).unref();
     });
   }
-  const running = new Set<number>();
-  const summarize = (): number => {
-    for (const line of tally.lines()) console.log(line);
-    const resume = Math.min(next, ...running);
-    if (resume < end)
-      console.log(`interrupted; to resume: ${commandOf(`--from ${resume} --seeds ${end - resume}`)}`);
-    if (tally.alarms > 0) return 1;
-    return resume < end ? INTERRUPTED : 0;
-  };
-  const nextSeed = (): number | undefined => {
-    if (isInterrupted || next === end) return undefined;
-    running.add(next);
-    return next++;
-  };
   const take = (done: EnsembleRun): void => {
-    running.delete(done.seed);
     report(done);
     tally.add(done);
     if (tally.seeds % 500 === 0) console.log(tally.progress());
   };
-  await runInThreads(nextSeed, Math.min(number("jobs"), count), take, (seed, error) => {
-    running.delete(seed);
+  await runInThreads(seeds, jobs, take, (seed, error) => {
     tally.addCrash();
     console.log(`seed ${seed}: the run threw ${error}\n  again: ${commandOf(`--seed ${seed}`)}`);
   });
-  return summarize();
+  return summarize(tally, seeds);
+}
+
+/** Prints the summary, and returns the exit code. */
+function summarize(tally: Tally, { rest: { first, count } }: SeedRange): number {
+  for (const line of tally.lines()) console.log(line);
+  if (count > 0) console.log(`interrupted; to resume: ${commandOf(`--from ${first} --seeds ${count}`)}`);
+  if (tally.alarms > 0) return 1;
+  return count > 0 ? INTERRUPTED : 0;
 }
 
 async function runOne(seed: number): Promise<number> {
@@ -115,7 +103,10 @@ async function main(): Promise<number> {
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await ringAll();
   if (values.seed !== undefined) return await runOne(number("seed"));
-  return await runMany(number("from"), number("seeds"));
+  return await runMany(
+    new SeedRange(number("from"), number("seeds")),
+    Math.min(number("jobs"), number("seeds")),
+  );
 }
 
 // There is no top-level await here, because chunks that are loaded later import this one and would wait for it.

@@ -2,13 +2,14 @@ import { fileURLToPath } from "node:url";
 import { parentPort, Worker } from "node:worker_threads";
 import type { EnsembleRun } from "./ensemble-run.ts";
 import { run } from "./run-options.ts";
+import type { SeedRange } from "./seed-range.ts";
 
 /**
- * Runs the seeds that `next` hands out on `jobs` worker threads. Calls `take` with each result in order of completion.
+ * Runs the seeds on `jobs` worker threads. Calls `take` with each result in order of completion.
  * If a seed ends its thread, `crashed` is called and a new thread goes on.
  */
 export async function runInThreads(
-  next: () => number | undefined,
+  seeds: SeedRange,
   jobs: number,
   take: (done: EnsembleRun) => void,
   crashed: (seed: number, error: unknown) => void,
@@ -16,7 +17,7 @@ export async function runInThreads(
   const start = (): Worker => new Worker(fileURLToPath(import.meta.url), { argv: process.argv.slice(2) });
   const serve = async (): Promise<void> => {
     let worker = start();
-    for (let seed = next(); seed !== undefined; seed = next()) {
+    for (let seed = seeds.begin(); seed !== undefined; seed = seeds.begin()) {
       try {
         take(await answerTo(worker, seed));
       } catch (error) {
@@ -24,6 +25,7 @@ export async function runInThreads(
         await worker.terminate();
         worker = start();
       }
+      seeds.finished(seed);
     }
     await worker.terminate();
   };
