@@ -54,7 +54,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "accepted-epoch-from-data",
     source: "S10, quorum-protocol 3.6",
     rings: ["epoch-files"],
-    seed: 5,
+    seed: 6,
     wrapDisk: (disk) => lyingDisk(disk, { find: (path) => path.endsWith("/acceptedEpoch") }),
   },
   {

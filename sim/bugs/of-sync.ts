@@ -28,12 +28,12 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     seed: 1,
     mutate: holeInLog,
   },
-  { name: "trunc-cuts-nothing", source: "F29, F64", rings: UNCUT, seed: 1, mutate: truncCutsNothing },
+  { name: "trunc-cuts-nothing", source: "F29, F64", rings: UNCUT, seed: 6, mutate: truncCutsNothing },
   {
     name: "snapshot-not-installed",
     source: "ZOOKEEPER-3642",
     rings: ["newleader-ack"],
-    seed: 3,
+    seed: 2,
     mutate: snapshotNotInstalled,
   },
   {
@@ -68,7 +68,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     rings: ["link-order"],
-    seed: 19,
+    seed: 11,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {

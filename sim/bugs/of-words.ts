@@ -59,7 +59,7 @@ export const BUGS_OF_WORDS: readonly KnownBug[] = [
     name: "vote-not-updated",
     source: "ZOOKEEPER-1732, -1818",
     rings: ["votes", "liveness"],
-    seed: 3,
+    seed: 4,
     mutate: voteNotUpdated,
   },
   {
@@ -81,7 +81,7 @@ export const BUGS_OF_WORDS: readonly KnownBug[] = [
     name: "acts-on-proposed-configuration",
     source: "S23",
     rings: ["membership", "commit-quorum"],
-    seed: 3,
+    seed: 4,
     mutate: actsOnProposedConfiguration,
   },
 ];
