@@ -1,0 +1,34 @@
+/** The open files that clients cannot have. A server at work uses about 30 for its log, snapshots, peers and threads. */
+const FILES_RESERVED = 128;
+
+/**
+ * Limits the client sockets of all ports of a server to what the process can afford. If clients took the last file
+ * descriptor, the next log file or snapshot could not be opened, and the server would have to end.
+ */
+export class SocketBudget {
+  readonly #filesMax: number;
+  readonly #socketsMax: number;
+  #sockets = 0;
+
+  /** @param filesMax how many files the process may have open; -1 if that is unlimited or unknown */
+  constructor(filesMax: number) {
+    this.#filesMax = filesMax;
+    this.#socketsMax =
+      filesMax < 0 ? Number.POSITIVE_INFINITY : Math.max(filesMax - FILES_RESERVED, filesMax >>> 1);
+  }
+
+  /** Counts one more socket, or says why there must not be one. */
+  take(): string | undefined {
+    if (this.#sockets >= this.#socketsMax) {
+      const limit = `a limit of ${this.#filesMax} open files leaves room for ${this.#socketsMax} clients`;
+      return `too many connections: ${limit}; raise it (ulimit -n)`;
+    }
+    this.#sockets++;
+    return undefined;
+  }
+
+  /** One counted socket is closed. */
+  release(): void {
+    this.#sockets--;
+  }
+}
