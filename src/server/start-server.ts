@@ -3,6 +3,7 @@ import type { Config } from "../config/config.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
+import { SocketBudget } from "../transport/socket-budget.ts";
 import type { AdminPorts } from "./admin/admin-foundation.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import { ServerRun } from "./running-server.ts";
@@ -43,7 +44,9 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
   for (const { level, key, message } of config.notices) log[level](key === undefined ? {} : { key }, message);
   let server: ServerRun | undefined;
   try {
-    const listen = ports.listen ?? listenForClients;
+    const sockets = new SocketBudget(fileDescriptors()?.max ?? -1);
+    const bind = ports.listen ?? listenForClients;
+    const listen: typeof bind = (listener) => bind({ ...listener, sockets });
     const network = ports.network ?? createNodeNetwork();
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
     const dashboard = ports.dashboard as AdminPorts["dashboard"];

@@ -1,9 +1,13 @@
+import type { SocketBudget } from "./socket-budget.ts";
+
 /** How many connections a listener may hold; 0 means no limit. */
 export interface ConnectionLimits {
   /** `maxClientCnxns`: connections of one client address. */
   readonly perAddressMax: number;
   /** `maxCnxns`: connections altogether. */
   readonly totalMax: number;
+  /** Shared with the server's other listeners. */
+  readonly sockets?: SocketBudget;
 }
 
 /** The connections of one listener, counted by client address. */
@@ -30,6 +34,8 @@ export class ConnectionCounts {
     if (perAddressMax > 0 && ofAddress >= perAddressMax) {
       return `too many connections from ${address}: maxClientCnxns = ${perAddressMax}`;
     }
+    const refusal = this.#limits.sockets?.take();
+    if (refusal !== undefined) return refusal;
     this.#byAddress.set(address, ofAddress + 1);
     this.#total++;
     return undefined;
@@ -41,5 +47,6 @@ export class ConnectionCounts {
     if (ofAddress === 0) this.#byAddress.delete(address);
     else this.#byAddress.set(address, ofAddress);
     this.#total--;
+    this.#limits.sockets?.release();
   }
 }
