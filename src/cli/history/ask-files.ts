@@ -8,9 +8,9 @@ import { Actors } from "../../history/actors.ts";
 import { answer } from "../../history/answers/answer.ts";
 import { TimeMachine } from "../../history/time-machine.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
-import { createNodeDisk } from "../../storage/node-disk.ts";
 import { CommandError } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";
+import { blockingDisk } from "./blocking-disk.ts";
 import type { LongOptions } from "./long-options.ts";
 import type { AskPast } from "./past-context.ts";
 
@@ -21,7 +21,7 @@ export function askFiles(options: LongOptions): AskPast {
     const notes = new Set<string>();
     try {
       const [disk, directory, indexDir] = [
-        createNodeDisk(),
+        blockingDisk(),
         directoryOf(options, notes),
         options.value("index-dir"),
       ];
