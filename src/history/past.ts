@@ -1,3 +1,4 @@
+import type { AncestorAcl } from "../core/feed/past-acls.ts";
 import type { Int64 } from "../protocol/int64.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -30,6 +31,8 @@ export interface PastChange {
   readonly cause?: "sessionEnd" | "expiry" | "reconfig";
   readonly before: PastZnode | undefined;
   readonly after: PastZnode | undefined;
+  /** Those within the scope that was asked about are all there. */
+  readonly ancestorAcls: readonly AncestorAcl[];
 }
 
 /** Whether `path` lies in the scope. */

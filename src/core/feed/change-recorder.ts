@@ -2,6 +2,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { Database, TxnObserver } from "../tree/database.ts";
 import { ChangeSpan, imageOf, type RecordedChange, type RecordedTxn } from "./change-span.ts";
+import { ancestorAclsOf } from "./past-acls.ts";
 
 /** Keeps the newest changes of a database in memory, once for all readers. */
 export class ChangeRecorder {
@@ -59,7 +60,13 @@ export class ChangeRecorder {
     this.#changed();
     const recording = (kind: "created" | "deleted" | "dataChanged") => (path: string, aclId: number) => {
       const formerAcl = kind === "deleted" ? tree.aclById(aclId) : undefined;
-      changes.push({ kind, path, after: imageOf(tree, path), formerAcl });
+      changes.push({
+        kind,
+        path,
+        after: imageOf(tree, path),
+        formerAcl,
+        ancestorAcls: ancestorAclsOf(tree, path),
+      });
       sink[kind](path, aclId);
     };
     return {
@@ -75,6 +82,7 @@ export class ChangeRecorder {
     const before = imageOf(this.database.tree, path);
     if (before === undefined) return [];
     const after = { data: before.data, stat: { ...before.stat, aversion }, acl };
-    return [{ kind: "aclChanged", path, after, formerAcl: before.acl ?? [] }];
+    const ancestorAcls = ancestorAclsOf(this.database.tree, path);
+    return [{ kind: "aclChanged", path, after, formerAcl: before.acl ?? [], ancestorAcls }];
   }
 }

@@ -1,9 +1,10 @@
 import { Fifo } from "../../base/fifo.ts";
 import type { ACL, Stat } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
+import { type AclChange, type AncestorAcl, LastAcls } from "./past-acls.ts";
 
 /** A copy of a znode, which later txns do not affect. */
 export interface ZnodeImage {
@@ -20,6 +21,8 @@ export interface RecordedChange {
   readonly after: ZnodeImage | undefined;
   /** The ACL that a delete or a setACL has ended. Undefined for other changes. */
   readonly formerAcl: readonly ACL[] | undefined;
+  /** As they were at the time of the change. */
+  readonly ancestorAcls: readonly AncestorAcl[];
 }
 
 /** A txn that has changed at least one znode. */
@@ -52,6 +55,9 @@ export function imageBytes(path: string, image: ZnodeImage | undefined): number 
 /** Every txn that has changed a znode in a range of zxids, oldest first. */
 export class ChangeSpan {
   readonly txns = new Fifo<RecordedTxn>();
+  readonly lastAcls = new LastAcls();
+  /** The last setACL that {@link trim} has dropped. */
+  lastDroppedAcl: Zxid = ZXID_NONE;
   /** The range begins after this zxid. */
   after: Zxid;
   /** The last zxid of the range. */
@@ -74,6 +80,8 @@ export class ChangeSpan {
     if (endsSession) txn.changes.sort((a, b) => (a.path < b.path ? -1 : 1));
     this.txns.push(txn);
     this.bytes += txnBytes(txn);
+    const aclChange = aclChangeOf(txn);
+    if (aclChange !== undefined) this.lastAcls.add(aclChange);
   }
 
   /** Drops the oldest txns until the others fit. The newest always stays. */
@@ -82,6 +90,10 @@ export class ChangeSpan {
       const oldest = this.txns.shift()!;
       this.bytes -= txnBytes(oldest);
       this.after = oldest.zxid;
+      const aclChange = aclChangeOf(oldest);
+      if (aclChange === undefined) continue;
+      this.lastAcls.forget(aclChange);
+      this.lastDroppedAcl = oldest.zxid;
     }
   }
 
@@ -97,6 +109,16 @@ export class ChangeSpan {
   }
 }
 
+/** The txn as a setACL, if it is one. A multi cannot contain a setACL. */
+export function aclChangeOf({ zxid, changes: [change] }: RecordedTxn): AclChange | undefined {
+  if (change?.kind !== "aclChanged" || change.after === undefined) return undefined;
+  return { path: change.path, zxid, acl: change.after.acl, version: change.after.stat.aversion };
+}
+
 function txnBytes({ changes }: RecordedTxn): number {
-  return changes.reduce((sum, { path, after }) => sum + imageBytes(path, after), 0);
+  return changes.reduce(
+    (sum, { path, after, ancestorAcls }) =>
+      sum + imageBytes(path, after) + ancestorAcls.length * ACL_ENTRY_BYTES,
+    0,
+  );
 }

@@ -1,17 +1,19 @@
 import { parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import type { AuthId } from "../auth/auth-scheme.ts";
 import { Perms } from "../auth/perms.ts";
 import type { ServerMachine } from "../pipeline/server-machine.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
 import type { RecordedChange, ZnodeImage } from "./change-span.ts";
+import type { LastAcls } from "./past-acls.ts";
 
-/** Decides what one reader may see. It remembers answers, so it must not be kept while the tree changes. */
+/** Decides what one reader may see. It remembers answers, so each page needs a new one. */
 export class ReadAccess {
   readonly #machine: Pick<ServerMachine, "authority" | "database">;
   readonly #ids: readonly AuthId[];
   readonly #top: string;
-  readonly #listable = new Map<string, boolean>();
+  readonly #unlistable = new Map<string, number>();
 
   /** @param top the watched path */
   constructor(machine: Pick<ServerMachine, "authority" | "database">, ids: readonly AuthId[], top: string) {
@@ -33,27 +35,42 @@ export class ReadAccess {
   }
 
   /** Whether the reader learns of a change. It always learns that it has lost a znode that it could read. */
-  allowsChange({ path, after, formerAcl }: RecordedChange): boolean {
-    if (path !== this.#top && !this.#canList(parentOf(path)!)) return false;
-    return (formerAcl !== undefined && this.#allows(formerAcl)) || this.allowsImage(path, after);
+  allowsChange(change: RecordedChange, zxid: Zxid, later: LastAcls): boolean {
+    const { path, formerAcl, ancestorAcls } = change;
+    if (ancestorAcls.some(({ pathLength, acl }) => pathLength >= this.#top.length && !this.#allows(acl)))
+      return false;
+    if (path !== this.#top && this.#unlistableThrough(parentOf(path)!, later) >= zxid) return false;
+    return (formerAcl !== undefined && this.#allows(formerAcl)) || this.allowsResult(change, zxid, later);
+  }
+
+  /** Whether the reader gets the znode as the txn `zxid` has left it. */
+  allowsResult({ path, after }: RecordedChange, zxid: Zxid, later: LastAcls): boolean {
+    return this.allowsImage(path, after) && later.lockedAt(path, this.#allows) < zxid;
+  }
+
+  /** The zxid up to which the changes of a znode's children are hidden. */
+  #unlistableThrough(path: string, later: LastAcls): number {
+    let zxid = this.#unlistable.get(path);
+    if (zxid !== undefined) return zxid;
+    zxid = this.#canList(path) ? later.lockedAt(this.#top, this.#allows) : Infinity;
+    for (let at = path; at !== this.#top; at = parentOf(at)!)
+      zxid = Math.max(zxid, later.lockedAt(at, this.#allows));
+    this.#unlistable.set(path, zxid);
+    return zxid;
   }
 
   /** A znode's ACL protects the names of its children, so every znode up to the watched one must be readable. */
   #canList(path: string): boolean {
-    let canList = this.#listable.get(path);
-    if (canList !== undefined) return canList;
     const { tree } = this.#machine.database;
     let node = tree.lookup(this.#top);
-    canList = true;
+    let canList = true;
     for (const name of path.slice(this.#top.length).split("/")) {
       if (node !== NO_NODE && name !== "") node = tree.child(node, name);
       if (node !== NO_NODE) canList &&= this.#allows(tree.acl(node));
     }
-    this.#listable.set(path, canList);
     return canList;
   }
 
-  #allows(acl: readonly ACL[] | null): boolean {
-    return this.#machine.authority.allows(acl, Perms.READ, this.#ids);
-  }
+  readonly #allows = (acl: readonly ACL[] | null): boolean =>
+    this.#machine.authority.allows(acl, Perms.READ, this.#ids);
 }

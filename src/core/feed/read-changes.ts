@@ -26,17 +26,19 @@ export function readChanges(
   bytesMax: number,
 ): { events: ChangeEvent[]; position: FeedPosition } {
   const events: ChangeEvent[] = [];
+  const { lastAcls } = span;
   let bytes = 0;
   for (let index = span.indexAfter(completeThrough(from)); index < span.txns.length; index++) {
     const { zxid, time, changes } = span.txns.at(index)!;
     // Parts are counted before the ACLs are checked, so that an id keeps its meaning when an ACL changes.
     const parts = changes.filter(({ path }) => isInScope(scope, path));
-    const last = parts.findLastIndex((change) => access.allowsChange(change));
+    const last = parts.findLastIndex((change) => access.allowsChange(change, zxid, lastAcls));
     for (let at = zxid === from.zxid ? from.part! : 0; at <= last; at++) {
       const more = at < last;
-      if (more && !access.allowsChange(parts[at]!)) continue;
+      if (more && !access.allowsChange(parts[at]!, zxid, lastAcls)) continue;
       const { kind, path, after, formerAcl } = parts[at]!;
-      const shown = formerAcl === undefined || access.allowsImage(path, after) ? after : undefined;
+      const shown =
+        formerAcl === undefined || access.allowsResult(parts[at]!, zxid, lastAcls) ? after : undefined;
       const position = more ? { zxid, part: at + 1 } : { zxid };
       const id = feedStartText(position);
       events.push({ kind, id, path, zxid, time, data: shown?.data ?? null, stat: shown?.stat ?? null, more });

@@ -117,7 +117,15 @@ export class ChangeList {
     return visible;
   }
 
-  async #lineOf({ zxid, timeMs, session, before, after, ...what }: PastChange): Promise<ChangeLine> {
+  async #lineOf({
+    zxid,
+    timeMs,
+    session,
+    before,
+    after,
+    ancestorAcls: _,
+    ...what
+  }: PastChange): Promise<ChangeLine> {
     return {
       type: "change",
       zxid: zxidText(zxid),

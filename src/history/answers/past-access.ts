@@ -1,12 +1,8 @@
 import { Perms } from "../../core/auth/perms.ts";
-import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL } from "../../protocol/records/data.ts";
-import { decodeTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { ACL_KEY } from "../index/keys.ts";
-import type { Stretch } from "../index/log-index.ts";
-import { RECORD_BYTES_MAX } from "../index/read-records.ts";
 import { isInScope, type Scope } from "../past.ts";
+import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
 
 /** Somebody who asks a running server. */
@@ -59,20 +55,14 @@ export class PastAccess {
   }
 
   async #findLocks(viewer: Viewer, archive: Archive, scope: Scope, from: Zxid): Promise<void> {
-    const stretches: Stretch[] = [];
-    for await (const stretch of archive.stretchesFrom(from)) stretches.push(stretch);
     const locks = new Map<string, { zxid: Zxid; version: number }>();
-    for await (const records of archive.records({ stretches, end: archive.present }, from, [ACL_KEY])) {
-      for (const { zxid, bytes } of records) {
-        const { body } = decodeTxn(bytes, RECORD_BYTES_MAX);
-        if (body.type !== OpCode.setACL || body.path === null || !isInScope(scope, body.path)) continue;
-        const { path, version, acl } = body;
-        const lock = locks.get(path);
-        // If the versions start again, this is a new znode, and it cannot unlock the past of the old one.
-        if (lock !== undefined && version !== lock.version + 1) this.#lockedAt.set(path, lock.zxid);
-        if (viewer.allows(acl, Perms.READ)) locks.delete(path);
-        else locks.set(path, { zxid, version });
-      }
+    for await (const { path, zxid, version, acl } of aclChangesAfter(archive, from)) {
+      if (!isInScope(scope, path)) continue;
+      const lock = locks.get(path);
+      // If the versions start again, this is a new znode, and it cannot unlock the past of the old one.
+      if (lock !== undefined && version !== lock.version + 1) this.#lockedAt.set(path, lock.zxid);
+      if (viewer.allows(acl, Perms.READ)) locks.delete(path);
+      else locks.set(path, { zxid, version });
     }
     for (const [path, { zxid }] of locks) this.#lockedAt.set(path, zxid);
   }

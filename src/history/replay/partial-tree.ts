@@ -1,3 +1,4 @@
+import { ancestorAclsOf } from "../../core/feed/past-acls.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import { DataTree } from "../../core/tree/data-tree.ts";
 import { ZERO_STAT } from "../../core/tree/system-znodes.ts";
@@ -74,8 +75,10 @@ export class PartialTree {
       const before = isShown ? this.znode(path) : undefined;
       const isNext = this.#hasNextVersion(path, part);
       if (this.#tree.apply(header, part, NO_CHANGE_SINK).err !== 0 || !isNext) this.lastMisfit = header.zxid;
+      if (!isShown) continue;
       const { zxid, time: timeMs, clientId: session } = header;
-      if (isShown) changes.push({ zxid, timeMs, session, path, ...effect, before, after: this.znode(path) });
+      const ancestorAcls = ancestorAclsOf(this.#tree, path);
+      changes.push({ zxid, timeMs, session, path, ...effect, before, after: this.znode(path), ancestorAcls });
     }
     return changes;
   }

@@ -106,7 +106,7 @@ export class FeedHub {
       this.#walks.trim();
       this.#turns.wake();
     });
-    this.#recording = { recorder, past: new PastSpans(readPast, limits) };
+    this.#recording = { recorder, past: new PastSpans(readPast, limits, () => recorder.span) };
     this.#cancelCheck = timer.after(CHECK_MS, this.#check);
   }
 

@@ -1,6 +1,8 @@
-import { ChangeSpan, type RecordedChange } from "../../core/feed/change-span.ts";
+import type { RecordedChange } from "../../core/feed/change-span.ts";
+import { LoggedSpan } from "../../core/feed/logged-span.ts";
 import type { PastChange } from "../../history/past.ts";
 import { PastUnknown } from "../../history/past-unknown.ts";
+import { aclChangesAfter } from "../../history/replay/acl-changes.ts";
 import type { TimeMachine } from "../../history/time-machine.ts";
 import type { ReadPast } from "./past-spans.ts";
 
@@ -11,24 +13,32 @@ export function loggedChanges(timeMachine: () => TimeMachine): ReadPast {
   return async ({ path, isRecursive }, after, through, bytesMax) => {
     // This fails while the server has no quorum or its disk lags. That passes, so it is no reason for a reset.
     await timeMachine().open();
-    const span = new ChangeSpan(after);
+    const span = new LoggedSpan(after);
     const depth = isRecursive ? Number.POSITIVE_INFINITY : 0;
     try {
       for await (const changes of timeMachine().changes({ path, depth, after, through })) {
         const { zxid, timeMs: time, session, cause } = changes[0]!;
         span.add({ zxid, time, session, changes: changes.map(recorded) }, cause === "sessionEnd");
-        if (span.bytes >= bytesMax) return span;
+        if (span.bytes >= bytesMax) break;
       }
     } catch (error) {
       if (error instanceof PastUnknown) return error.message;
       throw error;
     }
-    span.through = through;
+    if (span.bytes < bytesMax) span.through = through;
+    await addLaterAcls(span, timeMachine());
     return span;
   };
 }
 
-function recorded({ kind, path, before, after }: PastChange): RecordedChange {
+async function addLaterAcls(span: LoggedSpan, timeMachine: TimeMachine): Promise<void> {
+  if (span.txns.length === 0) return;
+  const archive = await timeMachine.open();
+  for await (const change of aclChangesAfter(archive, span.through)) span.addLater(change);
+  span.aclsThrough = archive.present;
+}
+
+function recorded({ kind, path, before, after, ancestorAcls }: PastChange): RecordedChange {
   const formerAcl = kind === "delete" || kind === "setACL" ? before?.acl : undefined;
-  return { kind: KINDS[kind], path, after, formerAcl };
+  return { kind: KINDS[kind], path, after, formerAcl, ancestorAcls };
 }

@@ -1,4 +1,5 @@
 import type { ChangeSpan } from "../../core/feed/change-span.ts";
+import type { LoggedSpan } from "../../core/feed/logged-span.ts";
 import { type FeedScope, isInScope } from "../../protocol/feed.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { FeedLimits } from "./limits.ts";
@@ -12,7 +13,7 @@ export type ReadPast = (
   after: Zxid,
   through: Zxid,
   bytesMax: number,
-) => Promise<ChangeSpan | string>;
+) => Promise<LoggedSpan | string>;
 
 const SPANS_MAX = 1024;
 
@@ -20,14 +21,16 @@ const SPANS_MAX = 1024;
 export class PastSpans {
   readonly #read: ReadPast;
   readonly #limits: FeedLimits;
+  readonly #recent: () => ChangeSpan;
   /** The least recently used span comes first. */
-  readonly #scopes = new Map<ChangeSpan, FeedScope>();
+  readonly #scopes = new Map<LoggedSpan, FeedScope>();
   #bytes = 0;
   #reading: Promise<unknown> = Promise.resolve();
 
-  constructor(read: ReadPast, limits: FeedLimits) {
+  constructor(read: ReadPast, limits: FeedLimits, recent: () => ChangeSpan) {
     this.#read = read;
     this.#limits = limits;
+    this.#recent = recent;
   }
 
   /** Returns a span that has the next changes after `after`, if one is in memory. */
@@ -36,8 +39,11 @@ export class PastSpans {
       if (after < span.after || after >= span.through) continue;
       if (!isInScope(scope, wanted.path) || (wanted.isRecursive && !scope.isRecursive)) continue;
       this.#scopes.delete(span);
-      this.#scopes.set(span, scope);
-      return span;
+      if (span.catchUp(this.#recent())) {
+        this.#scopes.set(span, scope);
+        return span;
+      }
+      this.#bytes -= span.bytes;
     }
     return undefined;
   }
@@ -59,7 +65,7 @@ export class PastSpans {
     return loading;
   }
 
-  #keep(span: ChangeSpan, scope: FeedScope): void {
+  #keep(span: LoggedSpan, scope: FeedScope): void {
     this.#bytes += span.bytes;
     for (const oldest of this.#scopes.keys()) {
       if (this.#bytes <= this.#limits.pastBytesMax && this.#scopes.size < SPANS_MAX) break;
