@@ -76,7 +76,7 @@ export class Leases {
 
 function optionsOf(lease: string): ConnectOptions {
   const [, id, password, ttlMs] = /^(0x[\da-f]{1,16})-([\da-f]{32})-(\d{1,10})$/.exec(lease) ?? [];
-  if (id === undefined)
+  if (id === undefined || Number(id) === 0)
     throw badRequest('This is not a lease. Use the field "lease" from the answer of POST /v1/leases.');
   return {
     session: { id: Int64.fromBigInt(BigInt(id)), password: Buffer.from(password!, "hex") },

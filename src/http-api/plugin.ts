@@ -31,6 +31,7 @@ export const ROUTES: readonly (readonly [HTTPMethods, string, (call: ApiCall) =>
 
 /** The scheme `digest` is missing here, because it accepts any made-up password. */
 const VERIFIED_SCHEMES = ["sasl", "x509", "super"];
+const CONDITION_HEADERS = ["If-Match", "If-None-Match", "If-Unmodified-Since"];
 
 /** The HTTP API below `/v1` of the AdminServer (docs/http-api.md). */
 export const apiPlugin: ApiPlugin = async (app, { host }) => {
@@ -83,6 +84,12 @@ async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: Shar
     throw new ApiError(403, "READONLY", "The HTTP API is read-only. See admin.httpApi.");
   if (request.method === "POST" && Object.keys(request.query as object).length > 0)
     throw badRequest("A POST takes no query. Put the parameters into its JSON body.");
+  // Ignoring a condition would overwrite what the caller wanted to protect.
+  const condition = CONDITION_HEADERS.find((name) => name.toLowerCase() in request.headers);
+  if (condition !== undefined)
+    throw badRequest(
+      `${condition} is not supported. Give a "version", or use POST to create only a missing znode.`,
+    );
   checkServing(host);
   if (host.mode === "on" || isLocal(request.raw)) return;
   const identities = await sessions.use(senderOf(request, host), async (login) => login.identities);

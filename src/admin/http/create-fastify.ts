@@ -1,4 +1,4 @@
-import type { FastifyInstance } from "fastify";
+import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { AdminLimits } from "./limits.ts";
 
 /** Creates a fastify instance with the AdminServer's limits. The time for a body is limited in `request-body.ts`. */
@@ -11,6 +11,7 @@ export async function createFastify(limits: AdminLimits, idleTimeoutMs: number):
     connectionTimeout: idleTimeoutMs,
     keepAliveTimeout: idleTimeoutMs,
     requestTimeout: limits.uploadTimeoutMs,
+    frameworkErrors: refuseUnroutable,
     forceCloseConnections: true,
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
     routerOptions: { maxParamLength: limits.headerBytesMax },
@@ -22,6 +23,14 @@ export async function createFastify(limits: AdminLimits, idleTimeoutMs: number):
   });
   app.server.maxConnections = limits.connectionsMax;
   return app;
+}
+
+/** A URL that cannot be decoded reaches no route, but callers of the HTTP API rely on the form of its errors. */
+function refuseUnroutable(error: FastifyError, { url }: FastifyRequest, reply: FastifyReply): void {
+  const message = "The URL is not percent-encoded UTF-8. Write a % in a name as %25.";
+  if (error.code === "FST_ERR_BAD_URL" && url.startsWith("/v1/"))
+    reply.code(400).send({ error: { code: "BADARGUMENTS", message } });
+  else reply.send(error);
 }
 
 /** Our routes have no schemas. Fastify's schema compilers are larger than the rest of it, so the build omits them. */
