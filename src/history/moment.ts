@@ -7,7 +7,7 @@ export type Moment = { readonly zxid: Zxid } | { readonly timeMs: number };
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 const AGO = /^(\d+(?:\.\d+)?) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?: ago)?$/;
 const CLOCK = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
-const DATE = /^(\d{4}-\d\d-\d\d)(?:[t ](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(z|[+-]\d\d:?\d\d)?)?$/;
+const DATE = /^(\d{4}-\d\d-\d\d)(?:[t ](\d?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(z|utc|[+-]\d\d:?\d\d)?)?$/;
 
 /**
  * Reads a zxid (`0x12` or `18`), a date with an optional time and zone, the latest `04:00`, `10m ago` or `now`. A time
@@ -43,8 +43,11 @@ function timeOfDay(word: string, nowMs: number): number | undefined {
 }
 
 function dateTime(word: string): number | undefined {
-  const [, day, time = "00:00", zone = ""] = DATE.exec(word) ?? [];
+  // In the query of a URL, the plus sign of a zone arrives as a space.
+  const signed = word.replace(/(?<=t[\d:.,]{4,30}) (?=\d)/, "+");
+  const [, day, time = "00:00", zone = ""] = DATE.exec(signed) ?? [];
   // Date.parse would take February 30 for a day in March.
   if (day === undefined || new Date(day).getUTCDate() !== Number(day.slice(8))) return undefined;
-  return Date.parse(`${day}T${time.replace(",", ".")}${zone.toUpperCase()}`);
+  const clock = time.replace(",", ".").replace(/^\d:/, "0$&");
+  return Date.parse(`${day}T${clock}${zone.replace(/z|utc/, "Z")}`);
 }

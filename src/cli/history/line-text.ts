@@ -9,6 +9,8 @@ import type { PastContext } from "./past-context.ts";
 const DIFF_MS_MAX = 500;
 const DIFF_LINES_MAX = 200;
 const LINE_CHARS_MAX = 2000;
+/** How much of a long line is shown before its first difference. */
+const CONTEXT_CHARS = 40;
 const CAUSES = { sessionEnd: "its session ended", expiry: "it expired", reconfig: "reconfig" };
 
 /** Prints a line of an answer. What is said about the answer goes to standard error, so that pipes get results only. */
@@ -118,7 +120,7 @@ function dataChange({ before, after }: BeforeAndAfter, paint: Painter): string[]
   const lines = patch?.hunks.flatMap((hunk) =>
     hunk.oldStart > 1 ? [`@line ${hunk.oldStart}`, ...hunk.lines] : hunk.lines,
   ) ?? [...old.map((line) => `-${line}`), ...fresh.map((line) => `+${line}`)];
-  const shown = lines.slice(0, DIFF_LINES_MAX).map((line) => {
+  const shown = skipCommonStarts(lines.slice(0, DIFF_LINES_MAX)).map((line) => {
     const colour = line[0] === "-" ? paint.red : line[0] === "+" ? paint.green : paint.dim;
     const more = line.length > LINE_CHARS_MAX ? ` (and ${line.length - LINE_CHARS_MAX} more characters)` : "";
     return colour(`  ${line[0]} ${printable(line.slice(1, LINE_CHARS_MAX))}${more}`);
@@ -126,6 +128,28 @@ function dataChange({ before, after }: BeforeAndAfter, paint: Painter): string[]
   return lines.length > shown.length
     ? [...shown, `  (and ${lines.length - shown.length} more lines; --json has all data)`]
     : shown;
+}
+
+/** Long lines are cut, so a replaced one begins near its first difference. Compact JSON is one such line. */
+function skipCommonStarts(lines: readonly string[]): string[] {
+  const shortened = [...lines];
+  const marks = lines.map((line) => line[0]).join("");
+  for (const { 0: block, index } of marks.matchAll(/-+\++/g)) {
+    const removed = block.indexOf("+");
+    for (let at = index; at < index + Math.min(removed, block.length - removed); at++)
+      [shortened[at], shortened[at + removed]] = skipCommonStart(lines[at]!, lines[at + removed]!);
+  }
+  return shortened;
+}
+
+/** Each line begins with its mark, `-` or `+`. */
+function skipCommonStart(old: string, fresh: string): [string, string] {
+  let same = 1;
+  while (same < old.length && old[same] === fresh[same]) same++;
+  if (Math.max(old.length, fresh.length) <= LINE_CHARS_MAX || same < 2 * CONTEXT_CHARS) return [old, fresh];
+  const start = same - CONTEXT_CHARS;
+  const skipped = `(after ${start - 1} equal characters) `;
+  return [`-${skipped}${old.slice(start)}`, `+${skipped}${fresh.slice(start)}`];
 }
 
 function dataLines(znode: PastZnodeJson | null, other: PastZnodeJson | null): string[] {

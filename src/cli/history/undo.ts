@@ -1,6 +1,7 @@
 import { KeeperError } from "../../client/errors.ts";
 import type { WriteOp } from "../../client/operations.ts";
 import type { HistoryQuestion, StepLine } from "../../protocol/history.ts";
+import { parentOf } from "../../protocol/path.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { dataFromJson } from "../shell/data-text.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
@@ -19,7 +20,7 @@ export async function undo(
   context: PastContext,
 ): Promise<void> {
   const { client, console, isJson } = context;
-  const { steps, conflicts } = await showPlan(question, context);
+  const { steps, conflicts, hasHidden } = await showPlan(question, context);
   const finish = (applied: number, text: string) =>
     console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, text }) : text);
   if (conflicts > 0 && (steps.length === 0 || !options.has("partial"))) {
@@ -30,7 +31,8 @@ export async function undo(
       "CONFLICT",
     );
   }
-  if (steps.length === 0) return finish(0, "There is nothing to undo.");
+  if (steps.length === 0)
+    return finish(0, `There is nothing to undo${hasHidden ? " in what you may read" : ""}.`);
   if (options.has("dry-run")) return finish(0, `${UNCHANGED}, because of --dry-run.`);
   if (client === undefined) {
     const text = `${UNCHANGED}, because a data directory is only read. Add --server HOST:PORT to make these changes there.`;
@@ -47,21 +49,27 @@ export async function undo(
 async function showPlan(
   question: HistoryQuestion,
   context: PastContext,
-): Promise<{ steps: StepLine[]; conflicts: number }> {
+): Promise<{ steps: StepLine[]; conflicts: number; hasHidden: boolean }> {
   const steps: StepLine[] = [];
   let conflicts = 0;
+  let hasHidden = false;
   for await (const line of context.ask(question)) {
     if (line.type === "step") steps.push(line);
     if (line.type === "conflict") conflicts++;
+    hasHidden ||= line.type === "hidden";
     if (line.type !== "range" || question.zxid === undefined) printLine(line, context);
   }
-  if (steps.length > 1 && steps.some(({ op }) => op === "setACL")) {
-    printLine(
-      { type: "note", text: "A multi cannot set ACLs, so they are set one by one after it" },
-      context,
-    );
-  }
-  return { steps, conflicts };
+  for (const text of warningsAbout(steps)) printLine({ type: "note", text }, context);
+  return { steps, conflicts, hasHidden };
+}
+
+function* warningsAbout(steps: readonly StepLine[]): Generator<string> {
+  if (steps.length > 1 && steps.some(({ op }) => op === "setACL"))
+    yield "A multi cannot set ACLs, so they are set one by one after it. Until then, old data has the present ACL";
+  const created = steps.filter(({ op }) => op === "create").map(({ path }) => path);
+  const parentsOfSequential = new Set(created.filter((path) => /\d{10}$/.test(path)).map(parentOf));
+  for (const path of created.filter((each) => parentsOfSequential.has(each)))
+    yield `The sequence counter of ${path} cannot be restored. New sequential children may sort before the restored ones, or collide with them`;
 }
 
 function multiOf(steps: readonly StepLine[], client: ShellClient): WriteOp[] {
