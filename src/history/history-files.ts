@@ -11,6 +11,8 @@ export interface HistoryFiles {
   readonly indexDir?: string | undefined;
   /** Whether missing parts of the index are saved. By default nothing is ever written. */
   readonly savesIndex?: boolean;
+  /** The most memory for one copy of a subtree. By default there is no limit. */
+  readonly copyBytesMax?: number;
   /** Is told why a part of the index could not be saved. Answers stay right without it. */
   readonly onSaveFailed?: (error: DiskError) => void;
   /** Is told how many of the log files have been looked through. */

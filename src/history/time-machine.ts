@@ -36,12 +36,12 @@ export class TimeMachine {
     this.index = new LogIndex(options);
   }
 
-  /** Lists the files as they are now. */
-  async open(): Promise<Archive> {
+  /** Lists the files as they are now. `copyBytesMax` limits each subtree that is loaded from them. */
+  async open(copyBytesMax = Infinity): Promise<Archive> {
     const { server } = this.#options;
     const committed = server?.committed();
     for (const waitMs of LOG_WAITS_MS) {
-      const archive = await Archive.open(this.#options, this.index, committed);
+      const archive = await Archive.open({ ...this.#options, copyBytesMax }, this.index, committed);
       const { stored, present } = archive;
       if (server === undefined || stored >= present || counterOf(present) === 0) return archive;
       await new Promise<void>((resolve) => server.timer.after(waitMs, resolve));

@@ -1,21 +1,18 @@
 import type { HistoryLine, HistoryQuestion } from "../../protocol/history.ts";
-import { OpCode } from "../../protocol/opcode.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
-import { decodeTxn, type TxnBody } from "../../protocol/txn.ts";
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
-import { RECORD_BYTES_MAX } from "../index/read-records.ts";
 import { parseMoment } from "../moment.ts";
-import { isInScope, type Scope } from "../past.ts";
-import { BadQuestion, PastUnknown } from "../past-unknown.ts";
+import { BadQuestion } from "../past-unknown.ts";
 import type { Archive } from "../replay/archive.ts";
-import { recordOf, refuseFuture, zxidAtTime } from "../replay/reach.ts";
+import { refuseFuture, refuseUnused, zxidAtTime } from "../replay/reach.ts";
 import type { TimeMachine } from "../time-machine.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuestion } from "./check-question.ts";
-import { type Inquiry, notAllowed } from "./inquiry.ts";
+import type { Inquiry } from "./inquiry.ts";
 import { PastAccess, type Viewer } from "./past-access.ts";
 import { differenceLines, stateLines } from "./states.ts";
+import { focusOn } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
 
 /** Where a question is answered, and for whom. */
@@ -26,14 +23,19 @@ export interface AnswerOptions {
   readonly findActor: FindActor;
   readonly nowMs: number;
   readonly nextTurn: () => Promise<void>;
+  /** The most memory for all copies of the subtree together. By default there is no limit. */
+  readonly bytesMax?: number;
 }
+
+/** How many copies of its subtree each question holds. */
+const COPIES = { changes: 1, state: 1, diff: 2, undo: 3 };
 
 /** Answers a question about the past. Every way of asking leads here. @throws HistoryError, DiskError */
 export async function* answer(given: HistoryQuestion, options: AnswerOptions): AsyncGenerator<HistoryLine> {
   const question = checkQuestion(given);
   const { ask, path, dataBytesMax, depth = ask === "diff" || ask === "undo" ? -1 : 0 } = question;
-  const { machine, viewer, findActor, nowMs, nextTurn } = options;
-  const archive = await machine.open();
+  const { machine, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;
+  const archive = await machine.open(Math.floor(bytesMax / COPIES[ask]));
   const { from, to } = await rangeOf(question, archive, nowMs);
   const scope = { path, depth: depth < 0 ? Infinity : depth };
   const access = await PastAccess.of(viewer, archive, scope, Math.min(from, to) as Zxid);
@@ -42,9 +44,11 @@ export async function* answer(given: HistoryQuestion, options: AnswerOptions): A
   else {
     if (ask === "state") yield* stateLines(inquiry, to);
     else if (ask === "diff") yield* differenceLines(inquiry, from, to);
-    else yield* undoLines(question.zxid === undefined ? inquiry : await narrowed(inquiry, to), from, to);
+    else if (question.zxid === undefined) yield* undoLines(inquiry, from, to);
+    else yield* undoLines({ ...inquiry, focus: await focusOn(archive, scope, to) }, from, to);
     yield { type: "range", from: zxidText(from), to: zxidText(to) };
   }
+  yield* notesAboutFuture(question, nowMs);
   if (path === CONFIG_PATH) yield { type: "note", text: CONFIG_NOTE };
   if (viewer === undefined && Math.max(from, to) === archive.present) yield* notesAboutEnd(archive);
 }
@@ -66,6 +70,7 @@ async function rangeOf(
       return zxidAtTime(archive, moment.timeMs, ask === "changes" && side === "start");
     }
     refuseFuture(archive, moment.zxid);
+    if (ask !== "changes") await refuseUnused(archive, moment.zxid);
     return moment.zxid;
   };
   const to = await resolve(zxid ?? at ?? question.to ?? "now", "end");
@@ -76,24 +81,13 @@ async function rangeOf(
   throw new BadQuestion(`"from" (${zxidText(from)}) is later than "to" (${zxidText(to)}). Exchange them`);
 }
 
-/** Narrows the undo of one txn to the child of the scope that has all its paths, so that less of the tree is loaded. */
-async function narrowed(inquiry: Inquiry, zxid: Zxid): Promise<Inquiry> {
-  const { archive, scope, access } = inquiry;
-  const record = await recordOf(archive, zxid);
-  if (record === undefined) throw new PastUnknown(`The log has no txn ${zxidText(zxid)}`);
-  const paths = pathsOf(decodeTxn(record.bytes, RECORD_BYTES_MAX).body).filter((path) =>
-    isInScope(scope, path),
-  );
-  const first = `${paths[0]}/`;
-  const child: Scope = { ...scope, path: first.slice(0, first.indexOf("/", scope.path.length + 1)) };
-  if (paths.length === 0 || !paths.every((path) => isInScope(child, path))) return inquiry;
-  if (!access.mayRead(scope.path, null, zxid)) throw notAllowed();
-  return { ...inquiry, scope: child };
-}
-
-function pathsOf(body: TxnBody): string[] {
-  if (body.type === OpCode.multi) return body.txns.flatMap(pathsOf);
-  return "path" in body && body.path !== null ? [body.path] : [];
+function* notesAboutFuture({ at, from, to }: HistoryQuestion, nowMs: number): Generator<HistoryLine> {
+  for (const text of [at, from, to]) {
+    const moment = parseMoment(text ?? "now", nowMs);
+    if (!("timeMs" in moment) || moment.timeMs <= nowMs) continue;
+    const time = new Date(moment.timeMs).toISOString();
+    yield { type: "note", text: `${time} is in the future. Check the date and the time zone` };
+  }
 }
 
 /** Without a server, nobody can confirm where the committed txns end. */

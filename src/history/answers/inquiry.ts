@@ -5,11 +5,14 @@ import { zxidText } from "../../protocol/zxid.ts";
 import type { PastZnode, Scope } from "../past.ts";
 import type { Archive } from "../replay/archive.ts";
 import type { PastAccess } from "./past-access.ts";
+import type { TxnFocus } from "./txn-focus.ts";
 
 /** What is needed to answer one question. */
 export interface Inquiry {
   readonly archive: Archive;
   readonly scope: Scope;
+  /** Present if only some znodes of the scope matter. */
+  readonly focus?: TxnFocus | undefined;
   readonly access: PastAccess;
   readonly dataBytesMax: number | undefined;
   /** Lets other work run during a long computation. */

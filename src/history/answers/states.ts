@@ -22,12 +22,11 @@ export interface Compared {
 
 /** Walks the scope at several moments side by side, parents first. */
 export async function* walkMoments(inquiry: Inquiry, moments: readonly Zxid[]): AsyncGenerator<Compared> {
-  const { archive, scope, access, nextTurn } = inquiry;
+  const { archive, scope, focus, access, nextTurn } = inquiry;
+  const held = focus?.held ?? heldFor(scope, true);
   const trees: PartialTree[] = [];
   for (const zxid of moments) {
-    trees.push(
-      trees[moments.indexOf(zxid)] ?? (await replayAt(archive, heldFor(scope, true), zxid, zxid)).tree,
-    );
+    trees.push(trees[moments.indexOf(zxid)] ?? (await replayAt(archive, held, zxid, zxid)).tree);
   }
   const pending = [scope];
   for (let count = 1; pending.length > 0; count++) {
@@ -37,7 +36,8 @@ export async function* walkMoments(inquiry: Inquiry, moments: readonly Zxid[]): 
     if (isHidden && path === scope.path) throw notAllowed();
     yield { path, znodes, isHidden };
     const names = isHidden || depth === 0 ? [] : [...new Set(trees.flatMap((tree) => tree.childNames(path)))];
-    for (const name of names.sort().reverse()) pending.push({ path: childOf(path, name), depth: depth - 1 });
+    const wanted = focus ? names.filter((name) => focus.paths.has(childOf(path, name))) : names;
+    for (const name of wanted.sort().reverse()) pending.push({ path: childOf(path, name), depth: depth - 1 });
     if (count % ZNODES_PER_TURN === 0) await nextTurn();
   }
 }

@@ -21,6 +21,10 @@ interface Case {
 
 /** Plans the operations that take back the changes after `from` up to `to`, in the order in which they must run. */
 export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+  if (inquiry.focus?.paths.size === 0) {
+    yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
+    return;
+  }
   const plan = new UndoPlan(inquiry);
   const deletions: Case[] = [];
   for await (const { path, znodes, isHidden } of walkMoments(inquiry, [from, to, inquiry.archive.present])) {
@@ -28,7 +32,8 @@ export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncG
     const each = { path, was, became, now };
     const needsUndo = isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     if (now === undefined || now.mode === "ephemeral") plan.barren.add(path);
-    if (isHidden) yield needsUndo ? conflict(path, "you may not read it") : { type: "hidden", path };
+    if (isHidden)
+      yield needsUndo || inquiry.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
     else if (needsUndo && was !== undefined) yield* await plan.restore(each, was);
     else if (needsUndo && deletions.push(each) > ZNODES_MAX) {
       throw new BadQuestion(`This undo would delete more than ${ZNODES_MAX} znodes. Undo smaller subtrees`);

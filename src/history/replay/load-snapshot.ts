@@ -10,8 +10,7 @@ import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
 import type { HistoryFiles } from "../history-files.ts";
 import { SLICE_BYTES } from "../index/scan-stretch.ts";
-import type { Scope } from "../past.ts";
-import { PartialTree } from "./partial-tree.ts";
+import { type Held, PartialTree } from "./partial-tree.ts";
 
 /** Stands for the tree before the very first txn, which needs no file. */
 export const EMPTY_SNAPSHOT: SnapshotName = { name: "", zxid: ZXID_ZERO, compression: "" };
@@ -29,11 +28,11 @@ export interface LoadedSnapshot {
 
 /** Loads the znodes of a scope. Returns undefined if the snapshot is damaged, unfinished or gone. */
 export async function loadSnapshot(
-  { disk, directory }: HistoryFiles,
+  { disk, directory, copyBytesMax }: HistoryFiles,
   file: SnapshotName,
-  held: Scope,
+  held: Held,
 ): Promise<LoadedSnapshot | undefined> {
-  const tree = new PartialTree(held);
+  const tree = new PartialTree(held, copyBytesMax);
   if (file === EMPTY_SNAPSHOT) {
     plantSystemZnodes(tree);
     tree.loaded();

@@ -3,6 +3,7 @@ import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import { DataTree } from "../../core/tree/data-tree.ts";
 import { ZERO_STAT } from "../../core/tree/system-znodes.ts";
 import { NO_CHANGE_SINK, NO_NODE } from "../../core/tree/tree-types.ts";
+import { HistoryError } from "../../protocol/history.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { CONFIG_PATH, childOf } from "../../protocol/path.ts";
@@ -25,23 +26,36 @@ const EFFECTS: Readonly<Record<number, Pick<PastChange, "kind" | "cause">>> = {
   [OpCode.setACL]: { kind: "setACL" },
 };
 
+/** An estimate of the memory for a znode, without its path and its data. */
+const ZNODE_BYTES = 100;
+
+/** The znodes that a {@link PartialTree} keeps. */
+export interface Held extends Scope {
+  /** Selects among the znodes of the scope. It must accept the ancestors of each znode that it accepts. */
+  readonly keeps?: (path: string) => boolean;
+  /** Selects the znodes whose data is kept. The others have null. */
+  readonly keepsData?: (path: string) => boolean;
+}
+
 /** The part of the tree that a question is about. Txns are applied to it by the same code as on a server. */
 export class PartialTree {
   /** The znodes that are kept. */
-  readonly held: Scope;
+  readonly held: Held;
   /** The last txn that did not fit, such as the deletion of a missing znode. The tree was not exact before it. */
   lastMisfit: Zxid = ZXID_NONE;
   // The writer's settings are unknown. Without extended types no owner is refused, and `znode` recognizes a TTL itself.
   readonly #tree = new DataTree({ hasDigest: false, hasExtendedTypes: false, emulate353TTLNodes: false });
+  readonly #bytesMax: number;
+  #hasAncestors = false;
 
-  constructor(held: Scope) {
+  /** @param bytesMax if the znodes need more memory, loading or applying throws a HistoryError */
+  constructor(held: Held, bytesMax = Infinity) {
     this.held = held;
-    const { loader } = this.#tree;
-    loader.begin();
-    // The ancestors are placeholders that always exist, so that their own txns need not be read.
-    for (let end = 0; end >= 0; end = held.path.indexOf("/", end + 1)) {
-      loader.node(held.path.slice(0, end), null, OPEN_ACL_ID, ZERO_STAT);
-    }
+    this.#bytesMax = bytesMax;
+    this.#tree.loader.begin();
+    this.#tree.loader.node("", null, OPEN_ACL_ID, ZERO_STAT);
+    // The loader adds this znode to an old snapshot that lacks it, but only below an existing parent.
+    if (held.path === CONFIG_PATH) this.#plantAncestors();
   }
 
   /** Loads a row of a snapshot's ACL map. */
@@ -56,7 +70,10 @@ export class PartialTree {
 
   /** Loads a znode of a snapshot, if it is held. */
   node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void {
-    if (isInScope(this.held, path || "/")) this.#tree.loader.node(path, data, aclId, stat);
+    if (!this.#holds(path || "/")) return;
+    this.#plantAncestors();
+    this.#tree.loader.node(path, this.held.keepsData?.(path || "/") === false ? null : data, aclId, stat);
+    this.#checkSize();
   }
 
   /** Ends the loading of a snapshot. */
@@ -70,16 +87,19 @@ export class PartialTree {
     for (const part of this.#operationsOf(header, body)) {
       const effect = EFFECTS[body.type] ?? EFFECTS[part.type];
       const path = "path" in part ? part.path : null;
-      if (effect === undefined || path === null || !isInScope(this.held, path)) continue;
+      if (effect === undefined || path === null || !this.#holds(path)) continue;
+      this.#plantAncestors();
       const isShown = shown !== undefined && isInScope(shown, path);
       const before = isShown ? this.znode(path) : undefined;
       const isNext = this.#hasNextVersion(path, part);
-      if (this.#tree.apply(header, part, NO_CHANGE_SINK).err !== 0 || !isNext) this.lastMisfit = header.zxid;
+      const kept = "data" in part && this.held.keepsData?.(path) === false ? { ...part, data: null } : part;
+      if (this.#tree.apply(header, kept, NO_CHANGE_SINK).err !== 0 || !isNext) this.lastMisfit = header.zxid;
       if (!isShown) continue;
       const { zxid, time: timeMs, clientId: session } = header;
       const ancestorAcls = ancestorAclsOf(this.#tree, path);
       changes.push({ zxid, timeMs, session, path, ...effect, before, after: this.znode(path), ancestorAcls });
     }
+    this.#checkSize();
     return changes;
   }
 
@@ -126,6 +146,30 @@ export class PartialTree {
       for (const name of names.sort().reverse())
         pending.push({ path: childOf(path, name), depth: depth - 1 });
     }
+  }
+
+  #holds(path: string): boolean {
+    return isInScope(this.held, path) && this.held.keeps?.(path) !== false;
+  }
+
+  /**
+   * The ancestors are placeholders that are never deleted, so that their own txns need not be read. Adding them takes
+   * the square of the depth, so it waits until the files show that the path is real.
+   */
+  #plantAncestors(): void {
+    if (this.#hasAncestors) return;
+    this.#hasAncestors = true;
+    const { path } = this.held;
+    for (let end = path.indexOf("/", 1); end >= 0; end = path.indexOf("/", end + 1))
+      this.#tree.loader.node(path.slice(0, end), null, OPEN_ACL_ID, ZERO_STAT);
+  }
+
+  #checkSize(): void {
+    if (this.#tree.approximateDataBytes + this.#tree.nodeCount * ZNODE_BYTES <= this.#bytesMax) return;
+    throw new HistoryError(
+      "BADARGUMENTS",
+      `The subtree needs more than ${this.#bytesMax} bytes of memory, which is a server's limit for this question. Ask about a smaller subtree, or read the files with --data-dir`,
+    );
   }
 
   #operationsOf(header: TxnHeader, body: TxnBody): readonly TxnBody[] {

@@ -1,13 +1,13 @@
-import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { counterOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { timeOf } from "../index/read-records.ts";
-import type { Scope } from "../past.ts";
 import { PastUnknown } from "../past-unknown.ts";
 import type { Archive, Span } from "./archive.ts";
+import type { Held } from "./partial-tree.ts";
 import { Replay } from "./replay.ts";
 
 /** Returns the tree at `zxid`, ready to move on to `through`. @throws PastUnknown, which says how far history reaches */
-export async function replayAt(archive: Archive, held: Scope, zxid: Zxid, through: Zxid): Promise<Replay> {
+export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through: Zxid): Promise<Replay> {
   refuseFuture(archive, Math.max(zxid, through) as Zxid);
   const replay = await Replay.before(archive, held, zxid, through);
   if (replay === undefined) throw await beforeReach(archive, held, zxid);
@@ -25,7 +25,7 @@ export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): P
 }
 
 /** The error for a zxid that is older than all usable snapshots. It says how far history reaches. */
-export async function beforeReach(archive: Archive, held: Scope, zxid: Zxid): Promise<PastUnknown> {
+export async function beforeReach(archive: Archive, held: Held, zxid: Zxid): Promise<PastUnknown> {
   const unknown = `The state at ${zxidText(zxid)} is not known`;
   const oldest = await replayAfter(archive, held, -1, archive.present);
   if (oldest === undefined)
@@ -40,7 +40,7 @@ export async function beforeReach(archive: Archive, held: Scope, zxid: Zxid): Pr
 /** Starts at the oldest usable snapshot above `zxid`. */
 export async function replayAfter(
   archive: Archive,
-  held: Scope,
+  held: Held,
   zxid: number,
   through: Zxid,
 ): Promise<Replay | undefined> {
@@ -56,6 +56,20 @@ export async function replayAfter(
 export function refuseFuture({ present }: Archive, zxid: Zxid): void {
   if (zxid > present)
     throw new PastUnknown(`There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`);
+}
+
+/**
+ * Most numbers between two epochs were never a zxid. A mistyped zxid or a Unix time must not pass for a moment.
+ *
+ * @throws PastUnknown if the log passes over this zxid without a gap
+ */
+export async function refuseUnused(archive: Archive, zxid: Zxid): Promise<void> {
+  const start = archive.snapshots.find((snapshot) => snapshot.zxid <= zxid);
+  if (start === undefined || start.zxid === zxid || counterOf(zxid) === 0) return;
+  if ((await archive.stretchWith(zxid)) || (await archive.span(start, zxid)).end < zxid) return;
+  throw new PastUnknown(
+    `No txn has the zxid ${zxidText(zxid)}. Copy a zxid from "history", or write a time like 2030-01-31T04:00:00Z`,
+  );
 }
 
 /** The error for a log that does not go on after `zxid`. */

@@ -8,15 +8,21 @@ import { isInScope, type PastChange, type Scope } from "../past.ts";
 import { PastUnknown } from "../past-unknown.ts";
 import type { Archive, Span } from "./archive.ts";
 import { type LoadedSnapshot, loadSnapshot } from "./load-snapshot.ts";
-import type { PartialTree } from "./partial-tree.ts";
+import type { Held, PartialTree } from "./partial-tree.ts";
 
 /** The znodes that must be replayed to know the data of those in the scope, and with `hasStat` their whole Stat. */
-export function heldFor(scope: Scope, hasStat: boolean): Scope {
+export function heldFor(scope: Scope, hasStat: boolean): Held {
   const { path, depth } = scope;
   const isQuota = path.startsWith(`${QUOTA_PATH}/`) && !path.endsWith("/zookeeper_limits");
   // The usage of a quota is in no txn. It is counted from the znodes that the quota applies to.
   if (isQuota || isInScope(scope, `${QUOTA_PATH}/any/zookeeper_stats`)) return { path: "/", depth: Infinity };
-  return { path, depth: hasStat ? depth + 1 : depth };
+  if (!hasStat) return { path, depth };
+  // The extra level is only there to be counted, so it needs no data. The tree itself reads the data of quotas.
+  return {
+    path,
+    depth: depth + 1,
+    keepsData: (each) => isInScope(scope, each) || each.startsWith(QUOTA_PATH),
+  };
 }
 
 /** Moves a part of the tree forward in time, from a snapshot to the next gap in the log. */
@@ -41,7 +47,7 @@ export class Replay {
   static async from(
     archive: Archive,
     file: SnapshotName,
-    held: Scope,
+    held: Held,
     through: Zxid,
   ): Promise<Replay | undefined> {
     const loaded = await loadSnapshot(archive.files, file, held);
@@ -57,7 +63,7 @@ export class Replay {
   }
 
   /** Starts at the newest snapshot that is exact at `zxid`. Returns undefined if there is none. */
-  static async before(archive: Archive, held: Scope, zxid: Zxid, through: Zxid): Promise<Replay | undefined> {
+  static async before(archive: Archive, held: Held, zxid: Zxid, through: Zxid): Promise<Replay | undefined> {
     for (const file of archive.snapshots.filter((snapshot) => snapshot.zxid <= zxid)) {
       const replay = await Replay.from(archive, file, held, through);
       if (replay !== undefined && replay.exactFrom <= zxid) return replay;

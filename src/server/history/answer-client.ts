@@ -14,6 +14,8 @@ import { type HistoryFoundation, timeMachineOf } from "./time-machine-of.ts";
 
 /** The most questions that a server answers at once. Each may hold copies of a subtree. */
 export const QUESTIONS_MAX = 4;
+/** The most memory for the copies of one question. Every client may ask, so this must not grow with the tree. */
+const QUESTION_BYTES_MAX = 256 * 1024 * 1024;
 
 const RUNNING = new WeakMap<object, number>();
 
@@ -74,6 +76,7 @@ async function* linesFor(
     machine: timeMachineOf(server),
     viewer: viewerOf(server, ids),
     findActor: await upkeep.journal.finder(),
+    bytesMax: QUESTION_BYTES_MAX,
     nowMs: clock.now().wallMs,
     nextTurn: () => new Promise((resolve) => timer.soon(resolve)),
   });
