@@ -1,0 +1,170 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ObjectHistory } from "../../sim/objects/object-history.ts";
+import type { Rng } from "../../src/base/ports.ts";
+import { createPrng } from "../../src/base/prng.ts";
+import { gatherEvidence } from "../../test/support/ensemble/ensemble-verdict.ts";
+import { findingsByCheck } from "../../test/support/history/history-checker.ts";
+import { Workload } from "../../test/support/history/history-workload.ts";
+import { useObjects } from "../linearizability/object-clients.ts";
+import { saveJson } from "../reports/files.ts";
+import { Crowd } from "./crowd.ts";
+import { type Fault, sceneOf } from "./faults.ts";
+import { probe } from "./probe.ts";
+import type { Recording, RunOptions } from "./recording.ts";
+import type { Testbed } from "./testbed.ts";
+
+const STALL_MS = 500;
+
+/** Applies one fault after another to an ensemble under load, and stores what happened in a folder. */
+export class FaultRun {
+  readonly #testbed: Testbed;
+  readonly #folder: string;
+  readonly #recording: Recording;
+  readonly #rng: Rng;
+  readonly #objects = new ObjectHistory();
+  readonly #crowd = new Crowd();
+  readonly #ending = new AbortController();
+  #startMs = 0;
+
+  constructor(testbed: Testbed, options: RunOptions, folder: string) {
+    this.#testbed = testbed;
+    this.#folder = folder;
+    this.#rng = createPrng(options.seed);
+    const network = testbed.namespaces === undefined ? "proxies" : "namespaces";
+    const findings = { recovery: [], effects: [], crashes: [] };
+    this.#recording = {
+      options,
+      network,
+      faults: [],
+      acknowledgedAtMs: [],
+      stalls: [],
+      findings,
+      durationMs: 0,
+      writes: {},
+    };
+  }
+
+  /** Stores the histories and the servers' logs even if the run breaks off. */
+  async run(faults: readonly Fault[]): Promise<void> {
+    try {
+      await this.#testbed.heal();
+      await this.#underLoad(faults);
+    } catch (error) {
+      this.#recording.findings.recovery!.push(`the run broke off: ${error}`);
+    } finally {
+      saveJson(this.#folder, "run", this.#recording);
+      saveJson(this.#folder, "objects", [...this.#objects.operations]);
+      for (const member of this.#testbed.ensemble.members)
+        writeFileSync(join(this.#folder, `server-${member.sid}.log`), member.log());
+      await this.#testbed.dispose();
+    }
+  }
+
+  async #underLoad(faults: readonly Fault[]): Promise<void> {
+    const { ensemble } = this.#testbed;
+    const { beatMs, clients, seed } = this.#recording.options;
+    const servers = ensemble.members.map(({ address }) => address);
+    await this.#crowd.join(ensemble.connectString, clients);
+    const workload = await Workload.start({
+      servers,
+      depth: 1,
+      pauseMs: beatMs,
+      sessionTimeoutMs: 15_000,
+      seed,
+    });
+    await workload.sessions[0]!.client.create("/probe");
+    this.#startMs = performance.now();
+    const load = this.#load(servers);
+    try {
+      for (const fault of this.#schedule(faults)) {
+        await this.#apply(fault);
+        while (workload.sessions.length - workload.expired.length < servers.length)
+          await workload.addSession();
+      }
+    } finally {
+      this.#recording.durationMs = this.#now();
+      this.#ending.abort();
+      await Promise.all([load, workload.stop()]);
+      saveJson(this.#folder, "history", workload.history);
+      this.#recording.writes = workload.history.totals;
+    }
+    await this.#check(workload);
+  }
+
+  #load(servers: readonly string[]): Promise<unknown> {
+    const { signal } = this.#ending;
+    const { beatMs, seed } = this.#recording.options;
+    const count = (): void => void this.#recording.acknowledgedAtMs.push(this.#now());
+    const rng = createPrng(seed);
+    return Promise.all([
+      useObjects({ servers, history: this.#objects, rng, reads: "fenced", beatMs, signal }),
+      ...servers.map((server) => probe(server, beatMs, signal, count)),
+      this.#crowd.write(signal, count),
+      this.#watchForStalls(),
+    ]);
+  }
+
+  /** Yields rounds of all faults, each round in a new random order. */
+  *#schedule(faults: readonly Fault[]): Generator<Fault> {
+    for (let round = 0; ; round++) {
+      for (const left = [...faults]; left.length > 0; ) {
+        if (round > 0 && this.#now() > this.#recording.options.minutes * 60_000) return;
+        yield left.splice(this.#rng.below(left.length), 1)[0]!;
+      }
+    }
+  }
+
+  async #apply({ kind, name, inject }: Fault): Promise<void> {
+    const testbed = this.#testbed;
+    const { findings, faults, options } = this.#recording;
+    const scene = await sceneOf(testbed, this.#rng);
+    const fromMs = this.#now();
+    const label = `${Math.round(fromMs / 1000)} s, ${name}`;
+    console.log(`${label} (leader ${scene.leader.sid}, follower ${scene.follower.sid})`);
+    try {
+      await inject(scene);
+    } catch (error) {
+      findings.effects!.push(`${label}: ${error}`);
+    }
+    await this.#hold(options.holdMs, kind === "kill" || kind === "full-disk" ? 1 : 0, label);
+    await testbed.heal();
+    faults.push({ kind, name, fromMs, toMs: this.#now() });
+    await this.#hold(options.holdMs, 0, label);
+    saveJson(this.#folder, "run", this.#recording);
+  }
+
+  /** Waits, and records a crash if more servers have ended by then than the fault explains. */
+  async #hold(ms: number, endedMax: number, label: string): Promise<void> {
+    await sleep(ms);
+    const ended = this.#testbed.ensemble.members.filter(({ isRunning }) => !isRunning).map(({ sid }) => sid);
+    if (ended.length > endedMax)
+      this.#recording.findings.crashes!.push(`${label}: servers ${ended} have ended`);
+  }
+
+  async #check(workload: Workload): Promise<void> {
+    const { findings } = this.#recording;
+    findings.crowd = await this.#crowd.leave();
+    const { evidence, complaints } = await gatherEvidence(this.#testbed.ensemble, workload);
+    saveJson(
+      this.#folder,
+      "trees",
+      [...evidence.trees].map(([sid, tree]) => ({ sid, znodes: [...tree.values()] })),
+    );
+    await workload.close();
+    Object.assign(findings, findingsByCheck(evidence), { digests: complaints });
+  }
+
+  async #watchForStalls(): Promise<void> {
+    while (!this.#ending.signal.aborted) {
+      const fromMs = this.#now();
+      await sleep(100);
+      if (this.#now() - fromMs > STALL_MS) this.#recording.stalls.push({ fromMs, toMs: this.#now() });
+    }
+  }
+
+  #now(): number {
+    return Math.round(performance.now() - this.#startMs);
+  }
+}

@@ -1,0 +1,31 @@
+import type { Span } from "../reports/time-chart.ts";
+import type { Fault } from "./faults.ts";
+
+/** The settings of a run. */
+export interface RunOptions {
+  /** The run goes through the faults at least once, and then repeats them until this time is over. */
+  readonly minutes: number;
+  readonly clients: number;
+  readonly seed: number;
+  /** The pause between two requests of each busy client. */
+  readonly beatMs: number;
+  /** How long a fault stays after it has taken effect, and how long the calm after it lasts. */
+  readonly holdMs: number;
+}
+
+/** What happened in a run. It is stored as run.json, and the report is made from it. */
+export interface Recording {
+  readonly options: RunOptions;
+  readonly network: "namespaces" | "proxies";
+  /** Each lasts from its injection until all servers serve again. */
+  readonly faults: (Span & Pick<Fault, "kind" | "name">)[];
+  /** When each write of the probes and the crowd was acknowledged. */
+  readonly acknowledgedAtMs: number[];
+  /** When the process of the clients did not run, because the machine was busy. */
+  readonly stalls: Span[];
+  /** The findings by the name of the check. */
+  readonly findings: Record<string, string[]>;
+  durationMs: number;
+  /** The writes of the mixed workload, by outcome. */
+  writes: Record<string, number>;
+}

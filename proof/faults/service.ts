@@ -1,0 +1,31 @@
+import type { Span } from "../reports/time-chart.ts";
+
+const POINTS_MAX = 700;
+
+/** Returns the stretches of more than `gapMs` in which no write was acknowledged, also at the start and the end. */
+export function windowsWithoutService(
+  acknowledgedAtMs: readonly number[],
+  durationMs: number,
+  gapMs: number,
+): Span[] {
+  const times = [0, ...acknowledgedAtMs.filter((atMs) => atMs < durationMs), durationMs];
+  return times.slice(1).flatMap((toMs, i) => (toMs - times[i]! > gapMs ? [{ fromMs: times[i]!, toMs }] : []));
+}
+
+/** Returns the writes per second over time. Each interval has a whole number of beats, so a steady load is flat. */
+export function throughput(
+  acknowledgedAtMs: readonly number[],
+  durationMs: number,
+  beatMs: number,
+): [number, number][] {
+  const stepMs = beatMs * Math.ceil(Math.max(500, durationMs / POINTS_MAX) / beatMs);
+  const counts = new Uint32Array(Math.floor(durationMs / stepMs));
+  for (const atMs of acknowledgedAtMs)
+    if (atMs < counts.length * stepMs) counts[Math.floor(atMs / stepMs)]!++;
+  return [...counts].map((writes, i) => [(i + 0.5) * stepMs, (writes * 1000) / stepMs]);
+}
+
+/** Whether two spans have a moment in common. */
+export function overlap(a: Span, b: Span): boolean {
+  return a.fromMs < b.toMs && b.fromMs < a.toMs;
+}

@@ -1,0 +1,48 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { MODELS, type ObjectHistory } from "../../sim/objects/object-history.ts";
+import { ObjectSession, type Reads } from "../../sim/objects/object-session.ts";
+import type { Rng } from "../../src/base/ports.ts";
+import { connectLazily } from "../../src/client/index.ts";
+
+/** The load of {@link useObjects}. */
+export interface ObjectLoad {
+  readonly servers: readonly string[];
+  readonly history: ObjectHistory;
+  readonly rng: Rng;
+  readonly reads: Reads;
+  /** All clients start an operation on the same object once per beat. So they overlap even under a light load. */
+  readonly beatMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** Runs two real clients per server until the signal fires. */
+export async function useObjects(load: ObjectLoad): Promise<void> {
+  const { servers, signal } = load;
+  const clients = [...servers, ...servers].map(async (home, index) => {
+    // One of the two stays with its server, so it sees what an isolated server answers. The other one moves on.
+    const others = index < servers.length ? [] : servers.filter((server) => server !== home);
+    while (!signal.aborted) await runSession([home, ...others].join(","), load);
+  });
+  await Promise.all(clients);
+}
+
+async function runSession(
+  servers: string,
+  { history, rng, reads, beatMs, signal }: ObjectLoad,
+): Promise<void> {
+  const client = connectLazily(servers, {
+    serverOrder: "asListed",
+    sessionTimeoutMs: 6_000,
+    afterExpiry: "end",
+    requestDeadlineMs: 15_000,
+    backoff: { initialMs: 50, maxMs: 500 },
+  });
+  const session = new ObjectSession(client, history, rng, reads);
+  while (!signal.aborted && !session.isOver) {
+    const beat = Math.round(performance.now() / beatMs) + 1;
+    await sleep(beat * beatMs - performance.now());
+    await session.operate(MODELS[beat % MODELS.length]!);
+  }
+  session.end();
+  await client.close();
+}

@@ -1,0 +1,93 @@
+import { readdirSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { processMemory } from "../../bench/proc.ts";
+import { connect, ZooKeeperError } from "../../src/client/index.ts";
+import { EnsembleProcesses, type Member } from "../../test/support/ensemble/ensemble.ts";
+import { treeComplaints } from "../../test/support/ensemble/ensemble-verdict.ts";
+import { until } from "../../test/support/until.ts";
+import { saveJson, saveText } from "../reports/files.ts";
+import { visit } from "./churn.ts";
+
+/** The state of the servers at one moment. */
+export interface Sample {
+  readonly atMs: number;
+  /** Answered since the start. */
+  readonly requests: number;
+  readonly servers: readonly { readonly rssBytes: number; readonly files: number }[];
+}
+
+/** What a soak measured. It is stored as run.json. */
+export interface Soak {
+  readonly samples: Sample[];
+  readonly findings: Record<"requests" | "leftovers" | "equalTrees", string[]>;
+  visits: number;
+}
+
+const SAMPLES = 360;
+const COUNTS = ["zk_znode_count", "zk_ephemerals_count", "zk_watch_count", "zk_global_sessions"];
+
+/** Sends one visiting client per beat to three server processes, and stores the measurements in the folder. */
+export async function runSoak(durationMs: number, beatMs: number, folder: string): Promise<void> {
+  const soak: Soak = { samples: [], findings: { requests: [], leftovers: [], equalTrees: [] }, visits: 0 };
+  const ensemble = await EnsembleProcesses.start({
+    members: ["menagerie", "menagerie", "menagerie"],
+    config: { tickTime: 2_000, snapCount: 20_000 },
+    systemProperties: { "zookeeper.extendedTypesEnabled": "true", "znode.container.checkIntervalMs": "2000" },
+  });
+  try {
+    const founder = await connect(ensemble.connectString);
+    await founder.create("/soak");
+    await founder.close();
+    await sleep(1_000);
+    const before = await counts(ensemble.members);
+    await churn(ensemble, soak, { durationMs, beatMs, folder });
+    const isEmpty = async (): Promise<boolean> =>
+      (await sleep(1_000).then(() => counts(ensemble.members))) === before;
+    if (!(await until("the servers are empty", isEmpty, 60_000).catch(() => false)))
+      soak.findings.leftovers.push(`before: ${before}; after: ${await counts(ensemble.members)}`);
+    soak.findings.equalTrees = await treeComplaints(ensemble);
+  } catch (error) {
+    soak.findings.requests.push(`the run broke off: ${error}`);
+  } finally {
+    saveJson(folder, "run", soak);
+    for (const member of ensemble.members) saveText(folder, `server-${member.sid}.log`, member.log());
+    await ensemble.dispose();
+  }
+}
+
+async function churn(
+  { members, connectString }: EnsembleProcesses,
+  soak: Soak,
+  { durationMs, beatMs, folder }: { durationMs: number; beatMs: number; folder: string },
+): Promise<void> {
+  const resident = await connect(connectString);
+  const start = performance.now();
+  for (let requests = 0, atMs = 0; atMs < durationMs; ) {
+    try {
+      requests += await visit(members[soak.visits % members.length]!.address, resident, soak.visits++);
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error;
+      soak.findings.requests.push(`${Math.round(atMs / 1000)} s: ${error}`);
+    }
+    await sleep(beatMs - (performance.now() % beatMs) + 1);
+    atMs = performance.now() - start;
+    if (atMs < (soak.samples.length * durationMs) / SAMPLES) continue;
+    soak.samples.push({ atMs, requests, servers: await Promise.all(members.map(measure)) });
+    saveJson(folder, "run", soak);
+  }
+  await resident.close();
+}
+
+async function measure(member: Member): Promise<Sample["servers"][number]> {
+  // A monitoring system would ask too, so a leak in the metrics counts.
+  await member.ask("mntr", 60_000);
+  return {
+    rssBytes: processMemory(member.pid).rssBytes,
+    files: readdirSync(`/proc/${member.pid}/fd`).length,
+  };
+}
+
+async function counts(members: readonly Member[]): Promise<string> {
+  const lines = (await Promise.all(members.map((member) => member.ask("mntr")))).join("").split("\n");
+  return lines.filter((line) => COUNTS.includes(line.split("\t")[0]!)).join(", ");
+}

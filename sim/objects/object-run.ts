@@ -1,0 +1,43 @@
+import { createPrng } from "../../src/base/prng.ts";
+import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../ensemble-run.ts";
+import type { Act } from "../ensemble-workload.ts";
+import { modeOf } from "../modes/mode.ts";
+import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
+import { ObjectSession, type Reads } from "./object-session.ts";
+
+/** Clients work in bursts, and all on the same object for a while, so that their operations overlap. */
+const BURST = 8;
+const OPERATIONS_PER_MODEL = 24;
+/** How often a burst is chosen, compared with each of a client's other actions. */
+const WEIGHT = 12;
+
+/** Runs a seed of the simulator in which the main clients also use the shared objects, and returns their history. */
+export async function runWithObjects(
+  options: EnsembleRunOptions,
+  reads: Reads,
+): Promise<EnsembleRun & { readonly operations: ObjectOperation[] }> {
+  const history = new ObjectHistory();
+  const rng = createPrng(options.seed);
+  const sessions = new Map<string, ObjectSession>();
+  const burst: Act = async ({ name, client }) => {
+    let session = sessions.get(name);
+    if (session === undefined || session.isOver) {
+      session?.end();
+      session = new ObjectSession(client, history, rng, reads);
+      sessions.set(name, session);
+    }
+    for (let i = 0; i < BURST && client.state === "connected"; i++) {
+      const turn = options.seed + Math.floor(history.operations.size / OPERATIONS_PER_MODEL);
+      await session.operate(MODELS[turn % MODELS.length]!);
+    }
+  };
+  // A read-only server and a restore both show an older state on purpose.
+  const mode = modeOf(options.seed);
+  const run = await runEnsemble({
+    ...(mode.hasReadOnly || mode.name === "restore" ? { mode: "plain" } : {}),
+    ...options,
+    acts: (name) => (/^c\d$/.test(name) ? Array(WEIGHT).fill(burst) : []),
+  });
+  for (const session of sessions.values()) session.end();
+  return { ...run, operations: [...history.operations] };
+}

@@ -1,0 +1,97 @@
+import type { Rng } from "../../src/base/ports.ts";
+import type { Client } from "../../src/client/client.ts";
+import type { Model, ObjectHistory, ObjectOperation } from "./object-history.ts";
+import { PLANNERS } from "./object-plans.ts";
+import { type Answer, type Call, send } from "./znode-calls.ts";
+
+/**
+ * ZooKeeper promises that a read is current only if it follows a write of the same session ("fenced"). A "plain" read
+ * may be stale, which a working checker must notice.
+ */
+export type Reads = "fenced" | "plain";
+
+const ROOT = "/objects";
+
+/** What one session does to the shared objects, one operation at a time. */
+export class ObjectSession {
+  /** Whether the session has expired. It then sends nothing, even if its client has opened a new one. */
+  isOver = false;
+  readonly #client: Client;
+  readonly #history: ObjectHistory;
+  readonly #rng: Rng;
+  readonly #reads: Reads;
+  readonly #number: number;
+  readonly #existing = new Set<string>();
+  readonly #locks = new Set<string>();
+  /** When the last successful write began. The session cannot have ended before that. */
+  #aliveAt: number;
+
+  constructor(client: Client, history: ObjectHistory, rng: Rng, reads: Reads) {
+    this.#client = client;
+    this.#history = history;
+    this.#rng = rng;
+    this.#reads = reads;
+    this.#number = history.now();
+    this.#aliveAt = this.#number;
+    client.on("state", (state) => {
+      if (state === "expired") this.isOver = true;
+    });
+  }
+
+  /** Performs and records one random operation. */
+  async operate(model: Model): Promise<void> {
+    const path = `${ROOT}/${model}-${this.#history.generation}`;
+    if (!(await this.#ensure(ROOT)) || !(await this.#ensure(path))) return;
+    const call = this.#history.now();
+    const plan = await PLANNERS[model]({
+      path,
+      rng: this.#rng,
+      value: `v${call}`,
+      owner: String(this.#number),
+      send: (request) => this.#send(request),
+      readLatest: (type, target) => this.#readLatest({ type, path: target }),
+    });
+    if (plan === undefined) return;
+    const operation = this.#record({ model, object: path, name: plan.name, args: plan.args, call });
+    if (plan.name === "acquire") this.#locks.add(path);
+    const result = "write" in plan ? (await this.#write(plan.write)).code : plan.result;
+    if (result === "not-applied") this.#history.operations.delete(operation);
+    else if (result !== "unknown") Object.assign(operation, { result, return: this.#history.now() });
+  }
+
+  /** Records that the session has ended or will end, which frees its locks at a time that it does not learn. */
+  end(): void {
+    const args = [String(this.#number)];
+    for (const object of this.#locks)
+      this.#record({ model: "lock", object, name: "expire", args, call: this.#aliveAt });
+  }
+
+  #record(fields: Omit<ObjectOperation, "client">): ObjectOperation {
+    const operation = { ...fields, client: this.#number };
+    this.#history.operations.add(operation);
+    return operation;
+  }
+
+  async #send(call: Call): Promise<Answer> {
+    return this.isOver ? { code: "not-applied" } : send(this.#client, call);
+  }
+
+  async #ensure(path: string): Promise<boolean> {
+    if (this.#existing.has(path)) return true;
+    const { code } = await this.#send({ type: "create", path });
+    if (code === "OK" || code === "NODEEXISTS") this.#existing.add(path);
+    return this.#existing.has(path);
+  }
+
+  async #write(call: Call): Promise<Answer> {
+    const startedAt = this.#history.now();
+    const answer = await this.#send(call);
+    if (answer.code === "OK") this.#aliveAt = startedAt;
+    return answer;
+  }
+
+  async #readLatest(call: Call): Promise<Answer> {
+    const isReady = this.#reads === "plain" || (await this.#write({ type: "set", path: ROOT })).code === "OK";
+    return isReady ? await this.#send(call) : { code: "not-applied" };
+  }
+}

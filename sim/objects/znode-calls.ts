@@ -1,0 +1,46 @@
+import type { Client } from "../../src/client/client.ts";
+import { KeeperError, MisuseError, ZooKeeperError } from "../../src/client/errors.ts";
+
+/** A request as plain data. */
+export interface Call {
+  readonly type: "create" | "set" | "delete" | "get" | "children";
+  readonly path: string;
+  readonly data?: string;
+  readonly version?: number;
+  readonly mode?: "ephemeral" | "persistent-sequential";
+}
+
+/** The errors that tell something about the state of an object. */
+const REFUSALS = ["NONODE", "NODEEXISTS", "BADVERSION"] as const;
+
+/** The answer to a {@link Call}. Any other failure is reduced to whether the request may have taken effect. */
+export interface Answer {
+  readonly code: "OK" | (typeof REFUSALS)[number] | "unknown" | "not-applied";
+  readonly data?: string;
+  readonly version?: number;
+  readonly children?: readonly string[];
+}
+
+/** Sends a request. A failure that faults can cause is an answer too. */
+export function send(client: Client, call: Call): Promise<Answer> {
+  return perform(client, call).catch(failure);
+}
+
+async function perform(client: Client, { type, path, data = "", version = -1, mode }: Call): Promise<Answer> {
+  if (type === "children") return { code: "OK", children: (await client.children(path)).children };
+  if (type === "get") {
+    const found = await client.get(path);
+    return { code: "OK", data: Buffer.from(found.data ?? []).toString(), version: found.stat.version };
+  }
+  if (type === "create") await client.create(path, { data, mode: mode ?? "persistent" });
+  else if (type === "set") await client.set(path, data, { version });
+  else await client.delete(path);
+  return { code: "OK" };
+}
+
+function failure(error: unknown): Answer {
+  if (!(error instanceof ZooKeeperError) || error instanceof MisuseError) throw error;
+  return {
+    code: REFUSALS.find((code) => error instanceof KeeperError && error.code === code) ?? error.outcome,
+  };
+}
