@@ -1,0 +1,40 @@
+import { damaged } from "../backup-refused.ts";
+import type { Checkpoint, Position } from "../checkpoint.ts";
+
+/** The first frame of a part. A part is one full backup (a snapshot) or one incremental backup (txns). */
+export interface PartHeader {
+  readonly name: string;
+  /** The name of the part that this one continues, or null for a full backup. */
+  readonly parent: string | null;
+  /** The end of the parent. A full backup begins where it ends. */
+  readonly from: Position;
+  /** What the data must look like after this part. */
+  readonly to: Checkpoint;
+}
+
+/**
+ * Parses a header. A correct checksum does not prove that the writer was sound, and one bad header must not make the
+ * other backups of a location unreadable.
+ *
+ * @throws BackupRefused
+ */
+export function parseHeader(text: string, where: string): PartHeader {
+  try {
+    const header: PartHeader = JSON.parse(text);
+    if (isValid(header)) return header;
+  } catch {
+    // The text is not JSON, or one of the header's objects is missing.
+  }
+  throw damaged("broken", where, "its header is not valid");
+}
+
+function isValid({ name, parent, from, to }: PartHeader): boolean {
+  const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
+  if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
+  return (
+    typeof name === "string" &&
+    [parent, to.digest].every((text) => text === null || typeof text === "string") &&
+    numbers.every(Number.isFinite) &&
+    [from, to].every(({ timeMs }) => typeof timeMs === "number" && !Number.isNaN(new Date(timeMs).getTime()))
+  );
+}
