@@ -12,7 +12,7 @@ export interface Damage {
   /** The log file in which, or just before which, records are lost. */
   readonly log?: { readonly path: string; readonly isGapBefore: boolean };
   /** Set if a power failure could have left the same bytes. It tells how to drop them. */
-  readonly tornTail?: LogTail | undefined;
+  readonly tornTail?: LogTail;
 }
 
 /** The outcome of a recovery. A server without peers goes on with `recovered` in spite of `damage`. */
@@ -58,13 +58,14 @@ function lostSnapshot({ skippedSnapshots, lastZxid }: Recovered<unknown>): Damag
 
 function zeroedSectors({ zeroed, lastZxid, logTail }: Recovered<unknown>): Damage | undefined {
   if (zeroed === undefined) return undefined;
-  return {
-    finding:
-      `the transaction log ${zeroed.path} has zeroed sectors in the record at offset ${zeroed.offset}, and intact ` +
-      `records behind them. Txns up to ${zxidText(zeroed.after)} are readable. A power failure can cause this, but so ` +
-      "can a bad disk, so the later txns are not dropped before the other servers have been asked.",
-    log: { path: zeroed.path, isGapBefore: false },
-    // A torn write is cut off before the next append, so zeros that a later file follows are certainly damage.
-    tornTail: zeroed.after === lastZxid ? logTail : undefined,
-  };
+  const log = { path: zeroed.path, isGapBefore: false };
+  const finding =
+    `the transaction log ${zeroed.path} has zeroed sectors in the record at offset ${zeroed.offset}, and intact ` +
+    `records behind them. Txns up to ${zxidText(zeroed.after)} are readable.`;
+  // A torn write is cut off before the next append, so zeros that a later file follows are certainly damage.
+  if (zeroed.after !== lastZxid) return { finding, log };
+  const doubt =
+    "A power failure can cause this, but so can a bad disk, so the later txns are not dropped before the other " +
+    "servers have been asked.";
+  return { finding: `${finding} ${doubt}`, log, tornTail: logTail };
 }
