@@ -343,7 +343,11 @@ class Run {
     // Kill one client to check that its session expires.
     const gone = this.#clients.at(-1)!;
     gone.kill();
-    for (const feature of this.#features) await feature.finish();
+    for (const feature of this.#features) {
+      // A process that is killed in the instant of its start would still go on to lock its directory.
+      await this.#advance(1);
+      await feature.finish();
+    }
     if (!(await this.#settleMembership())) {
       return void this.#world.ring("liveness", "what the operator has begun does not come to an end");
     }

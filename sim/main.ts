@@ -31,10 +31,10 @@ function report({ seed, alarm, hash }: EnsembleRun): void {
   console.log(`  trace ${hash}; again: ${commandOf(`--seed ${seed}`)}`);
 }
 
-/** Runs up to `--seeds` seeds with the bug, until one of its expected checkers fails. */
-async function ringBug({ name, source, rings }: KnownBug): Promise<boolean> {
+/** Runs the bug with its known seed and then with up to `--seeds` others, until one of its expected checkers fails. */
+async function ringBug({ name, source, rings, seed: known }: KnownBug): Promise<boolean> {
   const count = number("seeds");
-  for (let seed = number("from"); seed < number("from") + count; seed++) {
+  for (const seed of new Set([known, ...Array.from({ length: count }, (_, i) => number("from") + i)])) {
     const { alarm } = await run(seed, false, name);
     if (alarm === undefined || !(values.outcomes || rings.includes(alarm.checker))) continue;
     console.log(`${name} (${source}): ${alarm.checker}, seed ${seed}: ${alarm.message}`);

@@ -49,6 +49,8 @@ export type Observation =
   | { readonly kind: "configured"; readonly server: number }
   /** Files of a stopped server have been damaged, or an operator has put them back from a backup. */
   | { readonly kind: "damaged" | "putBack"; readonly server: number }
+  /** The newest snapshot of a stopped server has been damaged. An older one may make up for it. */
+  | { readonly kind: "snapshotDamaged"; readonly server: number }
   /** An operator has changed the password with which a stopped server logs in to the others. */
   | { readonly kind: "password"; readonly server: number; readonly isRight: boolean }
   /** A server's metrics by name, after the faults. */

@@ -19,7 +19,7 @@ export const USAGE = `npm run sim -- [options]
   --mode NAME    instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}
   --foreign      leaders take all learners for servers of Apache
   --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
-  --bug all      for each of them the first of --seeds seeds that a checker rings at
+  --bug all      each of them at its known seed, or else at the first of --seeds seeds at which a checker fails
   --outcomes     only checkers of what clients and histories show, not of each step that leads there
   --matrix       all ${MATRIX_CASES} ways to damage four log entries on three servers; --seed varies damage and timing
   --case N       only this case of --matrix, from 0 to ${MATRIX_CASES - 1}, with a readable trace

@@ -1,6 +1,8 @@
+import { NO_CHANGE_SINK } from "../../src/core/tree/tree-types.ts";
 import { Oracle } from "../../src/core/zab/oracle.ts";
 import { PacketType } from "../../src/core/zab/packets.ts";
 import type { DurablePacket } from "../../src/core/zab/peer-face.ts";
+import { decodeTxn } from "../../src/protocol/txn.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { LogTailGatherer } from "../../src/storage/log/log-tail.ts";
 import { DamagedFiles } from "../../src/storage/repair/damaged-files.ts";
@@ -53,7 +55,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ...OF_REPAIR,
     name: "damaged-log-is-cut",
     source: "F58, S27",
-    seed: 1,
+    seed: 2,
     patch: replacing(
       LogTailGatherer.prototype,
       "judge",
@@ -65,11 +67,11 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ),
   },
   { ...OF_REPAIR, name: "damaged-server-votes", seed: 1, mutate: votesWithNothing },
-  { ...OF_REPAIR, name: "damaged-server-counts", seed: 1, mutate: countsWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 2, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
     name: "mending-drops-the-rest",
-    seed: 1,
+    seed: 2,
     patch: replacing(
       DamagedFiles.prototype,
       "mend",
@@ -82,7 +84,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damaged-files-deleted",
-    seed: 1,
+    seed: 3,
     patch: replacing(DamagedFiles.prototype, "moveReplacedAside", () => async () => {}),
   },
   {
@@ -124,10 +126,10 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     mutate: () => ({
       step: (input, { database }) => {
         if (input.kind === "restoreOffered") {
-          const newer = [...database.committed].find(
-            ({ zxid }) => zxid === input.database.lastProcessedZxid + 1,
+          const newer = [...database.committed].findLast(
+            ({ zxid }) => zxid > input.database.lastProcessedZxid,
           );
-          if (newer !== undefined) input.database.replay(newer.bytes);
+          if (newer !== undefined) input.database.applyTxn(decodeTxn(newer.bytes), NO_CHANGE_SINK);
         }
         return [input];
       },

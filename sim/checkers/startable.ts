@@ -1,12 +1,26 @@
 import type { Checker, Observation } from "../observation.ts";
 
-/** S26: a server can start again after a power failure at any moment. */
+/**
+ * S26: a server can start from its own data after a power failure at any moment. A repair must not hide a violation, so
+ * only a server whose files the simulator has damaged may report damage. Any server may be in doubt about a torn write.
+ */
 export class Startable implements Checker {
   readonly name = "startable";
-  readonly kinds = ["refused"] as const;
+  readonly kinds = ["refused", "damaged", "snapshotDamaged", "said"] as const;
+  readonly #damaged = new Set<number>();
 
   see(seen: Observation): string | undefined {
+    if (seen.kind === "damaged" || seen.kind === "snapshotDamaged") this.#damaged.add(seen.server);
+    if (seen.kind === "said" && isCertainDamage(seen.message) && !this.#damaged.has(seen.server))
+      return `server ${seen.server} does not start from its own data: ${seen.message}`;
     if (seen.kind !== "refused" || seen.isExcused) return undefined;
     return `server ${seen.server} does not start from its own data: ${seen.reason}`;
   }
+}
+
+function isCertainDamage(message: string): boolean {
+  return (
+    message.startsWith("the data of this server is damaged") &&
+    !message.includes("A power failure can cause this")
+  );
 }

@@ -63,6 +63,7 @@ export class DiskDamage implements Feature {
       bytes.set(rng.bytes(8), 16 + rng.below(bytes.length >> 1));
       this.#replace(member, DATA_DIRECTORY + name, bytes);
     }
+    world.see({ kind: "snapshotDamaged", server: member.sid });
     if (hit.length < snapshots.length) return "damage to the newest snapshot";
     world.damaged(member.sid);
     return "damage to all snapshots";

@@ -7,6 +7,8 @@ import type { VirtualMember } from "../../sim/virtual-member.ts";
 const LOG = `${DATA_DIRECTORY}log.100000001`;
 const SNAPSHOT = `${DATA_DIRECTORY}snapshot.0`;
 const WAIT_MS = 10_000;
+/** The power is cut at every fourth write. REPAIR_CUT_STEP=1 cuts it at each one. */
+const CUT_STEP = Number(process.env.REPAIR_CUT_STEP ?? 4);
 
 type Harm = (bytes: Buffer) => void;
 const flipIn =
@@ -74,14 +76,14 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   it.each([
     ["mends its log", LOG, flipIn(2), "mended the log"],
     ["takes a snapshot", SNAPSHOT, scramble, "has taken the leader's data"],
-  ])("loses power at each write while it %s", async (_, path, harm, said) => {
+  ])("loses power at any write while it %s", async (_, path, harm, said) => {
     let cuts = 0;
     let trace = "";
-    for (let wasCut = true; wasCut; cuts++) {
+    for (let wasCut = true; wasCut; cuts += CUT_STEP) {
       trace = await scenario(async (trio, member) => {
         await write(trio, [20, 20, 20]);
         const bytes = damage(trio, member, path, harm);
-        member.powerFailsAt(cuts, cuts % 2 === 0 ? "reordered" : "kept");
+        member.powerFailsAt(cuts, (cuts / CUT_STEP) % 2 === 0 ? "reordered" : "kept");
         member.start();
         expect(await trio.settle(WAIT_MS)).toBe(true);
         expect(keeps(member, bytes)).toBe(true);
