@@ -116,6 +116,16 @@ class SharingSocket extends Socket {
     return written === chunk.length || super.write(chunk.subarray(written));
   }
 
+  /** A destroyed socket keeps its handle while it waits in the close queue, and must not start reading again. */
+  override resume(): this {
+    return this.destroyed ? this : super.resume();
+  }
+
+  /** The stream calls this a tick after {@link resume}, and it starts reading too. */
+  override read(size?: number): unknown {
+    return this.destroyed ? null : super.read(size);
+  }
+
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
     // Node does not expect bytes for a socket that is destroyed.
     (this as { _handle?: { readStop(): void } | null })._handle?.readStop();
