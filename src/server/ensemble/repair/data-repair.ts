@@ -43,9 +43,9 @@ export class DataRepair {
     return this.#damage !== undefined;
   }
 
-  /** Whether a power failure could explain the damage. */
-  get mayBeTorn(): boolean {
-    return this.#damage?.tornTail !== undefined;
+  /** If a power failure could explain the damage, the last zxid before it. Otherwise undefined. */
+  get doubtfulAfter(): Zxid | undefined {
+    return this.#damage?.tornTail?.lastZxid;
   }
 
   /** The first hole in the log, or undefined if only a leader's snapshot can help. */

@@ -6,7 +6,7 @@ import { framedRecordsIn } from "../../../storage/repair/framed-records.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import type { DataRepair } from "./data-repair.ts";
 import type { ExchangeLinks } from "./repair-exchange.ts";
-import { type RepairMessage, withRepairMessage } from "./repair-wire.ts";
+import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } from "./repair-wire.ts";
 
 /** After so many ticks without progress, the member stops preferring single records to a leader's snapshot. */
 const PATIENCE_TICKS = 2;
@@ -56,7 +56,7 @@ export class RecordBorrower {
     const { from } = vote;
     // A member that has just appeared or has mended its own log may have more to lend.
     const hasNews = !this.#heard.has(from) || this.#heard.get(from)?.after !== request?.after;
-    this.#heard.set(from, request);
+    this.#heard.set(from, request && { ...request, bytes: Buffer.from(request.bytes) });
     if (hasNews) this.#ask(from);
     this.#heldVotes.set(from, vote);
     this.#releaseVotes();
@@ -95,9 +95,11 @@ export class RecordBorrower {
   }
 
   #request(to: number, vote: Uint8Array): Uint8Array {
-    const kind = this.#repair.mayBeTorn ? "doubtful" : "damaged";
+    const { doubtfulAfter } = this.#repair;
+    const kind = doubtfulAfter === undefined ? "damaged" : "doubtful";
+    const bytes = doubtfulAfter === undefined ? NO_BYTES : encodeReadable(doubtfulAfter);
     const skip = this.#lenders.get(to)?.length ?? 0;
-    return withRepairMessage(vote, { kind, after: this.#wantedAfter, skip, bytes: NO_BYTES });
+    return withRepairMessage(vote, { kind, after: this.#wantedAfter, skip, bytes });
   }
 
   #ask(sid: number): void {
@@ -126,7 +128,7 @@ export class RecordBorrower {
     const { ensemble, sessions } = this.#foundation.config;
     this.#idleTicks++;
     this.#tornTicks = this.#isTornWriteLeft ? this.#tornTicks + 1 : 0;
-    if (this.#tornTicks > ensemble.initLimitTicks) this.#repair.takeAsTorn();
+    if (this.#tornTicks > ensemble.initLimitTicks && this.#isNextToCut) this.#repair.takeAsTorn();
     if (this.#repair.isReady) {
       this.#links.step({ kind: "repairReady" });
       return;
@@ -144,9 +146,24 @@ export class RecordBorrower {
     return [...votersOf(this.#links.view())].filter((sid) => sid !== serverId && !this.#heard.has(sid));
   }
 
+  /**
+   * Doubtful voters cut their logs one at a time: first the one that can read most, and among equals the highest id.
+   * A shorter log could otherwise complete a quorum that lacks txns which another voter still has.
+   */
+  get #isNextToCut(): boolean {
+    const { serverId } = this.#foundation.config.files;
+    const own = this.#repair.doubtfulAfter!;
+    return [...votersOf(this.#links.view())].every((sid) => {
+      const request = this.#heard.get(sid);
+      if (request === undefined) return true;
+      const readable = readableIn(request);
+      return readable < own || (readable === own && sid < serverId);
+    });
+  }
+
   /** Whether everybody has been asked, nothing points to a bad disk, and no leader can come (decision 44, Zeros). */
   get #isTornWriteLeft(): boolean {
-    if (!this.#repair.mayBeTorn || this.#silent.length > 0) return false;
+    if (this.#repair.doubtfulAfter === undefined || this.#silent.length > 0) return false;
     const view = this.#links.view();
     const others = [...votersOf(view)].filter((sid) => this.#heard.has(sid));
     if (others.some((sid) => this.#heard.get(sid)?.kind === "damaged")) return false;

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { encodeAbstention } from "../../../core/election/notification.ts";
-import type { Zxid } from "../../../protocol/zxid.ts";
+import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 
 /** The most bytes of records in one answer. A notification may have twice as many. */
 export const LENT_BYTES_MAX = 256 * 1024;
@@ -18,7 +18,7 @@ export interface RepairMessage {
   readonly after: Zxid;
   /** How many of their bytes the damaged member has already. A large record takes several answers. */
   readonly skip: number;
-  /** Empty in a request. */
+  /** The records of an answer, {@link encodeReadable} in a `doubtful` request, and otherwise empty. */
   readonly bytes: Uint8Array;
 }
 
@@ -44,6 +44,18 @@ export function encodeLentRecords(sid: number, request: RepairMessage, bytes: Ui
   // The last field is the version. Version 1 has no configuration, so nobody mistakes the records for one.
   abstention.writeInt32BE(1, abstention.length - 4);
   return withRepairMessage(abstention, { ...request, kind: "records", bytes });
+}
+
+/** Encodes the last zxid that a doubtful member can read. */
+export function encodeReadable(zxid: Zxid): Uint8Array {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigInt64BE(BigInt(zxid));
+  return bytes;
+}
+
+/** Returns the last zxid that the sender of a `doubtful` request can read. */
+export function readableIn({ bytes }: RepairMessage): Zxid {
+  return bytes.length === 8 ? (Number(Buffer.from(bytes).readBigInt64BE()) as Zxid) : ZXID_NONE;
 }
 
 /** Returns the message at the end of a notification, or undefined if there is no valid one. */
