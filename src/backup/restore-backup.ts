@@ -4,6 +4,7 @@ import type { Moment } from "../history/moment.ts";
 import { JuteError } from "../protocol/jute-reader.ts";
 import { decodeTxn } from "../protocol/txn.ts";
 import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import { NewerSnapshot } from "../storage/snapshot/snapshot-decoder.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -93,6 +94,8 @@ async function restorePart(
     const timeMs = at !== undefined && "timeMs" in at ? at.timeMs : (early ?? part.to).timeMs;
     return { database, position: { zxid: database.lastProcessedZxid, timeMs } };
   } catch (error) {
+    if (error instanceof NewerSnapshot)
+      throw new BackupRefused("newer-format", `${where} needs a newer release: ${error.message}`);
     throw error instanceof JuteError ? damaged("broken", where, error.message) : error;
   }
 }

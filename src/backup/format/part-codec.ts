@@ -2,9 +2,9 @@ import { Buffer } from "node:buffer";
 import { promisify } from "node:util";
 import { deflateRaw, inflateRaw } from "node:zlib";
 import { damaged } from "../backup-refused.ts";
-import type { Checkpoint, Position } from "../checkpoint.ts";
 import { ByteStream, type Chunks, inPieces } from "./byte-stream.ts";
 import { type BackupPassword, FrameSeal, PREAMBLE_BYTES, TAG_BYTES } from "./frame-seal.ts";
+import { type PartHeader, parseHeader } from "./part-header.ts";
 
 /** A server restores one frame per turn of its event loop, so this size bounds the delay for its clients. */
 const CONTENT_BYTES = 64 * 1024;
@@ -12,16 +12,7 @@ const FRAME_BYTES_MAX = 2 * CONTENT_BYTES;
 
 const [compress, expand] = [promisify(deflateRaw), promisify(inflateRaw)];
 
-/** The first frame of a part. A part is one full backup (a snapshot) or one incremental backup (txns). */
-export interface PartHeader {
-  readonly name: string;
-  /** The name of the part that this one continues, or null for a full backup. */
-  readonly parent: string | null;
-  /** The end of the parent. A full backup begins where it ends. */
-  readonly from: Position;
-  /** What the data must look like after this part. */
-  readonly to: Checkpoint;
-}
+export type { PartHeader };
 
 /** Yields the bytes of a part. */
 export async function* encodePart(header: PartHeader, content: Chunks, password?: BackupPassword): Chunks {
@@ -39,7 +30,7 @@ export async function decodeHeader(
   where: string,
   password?: BackupPassword,
 ): Promise<PartHeader> {
-  for await (const frame of frames(bytes, where, password)) return JSON.parse(frame.toString());
+  for await (const frame of frames(bytes, where, password)) return parseHeader(frame.toString(), where);
   throw damaged("broken", where, "it has no header");
 }
 
@@ -47,9 +38,15 @@ export async function decodeHeader(
 export async function* decodeContent(bytes: Chunks, where: string, password?: BackupPassword): Chunks {
   let isHeader = true;
   for await (const frame of frames(bytes, where, password)) {
-    if (!isHeader) yield await expand(frame, { maxOutputLength: CONTENT_BYTES, chunkSize: FRAME_BYTES_MAX });
+    if (!isHeader) yield await expandFrame(frame, where);
     isHeader = false;
   }
+}
+
+function expandFrame(frame: Buffer, where: string): Promise<Buffer> {
+  return expand(frame, { maxOutputLength: CONTENT_BYTES, chunkSize: FRAME_BYTES_MAX }).catch((error) => {
+    throw damaged("broken", where, `a frame cannot be decompressed (${error.message})`);
+  });
 }
 
 async function* frames(bytes: Chunks, where: string, password?: BackupPassword): AsyncGenerator<Buffer> {

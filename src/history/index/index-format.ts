@@ -88,7 +88,18 @@ export class IndexWriter {
 export function summaryOf(head: Buffer): StretchSummary | undefined {
   if (head.length < HEAD_BYTES || head.toString("latin1", 0, 4) !== MAGIC) return undefined;
   if (head.readInt32LE(4) !== crcOf(head.subarray(SUMMARY_AT, HEAD_BYTES))) return undefined;
-  return JSON.parse(head.toString("latin1", SUMMARY_AT, ROWS_AT));
+  try {
+    const summary: StretchSummary = JSON.parse(head.toString("latin1", SUMMARY_AT, ROWS_AT));
+    return isPlausible(summary) ? summary : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A correct checksum does not prove that the writer was sound, and readers use these numbers as file offsets. */
+function isPlausible({ start, end, first, last, lastOffset, rareKeys }: StretchSummary): boolean {
+  const areWhole = [start, end, first, last, lastOffset, ...rareKeys].every(Number.isInteger);
+  return areWhole && start >= 0 && start <= lastOffset && lastOffset < end;
 }
 
 /** Finds the blocks that are filed under any of the keys, in ascending order. Undefined if a bucket is damaged. */
@@ -100,8 +111,8 @@ export async function findBlocks(
   const blocks = new Set<number>();
   for (const key of keys) {
     const row = ROWS_AT + bucketOf(key) * ROW_BYTES;
-    const bucket = await read(head.readInt32LE(row), head.readInt32LE(row + 4));
-    if (crcOf(bucket) !== head.readInt32LE(row + 8)) return undefined;
+    const bucket = await read(head.readUInt32LE(row), head.readUInt32LE(row + 4));
+    if (bucket.length % ENTRY_BYTES !== 0 || crcOf(bucket) !== head.readInt32LE(row + 8)) return undefined;
     for (let at = 0; at < bucket.length; at += ENTRY_BYTES) {
       if (bucket.readInt32LE(at) === key) blocks.add(bucket.readInt32LE(at + 4));
     }
