@@ -10,6 +10,7 @@ import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
 import type { HistoryFiles } from "../history-files.ts";
 import { SLICE_BYTES } from "../index/scan-stretch.ts";
+import { NodeSkipper } from "./node-skipper.ts";
 import { type Held, PartialTree } from "./partial-tree.ts";
 
 /** Stands for the tree before the very first txn, which needs no file. */
@@ -40,6 +41,7 @@ export async function loadSnapshot(
   }
   let seen: number = file.zxid;
   let end: ZxidDigest | undefined;
+  const skipper = new NodeSkipper(held);
   const sink: SnapshotSink = {
     session() {},
     acl: (id, acl) => tree.acl(id, acl),
@@ -48,6 +50,7 @@ export async function loadSnapshot(
       if (path !== CONFIG_PATH) seen = Math.max(seen, stat.mzxid, stat.pzxid);
       tree.node(path, data, aclId, stat);
     },
+    encodedNodes: (bytes, start) => skipper.skip(bytes, start),
     digest(digest) {
       end = digest;
     },
@@ -59,7 +62,7 @@ export async function loadSnapshot(
       chunkBytes: SLICE_BYTES,
     });
     tree.loaded();
-    const zxidMax = Math.max(seen, lastZxid ?? 0, end?.zxid ?? 0) as Zxid;
+    const zxidMax = Math.max(seen, skipper.zxidMax, lastZxid ?? 0, end?.zxid ?? 0) as Zxid;
     const hasDigest = end?.version === DIGEST_VERSION && end.zxid > 0 && zxidMax === file.zxid;
     const digest = hasDigest ? end?.treeDigest.key : undefined;
     return { tree, zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };

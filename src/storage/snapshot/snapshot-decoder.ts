@@ -23,7 +23,7 @@ export class NewerSnapshot extends Error {
 
 const ACLS = vector(ACL);
 /** The size of the fixed fields that end a node: its ACL id and its StatPersisted. */
-const NODE_END_BYTES = 8 + 60;
+export const NODE_END_BYTES = 8 + 60;
 /** An upper bound on what follows the first seal: the digest section, possibly in text form, and the last zxid. */
 const END_BYTES_MAX = 4096;
 /** The highest plausible future format version. A higher number counts as corruption, so an older snapshot is tried. */
@@ -348,7 +348,8 @@ function intAt(bytes: Buffer, at: number): number {
   return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
 }
 
-function longAt(bytes: Buffer, at: number): number {
+/** Reads an int64 as a number. */
+export function longAt(bytes: Buffer, at: number): number {
   return intAt(bytes, at) * 0x1_0000_0000 + (intAt(bytes, at + 4) >>> 0);
 }
 
