@@ -19,7 +19,7 @@ const TABLES = {
   clients: ["clients", "throttle"],
   sessions: ["sessions"],
   requests: ["requests"],
-  storage: ["storage"],
+  storage: ["storage", "backup"],
   tree: ["tree"],
   auth: ["auth", "authSwitches"],
   admin: ["admin"],
