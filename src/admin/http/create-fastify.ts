@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { AdminLimits } from "./limits.ts";
 
@@ -27,10 +28,17 @@ export async function createFastify(limits: AdminLimits, idleTimeoutMs: number):
 
 /** A URL that cannot be decoded reaches no route, but callers of the HTTP API rely on the form of its errors. */
 function refuseUnroutable(error: FastifyError, { url }: FastifyRequest, reply: FastifyReply): void {
-  const message = "The URL is not percent-encoded UTF-8. Write a % in a name as %25.";
-  if (error.code === "FST_ERR_BAD_URL" && url.startsWith("/v1/"))
-    reply.code(400).send({ error: { code: "BADARGUMENTS", message } });
-  else reply.send(error);
+  const { code, message, statusCode = 400 } = error;
+  const advice = "The URL is not percent-encoded UTF-8. Write a % in a name as %25.";
+  const body =
+    code === "FST_ERR_BAD_URL" && url.startsWith("/v1/")
+      ? { error: { code: "BADARGUMENTS", message: advice } }
+      : { error: "Bad Request", code, message, statusCode };
+  // Fastify would add a charset to the type of anything but bytes.
+  reply
+    .code(statusCode)
+    .type("application/json")
+    .send(Buffer.from(JSON.stringify(body)));
 }
 
 /** Our routes have no schemas. Fastify's schema compilers are larger than the rest of it, so the build omits them. */
