@@ -7,6 +7,9 @@ import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
 
+/** The transport closes a connection for which more than this waits, so further replies would only use up memory. */
+const FORCED_OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
+
 /**
  * Releases committed txns one at a time, in zxid order. Each is applied and answered, and then the requests queued
  * behind it in its session run, with nothing else in between (client-protocol 5.5). Reads also wait here while their
@@ -100,7 +103,21 @@ export class AwaitTurn implements Stage {
     for (let next = queue.peek(); next !== undefined && !next.isPending; next = queue.peek()) {
       queue.shift();
       this.#run(next);
+      if (next.connection !== null) this.#boundOutput(next.connection);
     }
+  }
+
+  #boundOutput(connection: Connection): void {
+    const bytes = connection.output?.length ?? 0;
+    if (bytes <= FORCED_OUTPUT_BYTES_MAX || connection.phase === "closed") return;
+    this.#context.outbox.event({
+      kind: "connectionExpired",
+      connection: connection.id,
+      peerAddress: connection.peerAddress,
+      session: connection.sessionId,
+      reason: `the reads before a write have ${bytes} bytes of replies (limit ${FORCED_OUTPUT_BYTES_MAX} bytes)`,
+    });
+    this.#context.connections.close(connection);
   }
 
   #run(request: Request): void {
