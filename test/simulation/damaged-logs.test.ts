@@ -59,7 +59,7 @@ describe("F57: power fails while records are being written", () => {
   });
 });
 
-it("F58: a damaged record in the middle of one server's log: it refuses to start, the others go on, nothing of it is cut", async () => {
+it("F58: a damaged record in the middle of one server's log: it mends the log, the others go on, nothing of it is cut", async () => {
   ensemble.start(...ALL);
   await ensemble.untilServing(...ALL);
   const victim = ensemble.member(ALL.find((sid) => sid !== ensemble.leader)!);
@@ -70,13 +70,14 @@ it("F58: a damaged record in the middle of one server's log: it refuses to start
   victim.kill();
   const path = logsOf(victim.sid).at(-1)!;
   const bytes = Buffer.from(victim.disk.get(path)!);
+  const original = Buffer.from(bytes);
   const { records } = scanLog(bytes);
   bytes[records[4]!.offset + 30]! ^= 1;
   victim.disk.put(path, bytes);
+  ensemble.world.damaged(victim.sid);
   ensemble.start(victim.sid);
-  victim.excuse();
-  await ensemble.until("it refuses", () => !victim.isOn);
-  expect(Buffer.from(victim.disk.get(path)!).equals(bytes)).toBe(true);
+  await ensemble.untilServing(...ALL);
+  expect(Buffer.from(victim.disk.get(path)!).equals(original)).toBe(true);
   await ensemble.clock.runUntil(client.create("/goes-on"));
   await ensemble.clock.advance(2_000);
   expect(ensemble.leader).toBeDefined();
