@@ -142,3 +142,8 @@ it("keeps no memory of what is done while others wait", () => {
   expect(queue.size).toBe(1);
   expect(events).toHaveLength(9_999);
 });
+
+it("stores a membership that comes without anything else", () => {
+  queue.add({ ...NOTHING, memberships: {} as NonNullable<PeerReady["memberships"]> });
+  expect(events).toEqual(["memberships begun"]);
+});

@@ -1,0 +1,12 @@
+import { expect, test } from "vitest";
+import { memberLines } from "../../../../src/core/quorum/membership-text.ts";
+import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
+import { notices } from "../../../support/peers/findings.ts";
+import { reconfig } from "../../../support/peers/reconfiguring.ts";
+import { servingCluster } from "../../../support/peers/scenes.ts";
+
+test("the leader logs that a reconfig has made an observer a voter", () => {
+  const cluster = servingCluster(3, 1, { server: { allowsReconfig: true, auth: { skipsAcl: true } } });
+  expect(reconfig(cluster.connect(3), { joiningServers: memberLines(membershipOf(4))[3]! })).toBe(0);
+  expect(notices(cluster, 3)).toMatch(/4.* is a voter now/);
+});

@@ -1,0 +1,71 @@
+// Each step that creates, renames or removes a file has made that durable when it returns.
+import { expect, test } from "vitest";
+import type { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import { settleLog } from "../../../src/storage/log/log-settle.ts";
+import { clearLogTail } from "../../../src/storage/log/log-tail-repair.ts";
+import { DamagedFiles } from "../../../src/storage/repair/damaged-files.ts";
+import type { LogHole } from "../../../src/storage/repair/log-hole.ts";
+import { cleanTail, logBytes, newDisk, openDirectory, recoverZxids } from "../../support/storage.ts";
+
+const DIRECTORY = "/data/version-2";
+const LOG = `${DIRECTORY}/log.1`;
+
+function diskWith(path: string, bytes: Uint8Array = logBytes([1])): VirtualDisk {
+  const disk = newDisk();
+  disk.put(path, bytes);
+  return disk;
+}
+
+/** Leaves a file as a killed process may: its content is durable, and its name is not. */
+async function leaveUnnamed(disk: VirtualDisk, path: string): Promise<void> {
+  const file = await disk.create(path);
+  await file.write(logBytes([2]), 0);
+  await file.sync();
+  await file.close();
+}
+
+async function damagedFiles(disk: VirtualDisk, dataLogDir?: string): Promise<DamagedFiles> {
+  return new DamagedFiles(
+    { disk, directory: await openDirectory(disk, "/data", dataLogDir), recordBytesMax: 4096 },
+    0,
+  );
+}
+
+test("a settled log keeps its name", async () => {
+  const disk = diskWith(LOG);
+  await leaveUnnamed(disk, `${DIRECTORY}/log.2`);
+  await settleLog(disk, DIRECTORY, { name: "log.2", offset: logBytes([2]).length });
+  expect(disk.reboot("lost").paths()).toContain(`${DIRECTORY}/log.2`);
+});
+
+test("an empty log that was removed stays away", async () => {
+  const disk = diskWith(LOG, logBytes([]));
+  await clearLogTail(disk, DIRECTORY, { ...cleanTail(), empty: ["log.1"] });
+  expect(disk.reboot("lost").paths()).toEqual([]);
+});
+
+test("the marker that allows an empty start is used up", async () => {
+  const disk = diskWith("/data/initialize", Buffer.alloc(0));
+  await recoverZxids(disk);
+  expect(disk.reboot("lost").paths()).not.toContain("/data/initialize");
+});
+
+test("a mended log stays mended", async () => {
+  const disk = diskWith(LOG, Buffer.from("a??d"));
+  await (await damagedFiles(disk)).mend({ file: { name: "log.1" }, offset: 1 } as LogHole, Buffer.from("bc"));
+  expect(Buffer.from(disk.reboot("lost").get(LOG)!).toString()).toBe("abcd");
+});
+
+test("a log is moved aside durably, and only once the leader's snapshot has a durable name", async () => {
+  const [log, install] = ["/logs/version-2/log.1", `${DIRECTORY}/install.snapshot.5`];
+  const disk = diskWith(log);
+  disk.put(`${DIRECTORY}/snapshot.0`, Buffer.alloc(1));
+  const files = await damagedFiles(disk, "/logs");
+  await leaveUnnamed(disk, install);
+  // The step ends between the two directories.
+  disk.inject({ operation: "rename", path: /snapshot\.0/, code: "EIO" });
+  await expect(files.moveReplacedAside()).rejects.toMatchObject({ code: "EIO" });
+  const paths = disk.reboot("lost").paths();
+  expect(paths).toContain(install);
+  expect(paths).not.toContain(log);
+});
