@@ -1,0 +1,74 @@
+// Finds the places where the production code can be broken, draws some of them by seed, and plants them.
+import { createHash } from "node:crypto";
+import { parseAst } from "rolldown/parseAst";
+import { OPERATORS, type OperatorName, type SyntaxNode } from "./operators.ts";
+
+/** One deliberate fault: `original`, from `start` to `end` of `file`, becomes `replacement`. */
+export interface Mutant {
+  /** Depends on the text of the place and not on its line, so that it outlives edits elsewhere in the file. */
+  readonly id: string;
+  readonly operator: OperatorName;
+  readonly file: string;
+  readonly line: number;
+  readonly start: number;
+  readonly end: number;
+  readonly original: string;
+  readonly replacement: string;
+}
+
+/** A short hash of `text`. */
+export const hashOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 8);
+
+function walk(value: unknown, visit: (node: SyntaxNode) => void): void {
+  if (typeof value !== "object" || value === null) return;
+  if ("type" in value) visit(value as SyntaxNode);
+  for (const child of Object.values(value)) walk(child, visit);
+}
+
+/** Every mutant that the operators can make of `source`. */
+export function findMutants(file: string, source: string): Mutant[] {
+  const mutants: Mutant[] = [];
+  const textOf = (node: SyntaxNode): string => source.slice(node.start, node.end);
+  walk(parseAst(source, { lang: "ts" }), (node) => {
+    for (const operator of Object.keys(OPERATORS) as OperatorName[]) {
+      const edit = OPERATORS[operator].edit(node, textOf);
+      if (edit === undefined) continue;
+      const { start, end } = edit.node;
+      const original = textOf(edit.node);
+      const twins = mutants.filter((other) => other.operator === operator && other.original === original);
+      const id = hashOf([file, operator, original, twins.length].join("\n"));
+      const line = source.slice(0, start).split("\n").length;
+      mutants.push({ id, operator, file, line, start, end, original, replacement: edit.replacement });
+    }
+  });
+  return mutants;
+}
+
+/** Draws `count` mutants that do not overlap. Each operator gets its share, as far as it has places. */
+export function drawMutants(all: readonly Mutant[], seed: number, count: number): Mutant[] {
+  const shuffled = all
+    .map((mutant) => ({ mutant, rank: Number.parseInt(hashOf(`${seed} ${mutant.id}`), 16) }))
+    .sort((a, b) => a.rank - b.rank);
+  const drawn: Mutant[] = [];
+  for (const [operator, { share }] of Object.entries(OPERATORS)) {
+    const goal = Math.min(count, drawn.length + Math.round(count * share));
+    for (const { mutant } of shuffled) {
+      if (mutant.operator !== operator || drawn.length === goal) continue;
+      const overlaps = drawn.some(
+        ({ file, start, end }) => file === mutant.file && start < mutant.end && mutant.start < end,
+      );
+      if (!overlaps) drawn.push(mutant);
+    }
+  }
+  return drawn;
+}
+
+/** Puts each mutant behind a switch, so that one process can try them all without loading the code again. */
+export function plantMutants(source: string, mutants: readonly Mutant[]): string {
+  let text = source;
+  for (const { id, start, end, original, replacement } of mutants.toSorted((a, b) => b.start - a.start)) {
+    const switched = `(globalThis.isMutantOn?.("${id}") ? ${replacement} : (${original}))`;
+    text = text.slice(0, start) + switched + text.slice(end);
+  }
+  return text;
+}

@@ -1,0 +1,59 @@
+// What the proof asks of its test process, and the rule by which a mutant counts as noticed.
+
+/** One run of a test file. It ends at the first failure if `tests` is given. */
+export interface Trial {
+  readonly file: string;
+  /** Vitest's ids of the tests to run. Without them, the whole file is surveyed. */
+  readonly tests?: readonly string[] | undefined;
+  readonly mutant?: string | undefined;
+  /** The limits for a hang. Neither of them counts the time in which the process waits for a core. */
+  readonly cpuMsMax: number;
+  readonly idleMsMax: number;
+}
+
+/** A test that has passed, what it cost, and the mutants whose places it ran through. */
+export interface PassedTest {
+  readonly id: string;
+  readonly cpuMs: number;
+  readonly idleMs: number;
+  readonly reached: readonly string[];
+}
+
+/** A failed test. `id` is missing if the file failed outside of a test or the process had to be ended. */
+export interface Failure {
+  readonly id?: string | undefined;
+  readonly text: string;
+}
+
+/** The result of a trial. */
+export interface Outcome {
+  readonly passed: readonly PassedTest[];
+  readonly failure?: Failure | undefined;
+}
+
+/** Runs trials. After `stop`, the next trial starts in a new process. */
+export interface TrialRunner {
+  run(trial: Trial): Promise<Outcome>;
+  stop(): void;
+}
+
+const counts = (failure: Failure | undefined): failure is Failure =>
+  failure !== undefined && !/(Test|Hook) timed out/.test(failure.text);
+
+/**
+ * Returns the failure by which the tests notice the trial's mutant. A test must fail with the mutant, pass without it,
+ * and fail with it again. This rules out flaky tests and the leftovers of other mutants. A timeout never counts.
+ */
+export async function notice(runner: TrialRunner, trial: Trial): Promise<Failure | undefined> {
+  const { failure } = await runner.run(trial);
+  if (!counts(failure)) return undefined;
+  const again = { ...trial, tests: failure.id === undefined ? trial.tests : [failure.id] };
+  const passesWithout = async () => (await runner.run({ ...again, mutant: undefined })).failure === undefined;
+  if (!(await passesWithout())) {
+    runner.stop();
+    if (!(await passesWithout())) return undefined;
+  }
+  const second = await runner.run(again);
+  if (!(await passesWithout())) runner.stop();
+  return counts(second.failure) ? second.failure : undefined;
+}

@@ -1,0 +1,95 @@
+// A runner for Vitest that stays in its worker process and runs the trials of trial.ts as they arrive on a socket.
+// The production code is loaded once, so a trial costs only the time of its tests.
+import { connect } from "node:net";
+import { resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { getFn, startTests } from "@vitest/runner";
+import { TestRunner, vi } from "vitest";
+
+// Tests may replace the globals with fake timers.
+const { setInterval, clearInterval, performance } = globalThis;
+const idleMs = () => performance.eventLoopUtilization().idle;
+
+function cpuMs() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+class OneTrial extends TestRunner {
+  passed = [];
+  failure;
+  /** What runs outside of a test, such as a shared fixture, counts for each later test of the file. */
+  reachedByFile = new Set();
+  reached = this.reachedByFile;
+
+  fail(error, task) {
+    const id = task?.type === "test" ? task.id : undefined;
+    this.failure ??= { id, text: `${task?.name ?? "uncaught"}: ${error?.message}`.slice(0, 300) };
+  }
+
+  async onBeforeRunTask(test) {
+    const { tests } = this.trial;
+    if (tests !== undefined && (this.failure !== undefined || !tests.includes(test.id))) test.mode = "skip";
+    else this.reached = new Set(this.reachedByFile);
+    this.before = { cpuMs: cpuMs(), idleMs: idleMs() };
+    await super.onBeforeRunTask(test);
+  }
+
+  runTask(test) {
+    let watch;
+    return new Promise((done, fail) => {
+      watch = setInterval(() => {
+        if (idleMs() - this.before.idleMs > this.trial.idleMsMax)
+          fail(new Error("hang: the test waits forever"));
+      }, 200);
+      Promise.resolve(getFn(test)()).then(done, fail);
+    }).finally(() => clearInterval(watch));
+  }
+
+  onAfterRunTask(test) {
+    const cost = { cpuMs: cpuMs() - this.before.cpuMs, idleMs: idleMs() - this.before.idleMs };
+    if (test.result.state === "fail") this.fail(test.result.errors?.[0], test);
+    else this.passed.push({ id: test.id, ...cost, reached: [...this.reached] });
+    this.reached = this.reachedByFile;
+    super.onAfterRunTask(test);
+  }
+
+  noteSuiteErrors(task) {
+    if (task.result?.errors?.length > 0) this.fail(task.result.errors[0], task);
+    for (const child of task.tasks ?? []) this.noteSuiteErrors(child);
+  }
+
+  async run() {
+    const path = resolve(this.trial.file);
+    const { evaluatedModules } = this.workerState;
+    const loaded = evaluatedModules.getModuleById(path);
+    if (loaded !== undefined) evaluatedModules.invalidateModule(loaded);
+    this.workerState.filepath = path;
+    globalThis.isMutantOn = (id) => {
+      this.reached.add(id);
+      return id === this.trial.mutant;
+    };
+    const [file] = await startTests([path], this);
+    globalThis.isMutantOn = undefined;
+    this.noteSuiteErrors(file);
+    vi.useRealTimers();
+    vi.restoreAllMocks();
+    return { passed: this.passed, failure: this.failure };
+  }
+}
+
+export default class WarmRunner extends TestRunner {
+  async onBeforeCollect() {
+    let current;
+    for (const event of ["uncaughtException", "unhandledRejection"])
+      process.on(event, (error) => current?.fail(error));
+    const socket = connect(process.env.MUTATION_SOCKET);
+    socket.write(`${process.pid}\n`);
+    for await (const line of createInterface({ input: socket })) {
+      const parts = { trial: JSON.parse(line), moduleRunner: this.moduleRunner, _otel: this._otel };
+      current = Object.assign(new OneTrial(this.config), parts);
+      socket.write(`${JSON.stringify(await current.run())}\n`);
+    }
+    process.kill(process.pid, "SIGKILL");
+  }
+}
