@@ -1,0 +1,49 @@
+// What a fuzz target is, and the helpers that targets share.
+
+/** One reader of bytes from outside. */
+export interface Target {
+  /** Valid inputs, from which all others are made. */
+  readonly seeds: readonly Uint8Array[];
+  /** The errors by which the reader refuses an input. Any other error is a crash. */
+  readonly refusals?: readonly (new (
+    ...args: never[]
+  ) => Error)[];
+  read(input: Buffer): unknown;
+  close?(): Promise<void>;
+}
+
+/**
+ * Separates the records of one input. A target adds lengths and checksums to the records itself, since hardly any
+ * changed input would get past them otherwise.
+ */
+export const SEPARATOR = Buffer.from("\n~~\n");
+
+/** Makes one input of several records. */
+export function joinRecords(records: readonly Uint8Array[]): Buffer {
+  return Buffer.concat(records.flatMap((record) => [SEPARATOR, record]).slice(1));
+}
+
+/** The inverse of {@link joinRecords}. */
+export function splitRecords(input: Buffer): Buffer[] {
+  const records: Buffer[] = [];
+  let start = 0;
+  for (let end = input.indexOf(SEPARATOR); end >= 0; end = input.indexOf(SEPARATOR, start)) {
+    records.push(input.subarray(start, end));
+    start = end + SEPARATOR.length;
+  }
+  return [...records, input.subarray(start)];
+}
+
+/** Cuts an input in two, as a network may. The place depends on the input alone. */
+export function inTwoChunks(input: Buffer): Buffer[] {
+  const at = ((input.at(-1) ?? 0) + 7) % (input.length + 1);
+  return [input.subarray(0, at), input.subarray(at)].filter(({ length }) => length > 0);
+}
+
+/** `chunks` as a stream. */
+export async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* chunks;
+}
+
+/** Each text as UTF-8. */
+export const texts = (...all: string[]): Buffer[] => all.map((text) => Buffer.from(text));
