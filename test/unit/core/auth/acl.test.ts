@@ -58,6 +58,7 @@ describe("what becomes of an ACL that a client sends (client-protocol 6.3)", () 
     ["a null id", [entry(1, "digest", null)], -5],
     ["a null id of a scheme that does not exist", [entry(1, "nope", null)], -114],
     ["auth with a null id and without ids", [entry(1, "auth", null)], -114],
+    ["repeated auth with a null id and without ids", [entry(1, "auth", ""), entry(1, "auth", null)], -114],
     ["world with another id", [entry(1, "world", "me")], -114],
     ["an invalid digest id", [entry(1, "digest", "abc")], -114],
     ["a scheme that does not exist", [entry(1, "nope", "x")], -114],
