@@ -75,7 +75,7 @@ export class Reconfiguration implements ReconfigDesk {
   noteNewVoters(membership: Membership): void {
     for (const learner of this.#learners) {
       const member = memberOf(membership, learner.sid);
-      if (member?.peerType === "observer" || !learner.isObserver) continue;
+      if (member?.peerType !== "participant" || !learner.isObserver) continue;
       this.#context.notice("info", `${learner.name} is a voter now: it will come back as a follower`);
     }
   }
