@@ -2,7 +2,6 @@ import { BackupRefused, damaged, isRefusal } from "./backup-refused.ts";
 import type { Chunks } from "./format/byte-stream.ts";
 import type { BackupPassword } from "./format/frame-seal.ts";
 import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
-import { seriesOf } from "./format/part-name.ts";
 import { counted, type Progress } from "./progress.ts";
 import type { Store, StoredPart } from "./stores/store.ts";
 
@@ -101,19 +100,6 @@ export class BackupArchive {
       throw error;
     }
     return part;
-  }
-
-  /** Removes all but the newest `keepCount` series, and returns the names of the removed parts. */
-  async prune(keepCount: number): Promise<string[]> {
-    // The newest parts go first, so that whatever an interruption leaves can still be restored.
-    const names = (await this.store.list())
-      .map(({ name }) => name)
-      .sort()
-      .reverse();
-    const kept = [...new Set(names.map(seriesOf))].slice(0, keepCount);
-    const removed = names.filter((name) => !kept.includes(seriesOf(name)));
-    if (removed.length > 0) await this.store.remove(removed);
-    return removed;
   }
 
   async #header(name: string, bytes: number): Promise<PartHeader> {

@@ -1,20 +1,22 @@
 import type { Rng } from "../base/ports.ts";
 import type { Database } from "../core/tree/database.ts";
-import { epochOf, zxidText } from "../protocol/zxid.ts";
+import { epochOf, type Zxid, zxidText } from "../protocol/zxid.ts";
 import { type BackupArchive, type Catalog, isDamage, isReadable, type Part } from "./backup-archive.ts";
 import { BackupRefused, isRefusal } from "./backup-refused.ts";
-import { type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
+import { type Birth, type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
 import { restoreChain } from "./restore-backup.ts";
+import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
 
-const START_ANEW = 'If this is the right data, run "menagerie backup --full" once, or use another location';
+const START_ANEW =
+  'If this is the right data, run "menagerie backup --full" once without --keep, or use another location';
 
 /** When a full backup is taken, and how many are kept. */
 export interface BackupPolicy {
-  /** Takes a full backup, even of data that does not continue the older backups. */
+  /** Takes a full backup. Without `keepCount`, it does so even of data that is foreign to the older backups. */
   readonly isFull?: boolean | undefined;
   /** Takes a full backup if the last one is at least this old. 0 means never. */
   readonly fullIntervalMs?: number;
@@ -46,7 +48,7 @@ export async function takeBackup(
 ): Promise<BackupResult> {
   const run = new BackupRun(source, archive, rng, await archive.catalog());
   const checkpoint = await run.take(policy);
-  const removed = policy.keepCount === undefined ? [] : await archive.prune(policy.keepCount);
+  const removed = await run.prune(policy, checkpoint);
   return { checkpoint, added: run.added, removed, warnings: run.warnings };
 }
 
@@ -63,6 +65,7 @@ class BackupRun {
   readonly #archive: BackupArchive;
   readonly #rng: Rng;
   readonly #catalog: Catalog;
+  #hasDiverged = false;
 
   constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog) {
     this.#source = source;
@@ -71,8 +74,10 @@ class BackupRun {
     this.#catalog = catalog;
   }
 
-  async take({ isFull, fullIntervalMs = 0 }: BackupPolicy): Promise<Checkpoint> {
+  async take({ isFull, keepCount, fullIntervalMs = 0 }: BackupPolicy): Promise<Checkpoint> {
     const series = await this.#restoreNewest();
+    // A nightly "--full --keep" must not replace the good backups with those of a server that has lost its data.
+    if (!isFull || keepCount !== undefined) await this.#requireRelated(series);
     if (series === undefined) return this.#addFull();
     if (!isFull) {
       const now = await this.#source.checkpoint();
@@ -83,11 +88,20 @@ class BackupRun {
     // This closes the gap between the old series and the new one, so that every moment can be restored.
     await this.#extend(series, full).catch((error) => {
       if (!isRefusal(error, "log-gone", "diverged", "foreign")) throw error;
+      this.#hasDiverged = error.kind !== "log-gone";
       this.warnings.push(
         `This backup does not continue the one before it (${error.kind}): no moment in between can be restored`,
       );
     });
     return full;
+  }
+
+  async prune({ keepCount, fullIntervalMs = 0 }: BackupPolicy, now: Checkpoint): Promise<string[]> {
+    if (keepCount === undefined || this.#hasDiverged) return [];
+    const youngAfterMs =
+      fullIntervalMs === 0 ? Number.POSITIVE_INFINITY : now.timeMs - keepCount * fullIntervalMs;
+    const warn = (text: string) => void this.warnings.push(text);
+    return prune(this.#archive, [...this.#catalog, ...this.added], { keepCount, youngAfterMs }, warn);
   }
 
   async #restoreNewest(): Promise<Series | undefined> {
@@ -105,7 +119,6 @@ class BackupRun {
 
   /** Brings the series up to `now`. Returns false if the source no longer has the txns for that. */
   async #catchUp(series: Series, now: Checkpoint): Promise<boolean> {
-    this.#requireRelated(series, now);
     try {
       if (mismatchOf(series.database, now) !== undefined) await this.#extend(series, now);
       return true;
@@ -134,7 +147,7 @@ class BackupRun {
       name: parent,
       to: { zxid, timeMs },
     } = chain.at(-1)!;
-    if (to.zxid < zxid) throw this.#diverged(`it is at ${zxidText(to.zxid)}, behind their ${zxidText(zxid)}`);
+    this.#requireReached(zxid, to);
     const header = { name: nextIncrementName(parent, this.#rng), parent, from: { zxid, timeMs }, to };
     const part = await this.#archive.add(
       header,
@@ -167,10 +180,26 @@ class BackupRun {
     if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
   }
 
+  /** Refuses a source that is foreign to the backups or behind them. Of a damaged series, the headers are used. */
+  async #requireRelated(series: Series | undefined): Promise<void> {
+    const last = this.#catalog.findLast(isReadable);
+    if (last === undefined) return;
+    const now = await this.#source.checkpoint();
+    if (now.oldest !== null && now.oldest.czxid <= last.to.zxid) this.#requireKnown(now.oldest, series);
+    this.#requireReached(last.to.zxid, now);
+  }
+
+  #requireReached(zxid: Zxid, now: Checkpoint): void {
+    if (now.zxid < zxid)
+      throw this.#diverged(`it is at ${zxidText(now.zxid)}, behind their ${zxidText(zxid)}`);
+  }
+
   /** A znode that is older than the last backup must be in it, or have been brought back from an earlier one. */
-  #requireRelated({ database }: Series, { oldest }: Checkpoint): void {
-    if (oldest === null || oldest.czxid > database.lastProcessedZxid) return;
-    const known = [...topBirths(database), ...this.#catalog.filter(isReadable).map(({ to }) => to.oldest)];
+  #requireKnown(oldest: Birth, series: Series | undefined): void {
+    const known = [
+      ...(series ? topBirths(series.database) : []),
+      ...this.#catalog.filter(isReadable).map(({ to }) => to.oldest),
+    ];
     if (known.some((birth) => birth?.czxid === oldest.czxid && birth.ctime === oldest.ctime)) return;
     const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
     throw new BackupRefused("foreign", `${problem}: they lack its oldest znode. ${START_ANEW}`);

@@ -113,6 +113,43 @@ describe("taking backups", () => {
   });
 });
 
+describe("retention keeps the good backups", () => {
+  test.each([
+    ["foreign", () => sourceOf(2).write(20)],
+    ["diverged", () => sourceOf(1)],
+  ])("from a %s source, also with --full or after damage", async (kind, other) => {
+    const { disk, take, paths } = await threeBackups();
+    await expect(take({ isFull: true, keepCount: 1 }, other())).rejects.toMatchObject(refusal(kind));
+    disk.put(paths[2], Buffer.alloc(0));
+    await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(refusal(kind));
+    expect(disk.paths()).toEqual(paths);
+  });
+
+  test("in the run that finds another history", async () => {
+    const { take } = await threeBackups();
+    const other = sourceOf(1).write(4).write(60, createPrng(5));
+    expect((await take({ isFull: true, keepCount: 1 }, other)).removed).toEqual([]);
+  });
+
+  test.each([0, -1])("if a newer full backup is cut at byte %i", async (end) => {
+    const { disk, source, take, paths } = await threeBackups();
+    const path = `/b/${(await take({ isFull: true })).added[0]!.name}`;
+    disk.put(path, disk.get(path)!.subarray(0, end));
+    for (let run = 0; run < 2; run++)
+      expect((await take({ keepCount: 2 }, source.write(1))).removed).toEqual([]);
+    await take({ isFull: true, keepCount: 2 });
+    for (const gone of [path, ...paths]) expect(disk.paths()).not.toContain(gone);
+  });
+
+  test("if a restore forces an early full backup, up to twice the number", async () => {
+    const { source, take } = await threeBackups();
+    for (const removedCount of [0, 3]) {
+      source.purgedZxid = source.write(2).past.at(-1)!.zxid;
+      expect((await take({ keepCount: 1, fullIntervalMs: 60_000 })).removed).toHaveLength(removedCount);
+    }
+  });
+});
+
 describe("damage", () => {
   test.each([
     ["plain", {}],
