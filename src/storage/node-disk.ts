@@ -80,8 +80,8 @@ class NodeDisk implements Disk {
     return new NodeReader(fd, path, size);
   }
 
-  async create(path: string): Promise<DiskFile> {
-    return new NodeFile(await open(path, O_RDWR | O_CREAT | O_TRUNC), path, false);
+  async create(path: string, mode?: number): Promise<DiskFile> {
+    return new NodeFile(await open(path, O_RDWR | O_CREAT | O_TRUNC, mode), path, false);
   }
 
   async createDurable(path: string): Promise<DiskFile> {
@@ -213,11 +213,9 @@ function call(
   });
 }
 
-function open(path: string, flags: string | number): Promise<number> {
+function open(path: string, flags: string | number, mode = 0o644): Promise<number> {
   return new Promise((resolve, reject) => {
-    fs.open(path, flags, 0o644, (error, fd) =>
-      error ? reject(diskError("open", path, error)) : resolve(fd),
-    );
+    fs.open(path, flags, mode, (error, fd) => (error ? reject(diskError("open", path, error)) : resolve(fd)));
   });
 }
 

@@ -2,7 +2,14 @@ import type { Disk } from "../../base/ports.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn, TEMPORARY_SUFFIX } from "../../storage/directory/file-names.ts";
 import { isPartName } from "../format/part-name.ts";
-import { makeDurableDirectory, namesIn, readRange, removeLeftovers, writeChunks } from "./disk-streams.ts";
+import {
+  BACKUP_MODE,
+  makeDurableDirectory,
+  namesIn,
+  readRange,
+  removeLeftovers,
+  writeChunks,
+} from "./disk-streams.ts";
 import type { Store } from "./store.ts";
 
 /** Keeps each part as a file in a directory. */
@@ -25,7 +32,7 @@ export function directoryStore(disk: Disk, directory: string): Store {
     },
     async write(name, chunks) {
       await makeDurableDirectory(disk, directory);
-      await writeAtomically(disk, directory, name, (file) => writeChunks(file, chunks));
+      await writeAtomically(disk, directory, name, (file) => writeChunks(file, chunks), BACKUP_MODE);
       // A file with a later name may be a full backup that another process is still writing.
       await removeLeftovers(disk, directory, (other) => isUnfinished(other) && other < name);
     },

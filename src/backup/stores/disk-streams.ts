@@ -3,6 +3,9 @@ import { type Disk, DiskError, type DiskFile, type DiskReader } from "../../base
 import { pathIn } from "../../storage/directory/file-names.ts";
 import type { Chunks } from "../format/byte-stream.ts";
 
+/** A backup holds all data, whatever its ACLs say, so only its owner may read it. */
+export const BACKUP_MODE = 0o600;
+
 const READ_BYTES = 256 * 1024;
 /** One large fsync at the end would stall a txn log on the same device. */
 const SYNC_BYTES = 16 * 1024 * 1024;

@@ -6,7 +6,13 @@ import { pathIn } from "../../storage/directory/file-names.ts";
 import { BackupRefused, damaged, notABackup } from "../backup-refused.ts";
 import { ByteStream, type Chunks, int32 } from "../format/byte-stream.ts";
 import { checksum, TAG_BYTES } from "../format/frame-seal.ts";
-import { makeDurableDirectory, readRange, removeLeftovers, writeChunks } from "./disk-streams.ts";
+import {
+  BACKUP_MODE,
+  makeDurableDirectory,
+  readRange,
+  removeLeftovers,
+  writeChunks,
+} from "./disk-streams.ts";
 import type { Store, StoredPart } from "./store.ts";
 
 const MAGIC = Buffer.from("ZKBKFILE");
@@ -70,7 +76,13 @@ export class FileStore implements Store {
     const kept = before.filter((part) => !removed.includes(part.name));
     const parts = [...added, ...kept.map((part): NamedChunks => [part.name, this.read(part.name)])];
     await makeDurableDirectory(disk, directory);
-    await writeAtomically(disk, directory, draft, (file) => writeChunks(file, encodeFile(parts)));
+    await writeAtomically(
+      disk,
+      directory,
+      draft,
+      (file) => writeChunks(file, encodeFile(parts)),
+      BACKUP_MODE,
+    );
     // Removing the other drafts makes a concurrent writer's rename fail. If it came first, the comparison shows that.
     const isDraft = (other: string) => other.startsWith(name) && DRAFT_SUFFIX.test(other.slice(name.length));
     await removeLeftovers(disk, directory, (other) => other !== draft && isDraft(other));

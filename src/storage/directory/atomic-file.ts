@@ -6,15 +6,17 @@ import { pathIn, TEMPORARY_SUFFIX } from "./file-names.ts";
  * failure at any point, the file has either the old or the new content. Apache omits the last step (storage-formats 1).
  *
  * @param content the bytes, or a callback that writes them to the new file
+ * @param mode the permissions of the new file
  */
 export async function writeAtomically(
   disk: Disk,
   directory: string,
   name: string,
   content: Uint8Array | ((file: DiskFile) => Promise<void>),
+  mode?: number,
 ): Promise<void> {
   const temporary = pathIn(directory, name + TEMPORARY_SUFFIX);
-  const file = await disk.create(temporary);
+  const file = await disk.create(temporary, mode);
   try {
     if (typeof content === "function") await content(file);
     else await file.write(content, 0);
