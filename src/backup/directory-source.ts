@@ -22,11 +22,13 @@ export interface ServerDirectories {
 /**
  * Loads a data directory of Menagerie or of Apache ZooKeeper as a server would, but without locking or changing it.
  *
+ * @param warn is told why the data may differ from what the clients have seen
  * @throws BackupRefused, StartRefused, DiskError
  */
 export async function directorySource(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
   { dataDir, dataLogDir }: ServerDirectories,
+  warn: (text: string) => void = () => {},
 ): Promise<Source> {
   const [snapDir, logDir] = [pathIn(dataDir, "version-2"), pathIn(dataLogDir ?? dataDir, "version-2")];
   const names = await namesIn(disk, snapDir);
@@ -45,6 +47,19 @@ export async function directorySource(
   if (dataLogDir === undefined && logNames(names).length === 0) {
     throw refuse(
       "has no txn log: add --data-log-dir. If the server has not written yet, name this dataDir there",
+    );
+  }
+  const logs = logNames(await disk.list(logDir));
+  if (logs.length === 0 && logNames(names).length > 0)
+    throw refuse(`has txn logs, and ${logDir} has none: leave out --data-log-dir`);
+  if (logs.length === 0)
+    warn(
+      `${logDir} has no txn log, so the backup lacks any write after the last snapshot. Check --data-log-dir`,
+    );
+  if (names.includes("currentEpoch")) {
+    warn(
+      `${dataDir} belongs to a member of an ensemble. Its log can lack the newest writes, or end with txns that ` +
+        "were never committed. If a Menagerie member is serving, back it up with --admin instead",
     );
   }
   const timeMs = clock.now().wallMs;

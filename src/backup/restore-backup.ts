@@ -130,7 +130,10 @@ function partAt(at: Moment, catalog: Catalog, location: string): Part {
   if (unreadable !== undefined) throw unreadable.problem;
   const wanted = "zxid" in at ? zxidText(at.zxid) : new Date(at.timeMs).toISOString();
   const problem = `No backup in ${location} holds ${wanted}. These moments can be restored:`;
-  throw new BackupRefused("out-of-range", [problem, ...rangesOf(parts)].join("\n  "));
+  const advice = parts.every(({ to }) => compare(to, at) < 0)
+    ? '\nIf the data has changed since the last backup, run "menagerie backup" first. Otherwise leave out --at.'
+    : "";
+  throw new BackupRefused("out-of-range", [problem, ...rangesOf(parts)].join("\n  ") + advice);
 }
 
 /** Describes what each series can restore. A series ends before its first missing part. */

@@ -80,6 +80,25 @@ describe("menagerie backup and restore", () => {
     expect(await run("backup", { dataDir: "/new" })).toMatch(/^exit 0\nA full backup was needed/);
   });
 
+  test("say when a data directory may not hold what the clients have seen", async () => {
+    const { run, disk } = await serverWith();
+    for (const path of ["/empty", "/empty/version-2"]) await disk.makeDirectory(path);
+    expect(await run("backup", { dataDir: "/data", dataLogDir: "/empty" })).toMatch(/^exit 1.*leave out/s);
+    disk.put("/member/version-2/snapshot.0", disk.get("/data/version-2/snapshot.0")!);
+    disk.put("/member/version-2/currentEpoch", Buffer.from("1"));
+    expect(await run("backup", { dataDir: "/member", dataLogDir: "/empty", json: true })).toMatch(
+      /"warnings":.*has no txn log.*never committed/,
+    );
+  });
+
+  test("name the next step of a restore", async () => {
+    const { run } = await serverWith();
+    await run("backup");
+    expect(await run("restore", { at: "0x99" })).toContain('run "menagerie backup" first');
+    expect(await run("restore", { at: "0x1" })).not.toContain("menagerie backup");
+    expect(await run("restore", { dataDir: "/new" })).toContain("stop all members");
+  });
+
   test("explain mistakes, and write nothing", async () => {
     const { run, disk, http } = await serverWith({ dataLogDir: "/log" });
     disk.put("/random", Buffer.from([65, 10, 1, 2, 3]));

@@ -13,11 +13,14 @@ export async function backup(context: BackupContext): Promise<number> {
   const { flags, archive, rng, print, warn } = context;
   const { dataDir, dataLogDir } = flags;
   archive.progress(dataDir === undefined ? "Connecting" : "Reading the data directory");
+  const doubts: string[] = [];
   const source = await (dataDir === undefined
     ? findServer(context)
-    : directorySource(context, { dataDir, dataLogDir }));
+    : directorySource(context, { dataDir, dataLogDir }, (text) => doubts.push(text)));
   const policy = { isFull: flags.full, keepCount: flags.keep };
-  const { checkpoint, added, removed, warnings } = await takeBackup(source, archive, rng, policy);
+  const result = await takeBackup(source, archive, rng, policy);
+  const { checkpoint, added, removed } = result;
+  const warnings = [...doubts, ...result.warnings];
   for (const warning of warnings) warn(warning);
   const parts = added.filter(({ name }) => !removed.includes(name)).map(partJson);
   if (added.length === 0) print("Nothing is new since the last backup.");

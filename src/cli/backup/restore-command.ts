@@ -16,6 +16,9 @@ import { findLeader } from "./find-server.ts";
 /** How many changes of each kind are listed before the question. */
 const LISTED_MAX = 20;
 const ZNODES_PER_TURN = 4096;
+const BEFORE_THE_START =
+  "Before you start it, give the files to the server's user, and move version-2 of an old dataLogDir aside.\n" +
+  "In an ensemble, stop all members and give this data to each. Never start it beside members that have other data.";
 
 /** `menagerie restore`. */
 export async function restore(context: BackupContext): Promise<number> {
@@ -40,6 +43,7 @@ async function intoDirectory(
     restored: true,
     zxid,
   });
+  print(BEFORE_THE_START);
   return 0;
 }
 

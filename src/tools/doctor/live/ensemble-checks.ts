@@ -71,7 +71,8 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "One of several servers is standalone.",
     meaning: "It replicates nothing. Clients with this list of servers see different trees.",
     remedy:
-      "Save its tree, move its version-2 directories aside, and restart it with the ensemble's server lines.",
+      "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
+      "server up, stop it, move its version-2 directories aside, and start it with the ensemble's server lines.",
     find: (servers) => servers.length > 1 && withRole(servers, "standalone").map(roleText),
   },
   {

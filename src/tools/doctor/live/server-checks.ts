@@ -20,7 +20,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server has counted a digest mismatch since its start.",
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
-    remedy: RESYNC,
+    remedy: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
     find: ({ numbers: { digest_mismatches_count: count = 0 } }) =>
       count > 0 && `digest_mismatches_count is ${count}.`,
   },
