@@ -90,9 +90,10 @@ export class StorageKit {
   /**
    * Recovers the data, after completing the installation of a snapshot if a crash interrupted one.
    *
+   * @param canRepair whether the caller discards a tree that lacks txns between two epochs, and reports that itself
    * @throws StartRefused if this data must not be served
    */
-  async recover(directory: DataDirectory): Promise<Recovered<Database>> {
+  async recover(directory: DataDirectory, canRepair = false): Promise<Recovered<Database>> {
     const { storage } = this.#config;
     const { disk, clock, log } = this.#ports;
     const { fieldBytesMax, recordBytesMax } = this;
@@ -116,6 +117,7 @@ export class StorageKit {
       fieldBytesMax,
       isLastZxidWritten: storage.writesLastProcessedZxid,
     });
+    if (canRepair && recovered.epochGap !== undefined) return recovered;
     for (const report of held) report();
     held = undefined;
     this.#observer.recovered(

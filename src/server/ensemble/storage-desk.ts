@@ -177,8 +177,12 @@ export class StorageDesk {
   async #recover(): Promise<Recovered<Database>> {
     const { directory, kit } = this.#options.storage;
     const { recovered, damage } = await diagnose(kit.recover(directory));
+    if (damage === undefined) return recovered!;
+    // A loss in the middle of the log leaves its last zxid unchanged.
+    const isInside =
+      recovered?.epochGap !== undefined || (damage.log !== undefined && damage.tornTail === undefined);
     // A start without peers accepts a torn end, which stays in the file until the first append.
-    if (damage === undefined || recovered?.lastZxid === this.#log.lastDurableZxid) return recovered!;
+    if (!isInside && recovered?.lastZxid === this.#log.lastDurableZxid) return recovered;
     throw new Error(`${damage.finding} Start the server again, so that it fetches what it has lost`);
   }
 

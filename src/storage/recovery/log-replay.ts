@@ -8,6 +8,7 @@ import type { LogTail } from "../log/log-tail-repair.ts";
 import { hasIdenticalRecord } from "../log/log-twin.ts";
 import type { DigestVerdict, RecoveryTarget } from "../snapshot/snapshot-port.ts";
 import type { StartRefused } from "../start-refused.ts";
+import { type EpochGap, EpochGapFinder } from "./epoch-gap.ts";
 import {
   type RefusalContext,
   refuseDamage,
@@ -37,6 +38,7 @@ export interface Replayed {
   readonly end: { readonly name: string; readonly offset: number } | undefined;
   /** Where a file was taken to end although intact records follow, because sectors before them are zero. */
   readonly zeroed: { readonly path: string; readonly offset: number; readonly after: Zxid } | undefined;
+  readonly epochGap: EpochGap | undefined;
   readonly notices: readonly string[];
 }
 
@@ -59,6 +61,7 @@ class LogReplay {
   readonly #unterminated: { name: string; offset: number }[] = [];
   readonly #empty: string[] = [];
   readonly #notices: string[] = [];
+  readonly #gaps = new EpochGapFinder(() => this.#judge());
   #end: Replayed["end"];
   #zeroed: Replayed["zeroed"];
   /** An earlier file ends with a torn record: the next record must follow without a gap. */
@@ -76,7 +79,14 @@ class LogReplay {
       unterminated: this.#unterminated,
       empty: this.#empty,
     };
-    return { records: this.#records, tail, end: this.#end, zeroed: this.#zeroed, notices: this.#notices };
+    return {
+      records: this.#records,
+      tail,
+      end: this.#end,
+      zeroed: this.#zeroed,
+      epochGap: this.#gaps.gap,
+      notices: this.#notices,
+    };
   }
 
   async readFile({ name }: LogName): Promise<void> {
@@ -107,7 +117,11 @@ class LogReplay {
       throw refuseGap(context, last, record, path, { torn: this.#tornBefore, bridge });
     }
     const before = isNewEpoch ? this.#judge() : "unknown";
+    // A standalone server, whose txns are of epoch 0, deletes stale ephemeral znodes without a txn.
+    const wasStandalone = isNewEpoch && last > 0 && epochOf(last) === 0;
+    if (isNewEpoch && !wasStandalone) this.#gaps.epochBegins({ path, after: last });
     this.#replay(record, path);
+    this.#gaps.replayed();
     if (isNewEpoch) this.#judgeEpoch(record, path, { isNext, before, bridge });
     // Zxids do not show whether the end of an epoch is missing, so only a record of the same epoch settles the doubt.
     if (this.#zeroed?.after === last && !isNewEpoch) this.#zeroed = undefined;

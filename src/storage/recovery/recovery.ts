@@ -59,6 +59,8 @@ export interface Recovered<T> {
   readonly logTail: LogTail;
   /** Set if intact records were dropped behind zeroed sectors, which a bad disk can cause too. */
   readonly zeroed?: Replayed["zeroed"];
+  /** Set if the tree digest suggests that txns are missing between two epochs. */
+  readonly epochGap?: Replayed["epochGap"];
   /** Newer snapshots that could not be used, and why. */
   readonly skippedSnapshots: readonly SkippedSnapshot[];
   /** Warnings for the server's log, one sentence each. */
@@ -142,6 +144,7 @@ async function recoverFrom<T extends Target>(
     recordsReplayed: replayed.records,
     logTail: replayed.tail,
     zeroed: replayed.zeroed,
+    epochGap: replayed.epochGap,
     skippedSnapshots: search.skipped,
     notices: replayed.notices,
   };

@@ -1,5 +1,5 @@
 import { DiskError } from "../../base/ports.ts";
-import { zxidText } from "../../protocol/zxid.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { Recovered } from "../recovery/recovery.ts";
 import { findingOf, refuseInaccessible } from "../recovery/recovery-refusals.ts";
@@ -9,6 +9,8 @@ import { StartRefused } from "../start-refused.ts";
 export interface Damage {
   /** What is damaged and where, in sentences for an operator. */
   readonly finding: string;
+  /** Set if only the tree digest suggests the loss: the last zxid before the txns that seem to be missing. */
+  readonly suspectAfter?: Zxid;
   /** The log file in which, or just before which, records are lost. */
   readonly log?: { readonly path: string; readonly isGapBefore: boolean };
   /** Set if a power failure could have left the same bytes. It tells how to drop them. */
@@ -28,7 +30,10 @@ export type Diagnosis<T> =
 export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diagnosis<T>> {
   try {
     const recovered = await recovery;
-    return { recovered, damage: lostSnapshot(recovered) ?? zeroedSectors(recovered) };
+    return {
+      recovered,
+      damage: lostSnapshot(recovered) ?? zeroedSectors(recovered) ?? lostEpochEnd(recovered),
+    };
   } catch (refusal) {
     if (!(refusal instanceof StartRefused)) throw refusal;
     const damage = damageBehind(refusal);
@@ -44,6 +49,16 @@ function damageBehind(refusal: StartRefused): Damage | undefined {
   if (reason === "snapshots-unreadable" || reason === "snapshot-missing") return { finding };
   if (reason !== "log-corrupt" && reason !== "log-gap") return undefined;
   return { finding, log: { path: file!, isGapBefore: reason === "log-gap" } };
+}
+
+function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {
+  if (epochGap === undefined) return undefined;
+  return {
+    finding:
+      `txns seem to be missing between ${zxidText(epochGap.after)} and the next epoch in ${epochGap.path}, because ` +
+      "the tree does not have the logged digest from there on. An earlier log file may have been cut or deleted.",
+    suspectAfter: epochGap.after,
+  };
 }
 
 /** An older snapshot makes up for a damaged one only if the log reaches at least as far as the damaged one did. */

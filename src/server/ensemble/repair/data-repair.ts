@@ -43,9 +43,9 @@ export class DataRepair {
     return this.#damage !== undefined;
   }
 
-  /** If a power failure could explain the damage, the last zxid before it. Otherwise undefined. */
+  /** The last zxid before the damage, if a power failure or a wrong digest could explain it too. */
   get doubtfulAfter(): Zxid | undefined {
-    return this.#damage?.tornTail?.lastZxid;
+    return this.#damage?.tornTail?.lastZxid ?? this.#damage?.suspectAfter;
   }
 
   /** The first hole in the log, or undefined if only a leader's snapshot can help. */
@@ -82,7 +82,7 @@ export class DataRepair {
     return this.#borrower;
   }
 
-  /** Decides that the unreadable end of the log was never acknowledged. */
+  /** Decides that the unreadable end of the log was never acknowledged, or that only the digest is wrong. */
   takeAsTorn(): void {
     this.#isTakenAsTorn = true;
   }
@@ -90,12 +90,15 @@ export class DataRepair {
   /** Writes the repair if one is ready, and recovers. `repairedEpoch` is the currentEpoch once no damage is left. */
   async reload(): Promise<Recovered<Database> & { readonly repairedEpoch?: number }> {
     if (!this.isReady) return this.#noData();
-    await this.#mendLog();
+    const tolerated = this.#damage?.suspectAfter;
+    if (tolerated === undefined) await this.#mendLog();
     const { directory } = this.#files;
     const { recovered, damage } = await diagnose(this.#kit.recover(directory));
-    if (damage !== undefined) return await this.begin(damage);
+    const isTolerated = tolerated !== undefined && damage?.suspectAfter === tolerated;
+    if (damage !== undefined && !isTolerated) return await this.begin(damage);
     const { current } = await openEpochs(this.#epochs, directory.snapDir, recovered!.lastZxid);
-    await this.#finish(`its log is whole up to ${zxidText(recovered!.lastZxid)}`);
+    if (isTolerated) await this.#goOnUnrepaired();
+    else await this.#finish(`its log is whole up to ${zxidText(recovered!.lastZxid)}`);
     return { ...recovered!, repairedEpoch: current };
   }
 
@@ -129,6 +132,15 @@ export class DataRepair {
       place,
       "no server can fill the zeroed sectors: the log is cut there, as after a power failure",
     );
+  }
+
+  async #goOnUnrepaired(): Promise<void> {
+    await this.#epochs.unfence();
+    this.#damage = undefined;
+    const text =
+      "too few servers have a matching digest to elect a leader, so this server goes on with the data that it has";
+    this.#log.error({}, `${text}. Compare it with the others. ${MANUAL}`);
+    this.#timeline?.add("start", "warn", `The data is not repaired: ${text}`);
   }
 
   async #finish(how: string): Promise<void> {

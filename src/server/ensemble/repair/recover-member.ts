@@ -25,8 +25,9 @@ export async function recoverMember(
   const createRepair = async () => new (await loadDataRepair()).DataRepair(kit, directory, ports);
   const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
   await interrupted?.damagedFiles.moveReplacedAside();
-  const diagnosis = await diagnose(kit.recover(directory));
-  if (diagnosis.damage !== undefined && hasOtherVoters(config) && (await remembersEpochs(epochs))) {
+  const canRepair = hasOtherVoters(config) && (await remembersEpochs(epochs));
+  const diagnosis = await diagnose(kit.recover(directory, canRepair));
+  if (diagnosis.damage !== undefined && canRepair) {
     const repair = interrupted ?? (await createRepair());
     return { recovered: await repair.begin(diagnosis.damage), repair };
   }
