@@ -3,7 +3,8 @@ import { Unpacker } from "./jute.ts";
 /** How raw numbers become words that are equal on two servers which saw the same history. */
 export interface Names {
   zxid(value: bigint): string;
-  time(value: bigint): string;
+  /** `zxid` is the txn that has set this time. */
+  time(value: bigint, zxid: bigint): string;
   session(value: bigint): string;
 }
 
@@ -22,10 +23,11 @@ function text(bytes: Buffer | null): string {
 }
 
 function stat(r: Unpacker, names: Names): string {
-  const czxid = names.zxid(r.long());
-  const mzxid = names.zxid(r.long());
-  const ctime = names.time(r.long());
-  const mtime = names.time(r.long());
+  const [created, modified] = [r.long(), r.long()];
+  const czxid = names.zxid(created);
+  const mzxid = names.zxid(modified);
+  const ctime = names.time(r.long(), created);
+  const mtime = names.time(r.long(), modified);
   const versions = `v${r.int()} c${r.int()} a${r.int()}`;
   const owner = r.long();
   const shape = `len${r.int()} kids${r.int()}`;

@@ -1,0 +1,75 @@
+import { ALLOWANCES, type Difference } from "./allowed.ts";
+import { play, type Recording } from "./play.ts";
+import type { Site } from "./site.ts";
+import type { Stream } from "./stream.ts";
+import { transcribe } from "./transcribe.ts";
+
+/** The result of comparing two recordings. */
+export interface Comparison {
+  /** The first difference that is not allowed. */
+  readonly difference?: Difference;
+  /** The row of docs/compatibility.md for each allowed difference that occurred. */
+  readonly allowed: readonly string[];
+}
+
+/** The two sides of a comparison. */
+export interface Sites {
+  readonly ours: Site;
+  readonly theirs: Site;
+}
+
+/** The result of one stream, with Menagerie's recording. */
+export interface Verdict extends Comparison {
+  readonly recording: Recording;
+  /** Differences of earlier plays on Apache. */
+  readonly superseded: readonly Difference[];
+}
+
+const APACHE_REPLAYS_MAX = 3;
+
+/** Compares two recordings of one stream, line by line. */
+export function compare(ours: Recording, theirs: Recording): Comparison {
+  const allowed: string[] = [];
+  const expected = transcribe(theirs);
+  // Every step ends with a line of its own kind, so a missing or extra line always shows as an unequal pair.
+  for (const [step, lines] of transcribe(ours).entries()) {
+    for (const [index, line] of lines.entries()) {
+      const other = expected[step]?.[index] ?? "nothing";
+      if (line === other) continue;
+      const difference = { step, action: ours[step]!.action, ours: line, theirs: other };
+      const allowance = ALLOWANCES.find((each) => each.explains(difference));
+      if (allowance === undefined) return { difference, allowed };
+      allowed.push(allowance.row);
+    }
+  }
+  return { allowed };
+}
+
+function playOn(name: string, stream: Stream, site: Site): Promise<Recording> {
+  return play(stream, site).catch((cause) => {
+    throw new Error(`${name} did not finish the stream.`, { cause });
+  });
+}
+
+/**
+ * Plays a stream on both sides and compares them. Apache's threads can race, so after a difference Apache plays again.
+ * Menagerie plays only once, and that recording must match one complete recording of Apache.
+ */
+export async function judge(stream: Stream, { ours, theirs }: Sites): Promise<Verdict> {
+  const [recording, first] = await Promise.all([
+    playOn("Menagerie", stream, ours),
+    playOn("Apache", stream, theirs),
+  ]);
+  const superseded: Difference[] = [];
+  let comparison = compare(recording, first);
+  while (comparison.difference !== undefined && superseded.length < APACHE_REPLAYS_MAX) {
+    superseded.push(comparison.difference);
+    comparison = compare(recording, await playOn("Apache", stream, theirs));
+  }
+  return { ...comparison, recording, superseded };
+}
+
+/** Prints both sides of a difference. */
+export function formatDifference({ step, action, ours, theirs }: Difference): string {
+  return `At step ${step} (${action}):\n  Menagerie: ${ours}\n  Apache:    ${theirs}`;
+}

@@ -1,0 +1,37 @@
+// Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/reliability/differential.md.
+import { Command, InvalidArgumentError, Option } from "commander";
+import { PLANTED_SETTING, search } from "./search.ts";
+import { Site } from "./site.ts";
+
+function positiveInteger(text: string): number {
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError("Use a whole number from 1 to 999999999.");
+  return Number(text);
+}
+
+const options = new Command("npm run prove -- differential")
+  .option("--requests <count>", "requests for each number of servers", positiveInteger, 1_000_000)
+  .option("--seed <number>", "the seed of the first stream", positiveInteger, 1)
+  .addOption(new Option("--servers <count>", "only this number of servers").choices(["1", "3"]))
+  .addOption(new Option("--quick", "the same as --requests 10000").implies({ requests: 10_000 }))
+  .option("--plant", "turn off Menagerie's ACL checks, to see the proof fail")
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+  .parse()
+  .opts<{ requests: number; seed: number; servers?: string; plant?: true }>();
+
+for (const servers of options.servers === undefined ? [1, 3] : [Number(options.servers)]) {
+  const sites = { ours: new Site(), theirs: new Site() };
+  const dispose = (): Promise<unknown> => Promise.all([sites.ours.dispose(), sites.theirs.dispose()]);
+  // Ending the servers makes the running stream fail, and leaves no files behind.
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, dispose);
+  try {
+    console.log(`Comparing ${servers === 1 ? "standalone servers" : "ensembles of three servers"}.`);
+    await sites.theirs.start("apache-3.9", servers);
+    await sites.ours.start("menagerie", servers, options.plant ? PLANTED_SETTING : {});
+    const { tally, finding } = await search(sites, options, console.log);
+    if (finding === undefined)
+      console.log(`${tally}\n${tally.requests} requests, no undocumented difference.`);
+    else process.exitCode = 1;
+  } finally {
+    await dispose();
+  }
+}

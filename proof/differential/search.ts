@@ -1,0 +1,57 @@
+import type { Difference } from "./allowed.ts";
+import { formatDifference, judge, type Sites } from "./compare.ts";
+import { generateStream } from "./generate.ts";
+import { shrink } from "./shrink.ts";
+import { formatStream, type Stream } from "./stream.ts";
+import { Tally } from "./tally.ts";
+
+/** A setting for Menagerie alone that makes it behave differently, to show that the proof can fail. */
+export const PLANTED_SETTING = { skipACL: "yes" } as const;
+
+/** A difference and the shortest stream found that shows it. */
+export interface Finding {
+  readonly stream: Stream;
+  readonly difference: Difference;
+}
+
+const PROGRESS_EVERY_STREAMS = 50;
+
+async function shrinkFinding(first: Finding, sites: Sites): Promise<Finding> {
+  let shortest = first;
+  const fails = async (stream: Stream): Promise<boolean> => {
+    const { difference } = await judge(stream, sites);
+    if (difference !== undefined) shortest = { stream, difference };
+    return difference !== undefined;
+  };
+  const prefix = first.stream.slice(0, first.difference.step);
+  if (await fails(prefix)) await shrink(prefix, fails);
+  return shortest;
+}
+
+/** Compares the streams of consecutive seeds until enough requests have matched or one stream differs. */
+export async function search(
+  sites: Sites,
+  options: { readonly seed: number; readonly requests: number },
+  log: (text: string) => void,
+): Promise<{ tally: Tally; finding?: Finding }> {
+  const tally = new Tally();
+  for (let seed = options.seed; tally.requests < options.requests; seed++) {
+    const stream = generateStream(seed, sites.ours.ports.length);
+    const verdict = await judge(stream, sites).catch((cause) => {
+      throw new Error(`Seed ${seed} failed.`, { cause });
+    });
+    const { difference, superseded } = verdict;
+    if (difference !== undefined) {
+      log(`Seed ${seed} differs. ${formatDifference(difference)}`);
+      const finding = await shrinkFinding({ stream, difference }, sites);
+      log(`The shortest stream:\n${formatStream(finding.stream)}\n${formatDifference(finding.difference)}`);
+      return { tally, finding };
+    }
+    for (const each of superseded)
+      log(`Seed ${seed} matched only when Apache played again. ${formatDifference(each)}`);
+    tally.add(stream, verdict);
+    if (seed % PROGRESS_EVERY_STREAMS === 0)
+      log(`${tally.requests} requests have matched, up to seed ${seed}.`);
+  }
+  return { tally };
+}

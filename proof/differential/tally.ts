@@ -1,0 +1,44 @@
+import type { Verdict } from "./compare.ts";
+import type { Stream } from "./stream.ts";
+
+/** Counts what the streams have exercised, so that a generator that reaches too little is noticed. */
+export class Tally {
+  /** Generated requests only: a multi counts once, and the requests that the player adds do not count. */
+  requests = 0;
+  readonly counts = new Map<string, number>();
+
+  #count(name: string): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
+  }
+
+  add(stream: Stream, { recording, allowed, superseded }: Verdict): void {
+    this.#count("streams");
+    if (superseded.length > 0) this.#count("streams that Apache played again");
+    for (const row of allowed) this.#count(`allowed: ${row}`);
+    for (const [index, { action, requests }] of stream.entries()) {
+      this.requests += requests.length;
+      this.#count(`step: ${action}`);
+      for (const received of recording[index + 1]!.received) {
+        if (received.kind === "event") this.#count(`event of type ${received.frame.readInt32BE(16)}`);
+        if (received.kind === "reply") this.#addReply(received.request.label, received.frame);
+      }
+    }
+  }
+
+  #addReply(label: string, frame: Buffer): void {
+    const operation = /^\w+/.exec(label)![0];
+    const error = frame.readInt32BE(12);
+    if (error !== 0) this.#count(`error ${error}`);
+    // A failed multi has no error in its header. Its first result has type -1 and is not the end marker.
+    else if (operation === "multi" && frame.readInt32BE(16) === -1 && frame[20] === 0)
+      this.#count("error in a multi");
+    else this.#count(`succeeded: ${operation}`);
+  }
+
+  toString(): string {
+    return [...this.counts.keys()]
+      .sort()
+      .map((name) => `${String(this.counts.get(name)).padStart(9)}  ${name}`)
+      .join("\n");
+  }
+}

@@ -1,0 +1,95 @@
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { compare } from "../../../proof/differential/compare.ts";
+import type { Received } from "../../../proof/differential/link.ts";
+import { play, type Recording } from "../../../proof/differential/play.ts";
+import { PLANTED_SETTING, search } from "../../../proof/differential/search.ts";
+import { Site } from "../../../proof/differential/site.ts";
+import type { Stream } from "../../../proof/differential/stream.ts";
+import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
+
+const OPERATIONS =
+  `addWatch auth checkWatches closeSession create create2 createContainer createTTL delete exists getACL
+  getAllChildrenNumber getChildren getChildren2 getData getEphemerals multi multiRead ping removeWatches setACL setData
+  setWatches setWatches2 sync whoAmI`.split(/\s+/);
+const MUST_OCCUR = [
+  ...OPERATIONS.map((name) => `succeeded: ${name}`),
+  ...[-5, -8, -101, -102, -103, -108, -110, -111, -114, -121, -125].map((code) => `error ${code}`),
+  ...[1, 2, 3, 4].map((type) => `event of type ${type}`),
+  ...["lets its session expire", "outlives", "reconnects", "moves and leaves behind"].map(
+    (name) => `step: ${name}`,
+  ),
+];
+
+/** Starts both sides for the enclosing suite, and adds the seeded run to it. */
+function defineSeededRun(servers: number): { ours: Site; theirs: Site } {
+  const sites = { ours: new Site(), theirs: new Site() };
+  beforeAll(() => sites.theirs.start("apache-3.9", servers));
+  beforeAll(() => sites.ours.start("menagerie", servers));
+  afterAll(() => Promise.all([sites.ours.dispose(), sites.theirs.dispose()]));
+
+  test("10,000 random requests give the same results as on Apache", async () => {
+    const { finding, tally } = await search(sites, { seed: 1, requests: 10_000 }, console.log);
+    expect(finding?.difference).toBeUndefined();
+    expect(MUST_OCCUR.filter((name) => !tally.counts.has(name))).toEqual([]);
+  });
+  return sites;
+}
+
+describe("three servers", () => {
+  defineSeededRun(3);
+});
+
+describe("a standalone server", () => {
+  const sites = defineSeededRun(1);
+
+  test("a planted difference is found and shrunk", async () => {
+    const ours = new Site();
+    onTestFinished(() => ours.dispose());
+    await ours.start("menagerie", 1, PLANTED_SETTING);
+    const { finding } = await search({ ...sites, ours }, { seed: 1, requests: 10_000 }, () => undefined);
+    expect(finding?.difference.theirs).toContain("-102");
+    expect(finding?.stream.flatMap(({ requests }) => requests).length).toBeLessThanOrEqual(3);
+  });
+
+  test("any changed byte, and any lost, repeated or swapped frame, is a difference", async () => {
+    const requests = [
+      addWatch("/t", 1),
+      multi(create("/t/a", { flags: 1 }), setData("/t/a")),
+      getData("/t/a"),
+    ];
+    const stream: Stream = [{ client: 0, server: 0, action: "sends", requests }];
+    const [ours, theirs] = await Promise.all([play(stream, sites.ours), play(stream, sites.theirs)]);
+    expect(compare(ours, theirs)).toEqual({ allowed: [] });
+    const forgeries = [...forge(ours[1]!.received)];
+    expect(forgeries.length).toBeGreaterThan(300);
+    const missed = forgeries.filter(([, received]) =>
+      matches(ours.with(1, { ...ours[1]!, received }), theirs),
+    );
+    expect(missed.map(([name]) => name)).toEqual([]);
+  });
+});
+
+function matches(ours: Recording, theirs: Recording): boolean {
+  try {
+    return compare(ours, theirs).difference === undefined;
+  } catch (error) {
+    // An event or handshake that cannot be decoded ends the proof with this error.
+    expect(String(error)).toContain("frame too short");
+    return false;
+  }
+}
+
+function* forge(received: Received[]): Generator<[name: string, forged: Received[]]> {
+  for (const [index, each] of received.entries()) {
+    yield [`frame ${index} lost`, received.toSpliced(index, 1)];
+    yield [`frame ${index} repeated`, received.toSpliced(index, 0, each)];
+    if (index > 0)
+      yield [`frame ${index} early`, received.toSpliced(index - 1, 2, each, received[index - 1]!)];
+    if (each.kind === "closed") continue;
+    for (const [offset, byte] of each.frame.entries()) {
+      const frame = Buffer.from(each.frame);
+      frame[offset] = byte ^ 1;
+      yield [`frame ${index}, byte ${offset}`, received.with(index, { ...each, frame })];
+    }
+  }
+}
