@@ -37,10 +37,11 @@ export const ALLOWANCES: readonly Allowance[] = [
   },
 ];
 
-/** The rows of docs/compatibility.md for what is sorted before the comparison. */
-export const SORTED_ROWS: readonly string[] = [
+/** The rows of docs/compatibility.md for what is evened out before the comparison. */
+export const NORMALIZED_ROWS: readonly string[] = [
   "order of the results of getChildren, getEphemerals and whoAmI",
   "order in which the end of a session deletes its ephemerals",
+  "ctime and mtime of a write",
 ];
 
 /** The rows for what the generator avoids, because Apache would stop or the two sides would diverge for good. */

@@ -18,12 +18,12 @@ class RandomSteps {
     this.#clients = 2 + this.#dice.rng.below(4);
     // The seed decides this directly, so that even a few consecutive seeds cover every kind of quota.
     this.#quotas = seed % 8 === 2 ? "hard" : seed % 2 === 0 ? "soft" : "none";
-    this.#pipelineMax = this.#dice.pick([20, 60, 120]);
+    this.#pipelineMax = this.#dice.pick([40, 120, 240]);
   }
 
-  /** Streams with hard quotas cannot pipeline their writes, so they are shorter. */
+  /** Round trips cost the most time, so streams with longer pipelines get more requests. */
   get requestsMin(): number {
-    return this.#quotas === "hard" ? 400 : 1500;
+    return this.#quotas === "hard" ? 400 : 20 * this.#pipelineMax;
   }
 
   next(): Step {

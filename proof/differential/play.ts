@@ -30,6 +30,8 @@ class Player {
   readonly #links = new Map<number, Link>();
   #received: Received[] = [];
   #lastZxid = 0n;
+  /** Menagerie reads its clock once per event-loop turn. A step's first turn starts after the ping before that step. */
+  #lastPingMs = Date.now();
 
   constructor(site: Site) {
     this.#site = site;
@@ -48,10 +50,11 @@ class Player {
 
   /** All servers catch up after each step, so what the next client sees does not depend on timing. */
   async #record(action: RecordedStep["action"], perform: () => Promise<unknown>): Promise<void> {
-    const startMs = Date.now();
+    const startMs = this.#lastPingMs;
     this.#received = [];
     try {
       await perform();
+      this.#lastPingMs = Date.now();
       this.#lastZxid = await this.#site.settle();
     } catch (cause) {
       throw new Error(`Step ${this.#recording.length} (${action}) did not finish.`, { cause });

@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { Unpacker } from "../../test/interop/support/jute.ts";
 import * as wire from "../../test/interop/support/requests.ts";
 import { SUPER_DIGEST } from "../../test/interop/support/scenario.ts";
@@ -68,6 +69,8 @@ export class Site {
       const zxids = replies.map(([reply]) => reply!.readBigInt64BE(4));
       if (new Set(zxids).size === 1) return zxids[0]!;
       if (performance.now() > deadline) throw new Error(`The servers stay at different zxids: ${zxids}.`);
+      // Asking again at once would take the processor from the server that is behind.
+      await setTimeout(1);
     }
   }
 

@@ -4,7 +4,7 @@ import type { Received } from "../../../proof/differential/link.ts";
 import { play, type Recording } from "../../../proof/differential/play.ts";
 import { PLANTED_SETTING, search } from "../../../proof/differential/search.ts";
 import { Site } from "../../../proof/differential/site.ts";
-import type { Stream } from "../../../proof/differential/stream.ts";
+import { formatStream, type Stream } from "../../../proof/differential/stream.ts";
 import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
 
 const OPERATIONS =
@@ -47,7 +47,9 @@ describe("a standalone server", () => {
     onTestFinished(() => ours.dispose());
     await ours.start("menagerie", 1, PLANTED_SETTING);
     const { finding } = await search({ ...sites, ours }, { seed: 1, requests: 10_000 }, () => undefined);
-    expect(finding?.difference.theirs).toContain("-102");
+    // Without ACL checks, a watcher hears of a znode that it may not read.
+    expect(finding?.difference.ours).toMatch(/^event /);
+    expect(formatStream(finding!.stream)).toContain(" acl=");
     expect(finding?.stream.flatMap(({ requests }) => requests).length).toBeLessThanOrEqual(3);
   });
 

@@ -4,7 +4,7 @@ import {
   ALLOWANCES,
   AVOIDED_ROWS,
   type Difference,
-  SORTED_ROWS,
+  NORMALIZED_ROWS,
 } from "../../../proof/differential/allowed.ts";
 import { generateStream } from "../../../proof/differential/generate.ts";
 import { multiOf } from "../../../proof/differential/random-requests.ts";
@@ -12,9 +12,9 @@ import { shrink } from "../../../proof/differential/shrink.ts";
 import { formatStream, type Request, type Step } from "../../../proof/differential/stream.ts";
 import { check, sync } from "../../interop/support/requests.ts";
 
-test("everything that the differential proof accepts, sorts or avoids has a row in the docs", () => {
+test("everything that the differential proof accepts, normalizes or avoids has a row in the docs", () => {
   const page = readFileSync(new URL("../../../docs/compatibility.md", import.meta.url), "utf8");
-  const rows = [...ALLOWANCES.map(({ row }) => row), ...SORTED_ROWS, ...AVOIDED_ROWS];
+  const rows = [...ALLOWANCES.map(({ row }) => row), ...NORMALIZED_ROWS, ...AVOIDED_ROWS];
   expect(rows.filter((row) => !page.includes(`\n| ${row} |`))).toEqual([]);
 });
 
