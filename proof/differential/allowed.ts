@@ -54,6 +54,7 @@ export const AVOIDED_ROWS: readonly string[] = [
   "multi in which an operation has no path",
   "setWatches with a null path in a list",
   'getAllChildrenNumber on the path ""',
+  "ACL entry with a null id, after one with the same permissions and scheme",
   "requests pipelined behind a setACL",
   "addWatch, checkWatches, removeWatches with a null path",
 ];

@@ -110,10 +110,15 @@ export class RandomValues {
 
   acls(): readonly WireAcl[] {
     if (!this.#dice.oneIn(this.#aclOneIn)) return OPEN;
-    return this.#dice.upTo(4, () => {
+    const entries = this.#dice.upTo(4, () => {
       const [scheme, id] = this.isMistake() ? this.#dice.pick(ODD_IDS) : this.#dice.pick(IDS);
       const permissions = this.isMistake() ? this.#dice.pick([-1, 32]) : this.#dice.rng.below(32);
       return acl(this.#dice.oneIn(3) ? 31 : permissions, scheme, id);
+    });
+    // Apache fails when it compares a null id with an earlier entry of the same permissions and scheme.
+    return entries.map((entry) => {
+      const first = entries.find(({ perms, scheme }) => perms === entry.perms && scheme === entry.scheme);
+      return entry === first ? entry : { ...entry, id: entry.id ?? "" };
     });
   }
 }
