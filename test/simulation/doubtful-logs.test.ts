@@ -1,0 +1,112 @@
+import { describe, expect, it } from "vitest";
+import { recordsOf } from "../../sim/damage/record-damage.ts";
+import { Trio } from "../../sim/damage/trio.ts";
+import { DATA_DIRECTORY } from "../../sim/durable-view.ts";
+import type { VirtualMember } from "../../sim/virtual-member.ts";
+
+const LOG = `${DATA_DIRECTORY}log.100000001`;
+const WAIT_MS = 10_000;
+const SECTOR_BYTES = 512;
+
+/** Runs a script on three serving members. No checker may fail. */
+function scenario(script: (trio: Trio, ...members: VirtualMember[]) => Promise<void>): Promise<void> {
+  return Trio.run({ seed: 1 }, async (trio) => {
+    await restart(trio, trio.members);
+    await script(trio, ...trio.members).finally(() => expect(trio.world.alarm).toBeUndefined());
+  });
+}
+
+async function restart(trio: Trio, members: readonly VirtualMember[]): Promise<void> {
+  for (const member of members) member.kill();
+  for (const member of members) member.start();
+  expect(await trio.settle(WAIT_MS, members)).toBe(true);
+}
+
+async function write(trio: Trio): Promise<void> {
+  const { client } = trio.client();
+  for (let count = 0; count < 4; count++)
+    await trio.clock.runUntil(client.create("/n", { data: "x".repeat(400), mode: "persistent-sequential" }));
+  await trio.clock.advance(200);
+}
+
+function changeLog(member: VirtualMember, change: (log: Buffer) => Buffer): void {
+  member.disk.put(LOG, change(Buffer.from(member.disk.get(LOG)!)));
+}
+
+/** Adds a write whose first sectors are missing, and of which a later record has reached the disk. */
+function tear(log: Buffer): Buffer {
+  const torn = Buffer.concat([log], 16 * SECTOR_BYTES);
+  torn.set(recordsOf(log)[1]!, 8 * SECTOR_BYTES);
+  return torn;
+}
+
+describe("members whose zeros nobody can fill", { timeout: 60_000 }, () => {
+  it("keep the txns that one of them can still read", async () => {
+    await scenario(async (trio, lagging, holder, damaged) => {
+      lagging.kill();
+      await write(trio);
+      for (const member of [holder, damaged]) member.kill();
+      changeLog(holder, tear);
+      trio.world.damaged(damaged.sid);
+      changeLog(damaged, (log) => tear(log).fill(0, SECTOR_BYTES, 8 * SECTOR_BYTES));
+      for (const member of trio.members) member.start();
+      await trio.clock.advance(700);
+      holder.kill();
+      await trio.clock.advance(WAIT_MS);
+      holder.start();
+      expect(await trio.settle(WAIT_MS)).toBe(true);
+    });
+  });
+
+  it("wait for an undamaged voter that has left again", async () => {
+    await scenario(async (trio, undamaged, ...others) => {
+      await write(trio);
+      for (const member of trio.members) member.kill();
+      for (const member of others) changeLog(member, tear);
+      for (const member of trio.members) member.start();
+      await trio.clock.advance(700);
+      undamaged.kill();
+      const isServing = () => others.some(({ database }) => database !== undefined);
+      expect(await trio.advanceUntil(WAIT_MS, isServing)).toBe(false);
+      undamaged.start();
+      expect(await trio.settle(WAIT_MS)).toBe(true);
+    });
+  });
+});
+
+describe("a member that has lost the end of an earlier epoch", { timeout: 60_000 }, () => {
+  it.each<[string, (log: Buffer) => Buffer]>([
+    ["left with only its header", (log) => log.subarray(0, 16)],
+    ["cut between records", (log) => log.subarray(0, recordsOf(log)[2]!.byteOffset - log.byteOffset)],
+  ])("gets the txns back if the file was %s", async (_, harm) => {
+    await scenario(async (trio, ...members) => {
+      await write(trio);
+      await restart(trio, members);
+      await write(trio);
+      for (const member of members) member.kill();
+      // The highest id wins an election among equal logs.
+      const damaged = members.at(-1)!;
+      trio.world.damaged(damaged.sid);
+      changeLog(damaged, harm);
+      await restart(trio, members);
+    });
+  });
+});
+
+it("an ensemble goes on if the digest is wrong on every member", { timeout: 60_000 }, async () => {
+  const lines: string[] = [];
+  // The checkers rightly object to this run, so only the servers are asked.
+  await Trio.run({ seed: 1, write: (line) => lines.push(line) }, async (trio) => {
+    const { members } = trio;
+    for (let epoch = 1; epoch <= 2; epoch++) {
+      await restart(trio, members);
+      await write(trio);
+    }
+    for (const member of members) member.kill();
+    for (const member of members) changeLog(member, (log) => log.subarray(0, 16));
+    for (const member of members) member.start();
+    await trio.clock.advance(WAIT_MS);
+    expect(members.map(({ database }) => database !== undefined)).toEqual([true, true, true]);
+  });
+  expect(lines.join("\n")).toContain("goes on with the data that it has");
+});
