@@ -3,7 +3,7 @@ import { NO_CHANGE_SINK } from "../core/tree/tree-types.ts";
 import type { Moment } from "../history/moment.ts";
 import { JuteError } from "../protocol/jute-reader.ts";
 import { decodeTxn } from "../protocol/txn.ts";
-import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import { counterOf, type Zxid, zxidText } from "../protocol/zxid.ts";
 import { NewerSnapshot } from "../storage/snapshot/snapshot-decoder.ts";
 import {
   type BackupArchive,
@@ -34,6 +34,7 @@ export async function restoreBackup(archive: BackupArchive, at?: Moment): Promis
   const zxidMax = catalog.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
   const chain = archive.chainTo(last, catalog);
   let state = await restoreChain(archive, chain, at);
+  if (at !== undefined && "zxid" in at) requireTxn(at.zxid, state.position);
   if (at === undefined || "zxid" in at) return { ...state, zxidMax };
   // A txn is stamped before it is committed, so the next part can begin with txns from before its own start.
   let end = chain.at(-1)!.to;
@@ -44,6 +45,19 @@ export async function restoreBackup(archive: BackupArchive, at?: Moment): Promis
     end = part.to;
   }
   return { ...state, zxidMax };
+}
+
+/**
+ * Billions of numbers lie between two epochs, so a zxid with a digit missing or a Unix time would restore data of a
+ * wholly different age. Servers report the start of an epoch as their zxid, although no txn has it.
+ */
+function requireTxn(wanted: Zxid, reached: Position): void {
+  if (reached.zxid === wanted || counterOf(wanted) === 0) return;
+  throw new BackupRefused(
+    "out-of-range",
+    `No txn in the backups has the zxid ${zxidText(wanted)}. The last one before it is ${positionText(reached)}. ` +
+      "Correct --at. A plain number is a zxid, so write a time like 2030-01-31T04:00:00Z",
+  );
 }
 
 /** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRefused */

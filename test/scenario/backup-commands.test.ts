@@ -115,6 +115,7 @@ describe("menagerie backup and restore", () => {
       ["backup", { passwordFile: "/random" }, "not text"],
       ["restore", { dataDir: "", yes: true }, "is empty"],
       ["restore", { dataLogDir: "/new", yes: true }, "needs --data-dir"],
+      ["restore", { dataDir: "/new/version-2/" }, "above version-2"],
       ["restore", { at: "soon" }, "neither a zxid nor a time"],
       ["list", { json: true }, '{"error":"missing"'],
     ];

@@ -1,3 +1,4 @@
+import { basename, dirname, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { BackupRefused } from "../../backup/backup-refused.ts";
 import { openArchive } from "../../backup/open-archive.ts";
@@ -56,6 +57,14 @@ function checkDirectories({ dataDir, dataLogDir }: BackupFlags): void {
     throw new BackupRefused("usage", "The name of a data directory is empty");
   if (dataLogDir && dataDir === undefined)
     throw new BackupRefused("usage", "--data-log-dir needs --data-dir");
+  // A server would not see what is restored into version-2/version-2, and would start empty.
+  for (const path of [dataDir, dataLogDir].flatMap((given) => (given ? resolve(given) : []))) {
+    if (basename(path) === "version-2")
+      throw new BackupRefused(
+        "usage",
+        `Name the directory above version-2, as zoo.cfg does: ${dirname(path)}`,
+      );
+  }
 }
 
 /** Names an expected error. Any other is a bug, and is thrown again. */

@@ -44,6 +44,17 @@ describe("taking backups", () => {
     }
   });
 
+  test("a number between two epochs is refused, unless it is the start of the later one", async () => {
+    const { source, archive, take } = await threeBackups();
+    await take({}, source.write(60));
+    const next = source.past.findIndex(({ zxid }, at) => at > 9 && zxid % 2 ** 32 === 1);
+    const [last, start] = [source.past[next - 1]!.zxid, zx(source.past[next]!.zxid - 1)];
+    await expect(restoreBackup(archive, { zxid: zx(last + 1) })).rejects.toMatchObject(
+      refusal("out-of-range", "No txn"),
+    );
+    expect((await restoreBackup(archive, { zxid: start })).position.zxid).toBe(last);
+  });
+
   test("a time includes the txns that were stamped before a backup but committed after it", async () => {
     const { source, archive, take } = await threeBackups();
     const early = await source.write(1).checkpoint();

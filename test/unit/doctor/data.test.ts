@@ -140,6 +140,11 @@ describe("the doctor on a data directory", () => {
     expect(untested(Object.values(CATALOGUE).slice(6, 10), faults)).toEqual([]);
   });
 
+  it("does not take the logs of a healthy dataLogDir for wrong data", async () => {
+    const site = new DataSite(newDirectory()).logEpoch(2).remove("snapshot", "log.1", "log.4", "log.7");
+    expect(idsOf(await site.examine())).toEqual(["snapshot-missing"]);
+  });
+
   it("is silent on healthy data", async () => {
     const site = new DataSite(newDirectory()).logEpoch(1).epochs(1).quota("/n1", "count=9,bytes=-1");
     site.log(guarded("digest", "root:wCq26OHV37wIZ8dn+ub6CQ8WIRg="));

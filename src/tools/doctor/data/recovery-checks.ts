@@ -50,7 +50,9 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "error",
     when: "There are logs but no snapshot.",
     meaning: "The snapshots are on another disk or were deleted, or the data is from a young 3.4 server.",
-    remedy: `Check dataDir and its mount. After 3.4, start once with snapshot.trust.empty=true. ${REPAIR}`,
+    remedy:
+      "If you named a dataLogDir, name the server's zoo.cfg instead. " +
+      `Otherwise check dataDir and its mount. After 3.4, start once with snapshot.trust.empty=true. ${REPAIR}`,
     find: refusals("snapshot-missing"),
   },
   {
@@ -162,8 +164,11 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The recovered tree does not have the digest that was recorded with it.",
     meaning: "The checksums are right, but the data differs from what the leader had at that zxid.",
     remedy: `${RESYNC} On a standalone server, restore a backup.`,
-    find: ({ mismatchZxid }) =>
-      mismatchZxid !== undefined && `The digest first differs at ${zxidText(mismatchZxid)}.`,
+    find: ({ mismatchZxid, recovered }) =>
+      // A tree that lacks a snapshot or a log has another digest too. Those faults have their own remedies.
+      recovered !== undefined &&
+      mismatchZxid !== undefined &&
+      `The digest first differs at ${zxidText(mismatchZxid)}.`,
   },
   {
     id: "repair-pending",
