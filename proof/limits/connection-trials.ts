@@ -51,9 +51,8 @@ async function halfFrames({ port, size, logs }: Target): Promise<string> {
 async function deafReaders({ port, client, size, reaches }: Target): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const requests = reads("/large", false, 10_000);
-  const sessions = await openSessions(port, size(200), SHORT_MS, ({ socket }) =>
-    socket.pause().write(requests),
-  );
+  const sessions = await openSessions(port, size(200), SHORT_MS, ({ socket }) => socket.pause());
+  for (const session of sessions) session.send(requests);
   await reaches("global_sessions", RESIDENTS);
   await reaches("num_alive_connections", RESIDENTS + 1);
   for (const session of sessions) session.destroy();

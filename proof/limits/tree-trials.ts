@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Client, op, type WriteOp } from "../../src/client/index.ts";
+import { type Client, connect, op, type WriteOp } from "../../src/client/index.ts";
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/wire-client.ts";
 import { count } from "../reports/report.ts";
@@ -46,6 +46,22 @@ async function giantRead({ client }: Target): Promise<string> {
   return "a multiRead of 40 GB is refused with MARSHALLINGERROR";
 }
 
+/** Reads that wait between two writes must all run when the second one commits, whether the client reads or not. */
+async function readsBetweenWrites({ port, client, logs }: Target): Promise<string> {
+  await client.create("/large", { data: Buffer.alloc(1_000_000) });
+  const greedy = await connect(`127.0.0.1:${port}`);
+  const gets = Array.from({ length: 60 }, () => op.get("/large"));
+  await Promise.allSettled([
+    greedy.set("/", ""),
+    ...Array.from({ length: 40 }, () => greedy.multiRead(gets)),
+    greedy.delete("/large"),
+  ]);
+  await logs(/the reads before a write have/);
+  assert.equal(await greedy.exists("/large"), null);
+  await greedy.close();
+  return "reads of 2.4 GB between two writes close the connection; the writes and the session stay";
+}
+
 async function deepTree({ client, size }: Target): Promise<string> {
   const depth = size(10_000);
   await inMultis(client, depth, (i) => op.create("/d".repeat(i + 1)));
@@ -68,6 +84,7 @@ async function wideTree({ client, size }: Target): Promise<string> {
 export const TREE_TRIALS: readonly Trial[] = [
   { name: "giant-multis", run: giantMultis },
   { name: "giant-read", run: giantRead },
+  { name: "reads-between-writes", run: readsBetweenWrites },
   { name: "deep-tree", config: { snapCount: 300 }, run: deepTree },
   { name: "wide-tree", config: { snapCount: 1_500 }, run: wideTree },
 ];

@@ -1,0 +1,8 @@
+import { expect, it } from "vitest";
+import { prove } from "./prove.ts";
+
+it("a server with more clients than open files refuses them, and goes on writing logs and snapshots", async () => {
+  expect(await prove("limits", "--quick", "--only", "open-files")).toMatch(
+    /\| open-files \|.* refused .*\| passed \|/,
+  );
+});
