@@ -2,7 +2,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inParallel } from "../../bench/load/populate.ts";
 import { type Client, connect, ZooKeeperError } from "../../src/client/index.ts";
 
-const SESSION_TIMEOUT_MS = 60_000;
+/** The crowd shares one process, which thousands of quick retries would stall. */
+const OPTIONS = {
+  sessionTimeoutMs: 60_000,
+  afterExpiry: "end",
+  backoff: { initialMs: 3_000, maxMs: 10_000 },
+} as const;
 const WRITE_INTERVAL_MS = 60_000;
 const AT_ONCE = 200;
 
@@ -19,7 +24,7 @@ export class Crowd {
 
   async join(servers: string, count: number): Promise<void> {
     await inParallel(count, AT_ONCE, async (index) => {
-      const client = await connect(servers, { sessionTimeoutMs: SESSION_TIMEOUT_MS, afterExpiry: "end" });
+      const client = await connect(servers, OPTIONS);
       const { path } = await client.create(`/client-${index}`, { mode: "ephemeral" });
       this.#participants.push({ client, path, acknowledged: 0, unknown: 0 });
     });

@@ -33,6 +33,8 @@ if (!options.reportOnly) {
     console.error("A full disk needs a mount namespace. Run as root and without --proxies.");
     process.exit(2);
   }
+  // Each failed connection makes an error, and mapping thousands of stacks would stall the clients.
+  process.setSourceMapsEnabled(false);
   const { clients, seed } = options;
   const { minutes, beatMs, holdMs } = options.quick ? { minutes: 0, beatMs: 50, holdMs: 1_000 } : options;
   await new FaultRun(await createTestbed(), { minutes, clients, seed, beatMs, holdMs }, options.out).run(

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { MODELS, type ObjectOperation } from "../../sim/objects/object-history.ts";
 import { count, type Verdict } from "../reports/report.ts";
@@ -7,13 +7,23 @@ import { count, type Verdict } from "../reports/report.ts";
 const PROGRAM = resolve(".cache/proof/porcupine");
 let isBuilt = false;
 
+/** Returns the machine's Go. Where there is none, it installs the one of conda-forge. */
+function findGo(): string {
+  if (spawnSync("go", ["version"]).status === 0) return "go";
+  const prefix = resolve(".cache/proof/go");
+  const install = ["create", "--quiet", "--yes", "--prefix", prefix, "-c", "conda-forge", "go-nocgo"];
+  if (!existsSync(`${prefix}/bin/go`)) spawnSync("micromamba", install, { stdio: "inherit" });
+  return `${prefix}/bin/go`;
+}
+
 /** Compiles the checker, once. A long run calls it first, so that it does not fail at its end for lack of Go. */
 export function buildChecker(): void {
   if (isBuilt) return;
   const words = ["build", "-buildvcs=false", "-o", PROGRAM];
-  isBuilt = spawnSync("go", words, { cwd: "proof/linearizability/porcupine", stdio: "inherit" }).status === 0;
+  isBuilt =
+    spawnSync(findGo(), words, { cwd: "proof/linearizability/porcupine", stdio: "inherit" }).status === 0;
   if (!isBuilt)
-    throw new Error("cannot build the linearizability checker: it needs Go 1.21 or later on the PATH");
+    throw new Error("cannot build the linearizability checker: it needs Go 1.21 or later, or micromamba");
 }
 
 /** Returns Porcupine's verdict by object. "Unknown" means that it ran out of time. Failures are drawn into `folder`. */

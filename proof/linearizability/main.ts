@@ -2,8 +2,8 @@
 import { proofCommand, wholeNumber } from "../reports/command.ts";
 import { writeReport } from "../reports/report.ts";
 import { checkExamples } from "./examples.ts";
-import { checkProcesses } from "./processes.ts";
-import { checkControls, checkSimulated } from "./simulated.ts";
+import { checkProcesses, checkStaleReads } from "./processes.ts";
+import { checkSimulated } from "./simulated.ts";
 
 const options = proofCommand("linearizability")
   .option("--seed <n>", "the first seed", wholeNumber(0), 1)
@@ -14,7 +14,7 @@ const options = proofCommand("linearizability")
 const { quick, out, seed, seeds = quick ? 5 : 200, faults = quick ? 1 : 18 } = options;
 
 const verdicts = [checkExamples()];
-if (!quick) verdicts.push(...(await checkControls()));
+if (!quick) verdicts.push(await checkStaleReads(seed));
 if (seeds > 0) verdicts.push(...(await checkSimulated(seed, seeds, out)));
 if (faults > 0) verdicts.push(...(await checkProcesses(faults, seed, out)));
 process.exitCode = writeReport(out, "Linearizability", [], verdicts);

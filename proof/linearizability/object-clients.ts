@@ -9,6 +9,7 @@ export interface ObjectLoad {
   readonly servers: readonly string[];
   readonly history: ObjectHistory;
   readonly rng: Rng;
+  /** How the clients read that stay with one server. */
   readonly reads: Reads;
   /** All clients start an operation on the same object once per beat. So they overlap even under a light load. */
   readonly beatMs: number;
@@ -21,7 +22,8 @@ export async function useObjects(load: ObjectLoad): Promise<void> {
   const clients = [...servers, ...servers].map(async (home, index) => {
     // One of the two stays with its server, so it sees what an isolated server answers. The other one moves on.
     const others = index < servers.length ? [] : servers.filter((server) => server !== home);
-    while (!signal.aborted) await runSession([home, ...others].join(","), load);
+    const reads = others.length === 0 ? load.reads : "fenced";
+    while (!signal.aborted) await runSession([home, ...others].join(","), { ...load, reads });
   });
   await Promise.all(clients);
 }

@@ -1,18 +1,41 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ObjectHistory } from "../../sim/objects/object-history.ts";
+import { ObjectHistory, type ObjectOperation } from "../../sim/objects/object-history.ts";
+import type { Reads } from "../../sim/objects/object-session.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { FAULTS, sceneOf } from "../faults/faults.ts";
+import { FAULTS, type Fault, sceneOf } from "../faults/faults.ts";
 import { createTestbed } from "../faults/testbed.ts";
 import { saveJson } from "../reports/files.ts";
 import type { Verdict } from "../reports/report.ts";
 import { linearizability } from "./checker.ts";
+import { mustReject } from "./controls.ts";
 import { useObjects } from "./object-clients.ts";
 
 const USED = FAULTS.filter(({ kind }) => kind === "kill" || kind === "pause" || kind === "partition");
+const CONTROL_ROUNDS_MAX = 10;
 const HOLD_MS = 1_500;
 
-/** Checks the history of busy clients on three server processes that suffer `faults` kills, pauses and partitions. */
-export async function checkProcesses(faults: number, seed: number, folder: string): Promise<Verdict[]> {
+/** Checks the history of busy clients on three server processes that suffer `count` kills, pauses and partitions. */
+export async function checkProcesses(count: number, seed: number, folder: string): Promise<Verdict[]> {
+  const faults = Array.from({ length: count }, (_, i) => USED[i % USED.length]!);
+  const operations = await record(faults, seed, "fenced");
+  saveJson(folder, "objects", operations);
+  return linearizability("processes", operations, folder);
+}
+
+/** An isolated follower answers plain reads with stale data until it notices. The checker must see that. */
+export async function checkStaleReads(seed: number): Promise<Verdict> {
+  const isolation = FAULTS.find(({ name }) => name === "follower isolated")!;
+  const operations: ObjectOperation[] = [];
+  // A stale value can equal the current one, as in an empty queue, so one round may not be enough.
+  for (let round = 1; ; round++) {
+    for (const operation of await record([isolation, isolation], seed + round, "plain"))
+      operations.push({ ...operation, object: `round-${round}${operation.object}` });
+    const verdict = mustReject("plain reads at an isolated follower", operations);
+    if (verdict.findings.length === 0 || round === CONTROL_ROUNDS_MAX) return verdict;
+  }
+}
+
+async function record(faults: readonly Fault[], seed: number, reads: Reads): Promise<ObjectOperation[]> {
   const testbed = await createTestbed();
   const history = new ObjectHistory();
   const ending = new AbortController();
@@ -20,10 +43,10 @@ export async function checkProcesses(faults: number, seed: number, folder: strin
   try {
     await testbed.heal();
     const servers = testbed.ensemble.members.map(({ address }) => address);
-    const load = useObjects({ servers, history, rng, reads: "fenced", beatMs: 15, signal: ending.signal });
-    for (let i = 0; i < faults; i++) {
+    const load = useObjects({ servers, history, rng, reads, beatMs: 25, signal: ending.signal });
+    for (const fault of faults) {
       await sleep(HOLD_MS);
-      await USED[i % USED.length]!.inject(await sceneOf(testbed, rng));
+      await fault.inject(await sceneOf(testbed, rng));
       await sleep(HOLD_MS);
       await testbed.heal();
     }
@@ -33,6 +56,5 @@ export async function checkProcesses(faults: number, seed: number, folder: strin
   } finally {
     await testbed.dispose();
   }
-  saveJson(folder, "objects", [...history.operations]);
-  return linearizability("processes", [...history.operations], folder);
+  return [...history.operations];
 }

@@ -1,12 +1,11 @@
-import type { EnsembleRunOptions } from "../../sim/ensemble-run.ts";
-import { MODELS, type ObjectOperation } from "../../sim/objects/object-history.ts";
+import type { ObjectOperation } from "../../sim/objects/object-history.ts";
 import { runWithObjects } from "../../sim/objects/object-run.ts";
-import type { Reads } from "../../sim/objects/object-session.ts";
-import { PLANTED_BUGS } from "../../sim/planted-bugs.ts";
 import { count, type Verdict } from "../reports/report.ts";
-import { checkObjects, linearizability } from "./checker.ts";
+import { linearizability } from "./checker.ts";
+import { checkFalsified } from "./controls.ts";
 
-const CONTROL_SEEDS_MAX = 200;
+/** With fewer seeds, all falsified histories of a model may stay legal by chance. */
+const CONTROL_SEEDS_MIN = 10;
 
 /** Checks the histories of `seeds` simulated runs. The simulator's own checkers run too. */
 export async function checkSimulated(firstSeed: number, seeds: number, folder: string): Promise<Verdict[]> {
@@ -14,7 +13,7 @@ export async function checkSimulated(firstSeed: number, seeds: number, folder: s
   const findings: string[] = [];
   let faults = 0;
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const run = await runWithObjects({ seed, servers: seed % 7 === 0 ? 5 : 3 }, "fenced");
+    const run = await runWithObjects({ seed, servers: seed % 7 === 0 ? 5 : 3 });
     for (const operation of run.operations)
       operations.push({ ...operation, object: `seed-${seed}${operation.object}` });
     for (const times of run.faults.values()) faults += times;
@@ -23,28 +22,7 @@ export async function checkSimulated(firstSeed: number, seeds: number, folder: s
   const scope = `${count(seeds)} seeds with ${count(faults)} faults`;
   return [
     ...linearizability("simulator", operations, folder),
+    ...(seeds >= CONTROL_SEEDS_MIN ? [checkFalsified(operations)] : []),
     { check: "simulator: its own checkers", scope, findings },
   ];
-}
-
-/** Verifies the whole chain of clients, recording and checker: two broken systems must fail in every model. */
-export async function checkControls(): Promise<Verdict[]> {
-  return [
-    await mustFail("reads without a write before them", "plain", {}),
-    await mustFail("servers that do not sync their log", "fenced", {
-      bug: PLANTED_BUGS.get("log-not-synced")!,
-    }),
-  ];
-}
-
-async function mustFail(what: string, reads: Reads, options: Partial<EnsembleRunOptions>): Promise<Verdict> {
-  const unnoticed = new Set(MODELS);
-  let seed = 0;
-  while (unnoticed.size > 0 && seed < CONTROL_SEEDS_MAX) {
-    const { operations } = await runWithObjects({ ...options, seed: ++seed, checks: () => false }, reads);
-    const verdicts = checkObjects(operations.filter(({ model }) => unnoticed.has(model)));
-    for (const { object, model } of operations) if (verdicts[object] === "Illegal") unnoticed.delete(model);
-  }
-  const findings = [...unnoticed].map((model) => `every history of a ${model} passed`);
-  return { check: `the checker rejects ${what}`, scope: `all five models, within ${seed} seeds`, findings };
 }

@@ -23,12 +23,17 @@ export interface Soak {
   visits: number;
 }
 
+const NOT_RUN = "the check did not run";
 const SAMPLES = 360;
 const COUNTS = ["zk_znode_count", "zk_ephemerals_count", "zk_watch_count", "zk_global_sessions"];
 
 /** Sends one visiting client per beat to three server processes, and stores the measurements in the folder. */
 export async function runSoak(durationMs: number, beatMs: number, folder: string): Promise<void> {
-  const soak: Soak = { samples: [], findings: { requests: [], leftovers: [], equalTrees: [] }, visits: 0 };
+  const soak: Soak = {
+    samples: [],
+    findings: { requests: [], leftovers: [NOT_RUN], equalTrees: [NOT_RUN] },
+    visits: 0,
+  };
   const ensemble = await EnsembleProcesses.start({
     members: ["menagerie", "menagerie", "menagerie"],
     config: { tickTime: 2_000, snapCount: 20_000 },
@@ -43,6 +48,7 @@ export async function runSoak(durationMs: number, beatMs: number, folder: string
     await churn(ensemble, soak, { durationMs, beatMs, folder });
     const isEmpty = async (): Promise<boolean> =>
       (await sleep(1_000).then(() => counts(ensemble.members))) === before;
+    soak.findings.leftovers = [];
     if (!(await until("the servers are empty", isEmpty, 60_000).catch(() => false)))
       soak.findings.leftovers.push(`before: ${before}; after: ${await counts(ensemble.members)}`);
     soak.findings.equalTrees = await treeComplaints(ensemble);

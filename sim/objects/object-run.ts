@@ -3,7 +3,7 @@ import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../ensem
 import type { Act } from "../ensemble-workload.ts";
 import { modeOf } from "../modes/mode.ts";
 import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
-import { ObjectSession, type Reads } from "./object-session.ts";
+import { ObjectSession } from "./object-session.ts";
 
 /** Clients work in bursts, and all on the same object for a while, so that their operations overlap. */
 const BURST = 8;
@@ -14,7 +14,6 @@ const WEIGHT = 12;
 /** Runs a seed of the simulator in which the main clients also use the shared objects, and returns their history. */
 export async function runWithObjects(
   options: EnsembleRunOptions,
-  reads: Reads,
 ): Promise<EnsembleRun & { readonly operations: ObjectOperation[] }> {
   const history = new ObjectHistory();
   const rng = createPrng(options.seed);
@@ -23,7 +22,7 @@ export async function runWithObjects(
     let session = sessions.get(name);
     if (session === undefined || session.isOver) {
       session?.end();
-      session = new ObjectSession(client, history, rng, reads);
+      session = new ObjectSession(client, history, rng, "fenced");
       sessions.set(name, session);
     }
     for (let i = 0; i < BURST && client.state === "connected"; i++) {

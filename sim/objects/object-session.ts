@@ -5,8 +5,8 @@ import { PLANNERS } from "./object-plans.ts";
 import { type Answer, type Call, send } from "./znode-calls.ts";
 
 /**
- * ZooKeeper promises that a read is current only if it follows a write of the same session ("fenced"). A "plain" read
- * may be stale, which a working checker must notice.
+ * ZooKeeper promises that a read is current only if it follows a write of the same session ("fenced"). A "plain"
+ * session only reads. It may see stale data, which a working checker must notice.
  */
 export type Reads = "fenced" | "plain";
 
@@ -51,7 +51,7 @@ export class ObjectSession {
       send: (request) => this.#send(request),
       readLatest: (type, target) => this.#readLatest({ type, path: target }),
     });
-    if (plan === undefined) return;
+    if (plan === undefined || (this.#reads === "plain" && "write" in plan)) return;
     const operation = this.#record({ model, object: path, name: plan.name, args: plan.args, call });
     if (plan.name === "acquire") this.#locks.add(path);
     const result = "write" in plan ? (await this.#write(plan.write)).code : plan.result;
