@@ -62,7 +62,7 @@ export type ConnectionEvent =
       readonly peerAddress: string;
       readonly reason: string;
     }
-  /** The connection timed out: it did not establish a session in time, or its session is gone. */
+  /** The server gave a connection up: it got no session in time, its session is gone, or its replies are too large. */
   | {
       readonly kind: "connectionExpired";
       readonly connection: ConnectionId;
