@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { X509Certificate } from "node:crypto";
 import type { AlternativeName, CertificateNames } from "../../base/certificate-names.ts";
-import { type DerValue, derValues, oidText, Tag } from "./der.ts";
+import { type DerValue, derValues, oidText, present, Tag } from "./der.ts";
 import { distinguishedName } from "./distinguished-name.ts";
 
 const ALTERNATIVE_NAMES = "2.5.29.17";
@@ -11,7 +11,7 @@ const VERSION_TAG = 0xa0;
 const EXTENSIONS_TAG = 0xa3;
 const SUBJECT_AT = 5;
 
-/** Reads the subject and the alternative names of a certificate. */
+/** Reads the subject and the alternative names of a certificate. @throws MalformedCertificate */
 export function certificateNames(certificate: Pick<X509Certificate, "raw">): CertificateNames {
   const [whole] = derValues(certificate.raw) as [DerValue];
   const [signed] = derValues(whole.content) as [DerValue];
@@ -30,8 +30,8 @@ function alternativeNames(extensions: DerValue): AlternativeName[] {
   for (const extension of derValues(list.content)) {
     const [type, ...rest] = derValues(extension.content) as [DerValue, ...DerValue[]];
     if (oidText(type.content) !== ALTERNATIVE_NAMES) continue;
-    const wrapped = rest.find(({ tag }) => tag === Tag.octetString)!;
-    const [names] = derValues(wrapped.content) as [DerValue];
+    const wrapped = present(rest.find(({ tag }) => tag === Tag.octetString));
+    const names = present(derValues(wrapped.content)[0]);
     return derValues(names.content).flatMap(alternativeName);
   }
   return [];
@@ -46,7 +46,7 @@ function alternativeName({ tag, content }: DerValue): AlternativeName[] {
     case 6:
       return [{ kind, text: Buffer.from(content).toString("latin1") }];
     case 4:
-      return [{ kind, text: distinguishedName(derValues(content)[0]!) }];
+      return [{ kind, text: distinguishedName(present(derValues(content)[0])) }];
     case 7:
       return [{ kind, text: addressText(content) }];
     case 8:

@@ -21,7 +21,18 @@ export interface DerValue {
   readonly bytes: Uint8Array;
 }
 
-/** Splits `bytes` into consecutive values. OpenSSL has parsed the certificate already, so the lengths are valid. */
+/** A certificate lacks a value that X.509 requires. */
+export class MalformedCertificate extends Error {
+  override readonly name = "MalformedCertificate";
+}
+
+/** Checks that a required value is there. OpenSSL parses a certificate without looking into its extensions. */
+export function present(value: DerValue | undefined): DerValue {
+  if (value !== undefined) return value;
+  throw new MalformedCertificate("a name in the certificate is malformed. Issue the certificate again");
+}
+
+/** Splits `bytes` into consecutive values. A value whose length reaches beyond `bytes` is cut off there. */
 export function derValues(bytes: Uint8Array): DerValue[] {
   const values: DerValue[] = [];
   for (let start = 0; start < bytes.length; ) {

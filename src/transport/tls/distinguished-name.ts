@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type DerValue, derValues, oidText, Tag } from "./der.ts";
+import { type DerValue, derValues, oidText, present, Tag } from "./der.ts";
 
 /** The attributes that RFC 2253 has words for; Java writes all others as numbers. */
 const KEYWORDS: Readonly<Record<string, string>> = {
@@ -36,7 +36,8 @@ export function distinguishedName(name: DerValue): string {
 }
 
 function attribute(pair: DerValue): string {
-  const [type, value] = derValues(pair.content) as [DerValue, DerValue];
+  const parts = derValues(pair.content);
+  const [type, value] = [present(parts[0]), present(parts[1])];
   const oid = oidText(type.content);
   const keyword = KEYWORDS[oid];
   if (keyword === undefined || !STRINGS.has(value.tag)) {
