@@ -13,7 +13,7 @@ const command = new Command("npm run prove -- fuzz")
   .addArgument(new Argument("[targets...]", "all by default").choices(PLAN.map(({ name }) => name)))
   .option("--seed <number>", "the seed of the inputs", wholeNumber(1), 1)
   .option("--percent <number>", "the size of the run, in percent of a full one", wholeNumber(1), 100)
-  .option("--quick", "the same as --percent 1")
+  .option("--quick", "1 % of the inputs, without the guidance by coverage")
   .option("--keep", "add findings, and inputs that reach new code, to the corpus that npm test replays")
   .option("--replay <file>", "read the input in this file instead of new ones")
   .parse();
@@ -31,7 +31,16 @@ for (const { file, name, inputs: full } of PLAN) {
   const inputs = replay === undefined ? Math.ceil((full * (quick ? 1 : percent)) / 100) : 0;
   const corpus = replay === undefined ? readCorpus(name) : [readFileSync(replay)];
   const before = process.cpuUsage();
-  const result = await fuzz({ file, name, seed, inputs, corpus, hangMs: HANG_MS, directory: DIRECTORY });
+  const result = await fuzz({
+    file,
+    name,
+    seed,
+    inputs,
+    corpus,
+    isBlind: quick,
+    hangMs: HANG_MS,
+    directory: DIRECTORY,
+  });
   const { user, system } = process.cpuUsage(before);
   console.log(
     `${name.padEnd(16)}${result.inputs.toLocaleString("en").padStart(10)} inputs, ` +

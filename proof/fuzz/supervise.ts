@@ -13,6 +13,8 @@ export interface Job {
   readonly seed: number;
   readonly inputs: number;
   readonly corpus: readonly Uint8Array[];
+  /** Goes without coverage, which takes most of the time of a short run. */
+  readonly isBlind?: boolean | undefined;
   /** How long one input may compute or wait. The time in which the thread waits for a core does not count. */
   readonly hangMs: number;
   /** Where the bundles go. It must be inside the checkout, so that they find its packages. */

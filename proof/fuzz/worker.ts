@@ -13,7 +13,7 @@ const BATCH_MAX = 4096;
 
 const job: WorkerJob = workerData;
 const tell = (message: Message): void => parentPort!.postMessage(message);
-const coverage = new Coverage(job.url);
+const coverage = job.isBlind ? undefined : new Coverage(job.url);
 const target: Target = await (await import(job.url))[job.name]();
 const corpus: Buffer[] = [...target.seeds, ...job.corpus].map((input) => Buffer.from(input));
 const rng = createPrng(job.seed);
@@ -39,7 +39,7 @@ async function run(inputs: readonly Buffer[]): Promise<number[]> {
     if (!told.has(place)) tell({ finding: { ...problem, input } });
     told.add(place);
   }
-  return coverage.takeNew();
+  return coverage?.takeNew() ?? [];
 }
 
 /** Reading the coverage costs far more than an input does. So it is read per batch, and a batch with news is halved. */
@@ -53,7 +53,7 @@ async function keepNews(inputs: readonly Buffer[]): Promise<boolean> {
     await keepNews(inputs.slice(0, inputs.length >> 1));
     await keepNews(inputs.slice(inputs.length >> 1));
   }
-  coverage.learn(places);
+  coverage?.learn(places);
   return true;
 }
 
@@ -66,7 +66,8 @@ function newInput(): Buffer {
   }
 }
 
-coverage.learn(await run(corpus));
+const reachedByCorpus = await run(corpus);
+coverage?.learn(reachedByCorpus);
 for (let size = BATCH_MIN; made.size < job.inputs; ) {
   const hasNews = await keepNews(Array.from({ length: Math.min(size, job.inputs - made.size) }, newInput));
   size = hasNews ? Math.max(BATCH_MIN, size / 2) : Math.min(BATCH_MAX, size * 2);

@@ -8,7 +8,7 @@ import { MemoryDisk } from "../../../src/testing/memory-disk.ts";
 import { splitRecords, type Target } from "../target.ts";
 
 const ENTRIES = {
-  "DigestAuthenticationProvider.superDigest": "super:Ps11f8d5LQmpkXdHJn/KkZ+qgqY=",
+  "DigestAuthenticationProvider.superDigest": "super:sWVTV77KIzMYgp2FGYs/9l1NFLo=",
   "4lw.commands.whitelist": "*",
   dataDir: "/data",
   preAllocSize: "16",

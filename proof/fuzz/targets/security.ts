@@ -9,6 +9,7 @@ import { DigestMd5Acceptor } from "../../../src/protocol/sasl/digest-md5-accepto
 import { createDigestMd5Initiator } from "../../../src/protocol/sasl/digest-md5-initiator.ts";
 import { errorCodeIn, errorToken, messageIn, TOKEN_ID } from "../../../src/transport/kerberos/tokens.ts";
 import { certificateNames } from "../../../src/transport/tls/client-certificate.ts";
+import { MalformedCertificate } from "../../../src/transport/tls/der.ts";
 import { readStores, StoreError } from "../../../src/transport/tls/read-store.ts";
 import type { Target } from "../target.ts";
 
@@ -74,6 +75,7 @@ function parsedByOpenSsl(input: Buffer): X509Certificate | undefined {
 export function certificates(): Target {
   return {
     seeds: ["trust.der", "pem-pkcs8-ec.pem"].map((name) => new X509Certificate(stored(name)).raw),
+    refusals: [MalformedCertificate],
     read(input) {
       const certificate = parsedByOpenSsl(input);
       return certificate && certificateNames(certificate);

@@ -9,7 +9,8 @@ import { joinRecords, type Target, texts } from "../target.ts";
 import { serverTarget } from "./own-server.ts";
 import { FEED_REQUESTS } from "./recorded.ts";
 
-const SUPER = "digest super:super-s3cr3t";
+/** Not a password that the tests watch for leaks: inputs move it into paths, which error messages repeat. */
+const SUPER = "digest super:fuzzer";
 
 function call(line: string, body?: object, login = ""): Buffer {
   return joinRecords(texts(...line.split(" "), login, body === undefined ? "" : JSON.stringify(body)));

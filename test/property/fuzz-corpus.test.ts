@@ -1,0 +1,23 @@
+import { resolve } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { check } from "../../proof/fuzz/check.ts";
+import { readCorpus } from "../../proof/fuzz/corpus.ts";
+import { PLAN } from "../../proof/fuzz/plan.ts";
+import type { Target } from "../../proof/fuzz/target.ts";
+import { vary } from "../../proof/fuzz/vary.ts";
+import { createPrng } from "../../src/base/prng.ts";
+
+// Loading most of the product must not count against the timeout of a test.
+const TARGETS = Object.assign({}, ...(await Promise.all(PLAN.map(({ file }) => import(resolve(file))))));
+
+test.each(PLAN)("$name reads its corpus and some seeded variations", async ({ name, inputs }) => {
+  const target: Target = await TARGETS[name]();
+  onTestFinished(() => target.close?.());
+  // A target that refuses its valid inputs would test nothing beyond the first check.
+  await target.read(Buffer.from(target.seeds[0]!));
+  const corpus = [...target.seeds.map((seed) => Buffer.from(seed)), ...readCorpus(name)];
+  const rng = createPrng(1);
+  const variations = Array.from({ length: Math.ceil(inputs / 5000) }, () => vary(corpus, rng));
+  for (const input of [...corpus, ...variations])
+    expect(await check(target, input), input.toString("base64")).toBeUndefined();
+});
