@@ -21,8 +21,8 @@ const options = new Command("npm run prove -- differential")
 for (const servers of options.servers === undefined ? [1, 3] : [Number(options.servers)]) {
   const sites = { ours: new Site(), theirs: new Site() };
   const dispose = (): Promise<unknown> => Promise.all([sites.ours.dispose(), sites.theirs.dispose()]);
-  // Ending the servers makes the running stream fail, and leaves no files behind.
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, dispose);
+  const interrupt = (): Promise<never> => dispose().then(() => process.exit(1));
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, interrupt);
   try {
     console.log(`Comparing ${servers === 1 ? "standalone servers" : "ensembles of three servers"}.`);
     await sites.theirs.start("apache-3.9", servers);
@@ -33,5 +33,6 @@ for (const servers of options.servers === undefined ? [1, 3] : [Number(options.s
     else process.exitCode = 1;
   } finally {
     await dispose();
+    for (const signal of ["SIGINT", "SIGTERM"]) process.off(signal, interrupt);
   }
 }
