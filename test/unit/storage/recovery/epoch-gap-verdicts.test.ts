@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+import { type EpochGap, EpochGapFinder } from "../../../../src/storage/recovery/epoch-gap.ts";
+
+test.each([
+  [["agrees", "unknown", "differs"], true],
+  [["agrees", "agrees", "differs"], false],
+  [["differs", "differs"], false],
+] as const)("the digests %j from before an epoch onward show a gap: %s", (verdicts, isGap) => {
+  let at = 0;
+  const finder = new EpochGapFinder(() => verdicts[at]!);
+  finder.epochBegins({} as EpochGap);
+  while (++at < verdicts.length) finder.replayed();
+  expect(finder.gap !== undefined).toBe(isGap);
+});
