@@ -1,4 +1,5 @@
-import type { Log } from "../base/ports.ts";
+import { openArchive } from "../backup/open-archive.ts";
+import type { Disk, Log } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import { inspectDataDirectory } from "../storage/directory/data-directory.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
@@ -25,8 +26,21 @@ export async function checkStart(config: Config, log: Log): Promise<void> {
     const ports = { disk, clock: nodeClock, timer: nodeTimer, rng: nodeRng, log };
     closeCredentials(await openCredentials(config, ports));
     (await openMetricsTls(config.metrics, ports))?.close();
+    await checkBackups(config, disk, log);
     await inspectDataDirectory(directoryOptionsOf(config, disk));
   } catch (error) {
     throw startFailure(error, config);
+  }
+}
+
+/** A server starts even if its backups cannot work, so these are warnings. */
+async function checkBackups({ backup }: Config, disk: Disk, log: Log): Promise<void> {
+  const { location, intervalMs } = backup;
+  if (location === null) return;
+  if (intervalMs === 0) log.warn({}, "backup.interval is 0, so the server takes no backups");
+  try {
+    (await openArchive({ ...backup, location }, { disk, rng: nodeRng })).store.close?.();
+  } catch (error) {
+    log.warn({}, `scheduled backups will fail: ${(error as Error).message}`);
   }
 }
