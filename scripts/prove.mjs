@@ -1,12 +1,74 @@
-// npm run prove -- NAME [options]: runs one of the proofs in proof/. docs/reliability.md describes them.
+// Runs the proofs in proof/, which docs/reliability.md describes.
+//
+//   npm run prove                     a short run of the simulator and of every proof
+//   npm run prove -- --full           all of them at full size, which takes many hours
+//   npm run prove -- NAME [options]   one proof
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
-import { REPOSITORY, runBundled } from "./run-bundled.mjs";
+import { join, resolve } from "node:path";
+import { build } from "esbuild";
 
-process.chdir(REPOSITORY);
-const names = readdirSync("proof").filter((name) => existsSync(`proof/${name}/main.ts`));
+process.chdir(join(import.meta.dirname, ".."));
+const PROOFS = readdirSync("proof").filter((name) => existsSync(`proof/${name}/main.ts`));
+
+let child;
+let isInterrupted = false;
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.on(signal, () => {
+    isInterrupted = true;
+    child?.kill(signal);
+  });
+}
+
+/** Runs Node.js with these arguments, and returns its exit code. */
+async function node(...words) {
+  if (isInterrupted) return 1;
+  child = spawn(process.execPath, words, { stdio: "inherit" });
+  const [code] = await once(child, "exit");
+  return code ?? 1;
+}
+
+async function prove(name, words) {
+  const outfile = resolve(`.cache/proof/${name}.mjs`);
+  await build({
+    absWorkingDir: process.cwd(),
+    entryPoints: [`proof/${name}/main.ts`],
+    outfile,
+    bundle: true,
+    platform: "node",
+    target: "node20",
+    format: "esm",
+    packages: "external",
+    sourcemap: true,
+    logLevel: "warning",
+  });
+  return node("--enable-source-maps", outfile, ...words);
+}
+
+async function proveAll(isFull) {
+  if ((await node("scripts/build.mjs")) || (await node("scripts/interop.mjs", "--install-only"))) return 1;
+  const steps = [
+    ["damaged entries", () => node("scripts/sim.mjs", "--matrix")],
+    ["simulation", () => node("scripts/sim.mjs", "--seeds", isFull ? "100000" : "200")],
+    ...PROOFS.map((name) => [name, () => prove(name, isFull ? [] : ["--quick"])]),
+  ];
+  const verdicts = [];
+  for (const [name, run] of steps) {
+    console.log(`\n== ${name}`);
+    verdicts.push({ name, hasPassed: (await run()) === 0 });
+    if (isInterrupted) return 1;
+  }
+  console.log();
+  for (const { name, hasPassed } of verdicts) console.log(`${hasPassed ? "passed" : "FAILED"}  ${name}`);
+  return verdicts.every(({ hasPassed }) => hasPassed) ? 0 : 1;
+}
+
 const [name, ...words] = process.argv.slice(2);
-if (names.includes(name)) await runBundled(`proof/${name}/main.ts`, `.cache/proof/${name}.mjs`, words);
+if (PROOFS.includes(name)) process.exitCode = await prove(name, words);
+else if (words.length === 0 && [undefined, "--full"].includes(name))
+  process.exitCode = await proveAll(name === "--full");
 else {
-  console.error(`Name one of the proofs: ${names.join(", ")}`);
+  console.error(`Give no argument, --full, or one of the proofs: ${PROOFS.join(", ")}`);
   process.exitCode = 2;
 }

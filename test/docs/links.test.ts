@@ -43,8 +43,9 @@ it("every link from page to page leads somewhere", () => {
 });
 
 it("every source file that a page names is there", () => {
-  const files = ["src", "sim", "test", "bench", "scripts", "examples", "dashboard"].flatMap((folder) =>
-    (readdirSync(join(ROOT, folder), { recursive: true }) as string[]).map((name) => `/${folder}/${name}`),
+  const files = ["src", "sim", "test", "bench", "proof", "scripts", "examples", "dashboard"].flatMap(
+    (folder) =>
+      (readdirSync(join(ROOT, folder), { recursive: true }) as string[]).map((name) => `/${folder}/${name}`),
   );
   const missing: string[] = [];
   for (const page of pages()) {

@@ -126,7 +126,8 @@ export class Outbox {
     const { writer } = lent;
     if (writer === null) return;
     lent.writer = null;
-    if (this.#keptBytes + writer.capacity > BYTES_KEPT_MAX || this.#writers.length >= WRITERS_KEPT_MAX) return;
+    if (this.#keptBytes + writer.capacity > BYTES_KEPT_MAX || this.#writers.length >= WRITERS_KEPT_MAX)
+      return;
     this.#keptBytes += writer.capacity;
     writer.reset();
     this.#writers.push(writer);
