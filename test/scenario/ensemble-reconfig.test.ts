@@ -120,7 +120,7 @@ function withFixedConfiguration(code: string): Disk {
       const method = target[name].bind(target) as (...args: string[]) => unknown;
       if (name !== "create" && name !== "rename") return method;
       return async (...args: string[]) => {
-        refuse(name, args.at(-1)!);
+        refuse(name, args[name === "rename" ? 1 : 0]!);
         return await method(...args);
       };
     },

@@ -29,6 +29,19 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/migration.md",
+    command: [
+      "menagerie migrate plan zk1:2181,zk2:2181,zk3:2181 --admin 8080 --config zoo.cfg --out migration \\",
+      "  --check           'ssh {host} menagerie check /etc/zookeeper/zoo.cfg' \\",
+      "  --stop-apache     'ssh {host} sudo systemctl disable --now zookeeper' \\",
+      "  --start-menagerie 'ssh {host} sudo systemctl enable --now menagerie' \\",
+      "  --stop-menagerie  'ssh {host} sudo systemctl disable --now menagerie' \\",
+      "  --start-apache    'ssh {host} sudo systemctl enable --now zookeeper'",
+    ].join("\n"),
+    why: "needs those Apache servers; test/interop/doctor plans and runs a migration",
+    instead: "menagerie migrate plan --help",
+  },
+  {
+    page: "docs/migration.md",
     command: "apache/bin/zkServer.sh stop",
     why: "needs Apache ZooKeeper; test/interop replaces its servers by ours",
   },

@@ -377,7 +377,7 @@ describe("a server that does not serve", () => {
     "%s",
     async (name, command) => {
       view.serving = false;
-      const reply = await get(name, name === "snapshot" ? 503 : 200);
+      const reply = await get(name, name === "snapshot" || name === "backup" ? 503 : 200);
       if (command.needsServer) {
         const text = "This ZooKeeper instance is not currently serving requests";
         expect(reply).toBe(`{\n  "command" : "${name}",\n  "error" : "${text}"\n}`);

@@ -133,6 +133,7 @@ test("the defaults", () => {
     throttledOpWaitTimeMs: 0,
   });
   expect(storage).toEqual({
+    historyKeep: null,
     snapCount: 100_000,
     snapSizeLimitBytes: 4_294_967_296,
     logSizeLimitBytes: 0,

@@ -27,6 +27,8 @@ function otherValue(option: Option<unknown>): string {
       return range.split(", ").at(-1) ?? "";
     case "rules":
       return "RULE:[1:$1]";
+    case "limits":
+      return "7d";
     case "int":
     case "long":
       return "7777";
