@@ -5,4 +5,5 @@ clientSuite("the client against Apache 3.8", {
   start: () => startSubject("apache-3.8", { config: { tickTime: 500 } }),
   dispose: (server) => (server as Subject).dispose(),
   isSince39: false,
+  forgetsEarlyConnections: true,
 });

@@ -31,6 +31,7 @@ export function clientSuite(name: string, options: SuiteOptions): void {
 
     const world: SuiteWorld = {
       isSince39: options.isSince39,
+      forgetsEarlyConnections: options.forgetsEarlyConnections ?? false,
       get server() {
         return server;
       },

@@ -90,10 +90,13 @@ export function lostConnectionsSuite(world: SuiteWorld): void {
       await zk.get(base, { watch: events.take });
       const id = zk.session!.id;
       const suspended = zk.when("suspended");
+      // Waiting for an answer that never comes would use up the session timeout.
+      if (world.forgetsEarlyConnections) world.proxy.refuse();
       await world.server.stop();
       await suspended;
       const waiting = zk.get(base);
       await world.server.start();
+      world.proxy.heal();
       expect(textOf((await waiting).data)).toBe("kept");
       expect(zk.session!.id.equals(id)).toBe(true);
       expect(await zk.exists(`${base}/e`)).not.toBeNull();

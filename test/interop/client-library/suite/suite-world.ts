@@ -14,11 +14,14 @@ export interface SuiteOptions {
   readonly dispose: (server: SuiteServer) => Promise<void>;
   /** 3.9 and later: events carry their zxid, the types of persistent watches can be removed alone. */
   readonly isSince39: boolean;
+  /** Apache may accept a connection while it starts, and never answer it. */
+  readonly forgetsEarlyConnections?: boolean;
 }
 
 /** What the parts of the suite have in common. The server and the proxy are there when a test runs, not before. */
 export interface SuiteWorld {
   readonly isSince39: boolean;
+  readonly forgetsEarlyConnections: boolean;
   readonly server: SuiteServer;
   /** In front of the server. */
   readonly proxy: FaultProxy;
