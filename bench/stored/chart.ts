@@ -27,8 +27,8 @@ text { font: 11px system-ui, sans-serif; fill: var(--faint) }
 .title { font-size: 15px }
 .menagerie { color: var(--ours) }
 .apache { color: var(--theirs) }
-.apache polyline { stroke-dasharray: 5 4 }
 polyline { fill: none; stroke: currentColor; stroke-width: 2; stroke-linejoin: round }
+.apache polyline { stroke-dasharray: 5 4 }
 circle { fill: currentColor; stroke: var(--paper); stroke-width: 1.5 }
 .value { fill: currentColor; font-weight: 600; stroke: var(--paper); stroke-width: 3; paint-order: stroke }
 `;
