@@ -57,7 +57,7 @@ export function timeChart({ title, subtitle, durationMs, curves, lanes = {} }: T
   const bottom = PLOT.bottom + Object.keys(lanes).length * LANE_HEIGHT + 8;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 36}" width="${WIDTH}" role="img">`,
-    `<title>${title}</title><style>${STYLE}polyline { stroke-width: 1.3 }</style>`,
+    `<title>${title}</title><style>${STYLE}:root polyline { stroke-width: 1.3 }</style>`,
     `<rect class="paper" x="0.5" y="0.5" width="${WIDTH - 1}" height="${bottom + 35}" rx="8"/>`,
     text(20, 32, title, "start", "title"),
     text(20, 50, subtitle, "start"),
