@@ -17,4 +17,4 @@ const verdicts = [checkExamples()];
 if (!quick) verdicts.push(await checkStaleReads(seed));
 if (seeds > 0) verdicts.push(...(await checkSimulated(seed, seeds, out)));
 if (faults > 0) verdicts.push(...(await checkProcesses(faults, seed, out)));
-process.exitCode = writeReport(out, "Linearizability", [], verdicts);
+process.exit(writeReport(out, "Linearizability", [], verdicts));
