@@ -4,7 +4,7 @@ import { Kind, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/
 import { cannotListen } from "../transport/listen.ts";
 import { port } from "./argument-kinds.ts";
 import { type Duration, durationMs } from "./duration.ts";
-import { type Fault, faultless, Way } from "./fault-way.ts";
+import { breakOff, type Fault, faultless, Way } from "./fault-way.ts";
 import { Lifetime } from "./lifetime.ts";
 
 /** The direction of the traffic that a fault applies to. */
@@ -161,7 +161,7 @@ export class FaultProxy implements AsyncDisposable {
 
   #cut(): void {
     for (const pair of [...this.#pairs]) {
-      if (!pair.client.destroyed) pair.client.resetAndDestroy();
+      if (!pair.client.destroyed) breakOff(pair.client);
       pair.end();
     }
   }

@@ -12,6 +12,18 @@ export interface WayEnd {
   write(bytes: Buffer): unknown;
   end(): unknown;
   resetAndDestroy(): unknown;
+  destroy?(): unknown;
+  readonly writableEnded?: boolean;
+  readonly writableFinished?: boolean;
+}
+
+/**
+ * Resets a connection, or closes it if its `end()` is still under way. A reset fails then, and Node.js never closes the
+ * socket, so the process spins for ever when it should exit.
+ */
+export function breakOff(socket: WayEnd): void {
+  if (socket.writableEnded && !socket.writableFinished) socket.destroy?.();
+  else socket.resetAndDestroy();
 }
 
 /** How a stream ends: the sender closed it normally, or its connection broke. */
@@ -48,7 +60,7 @@ export class Way {
       }
       this.#queue.shift();
       if (first.what === "finished") this.#to.end();
-      else if (first.what === "broken") this.#to.resetAndDestroy();
+      else if (first.what === "broken") breakOff(this.#to);
       else this.#to.write(first.what);
     }
   }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { type Fault, faultless, Way } from "../../../src/testing/fault-way.ts";
+import { breakOff, type Fault, faultless, Way } from "../../../src/testing/fault-way.ts";
 import { redirectReplies } from "./election-greeting.ts";
 
 /**
@@ -120,7 +120,7 @@ class LinkProxy {
   break(): void {
     for (const { sockets, ways } of [...this.#pairs]) {
       for (const way of ways) way.end();
-      for (const socket of sockets) if (!socket.destroyed) socket.resetAndDestroy();
+      for (const socket of sockets) if (!socket.destroyed) breakOff(socket);
     }
   }
 
