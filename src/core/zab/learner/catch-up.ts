@@ -36,6 +36,8 @@ export class CatchUp {
   #asksForAll: boolean;
   #mode: SyncMode | undefined;
   #newLeader: NewLeader = UNDECIDED;
+  /** The proposal whose commit a damaged server awaits before it installs the leader's state. */
+  #awaited: Zxid | undefined;
 
   constructor(context: PeerContext, link: LeaderLink, proposals: ReceivedProposals, end: RoleEnd) {
     this.#context = context;
@@ -72,6 +74,13 @@ export class CatchUp {
         `the data of this server (up to ${zxidText(lastZxid)}) was written by a standalone server and is not in the history that ` +
           `leader ${this.#link.leaderSid} has: it is kept. To join with the leader's data, move version-2 away; to keep this data, ` +
           "start this server and the others with empty data directories, this one first",
+      );
+      return;
+    }
+    if ((type === PacketType.TRUNC || type === PacketType.SNAP) && this.#hasCountedAckAbove(zxid)) {
+      this.#end.ended(
+        `leader ${this.#link.leaderSid} asks this server to go back to ${zxidText(zxid)}, but may still count its ` +
+          `acknowledgement of ${zxidText(lastZxid)}. This server keeps that txn, and joins when it is committed`,
       );
       return;
     }
@@ -115,6 +124,19 @@ export class CatchUp {
   get #isFromStandalone(): boolean {
     const { currentEpoch, lastZxid } = this.#context;
     return currentEpoch === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0 && !this.#asksForAll;
+  }
+
+  /**
+   * Whether the leader counts acknowledgements from this server's earlier connections, as Apache does. It can then
+   * commit such a txn at any moment, so the txn must never be missing from the disk (decision 44).
+   */
+  get #leaderKeepsAcks(): boolean {
+    return !this.#link.isLeaderOurs && !this.#link.isObserver;
+  }
+
+  #hasCountedAckAbove(zxid: Zxid): boolean {
+    const { lastZxid, acceptedEpoch } = this.#context;
+    return this.#leaderKeepsAcks && lastZxid > zxid && epochOf(lastZxid) === acceptedEpoch;
   }
 
   #chosen(mode: SyncMode, zxid: Zxid): void {
@@ -208,8 +230,30 @@ export class CatchUp {
     const membership = data === null || data.length <= 1 ? null : this.#context.parseMembership(data);
     this.#newLeader = { zxid, membership };
     if (this.#link.phase !== "syncing") this.#acknowledge();
+    else if (this.#mayHaveLostCountedAck) this.#awaitCommit(this.#proposals.last);
     else if (this.#isWhole || this.#mustKeep) this.#install();
     else this.#haveHistory();
+  }
+
+  /** A damaged server cannot tell which of the uncommitted proposals it has acknowledged before. */
+  get #mayHaveLostCountedAck(): boolean {
+    const proposals = this.#proposals;
+    return this.#context.isDamaged && this.#leaderKeepsAcks && !proposals.isCommitted(proposals.last);
+  }
+
+  #awaitCommit(zxid: Zxid): void {
+    this.#awaited = zxid;
+    this.#context.notice(
+      "info",
+      `the repair waits until leader ${this.#link.leaderSid} has committed ${zxidText(zxid)}`,
+    );
+  }
+
+  /** Continues a sync that waits for a commit, if that has arrived. Call it after each packet of the sync. */
+  resume(): void {
+    if (this.#awaited === undefined || !this.#proposals.isCommitted(this.#awaited)) return;
+    this.#awaited = undefined;
+    this.#install();
   }
 
   /**

@@ -184,6 +184,9 @@ export class Learner implements Role {
         this.#catchUp.begin(packet);
         break;
       case "syncing":
+        this.#followed(packet);
+        this.#catchUp.resume();
+        break;
       case "following":
       case "serving":
         this.#followed(packet);

@@ -163,6 +163,12 @@ export class ReceivedProposals {
     return false;
   }
 
+  /** Whether the leader has committed all of its proposals up to `zxid`. */
+  isCommitted(zxid: Zxid): boolean {
+    const next = this.#pending.at(this.#committed);
+    return next === undefined || next.entry.zxid > zxid;
+  }
+
   /** Applies the committed txns without logging them, at the end of a sync that is saved as a snapshot. */
   applyCommitted(): void {
     for (; this.#committed > 0; this.#committed--) this.#context.apply(this.#pending.shift()!);
