@@ -87,8 +87,8 @@ async function* readChunks(
   chunkBytes: number,
 ): AsyncGenerator<Uint8Array, void, void> {
   const reader = await disk.openRead(path);
-  let current = Buffer.allocUnsafe(chunkBytes);
-  let next = Buffer.allocUnsafe(chunkBytes);
+  let current = Buffer.allocUnsafe(Math.min(chunkBytes, reader.size));
+  let next = Buffer.allocUnsafe(current.length);
   let position = 0;
   let pending = reader.read(current, position);
   try {

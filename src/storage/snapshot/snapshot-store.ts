@@ -126,8 +126,8 @@ export class SnapshotStore {
     const gatheredMax = compression === "snappy" ? sliceBytes : WRITE_BYTES;
     // Two buffers alternate: one is filled while the other is written. Allocating per write would create 200 MB of
     // off-heap garbage for a million znodes, which makes V8 run about ten full collections per second.
-    let gathered = new JuteWriter(WRITE_BYTES + 2 * sliceBytes);
-    let onItsWay = new JuteWriter(WRITE_BYTES + 2 * sliceBytes);
+    let gathered = new JuteWriter();
+    let onItsWay = new JuteWriter();
     let isDone = false;
     while (!isDone) {
       isDone = encoder.step(gathered, sliceBytes);
