@@ -12,7 +12,7 @@ import type {
 import { bundled } from "./places.ts";
 
 /** How long a load runs before it is measured, so that it is even. */
-const RUN_IN_MS = 200;
+const RUN_IN_MS = 100;
 
 /** The servers that a load goes to. */
 export interface Target {

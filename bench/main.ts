@@ -1,8 +1,9 @@
 // The entry point of `npm run bench`. scripts/bench.mjs bundles it and runs it in the repository's root.
 import { describeMachine } from "./machine.ts";
+import { Noise } from "./noise.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
 import { REPOSITORY } from "./places.ts";
-import { metricReports, renderTable, type WorkloadReport } from "./report.ts";
+import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";
 import { describeRival } from "./servers/sides.ts";
 import { Stage } from "./stage.ts";
@@ -16,15 +17,20 @@ function fail(message: string): void {
   process.exitCode = 1;
 }
 
-async function measure(stage: Stage, name: string): Promise<WorkloadReport> {
+async function measure(stage: Stage, name: string, needsNewServers = false): Promise<WorkloadReport> {
   const workload = SUITES[stage.options.suite].find((each) => each.name === name)!;
   const startedAt = performance.now();
   console.error(`${name}: ${workload.title}`);
   // A profile covers a whole process, so each workload needs new servers for it.
-  await stage.enter(stage.options.cpuProfile === undefined ? workload.scene : undefined);
-  const { metrics, figures, ...rest } = await workload.run(stage);
-  console.error(`  took ${Math.round((performance.now() - startedAt) / 1000)} s`);
-  return { name, title: workload.title, ...rest, metrics: metricReports(metrics, figures) };
+  if (needsNewServers || stage.options.cpuProfile !== undefined) await stage.enter(undefined);
+  await stage.enter(workload.scene);
+  using noise = new Noise();
+  const { metrics, figures, pooled, ...rest } = await workload.run(stage);
+  const report = { name, title: workload.title, ...rest, ...noise.caveats() };
+  console.error(
+    `  took ${Math.round((performance.now() - startedAt) / 1000)} s  ${notesOf(report)}`.trimEnd(),
+  );
+  return { ...report, metrics: metricReports(metrics, figures, pooled) };
 }
 
 async function compare(options: BenchOptions): Promise<void> {
@@ -62,7 +68,12 @@ async function check(options: BenchOptions): Promise<void> {
       directory,
       ceiling: false,
     };
-    losses.push(...(await confirmedLosses(stored, () => measure(stage, stored.name))));
+    try {
+      losses.push(...(await confirmedLosses(stored, (isRepeat) => measure(stage, stored.name, isRepeat))));
+    } catch (error) {
+      losses.push(`${stored.suite} ${stored.name} failed: ${(error as Error).message}`);
+      await stage.enter(undefined);
+    }
   }
   for (const loss of losses) fail(loss);
   if (losses.length === 0)

@@ -83,7 +83,7 @@ function commandOf(suite: SuiteName): Command {
     )
     .option("--baseline <checkout>", "compare with another built checkout of Menagerie instead of Apache")
     .option("--metrics", "measure what all metrics and the Prometheus exporter cost", false)
-    .option("--no-ceiling", "do not measure the bare server and the disk")
+    .option("--no-ceiling", "do not measure the bare servers, the bare client and the disk")
     .option("--no-build", "measure dist/ as it is")
     .option("--dir <path>", "where the servers keep their data; default .cache/bench")
     .option("--cpu-prof <dir>", "write CPU profiles of our servers and our client into this directory")

@@ -2,24 +2,39 @@ import { readdirSync, readFileSync } from "node:fs";
 
 /** Clock ticks per second in /proc; 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
+/** Places in a `stat` file, counted from behind the name. The system time follows each user time. */
+const FieldAt = { parent: 1, flags: 6, user: 11, userOfChildren: 13 };
+const KERNEL_THREAD = 0x20_0000;
 
 /** CPU time that a process has used, user and system, in seconds. */
 export function processCpuSeconds(pid: number): number {
   return cpuSecondsIn(readFileSync(`/proc/${pid}/stat`, "utf8"));
 }
 
-/** CPU time of a JVM's JIT compiler threads, in seconds. It is 0 for any other process. */
-export function compilerCpuSeconds(pid: number): number {
-  let seconds = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+/** Returns the `stat` file of each process or thread in a directory of /proc, by its id. */
+function statsIn(directory: string): Map<number, string> {
+  const stats = new Map<number, string>();
+  for (const id of readdirSync(directory).map(Number).filter(Number.isInteger)) {
     try {
-      const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, "utf8");
-      if (/\(C[12] Compiler/.test(stat)) seconds += cpuSecondsIn(stat);
+      stats.set(id, readFileSync(`${directory}/${id}/stat`, "utf8"));
     } catch {
-      // The thread has ended since it was listed.
+      // It has ended since it was listed.
     }
   }
-  return seconds;
+  return stats;
+}
+
+/** Returns the id and the CPU seconds of each JIT compiler thread of a JVM. Any other process has none. */
+export function compilerThreads(pid: number): [number, number][] {
+  return [...statsIn(`/proc/${pid}/task`)]
+    .filter(([, stat]) => /\(C[12] Compiler/.test(stat))
+    .map(([id, stat]) => [id, cpuSecondsIn(stat)]);
+}
+
+/** The seconds for which the main thread of this process has run, or has waited for a processor. */
+export function ownBusySeconds(): number {
+  const [runningNs, waitingNs] = readFileSync("/proc/self/schedstat", "utf8").split(" ").map(Number);
+  return (runningNs! + waitingNs!) / 1e9;
 }
 
 /** How many files and sockets a process may have open. */
@@ -27,17 +42,33 @@ export function openFilesMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))![1]);
 }
 
-function cpuSecondsIn(stat: string): number {
-  // The name in brackets may hold spaces and brackets itself; utime and stime are fields 14 and 15.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+/** The name in brackets may hold spaces and brackets itself. */
+const fieldsOf = (stat: string): number[] =>
+  stat
+    .slice(stat.lastIndexOf(")") + 2)
+    .split(" ")
+    .map(Number);
+
+function cpuSecondsIn(stat: string, userAt = FieldAt.user): number {
+  const fields = fieldsOf(stat);
+  return (fields[userAt]! + fields[userAt + 1]!) / TICKS_PER_SECOND;
 }
 
-/** CPU time that the whole machine has spent on work, in seconds, over all its processors. */
-export function machineBusySeconds(): number {
-  const fields = readFileSync("/proc/stat", "utf8").split("\n")[0]!.trim().split(/\s+/).slice(1).map(Number);
-  const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal = 0] = fields;
-  return (user + nice + system + irq + softirq + steal) / TICKS_PER_SECOND;
+/**
+ * The CPU seconds of all programs but `root` and its descendants, with those of their children that have ended. The
+ * kernel's threads are left out, because they do the disk and network work of whatever is measured.
+ */
+export function otherProgramsSeconds(root: number, stats = statsIn("/proc")): number {
+  const isOurs = (pid: number): boolean =>
+    pid === root || (stats.has(pid) && isOurs(fieldsOf(stats.get(pid)!)[FieldAt.parent]!));
+  return [...stats]
+    .filter(([pid, stat]) => (fieldsOf(stat)[FieldAt.flags]! & KERNEL_THREAD) === 0 && !isOurs(pid))
+    .reduce((sum, [, stat]) => sum + cpuSecondsIn(stat) + cpuSecondsIn(stat, FieldAt.userOfChildren), 0);
+}
+
+/** The seconds in which a processor of this virtual machine had work, but the host did not run it. */
+export function stealSeconds(): number {
+  return Number(readFileSync("/proc/stat", "utf8").split(/\s+/)[8]) / TICKS_PER_SECOND;
 }
 
 export interface ProcessMemory {

@@ -1,9 +1,9 @@
-import { median, pairRatios, spread } from "./statistics.ts";
+import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
 import type { Metric } from "./workloads.ts";
 
 /** What we are compared with: Apache's server or its Java client, and the two npm clients. */
 const RIVALS = ["apache", "native", "javascript"] as const;
-/** What we cannot be faster than: the bare server, and the disk alone. */
+/** What we cannot be faster than: the bare server or client, and the disk alone. */
 const CEILINGS = ["ceiling", "disk"] as const;
 const COLUMNS = [...RIVALS, "menagerie", ...CEILINGS] as const;
 export type Column = (typeof COLUMNS)[number];
@@ -13,6 +13,8 @@ export interface MetricReport extends Metric, Partial<Record<Column, readonly nu
   /** Round by round, how many times better we are than the best rival. */
   readonly ratios?: readonly number[];
   readonly ratio?: number;
+  /** The figure of each side over the samples of all its rounds. */
+  readonly pooled?: Partial<Record<Column, number>>;
 }
 
 export interface WorkloadReport extends Caveats {
@@ -25,12 +27,12 @@ export interface WorkloadReport extends Caveats {
 export interface Caveats {
   /** Whether a JVM was still compiling when its warm-up reached the time limit. */
   readonly isCold?: boolean;
-  /**
-   * Highest share of the load generator's processor that it used in a round; near 1 it was the limit, not the server.
-   */
+  /** The highest share of a round in which the load generator had work. Near 1 it was the limit, not the server. */
   readonly loadCpuShare?: number;
-  /** Highest share of the machine that other programs used in a round. */
+  /** The highest share of the machine that other programs used for some seconds. */
   readonly otherCpuShare?: number;
+  /** The share of the processors' time that the host of a virtual machine kept for itself. */
+  readonly stealShare?: number;
 }
 
 export interface BenchReport {
@@ -43,21 +45,40 @@ export interface BenchReport {
 /** Figures per side, per round, per metric. One that a side does not have is missing or NaN. */
 export type Figures = Partial<Record<Column, readonly (readonly number[])[]>>;
 
+/** Figures over all rounds, per side and metric. A metric that is not pooled is missing or NaN. */
+export type Pooled = Partial<Record<Column, readonly number[]>>;
+
+function withRatios(report: MetricReport): MetricReport {
+  const { menagerie: ours, pooled, better } = report;
+  const comparisons = RIVALS.flatMap((name) => {
+    if (ours === undefined || report[name] === undefined) return [];
+    const ratios = pairRatios(ours, report[name], better);
+    return { ratios, ratio: pooled ? ratio(pooled.menagerie!, pooled[name]!, better) : medianRatio(ratios) };
+  });
+  return { ...report, ...comparisons.sort((a, b) => a.ratio - b.ratio)[0] };
+}
+
 /** Sorts the figures by metric and computes the ratios. */
-export function metricReports(metrics: readonly Metric[], figures: Figures): MetricReport[] {
+export function metricReports(
+  metrics: readonly Metric[],
+  figures: Figures,
+  pooled: Pooled = {},
+): MetricReport[] {
   return metrics.map((metric, i) => {
-    const report: MetricReport = { ...metric };
+    let report: MetricReport = { ...metric };
     for (const column of COLUMNS) {
       const values = figures[column]?.map((round) => round[i]!);
       if (values?.every(Number.isFinite)) report[column] = values;
+      const overall = pooled[column]?.[i];
+      if (Number.isFinite(overall)) report = { ...report, pooled: { ...report.pooled, [column]: overall } };
     }
-    const ours = report.menagerie;
-    const [ratios] = RIVALS.flatMap((name) =>
-      ours && report[name] ? [pairRatios(ours, report[name], metric.better)] : [],
-    ).sort((a, b) => median(a) - median(b));
-    return ratios === undefined ? report : { ...report, ratios, ratio: median(ratios) };
+    return withRatios(report);
   });
 }
+
+/** Returns the one figure that stands for all rounds of a side. */
+export const figureOf = (metric: MetricReport, column: Column): number =>
+  metric.pooled?.[column] ?? median(metric[column] ?? []);
 
 /** Writes a count with separators for thousands. */
 export const counted = (count: number): string => count.toLocaleString("en-US");
@@ -68,7 +89,7 @@ export const labelOf = ({ name, unit, at }: Metric): string =>
 
 /** Returns how much of a ceiling we reach, such as "83 %". */
 export function ceilingShare(metric: MetricReport, column: (typeof CEILINGS)[number]): string {
-  return `${Math.round(100 * median(pairRatios(metric.menagerie!, metric[column]!, metric.better)))} %`;
+  return `${Math.round(100 * medianRatio(pairRatios(metric.menagerie!, metric[column]!, metric.better)))} %`;
 }
 
 /** Rounds a figure for a table. */
@@ -78,8 +99,8 @@ export function figureText(value: number): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
-/** Writes the median of the rounds, followed by the lowest and the highest. */
-export function cell(values: readonly number[] | undefined, middle = median(values ?? [])): string {
+/** Writes a figure, followed by the lowest and the highest round. */
+export function cell(values: readonly number[] | undefined, middle: number): string {
   if (values === undefined) return "-";
   const { min, max } = spread(values);
   return values.length === 1
@@ -94,6 +115,9 @@ function ratioCell(report: MetricReport): string {
   return `${report.ratio.toFixed(2)}${range}`;
 }
 
+/** A virtual disk's own work can show as steal time, so a load of writes causes much of it on a quiet host too. */
+const STEAL_SHARE_USUAL = 0.25;
+
 /** Returns the reasons to doubt a measurement in words, or "" if there are none. */
 export function notesOf(workload: Caveats): string {
   const found: string[] = [];
@@ -101,24 +125,25 @@ export function notesOf(workload: Caveats): string {
   if ((workload.otherCpuShare ?? 0) > 0.05) {
     found.push(`noisy: other programs used ${Math.round(workload.otherCpuShare! * 100)} % of the machine`);
   }
+  if ((workload.stealShare ?? 0) > STEAL_SHARE_USUAL)
+    found.push(`noisy: the host took ${Math.round(workload.stealShare! * 100)} % of the processors' time`);
   if (workload.isCold) found.push("a JVM was still compiling");
   return found.join("; ");
 }
 
 function rowsOf(metric: MetricReport): string[][] {
-  const rows = [[`  ${labelOf(metric)}`, cell(metric.apache), cell(metric.menagerie), ratioCell(metric)]];
-  for (const name of RIVALS.slice(1))
-    if (metric[name]) rows.push([`    ${name}`, cell(metric[name]), "", ""]);
+  const cellOf = (column: Column): string => cell(metric[column], figureOf(metric, column));
+  const rows = [[`  ${labelOf(metric)}`, cellOf("apache"), cellOf("menagerie"), ratioCell(metric)]];
+  for (const name of RIVALS.slice(1)) if (metric[name]) rows.push([`    ${name}`, cellOf(name), "", ""]);
   for (const name of CEILINGS) {
-    if (metric[name])
-      rows.push([`    ${name}`, "", cell(metric[name]), `we reach ${ceilingShare(metric, name)}`]);
+    if (metric[name]) rows.push([`    ${name}`, "", cellOf(name), `we reach ${ceilingShare(metric, name)}`]);
   }
   return rows;
 }
 
 const HEAD = ["", "Apache ZooKeeper", "Menagerie", "times better"];
 
-/** The table, as text. Each cell is the median of the rounds, with the lowest and the highest. */
+/** The table, as text. */
 export function renderTable(report: BenchReport): string {
   const rows: (string[] | string)[] = [];
   for (const workload of report.workloads) {

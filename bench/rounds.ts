@@ -1,4 +1,4 @@
-import { compilerCpuSeconds, processCpuSeconds } from "./proc.ts";
+import { compilerThreads, processCpuSeconds } from "./proc.ts";
 import type { Column, Figures } from "./report.ts";
 
 /** A JVM counts as warm when its JIT compilers use less than this share of its CPU time. */
@@ -38,14 +38,16 @@ export async function warmUp(
   seconds: number,
   load: (ms: number) => Promise<unknown>,
 ): Promise<boolean> {
-  const total = (secondsOf: (pid: number) => number): number =>
-    pids.reduce((sum, pid) => sum + secondsOf(pid), 0);
+  const total = (): number => pids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
   let isCompiling = true;
   for (let left = 6 + 4 * pids.length; left > 0; left--) {
-    const [compilerBefore, allBefore] = [total(compilerCpuSeconds), total(processCpuSeconds)];
+    const [compilerBefore, allBefore] = [new Map(pids.flatMap(compilerThreads)), total()];
     await load(seconds * 1000);
-    const compiler = total(compilerCpuSeconds) - compilerBefore;
-    const all = total(processCpuSeconds);
+    // A JVM ends spare compiler threads, so a difference of two sums could hide the work of the others.
+    const compiler = pids
+      .flatMap(compilerThreads)
+      .reduce((sum, [id, now]) => sum + now - (compilerBefore.get(id) ?? 0), 0);
+    const all = total();
     isCompiling = compiler > COMPILER_SHARE_WARM * (all - allBefore);
     if (!isCompiling && all >= NEW_PROCESS_WARMUPS * seconds * pids.length) break;
   }

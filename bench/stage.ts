@@ -37,6 +37,12 @@ export class Stage implements AsyncDisposable {
     return this.#kept.get(key) as T;
   }
 
+  /** Ends what was kept for this key before the scene is over. */
+  async drop(key: string): Promise<void> {
+    await this.#kept.get(key)?.[Symbol.asyncDispose]();
+    this.#kept.delete(key);
+  }
+
   /** Starts new servers, which the caller must dispose of. */
   start(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
     return Cluster.start(name, shape, this.options, this.scratch);

@@ -15,6 +15,11 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
+/** The median of ratios. For an even count it takes the geometric mean, so that 10 and 1/10 make 1 and not 5. */
+export function medianRatio(ratios: readonly number[]): number {
+  return ratios.length % 2 === 1 ? median(ratios) : Math.exp(median(ratios.map(Math.log)));
+}
+
 export function spread(values: readonly number[]): Spread {
   return { min: Math.min(...values), median: median(values), max: Math.max(...values) };
 }

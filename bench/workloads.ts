@@ -1,5 +1,6 @@
 import type { LoadResult } from "./load/jobs.ts";
-import type { Caveats, Figures } from "./report.ts";
+import { LatencyHistogram } from "./load/latency-histogram.ts";
+import type { Caveats, Figures, Pooled } from "./report.ts";
 import type { Stage } from "./stage.ts";
 import type { Better } from "./statistics.ts";
 
@@ -16,6 +17,7 @@ export interface Metric {
 export interface Measured extends Caveats {
   readonly metrics: readonly Metric[];
   readonly figures: Figures;
+  readonly pooled?: Pooled;
   /** Replaces the workload's title, to tell the sizes that were used. */
   readonly title?: string;
 }
@@ -34,10 +36,21 @@ export interface Workload {
 /** A metric that follows from one measured interval. */
 export interface LoadMetric extends Metric {
   of(result: LoadResult): number;
+  /** Computes the figure from the samples of all rounds. Without it, the figure is the median of the rounds. */
+  ofAll?(results: readonly LoadResult[]): number;
 }
 
 /** Returns a metric of which less is better. */
 export const cost = (name: string, unit: string): Metric => ({ name, unit, better: "lower" });
+
+function percentile(name: string, fraction: number): Required<Omit<LoadMetric, "at">> {
+  const ofAll = (results: readonly LoadResult[]): number => {
+    const histogram = new LatencyHistogram();
+    for (const { latency } of results) histogram.add(latency);
+    return histogram.percentileUs(fraction) / 1000;
+  };
+  return { ...cost(name, "ms"), of: (result) => ofAll([result]), ofAll };
+}
 
 export const RATE: LoadMetric = {
   name: "rate",
@@ -45,9 +58,9 @@ export const RATE: LoadMetric = {
   better: "higher",
   of: ({ count, seconds }) => count / seconds,
 };
-export const P50: LoadMetric = { ...cost("p50", "ms"), of: ({ latency }) => latency.p50Us / 1000 };
-export const P99: LoadMetric = { ...cost("p99", "ms"), of: ({ latency }) => latency.p99Us / 1000 };
-export const P999: LoadMetric = { ...cost("p99.9", "ms"), of: ({ latency }) => latency.p999Us / 1000 };
+export const P50 = percentile("p50", 0.5);
+export const P99 = percentile("p99", 0.99);
+export const P999 = percentile("p99.9", 0.999);
 /** The CPU time of all servers for one request. Other programs disturb it less than they disturb a rate. */
 export const CPU_COST: LoadMetric = {
   ...cost("CPU", "µs/op"),

@@ -1,11 +1,12 @@
-import { writeSync } from "node:fs";
-import { Socket, type SocketConstructorOpts } from "node:net";
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { DATA_BYTES, dataPath, WATCHED_PATH } from "../load/bench-tree.ts";
+import { FrameCutter } from "../load/frame-cutter.ts";
+import { HandleSocket, type TcpHandle } from "../load/handle-socket.ts";
 import { MULTI_OPS } from "../load/plans.ts";
 import { HEADER, LENGTH, MULTI_HEADER, STAT } from "../load/templates.ts";
 import { DATA_CHANGED } from "../load/watchers.ts";
-import type { GroupCommit } from "./group-commit.ts";
+import { noteAccept } from "./after-accepts.ts";
+import type { BareLog } from "./group-commit.ts";
 
 /** Offsets in a request's frame, and in a reply's. */
 const RequestAt = { xid: 4, type: 8, pathLength: 12, path: 16, timeout: 16 };
@@ -19,12 +20,11 @@ EVENT.writeInt32BE(EVENT.length - LENGTH);
 EVENT.writeInt32BE(Xid.notification, ReplyAt.xid);
 EVENT.writeInt32BE(DATA_CHANGED, ReplyAt.body);
 
-// All connections share these, because each read is answered before the next one begins.
-const input = Buffer.alloc(256 * 1024);
+// All connections share this, because each read is answered before the next one begins.
 const output = Buffer.alloc(4 * 1024 * 1024);
 let outputEnd = 0;
 let zxid = 0;
-const watchers: BareConnection[] = [];
+const watchers: HandleSocket[] = [];
 
 /** Appends a reply whose body is whatever the buffer holds. Returns where its frame begins. */
 function reply(xid: number, bodyBytes: number): number {
@@ -44,10 +44,14 @@ function writeReplyBytes(type: number, bytes: Buffer, at: number): number {
   return type === OpCode.multi ? MULTI_OPS * (MULTI_HEADER + STAT) + MULTI_HEADER : 0;
 }
 
-/** The handle of an accepted connection, as Node.js has it internally. */
-export interface TcpHandle {
-  readonly fd: number;
-  setNoDelay(isOn: boolean): void;
+/** Whether the request at `at` fires watches. The load sets no other znode while it watches one. */
+export function firesWatches(bytes: Buffer, at: number): boolean {
+  return watchers.length > 0 && bytes.readInt32BE(at + RequestAt.type) === OpCode.setData;
+}
+
+/** Sends the event to all watchers of this process. */
+export function fireWatches(): void {
+  for (const watcher of watchers.splice(0)) watcher.write(EVENT);
 }
 
 /**
@@ -55,40 +59,31 @@ export interface TcpHandle {
  * and checks nothing. A write, and the start and end of a session, are answered only after they are on the disk.
  */
 export class BareConnection {
-  readonly #socket: Socket;
-  readonly #fd: number;
-  readonly #log: GroupCommit;
-  #partialFrame: Buffer | undefined;
+  readonly #socket: HandleSocket;
+  readonly #log: BareLog;
+  readonly #frames = new FrameCutter((bytes, at, end) => {
+    if (this.#hasSession && bytes.readInt32BE(at + RequestAt.type) === OpCode.getData)
+      this.#get(bytes, at, end);
+    else this.#write(bytes, at, end);
+  });
   #heldReplies = 0;
   #hasSession = false;
   #isClosing = false;
 
-  constructor(handle: TcpHandle, log: GroupCommit) {
-    handle.setNoDelay(true);
-    this.#fd = handle.fd;
+  constructor(handle: TcpHandle, log: BareLog) {
+    noteAccept();
     this.#log = log;
-    const onread = { buffer: input, callback: (count: number) => this.#read(count) };
-    this.#socket = new Socket({ handle, onread } as unknown as SocketConstructorOpts);
-    this.#socket.on("error", () => {});
+    this.#socket = new HandleSocket(handle, {
+      received: (bytes, count) => this.#read(bytes, count),
+      closed() {},
+    });
   }
 
-  #read(count: number): void {
-    const partial = this.#partialFrame;
-    const bytes = partial === undefined ? input : Buffer.concat([partial, input.subarray(0, count)]);
-    const filled = count + (partial?.length ?? 0);
+  #read(bytes: Buffer, count: number): void {
     const zxidBefore = zxid;
-    let at = 0;
     outputEnd = 0;
-    while (at + LENGTH <= filled) {
-      const end = at + LENGTH + bytes.readInt32BE(at);
-      if (end > filled) break;
-      if (this.#hasSession && bytes.readInt32BE(at + RequestAt.type) === OpCode.getData)
-        this.#get(bytes, at, end);
-      else this.#write(bytes, at, end);
-      at = end;
-    }
-    this.#partialFrame = at < filled ? Buffer.from(bytes.subarray(at, filled)) : undefined;
-    if (zxid === zxidBefore && this.#heldReplies === 0) this.#send(output, outputEnd);
+    this.#frames.push(bytes, count);
+    if (zxid === zxidBefore && this.#heldReplies === 0) this.#socket.write(output, outputEnd);
     else this.#sendWhenDurable(Buffer.from(output.subarray(0, outputEnd)));
   }
 
@@ -99,7 +94,7 @@ export class BareConnection {
       LENGTH + (isWatching ? 0 : DATA_BYTES) + STAT,
     );
     if (isWatching) {
-      watchers.push(this);
+      watchers.push(this.#socket);
       return;
     }
     let tag = 0;
@@ -120,29 +115,14 @@ export class BareConnection {
     const type = bytes.readInt32BE(at + RequestAt.type);
     reply(bytes.readInt32BE(at + RequestAt.xid), writeReplyBytes(type, bytes, at));
     this.#isClosing = type === OpCode.closeSession;
-    if (type !== OpCode.setData || watchers.length === 0) return;
-    this.#log.whenDurable(() => {
-      for (const watcher of watchers.splice(0)) watcher.#send(EVENT, EVENT.length);
-    });
+    if (firesWatches(bytes, at)) this.#log.whenDurable(fireWatches);
   }
 
   #sendWhenDurable(replies: Buffer): void {
     this.#heldReplies++;
     this.#log.whenDurable(() => {
-      this.#send(replies, replies.length);
+      this.#socket.write(replies);
       if (--this.#heldReplies === 0 && this.#isClosing) this.#socket.destroy();
     });
-  }
-
-  /** Writing to the descriptor is the cheapest way to send. The stream takes whatever the kernel has no room for. */
-  #send(bytes: Buffer, length: number): void {
-    if (this.#socket.destroyed) return;
-    let sent = 0;
-    try {
-      if (this.#socket.writableLength === 0) sent = writeSync(this.#fd, bytes, 0, length);
-    } catch {
-      // The stream tries again below, and closes the connection if the error is final.
-    }
-    if (sent < length) this.#socket.write(Buffer.from(bytes.subarray(sent, length)));
   }
 }

@@ -1,28 +1,57 @@
-// The ceiling of the platform, run as `bare-server.mjs PORT PORT`. Behind the first port the main thread writes the log
-// itself. Behind the second, the thread pool does. Which is faster depends on the disk and the load.
-import { once } from "node:events";
-import { createServer } from "node:net";
-import { BareConnection, type TcpHandle } from "./bare-connection.ts";
-import { GroupCommit } from "./group-commit.ts";
+// The ceiling of the platform, started by ceiling.ts. It serves twice: behind the first port the main thread writes the
+// log itself, and behind the second the thread pool does. Which is faster depends on the disk and the load.
+import { FrameCutter } from "../load/frame-cutter.ts";
+import { HandleSocket, listen, type TcpHandle } from "../load/handle-socket.ts";
+import { BareConnection } from "./bare-connection.ts";
+import { BareMember, LEADER } from "./bare-member.ts";
+import { type BareLog, type DurableWrite, GroupCommit } from "./group-commit.ts";
 import { RingFile } from "./ring-file.ts";
 
-interface Listening {
-  readonly _handle: { onconnection(status: number, handle: TcpHandle): void };
+/** The argument of the process, as JSON. Each list has one port for each way to write the log. */
+export interface BarePlace {
+  readonly clientPorts: readonly number[];
+  /** For a member of an ensemble, its number and where the leader listens. The leader must be started first. */
+  readonly member: { readonly id: number; readonly quorumPorts: readonly number[] } | undefined;
 }
 
-async function listen(port: number, log: GroupCommit): Promise<void> {
-  const server = createServer().listen(port, "127.0.0.1");
-  await once(server, "listening");
-  // The sockets that node:net makes for a server allocate a buffer for every read, so we make our own.
-  (server as unknown as Listening)._handle.onconnection = (status, handle) => {
-    if (status === 0) new BareConnection(handle, log);
-  };
+function acceptFollowers(port: number): Promise<TcpHandle[]> {
+  const handles: TcpHandle[] = [];
+  return new Promise((resolve) => {
+    listen(port, (handle) => {
+      if (handles.push(handle) === 2) resolve(handles);
+    });
+  });
 }
 
+async function join(id: number, quorumPort: number, write: DurableWrite): Promise<BareLog> {
+  const peers = id === LEADER ? await acceptFollowers(quorumPort) : [quorumPort];
+  const sockets = peers.map((peer) => {
+    const packets = new FrameCutter((bytes, at, end) => member.receive(bytes, at, end));
+    return new HandleSocket(peer, {
+      received(bytes, count) {
+        packets.push(bytes, count);
+        member.release();
+      },
+      // Two servers would be faster than three, so none of them goes on without the others.
+      closed: () => process.exit(1),
+    });
+  });
+  const member = new BareMember(id, sockets, write);
+  return member;
+}
+
+const place: BarePlace = JSON.parse(process.argv[2]!);
 const file = new RingFile(process.cwd());
-const blocking = new GroupCommit((bytes, done) => {
+
+async function serve(way: number, write: DurableWrite): Promise<void> {
+  const { member, clientPorts } = place;
+  const log = member ? await join(member.id, member.quorumPorts[way]!, write) : new GroupCommit(write);
+  listen(clientPorts[way]!, (handle) => new BareConnection(handle, log));
+}
+
+void serve(0, (bytes, done) => {
   file.writeBlocking(bytes);
   done();
 });
-await listen(Number(process.argv[2]), blocking);
-await listen(Number(process.argv[3]), new GroupCommit((bytes, done) => file.writeInPool(bytes, done)));
+void serve(1, (bytes, done) => file.writeInPool(bytes, done));
+console.log("started");

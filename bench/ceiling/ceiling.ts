@@ -1,48 +1,85 @@
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
 import { freePort } from "../../test/support/free-port.ts";
 import type { Load, LoadResult } from "../load/jobs.ts";
 import { bundled } from "../places.ts";
 import { awaitHandshake } from "../servers/ready-probe.ts";
 import { ServerProcess } from "../servers/server-process.ts";
 import type { Stage } from "../stage.ts";
-import { RATE } from "../workloads.ts";
+import { P50, RATE } from "../workloads.ts";
+import type { BarePlace } from "./bare-server.ts";
 
-/** The running bare server, which shows what one thread of Node.js can do at best with a load. */
+/** The two ways to write the log, in the order of their trials. The first two trials only warm them up. */
+const TRIALS = [0, 1, 1, 0];
+
+interface BareServer extends BarePlace {
+  readonly process: ServerProcess;
+}
+
+const freePair = async (): Promise<number[]> => [await freePort(), await freePort()];
+
+async function startServer(directory: string, place: BarePlace): Promise<BareServer> {
+  mkdirSync(directory, { recursive: true });
+  const server = new ServerProcess(
+    [process.execPath, bundled("bare-server"), JSON.stringify(place)],
+    directory,
+  );
+  server.start();
+  while (!server.describe().includes("\nstarted\n")) {
+    if (!server.isRunning) throw new Error(`a bare server did not start: ${server.describe()}`);
+    await wait(10);
+  }
+  return { ...place, process: server };
+}
+
+/** One or three running bare servers, which show what Node.js can do at best with a load. */
 export class Ceiling implements AsyncDisposable {
   readonly #stage: Stage;
-  readonly #process: ServerProcess;
-  /** One port for each way to write the log, the fastest first. */
-  readonly #ports: number[];
+  /** The leader is the last one, as in a `Cluster`. */
+  readonly #servers: readonly BareServer[];
+  #way = 0;
 
-  private constructor(stage: Stage, ports: number[]) {
+  private constructor(stage: Stage, servers: readonly BareServer[]) {
     this.#stage = stage;
-    this.#ports = ports;
-    this.#process = new ServerProcess(
-      [process.execPath, bundled("bare-server"), ...ports.map(String)],
-      stage.scratch,
-    );
-    this.#process.start();
+    this.#servers = servers;
   }
 
-  static async start(stage: Stage): Promise<Ceiling> {
-    const ceiling = new Ceiling(stage, [await freePort(), await freePort()]);
-    await awaitHandshake(ceiling.#ports[1]!, () => ceiling.#process.isRunning);
-    return ceiling;
+  static async start(stage: Stage, count: number): Promise<Ceiling> {
+    const quorumPorts = await freePair();
+    const servers: BareServer[] = [];
+    for (let id = count - 1; id >= 0; id--) {
+      const place = { clientPorts: await freePair(), member: count > 1 ? { id, quorumPorts } : undefined };
+      servers.unshift(await startServer(join(stage.scratch, `bare-${place.clientPorts[0]}`), place));
+    }
+    for (const port of servers.flatMap(({ clientPorts }) => clientPorts))
+      await awaitHandshake(port, () => servers.every(({ process }) => process.isRunning));
+    return new Ceiling(stage, servers);
   }
 
-  /** Warms the server up, and chooses the way to write the log that is faster for this load. */
+  /** Warms the servers up, and chooses the way to write the log that is faster for this load. */
   async tune(load: Load): Promise<void> {
-    const rates = new Map<number, number>();
-    for (const port of this.#ports)
-      rates.set(port, RATE.of(await this.measure(load, this.#stage.options.warmup * 400, port)));
-    this.#ports.sort((a, b) => rates.get(b)! - rates.get(a)!);
+    const isPaced = load.kind === "throughput" && load.rate !== undefined;
+    const scores = [0, 0];
+    for (const way of TRIALS) {
+      this.#way = way;
+      const result = await this.measure(load, this.#stage.options.warmup * 200);
+      scores[way] = isPaced ? -P50.of(result) : RATE.of(result);
+    }
+    this.#way = scores.indexOf(Math.max(...scores));
   }
 
-  measure(load: Load, ms: number, port = this.#ports[0]!): Promise<LoadResult> {
-    const bare = load.kind === "throughput" ? { ...load, hasNoTree: true } : load;
-    return this.#stage.load.measure({ ports: [port], pids: [this.#process.pid] }, bare, ms);
+  measure(load: Load, ms: number): Promise<LoadResult> {
+    const ports = this.#servers.map(({ clientPorts }) => clientPorts[this.#way]!);
+    const pids = this.#servers.map(({ process }) => process.pid);
+    return this.#stage.load.measure(
+      { ports, pids },
+      load.kind === "throughput" ? { ...load, hasNoTree: true } : load,
+      ms,
+    );
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#process.kill();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#servers.map(({ process }) => process.kill()));
   }
 }

@@ -1,14 +1,26 @@
 import { JuteWriter } from "../../src/protocol/jute-writer.ts";
+import { afterAccepts } from "./after-accepts.ts";
+
+/** Makes writes durable: on one disk, or on the disks of a quorum. */
+export interface BareLog {
+  append(bytes: Buffer): void;
+  /** Calls `then` when everything that was appended so far is durable. Calls keep their order. */
+  whenDurable(then: () => void): void;
+}
+
+/** Writes to the disk, and calls `done` when the bytes are durable. */
+export type DurableWrite = (bytes: Buffer, done: () => void) => void;
 
 /** Collects what arrives during one turn of the event loop, or during the previous write, into one durable write. */
-export class GroupCommit {
-  readonly #write: (bytes: Buffer, done: () => void) => void;
+export class GroupCommit implements BareLog {
+  readonly #write: DurableWrite;
+  readonly #soon = afterAccepts();
   #filling = new JuteWriter();
   #writing = new JuteWriter();
   #waiting: (() => void)[] = [];
   #isBusy = false;
 
-  constructor(write: (bytes: Buffer, done: () => void) => void) {
+  constructor(write: DurableWrite) {
     this.#write = write;
   }
 
@@ -16,7 +28,6 @@ export class GroupCommit {
     this.#filling.writeRaw(bytes);
   }
 
-  /** Calls `then` when everything that was appended so far is durable. Calls keep their order. */
   whenDurable(then: () => void): void {
     this.#waiting.push(then);
     this.#schedule();
@@ -25,7 +36,7 @@ export class GroupCommit {
   #schedule(): void {
     if (this.#isBusy || this.#waiting.length === 0) return;
     this.#isBusy = true;
-    setImmediate(() => this.#flush());
+    this.#soon(() => this.#flush());
   }
 
   #flush(): void {

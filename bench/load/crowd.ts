@@ -10,7 +10,6 @@ PING.writeInt32BE(Xid.ping, XID_AT);
 const PING_TICK_MS = 100;
 const PING_GROUPS = 100;
 const HANDSHAKES_MAX = 500;
-const READ_BYTES = 128;
 
 /** A client that has a session and only pings. */
 class IdleClient {
@@ -43,12 +42,7 @@ class IdleClient {
         );
       };
       const sink = { opened, closed, frame: () => this.#onPing?.(true), turnEnd() {} };
-      const connection = new WireConnection(
-        this.#port,
-        sink,
-        this.#key && { key: this.#key, lastZxid: 0n },
-        READ_BYTES,
-      );
+      const connection = new WireConnection(this.#port, sink, this.#key && { key: this.#key, lastZxid: 0n });
     });
   }
 

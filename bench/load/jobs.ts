@@ -1,4 +1,5 @@
 /** What the parent asks the load process to do, and what it gets back. Plain data: it crosses a process boundary. */
+import type { LatencySamples } from "./latency-histogram.ts";
 
 /** What the connections of a throughput job send, in turn. */
 export type PlanName = "get" | "set" | "mix" | "createDelete" | "multi";
@@ -133,25 +134,16 @@ export type LoadJob =
   | SecureJob
   | StormJob;
 
-export interface LatencySummary {
-  readonly p50Us: number;
-  readonly p99Us: number;
-  readonly p999Us: number;
-  readonly maxUs: number;
-}
-
 /** What one measured interval gave. */
 export interface LoadResult {
   /** Completed units: replies, or sessions opened and closed, or writes seen by all watchers. */
   readonly count: number;
   readonly seconds: number;
-  readonly latency: LatencySummary;
-  /**
-   * CPU time in seconds during the interval: of all servers, of the load generator, of everybody else on the machine.
-   */
+  readonly latency: LatencySamples;
+  /** The CPU time of all servers during the interval, in seconds. */
   readonly serverCpu: number;
-  readonly loadCpu: number;
-  readonly otherCpu: number;
+  /** The seconds in which the load generator had work: it ran, or it waited for its processor. */
+  readonly loadBusy: number;
 }
 
 /** Times from the SIGKILL, in ms. */

@@ -5,6 +5,12 @@ const STEPS = [
   { width: 1000, end: 60_000_000 },
 ] as const;
 
+/** The durations of a histogram: the number and the count of each bucket that is not empty. */
+export interface LatencySamples {
+  readonly buckets: readonly (readonly [number, number])[];
+  readonly maxUs: number;
+}
+
 /**
  * Counts durations in microseconds in fixed memory; exact to 1 µs below 20 ms, to 20 µs below 400 ms, to 1 ms below a
  * minute.
@@ -18,6 +24,23 @@ export class LatencyHistogram {
     this.#counts[bucketOf(microseconds)]!++;
     this.#total++;
     if (microseconds > this.#max) this.#max = microseconds;
+  }
+
+  /** Returns what {@link add} needs, as data that can be sent to another process. */
+  get samples(): LatencySamples {
+    const buckets: [number, number][] = [];
+    const last = bucketOf(this.#max);
+    for (let i = 0; i <= last; i++) if (this.#counts[i]! > 0) buckets.push([i, this.#counts[i]!]);
+    return { buckets, maxUs: this.#max };
+  }
+
+  /** Adds the durations of another histogram. */
+  add({ buckets, maxUs }: LatencySamples): void {
+    for (const [bucket, count] of buckets) {
+      this.#counts[bucket]! += count;
+      this.#total += count;
+    }
+    this.#max = Math.max(this.#max, maxUs);
   }
 
   get count(): number {

@@ -3,6 +3,8 @@ import { type RequestTemplate, XID_AT } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
 const XID_MAX = 0x7fff_ffff;
+/** How often {@link LoadConnection.sendDue} must be called. */
+export const PACER_MS = 1;
 
 /** What all connections of a run add to. */
 export interface LoadCounters {
@@ -40,7 +42,7 @@ export class LoadConnection implements FrameSink {
   readonly #counters: LoadCounters;
   readonly #listener: LoadListener;
   readonly #sentAt: Float64Array;
-  #out: Buffer;
+  readonly #out: Buffer;
   #outLength = 0;
   #sent = 0;
   #replied = 0;
@@ -139,9 +141,8 @@ export class LoadConnection implements FrameSink {
       const slot = i % this.#depth;
       if (this.#sentAt[slot] === -1) this.#sentAt[slot] = now;
     }
-    this.#connection.write(this.#out.subarray(0, this.#outLength));
+    this.#connection.write(this.#out, this.#outLength);
     this.#outLength = 0;
-    if (!this.#connection.isFlushed) this.#out = Buffer.allocUnsafe(this.#out.length);
   }
 
   closed(error: Error | undefined): void {
@@ -157,7 +158,8 @@ export class LoadConnection implements FrameSink {
   #enqueueDue(): void {
     const now = performance.now();
     while (this.#nextDueAt <= now && this.#sent - this.#replied < this.#depth) {
-      this.#enqueue(this.#nextDueAt);
+      // The wait for the pacer's next tick is not the server's doing, and would be most of a fast server's latency.
+      this.#enqueue(Math.min(now, this.#nextDueAt + PACER_MS));
       this.#nextDueAt += this.#pace!.everyMs;
     }
   }

@@ -1,12 +1,9 @@
 import { churn, sumOfVersions } from "./bench-tree.ts";
-import { Interval, latencyOf, wait } from "./interval.ts";
+import { Interval, wait } from "./interval.ts";
 import type { LoadResult, ThroughputJob } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
-import { LoadConnection, type LoadCounters, type Pace } from "./load-connection.ts";
+import { LoadConnection, type LoadCounters, PACER_MS, type Pace } from "./load-connection.ts";
 import { planTemplates } from "./plans.ts";
-
-/** How often it is looked for what is due. */
-const PACER_MS = 1;
 
 /** Resolves when `count` calls of `one` have been made; rejects with the first `fail`. */
 class Gathering {
@@ -40,6 +37,7 @@ export async function runThroughput(
 ): Promise<LoadResult> {
   const before = job.hasNoTree ? undefined : await stateOf(job);
   const counters: LoadCounters = { replies: 0, sets: 0, histogram: undefined };
+  const histogram = new LatencyHistogram();
   const opened = new Gathering(job.connections);
   const drained = new Gathering(job.connections);
   const failed = new Gathering(1);
@@ -69,16 +67,16 @@ export async function runThroughput(
       }, PACER_MS);
     }
     await orFailure(wait(job.warmupMs));
-    const histogram = new LatencyHistogram();
     const interval = new Interval(job.serverPids);
     counters.histogram = histogram;
     await orFailure(measured());
-    const result = interval.end(histogram.count, histogram);
-    // With a rate, requests that are still in flight count too, or a stall at the very end would be missed.
+    // Paced requests that are still in flight count too, or a stall at the very end would be missed.
     for (const connection of connections) connection.stop();
+    if (job.rate !== undefined) await orFailure(drained.done);
+    const result = interval.end(histogram.count, histogram);
     await orFailure(drained.done);
     if (before !== undefined) await verify(job, counters, before);
-    return { ...result, latency: job.rate === undefined ? result.latency : latencyOf(histogram) };
+    return result;
   } finally {
     clearInterval(pacer);
     for (const connection of connections) connection.leave();

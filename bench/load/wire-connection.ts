@@ -1,10 +1,9 @@
-import type { Socket } from "node:net";
 import { encodeConnectRequest, PASSWORD_BYTES } from "../../src/protocol/handshake.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
-import { openSocket } from "./load-socket.ts";
-import { CLOSE_SESSION } from "./templates.ts";
+import { FrameCutter } from "./frame-cutter.ts";
+import { type LoadSocket, openSocket } from "./load-socket.ts";
+import { CLOSE_SESSION, LENGTH } from "./templates.ts";
 
-const READ_BYTES = 64 * 1024;
 /** Long enough that no session of a benchmark needs a ping. */
 const SESSION_TIMEOUT_MS = 40_000;
 
@@ -59,47 +58,41 @@ export interface FrameSink {
  * the caller's, one per turn. It opens a session at once, or takes one up again.
  */
 export class WireConnection {
-  readonly #socket: Socket;
+  readonly #socket: LoadSocket;
   readonly #sink: FrameSink;
-  #buffer: Buffer;
-  #filled = 0;
   #isOpen = false;
-  #error: Error | undefined;
+  #unsent: Uint8Array[] = [];
 
   /** @param resume a session to go on with, and the last zxid that it has seen */
   constructor(
     port: number,
     sink: FrameSink,
     resume?: { readonly key: SessionKey; readonly lastZxid: bigint },
-    readBytes = READ_BYTES,
   ) {
-    this.#buffer = Buffer.allocUnsafe(readBytes);
     this.#sink = sink;
+    const frames = new FrameCutter((bytes, at, end) => {
+      if (this.#isOpen) sink.frame(bytes, at + LENGTH, end);
+      else this.#open(bytes, at + LENGTH);
+    });
     this.#socket = openSocket(port, {
-      buffer: () => (this.#filled === 0 ? this.#buffer : this.#buffer.subarray(this.#filled)),
-      callback: (count) => {
-        this.#read(count);
-        return true;
+      received: (bytes, count) => {
+        if (frames.push(bytes, count)) sink.turnEnd();
+        else this.#socket.destroy(new Error("the server announced a frame of an impossible length"));
       },
+      closed: (error) => sink.closed(error),
     });
-    this.#socket.on("error", (error) => {
-      this.#error = error;
-    });
-    this.#socket.on("close", () => sink.closed(this.#error));
     this.#socket.write(resume === undefined ? CONNECT_FRAME : resumeFrame(resume.key, resume.lastZxid));
   }
 
-  write(bytes: Uint8Array): void {
-    this.#socket.write(bytes);
+  /** Sends the first `length` bytes. The caller may reuse its buffer at once. */
+  write(bytes: Uint8Array, length = bytes.length): void {
+    this.#socket.write(bytes, length);
   }
 
-  /** Like {@link write}, but sends everything that is written in this tick together. */
+  /** Sends everything that is written in this tick together. The bytes must not change until then. */
   writeSoon(bytes: Uint8Array): void {
-    if (this.#socket.writableCorked === 0) {
-      this.#socket.cork();
-      process.nextTick(() => this.#socket.uncork());
-    }
-    this.#socket.write(bytes);
+    if (this.#unsent.push(bytes) === 1)
+      process.nextTick(() => this.write(Buffer.concat(this.#unsent.splice(0))));
   }
 
   /** Closes the session, so that it does not expire during a later measurement. The server closes the connection. */
@@ -109,38 +102,12 @@ export class WireConnection {
 
   /** Breaks the connection with a TCP reset, which leaves no port in TIME_WAIT. */
   reset(): void {
-    this.#socket.resetAndDestroy();
-  }
-
-  /** Whether everything written has been handed to the kernel, so that its memory may be used again. */
-  get isFlushed(): boolean {
-    return this.#socket.writableLength === 0;
+    this.#socket.reset();
   }
 
   /** Ends the connection without a word; the session stays on the server until it expires. */
   destroy(): void {
     this.#socket.destroy();
-  }
-
-  #read(count: number): void {
-    const bytes = this.#buffer;
-    const filled = this.#filled + count;
-    let at = 0;
-    while (filled - at >= 4) {
-      const length = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
-      const end = at + 4 + length;
-      if (end > filled) {
-        this.#makeRoom(length + 4);
-        break;
-      }
-      if (this.#isOpen) this.#sink.frame(bytes, at + 4, end);
-      else this.#open(bytes, at + 4);
-      at = end;
-    }
-    if (at > 0 && at < filled) bytes.copy(this.#buffer, 0, at, filled);
-    else if (this.#buffer !== bytes) bytes.copy(this.#buffer, 0, 0, filled);
-    this.#filled = filled - at;
-    this.#sink.turnEnd();
   }
 
   #open(bytes: Buffer, start: number): void {
@@ -151,13 +118,5 @@ export class WireConnection {
         bytes.subarray(start + ResponseAt.password, start + ResponseAt.password + PASSWORD_BYTES),
       ),
     });
-  }
-
-  #makeRoom(length: number): void {
-    if (length < 0 || length > 64 * 1024 * 1024) {
-      this.#socket.destroy(new Error(`the server announced a frame of ${length} bytes`));
-    } else if (length > this.#buffer.length) {
-      this.#buffer = Buffer.allocUnsafe(length * 2);
-    }
   }
 }

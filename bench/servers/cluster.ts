@@ -58,7 +58,7 @@ async function freeLines(servers: number): Promise<ServerLine[]> {
 export class Cluster implements AsyncDisposable {
   /** How long the last start took, from spawning until every server was serving, in ms. */
   startMs = 0;
-  readonly #members: readonly Member[];
+  #members: readonly Member[];
 
   private constructor(members: readonly Member[]) {
     this.#members = members;
@@ -87,6 +87,7 @@ export class Cluster implements AsyncDisposable {
     }
     const cluster = new Cluster(members);
     await cluster.startStopped();
+    if (shape.servers > 1) await cluster.#putLeaderLast();
     return cluster;
   }
 
@@ -160,6 +161,12 @@ export class Cluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.processes.map((each) => each.discard()));
     for (const { directory } of this.#members) rmSync(directory, { recursive: true, force: true });
+  }
+
+  /** The first ports get the odd connections and the single writer, so they must have the same role on both sides. */
+  async #putLeaderLast(): Promise<void> {
+    const { port } = await this.leader();
+    this.#members = this.#members.toSorted((a, b) => Number(a.port === port) - Number(b.port === port));
   }
 
   /** Copied trees and Apache's snapshots are not synced. The kernel would write them during a later measurement. */

@@ -18,10 +18,22 @@ export function resultsToCheck(all: readonly StoredResult[], options: BenchOptio
   return chosen;
 }
 
-/** A figure that was not measured counts as lost. */
-function ratioIn(report: WorkloadReport, { name, at }: MetricReport): number {
-  return report.metrics.find((each) => each.name === name && each.at === at)?.ratio ?? 0;
+function sameIn(report: WorkloadReport, { name, at }: MetricReport): MetricReport | undefined {
+  return report.metrics.find((each) => each.name === name && each.at === at);
 }
+
+/**
+ * A figure that was not measured counts as lost. The longest stall has no ratio, because Apache has no event loop. It is
+ * lost if it misses its target and is over 15 % longer.
+ */
+function isLost(stored: StoredResult, was: MetricReport, now: MetricReport | undefined): boolean {
+  if (now?.menagerie === undefined) return true;
+  if (was.ratio !== undefined) return !((now.ratio ?? 0) >= was.ratio * (1 - LOSS_MAX));
+  return !targetOf(stored, now)?.isMet && scoreOf(now) > scoreOf(was) * (1 + LOSS_MAX);
+}
+
+const scoreOf = (metric: MetricReport | undefined): number =>
+  metric?.ratio ?? Math.max(0, ...(metric?.menagerie ?? []));
 
 /**
  * Measures a workload and describes each ratio that has lost more than 15 %. It looks at the workload's first figure
@@ -29,19 +41,20 @@ function ratioIn(report: WorkloadReport, { name, at }: MetricReport): number {
  */
 export async function confirmedLosses(
   stored: StoredResult,
-  measure: () => Promise<WorkloadReport>,
+  measure: (isRepeat: boolean) => Promise<WorkloadReport>,
 ): Promise<string[]> {
   const lostIn = (report: WorkloadReport, metrics: readonly MetricReport[]): MetricReport[] =>
-    metrics.filter((each) => each.ratio !== undefined && ratioIn(report, each) < each.ratio * (1 - LOSS_MAX));
+    metrics.filter((each) => isLost(stored, each, sameIn(report, each)));
   const checked = stored.metrics.filter(
     (each) => each.name === stored.metrics[0]!.name || targetOf(stored, each),
   );
-  const first = await measure();
+  const first = await measure(false);
   const suspects = lostIn(first, checked);
   if (suspects.length === 0) return [];
-  const second = await measure();
+  const second = await measure(true);
   return lostIn(second, suspects).map((metric) => {
-    const now = [first, second].map((report) => ratioIn(report, metric).toFixed(2)).join(" and ");
-    return `${stored.suite} ${stored.name}, ${labelOf(metric)}: was ${metric.ratio!.toFixed(2)} times better, is now ${now}`;
+    const now = [first, second].map((report) => scoreOf(sameIn(report, metric)).toFixed(2)).join(" and ");
+    const was = `${scoreOf(metric).toFixed(2)}${metric.ratio === undefined ? "" : " times better"}`;
+    return `${stored.suite} ${stored.name}, ${labelOf(metric)}: was ${was}, is now ${now}`;
   });
 }

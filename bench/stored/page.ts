@@ -2,16 +2,30 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { tableOf, withSection } from "../../test/docs/generated-section.ts";
 import { flagOf } from "../options.ts";
-import { ceilingShare, cell, figureText, labelOf, type MetricReport, notesOf } from "../report.ts";
-import { median } from "../statistics.ts";
+import {
+  type Column,
+  ceilingShare,
+  cell,
+  figureOf,
+  figureText,
+  labelOf,
+  type MetricReport,
+  notesOf,
+} from "../report.ts";
 import { SUITES } from "../suites/index.ts";
 import { growthChart } from "./chart.ts";
 import { readStored, type StoredResult } from "./stored-results.ts";
 import { quotientOf, targetOf } from "./targets.ts";
 
 const PAGE = "docs/performance.md";
+const BARE_NAMES: Record<string, string> = {
+  standalone: "bare server",
+  ensemble: "bare servers",
+  client: "bare client",
+};
 const chartFile = ({ name }: StoredResult): string => `images/growth-${name}.svg`;
-const middle = (values: readonly number[] | undefined): string => (values ? figureText(median(values)) : "");
+const middle = (metric: MetricReport, column: Column): string =>
+  metric[column] ? figureText(figureOf(metric, column)) : "";
 
 function ratioText(metric: MetricReport): string {
   if (metric.ratios === undefined) return "";
@@ -25,20 +39,23 @@ function targetText(result: StoredResult, metric: MetricReport): string {
 }
 
 function ceilingText(metric: MetricReport, column: "ceiling" | "disk"): string {
-  return metric[column] === undefined ? "" : `${middle(metric[column])} (${ceilingShare(metric, column)})`;
+  return metric[column] === undefined ? "" : `${middle(metric, column)} (${ceilingShare(metric, column)})`;
 }
 
 function rowOf(result: StoredResult, metric: MetricReport): Record<string, string> {
   return {
     workload: metric === result.metrics[0] ? result.title : "",
     figure: labelOf(metric),
-    [result.suite === "client" ? "Java" : "Apache"]: middle(metric.apache),
-    native: middle(metric.native),
-    JavaScript: middle(metric.javascript),
-    Menagerie: metric.ratios === undefined ? cell(metric.menagerie) : middle(metric.menagerie),
+    [result.suite === "client" ? "Java" : "Apache"]: middle(metric, "apache"),
+    native: middle(metric, "native"),
+    JavaScript: middle(metric, "javascript"),
+    Menagerie:
+      metric.ratios === undefined
+        ? cell(metric.menagerie, figureOf(metric, "menagerie"))
+        : middle(metric, "menagerie"),
     ratio: ratioText(metric),
     target: targetText(result, metric),
-    "bare server (our share)": ceilingText(metric, "ceiling"),
+    [`${BARE_NAMES[result.suite]} (our share)`]: ceilingText(metric, "ceiling"),
     "disk (our share)": ceilingText(metric, "disk"),
   };
 }

@@ -1,5 +1,4 @@
 import type { MetricReport } from "../report.ts";
-import { median } from "../statistics.ts";
 import type { StoredResult } from "./stored-results.ts";
 
 const STALL_MS_MAX = 20;
@@ -48,7 +47,7 @@ export function targetOf(
     return { text: `≤ ${STALL_MS_MAX} ms`, isMet: Math.max(...metric.menagerie!) <= STALL_MS_MAX };
   }
   const target = suite === "client" ? 1 : TARGETS[suite]?.[name]?.[metric.name];
-  if (target === undefined || metric.ratios === undefined) return undefined;
+  if (target === undefined || metric.ratio === undefined) return undefined;
   const text = `${metric.better === "higher" ? "≥" : "≤"} ${Number(target.toFixed(2))}`;
-  return { text, isMet: median(metric.ratios) >= quotientOf(metric, target) };
+  return { text, isMet: metric.ratio >= quotientOf(metric, target) };
 }

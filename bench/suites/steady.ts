@@ -1,22 +1,13 @@
-import { cpus } from "node:os";
 import { Ceiling } from "../ceiling/ceiling.ts";
 import { batchCounter, diskRate } from "../ceiling/disk-rate.ts";
 import type { LoadResult } from "../load/jobs.ts";
 import { planTemplates } from "../load/plans.ts";
 import type { SubjectName } from "../options.ts";
-import type { Caveats, Figures } from "../report.ts";
+import type { Figures, Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import type { Stage } from "../stage.ts";
 import { type Measured, RATE, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
-
-/** Returns the worst that the load generator and other programs did to any of these intervals. */
-function caveatsOf(results: readonly LoadResult[]): Caveats {
-  return {
-    loadCpuShare: Math.max(...results.map(({ loadCpu, seconds }) => loadCpu / seconds)),
-    otherCpuShare: Math.max(...results.map(({ otherCpu, seconds }) => otherCpu / seconds / cpus().length)),
-  };
-}
 
 /** For a load of writes, measures the disk alone with batches of the size that our server has just written. */
 async function measureDisk(
@@ -43,11 +34,12 @@ async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promi
       isCold = true;
     await cluster.settle();
   }
-  const hasCeiling = servers === 1 && stage.options.ceiling && subjects.includes("menagerie");
-  const ceiling = hasCeiling ? await stage.keep("ceiling", () => Ceiling.start(stage)) : undefined;
+  const hasCeiling = stage.options.ceiling && subjects.includes("menagerie");
+  const ceiling = hasCeiling ? await stage.keep("ceiling", () => Ceiling.start(stage, servers)) : undefined;
   await ceiling?.tune(load);
-  const meanBatch = ceiling && (await batchCounter((await clusterOf("menagerie")).port));
-  const results: LoadResult[] = [];
+  const meanBatch =
+    ceiling && servers === 1 ? await batchCounter((await clusterOf("menagerie")).port) : undefined;
+  const results: Record<SubjectName, LoadResult[]> = { apache: [], menagerie: [] };
   const figures = await inTurns(
     ceiling ? [...subjects, "ceiling" as const] : subjects,
     rounds,
@@ -56,12 +48,18 @@ async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promi
       const cluster = await clusterOf(side);
       const result = await stage.load.measure(cluster, load, seconds * 1000);
       await cluster.settle();
-      results.push(result);
+      results[side].push(result);
       return metrics.map((metric) => metric.of(result));
     },
   );
   const disk = meanBatch && (await measureDisk(stage, steady, await meanBatch()));
-  return { metrics, figures: { ...figures, ...disk }, isCold, ...caveatsOf(results) };
+  const pooled: Pooled = {};
+  for (const name of subjects)
+    pooled[name] = metrics.map((metric) => metric.ofAll?.(results[name]) ?? Number.NaN);
+  const loadShares = Object.values(results)
+    .flat()
+    .map((each) => each.loadBusy / each.seconds);
+  return { metrics, figures: { ...figures, ...disk }, pooled, isCold, loadCpuShare: Math.max(...loadShares) };
 }
 
 /** Returns the workload that puts a steady load on each side in turn, while the other side is idle. */

@@ -1,9 +1,10 @@
 import { setTimeout as wait } from "node:timers/promises";
+import type { LoadResult } from "../load/jobs.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
-import { counted, type Figures } from "../report.ts";
+import { counted, type Figures, type Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { Cluster } from "../servers/cluster.ts";
+import type { Cluster, ClusterShape } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
 import { cost, type Measured, P99, P999, type Workload } from "../workloads.ts";
 
@@ -24,64 +25,81 @@ async function warm(stage: Stage, cluster: Cluster): Promise<boolean> {
   return isWarm;
 }
 
-/** Measures the trickle of sets, and the stalls of the event loop, for as long as `disturbance` takes. */
-async function during(
+/** The rounds of one workload. A round has too few requests for a p99.9, so the figures are those of all rounds. */
+class Trickles {
+  /** For each side, the percentiles of all its requests and its longest stall. */
+  readonly pooled: Pooled = {};
+  readonly #stage: Stage;
+  readonly #rounds: Record<SubjectName, (LoadResult & { stallMs: number })[]> = { apache: [], menagerie: [] };
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+  }
+
+  /** Measures the trickle of sets, and the stalls of the event loop, for as long as `disturbance` takes. */
+  async during(name: SubjectName, cluster: Cluster, disturbance: () => Promise<unknown>): Promise<number[]> {
+    const takeStall = async () =>
+      Math.max(...(await Promise.all(cluster.processes.map((each) => each.takeStallMs()))));
+    let stallMs = Number.NaN;
+    const result = await this.#stage.load.measureDuring(cluster, TRICKLE, async () => {
+      await takeStall();
+      await disturbance();
+      stallMs = await takeStall();
+    });
+    const all = this.#rounds[name];
+    all.push({ ...result, stallMs });
+    this.pooled[name] = [P99.ofAll(all), P999.ofAll(all), Math.max(...all.map((each) => each.stallMs))];
+    return [P99.of(result), P999.of(result), stallMs];
+  }
+}
+
+/** Measures rounds of a fixed length. If `newFile` is given, the servers must write such a file in every round. */
+async function timedRounds(
   stage: Stage,
-  cluster: Cluster,
-  disturbance: () => Promise<unknown>,
-): Promise<number[]> {
-  const takeStall = async () =>
-    Math.max(...(await Promise.all(cluster.processes.map((each) => each.takeStallMs()))));
-  let stallMs = Number.NaN;
-  const result = await stage.load.measureDuring(cluster, TRICKLE, async () => {
-    await takeStall();
-    await disturbance();
-    stallMs = await takeStall();
+  shape: ClusterShape,
+  newFile?: "log" | "snapshot",
+): Promise<Measured> {
+  const { subjects, rounds, seconds } = stage.options;
+  let isCold = false;
+  for (const name of subjects) if (!(await warm(stage, await stage.cluster(name, shape)))) isCold = true;
+  const trickles = new Trickles(stage);
+  const figures = await inTurns(subjects, rounds, async (name) => {
+    const cluster = await stage.cluster(name, shape);
+    const filesBefore = newFile && cluster.countFiles(newFile);
+    const round = await trickles.during(name, cluster, () => wait(seconds * ROUND_FACTOR * 1000));
+    await cluster.settle();
+    if (newFile && cluster.countFiles(newFile) === filesBefore)
+      throw new Error(`${name} finished no ${newFile} in a round; raise --seconds`);
+    return round;
   });
-  return [P99.of(result), P999.of(result), stallMs];
+  return { metrics: METRICS, figures, pooled: trickles.pooled, isCold };
 }
 
 /** Sets `snapCount` so that each server rolls its log and starts a snapshot at least `perRound` times in a round. */
-async function whileRolling(
-  stage: Stage,
-  servers: number,
-  znodes: number,
-  perRound: number,
-): Promise<Measured> {
-  const { subjects, rounds, seconds } = stage.options;
-  const roundSeconds = seconds * ROUND_FACTOR;
-  const settings = { snapCount: Math.ceil((roundSeconds * TRICKLE.rate) / perRound) };
-  const clusterOf = (name: SubjectName) =>
-    stage.cluster(name, { servers, znodes, settings, hasStallProbe: true });
-  const kind = znodes > 0 ? "snapshot" : "log";
-  let isCold = false;
-  for (const name of subjects) if (!(await warm(stage, await clusterOf(name)))) isCold = true;
-  const countFiles = () =>
-    Promise.all(subjects.map(async (name) => (await clusterOf(name)).countFiles(kind)));
-  const filesBefore = await countFiles();
-  const figures = await inTurns(subjects, rounds, async (name) => {
-    const cluster = await clusterOf(name);
-    const round = await during(stage, cluster, () => wait(roundSeconds * 1000));
-    await cluster.settle();
-    return round;
-  });
-  const idle = (await countFiles()).findIndex((count, i) => count === filesBefore[i]);
-  if (idle >= 0)
-    throw new Error(`${subjects[idle]} finished no ${kind} while it was measured; raise --seconds`);
-  return { metrics: METRICS, figures, isCold };
+function whileRolling(stage: Stage, servers: number, znodes: number, perRound: number): Promise<Measured> {
+  const settings = { snapCount: Math.ceil((stage.options.seconds * ROUND_FACTOR * TRICKLE.rate) / perRound) };
+  return timedRounds(
+    stage,
+    { servers, znodes, settings, hasStallProbe: true },
+    znodes > 0 ? "snapshot" : "log",
+  );
 }
+
+/** Servers that never roll their log or write a snapshot, so that a crowd is the only disturbance. */
+const calmShape = (servers: number): ClusterShape => ({
+  servers,
+  settings: { ...CROWD_SETTINGS, snapCount: 100_000_000 },
+  hasStallProbe: true,
+});
 
 /** One side runs all its rounds before the other starts, because the pings of an idle crowd would disturb the other. */
 async function whileReconnecting(stage: Stage, servers: number): Promise<Measured> {
   const { subjects, rounds, sessions } = stage.options;
   const figures: Figures = {};
+  const trickles = new Trickles(stage);
   let isCold = false;
   for (const name of subjects) {
-    await using cluster = await stage.startPrepared(name, {
-      servers,
-      settings: CROWD_SETTINGS,
-      hasStallProbe: true,
-    });
+    const cluster = await stage.cluster(name, calmShape(servers));
     using crowd = new LoadProcess(false);
     if (!(await warm(stage, cluster))) isCold = true;
     await crowd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
@@ -94,11 +112,22 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
     await reconnect(); // a warm-up
     Object.assign(
       figures,
-      await inTurns([name], rounds, async () => [...(await during(stage, cluster, reconnect)), seconds]),
+      await inTurns([name], rounds, async () => [
+        ...(await trickles.during(name, cluster, reconnect)),
+        seconds,
+      ]),
     );
+    // The sessions of the crowd would expire during the other side's rounds.
+    await stage.drop(name);
   }
   const title = `200 sets a second while ${counted(sessions)} clients reconnect`;
-  return { title, metrics: [...METRICS, cost("all reconnected", "s")], figures, isCold };
+  return {
+    title,
+    metrics: [...METRICS, cost("all reconnected", "s")],
+    figures,
+    pooled: trickles.pooled,
+    isCold,
+  };
 }
 
 /** Returns the workloads that measure the slowest of a few writes while the servers have other work. */
@@ -121,7 +150,15 @@ export function tailWorkloads(servers: number): Workload[] {
       run: (stage) => whileRolling(stage, servers, 0, 3),
     },
     {
+      name: "tail-floor",
+      scene: `calm ${servers}`,
+      group: "tail",
+      title: "200 sets a second and nothing else (the floor)",
+      run: (stage) => timedRounds(stage, calmShape(servers)),
+    },
+    {
       name: "tail-reconnect",
+      scene: `calm ${servers}`,
       group: "tail",
       title: "200 sets a second while many clients reconnect",
       run: (stage) => whileReconnecting(stage, servers),

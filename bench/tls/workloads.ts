@@ -20,7 +20,7 @@ interface Round extends SecureSubject {
   readonly seconds: number;
   /** How many clients the storm has. */
   readonly clients: number;
-  /** Is told what share of its processor the load generator has used. */
+  /** Is told for what share of the time the load generator had work. */
   readonly loadUsed: (share: number) => void;
 }
 
@@ -49,7 +49,7 @@ function onBothPorts(name: string): TlsWorkload {
         seconds * 1000,
         runInMs,
       );
-      loadUsed(result.loadCpu / result.seconds);
+      loadUsed(result.loadBusy / result.seconds);
       results.push(result);
     }
     return [...results.map(RATE.of), ...results.map(CPU_COST.of)];

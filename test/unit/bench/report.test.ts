@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
+import { LatencyHistogram } from "../../../bench/load/latency-histogram.ts";
 import { parseOptions } from "../../../bench/options.ts";
 import { type BenchReport, metricReports, renderTable } from "../../../bench/report.ts";
 import { SUITES } from "../../../bench/suites/index.ts";
 import { steadyLoads } from "../../../bench/suites/loads.ts";
-import type { Metric } from "../../../bench/workloads.ts";
+import { type Metric, P99, P999 } from "../../../bench/workloads.ts";
 
 const METRICS: readonly Metric[] = [
   { name: "rate", unit: "/s", better: "higher" },
@@ -33,6 +34,26 @@ describe("bench report", () => {
     const [rate, p99] = metricReports(METRICS, rounds);
     expect(rate).toMatchObject({ ratios: [1, 3, 1.1], ratio: 1.1, apache: [100, 50, 100] });
     expect(p99).toMatchObject({ ratios: [2, 4, 1], ratio: 2 });
+  });
+
+  it("calls it even if each side wins one of two rounds by the same factor", () => {
+    expect(metricReports([P99], { apache: [[10], [1]], menagerie: [[1], [10]] })[0]!.ratio).toBeCloseTo(1);
+  });
+
+  it("takes percentiles and their ratio from the requests of all rounds", () => {
+    const rounds = [0, 0, 20].map((slowCount) => {
+      const histogram = new LatencyHistogram();
+      for (let i = 0; i < 1000; i++) histogram.record(i < slowCount ? 8000 : 999);
+      return { count: 1000, seconds: 5, latency: histogram.samples, serverCpu: 0, loadBusy: 0 };
+    });
+    expect([P99.of(rounds[2]!), P99.ofAll(rounds), P999.ofAll(rounds)]).toEqual([8, 1, 8]);
+    const figures = { apache: [[4], [4], [4]], menagerie: [[1], [1], [8]] };
+    const metrics = metricReports([P999], figures, { apache: [4], menagerie: [8] });
+    const table = renderTable({
+      ...reportOf(undefined, []),
+      workloads: [{ name: "w", title: "w", metrics }],
+    });
+    expect(table).toContain("8.00 (1.00 … 8.00)  0.50 (0.50 … 4.00)");
   });
 
   it("prints medians with their extremes", () => {
@@ -117,8 +138,15 @@ describe("workloads", () => {
   it("have names of their own and a figure for every metric", () => {
     for (const suite of Object.values(SUITES))
       expect(new Set(suite.map(({ name }) => name)).size).toBe(suite.length);
-    const latency = { p50Us: 1000, p99Us: 2000, p999Us: 3000, maxUs: 4000 };
-    const result = { count: 100, seconds: 2, latency, serverCpu: 0.5, loadCpu: 0.1, otherCpu: 0 };
+    const latency = {
+      buckets: [
+        [999, 98],
+        [1999, 1],
+        [3999, 1],
+      ],
+      maxUs: 4000,
+    } as const;
+    const result = { count: 100, seconds: 2, latency, serverCpu: 0.5, loadBusy: 0.1 };
     for (const workload of steadyLoads(1)) {
       const figures = workload.metrics.map((metric) => metric.of(result));
       expect(figures.every((figure) => figure > 0)).toBe(true);

@@ -8,7 +8,7 @@ import { type Figures, metricReports } from "../../../bench/report.ts";
 import { confirmedLosses, resultsToCheck } from "../../../bench/stored/check.ts";
 import { pageFiles } from "../../../bench/stored/page.ts";
 import { readStored, type StoredResult, store } from "../../../bench/stored/stored-results.ts";
-import { CPU_COST, P99, PEAK, RATE } from "../../../bench/workloads.ts";
+import { CPU_COST, cost, P99, PEAK, RATE } from "../../../bench/workloads.ts";
 
 const PAGE = "docs/performance.md";
 
@@ -49,6 +49,17 @@ describe("bench --check", () => {
 
   it("does not pass a figure that could not be measured", async () => {
     expect(await lossesAfter([Number.NaN, 50, 50], [Number.NaN, 50, 50])).toHaveLength(1);
+  });
+
+  it("reports a stall that has grown beyond its target", async () => {
+    const stalled = (ms: number) => ({
+      ...multi([]),
+      metrics: metricReports([cost("longest stall", "ms")], { menagerie: [[ms]] }),
+    });
+    expect(await confirmedLosses(stalled(5), async () => stalled(19))).toEqual([]);
+    expect(await confirmedLosses(stalled(5), async () => stalled(300))).toEqual([
+      "standalone multi, longest stall ms: was 5.00, is now 300.00 and 300.00",
+    ]);
   });
 
   it("covers all suites unless one is named, and refuses to check nothing", () => {

@@ -1,0 +1,20 @@
+let accepted = 0;
+
+/** Notes that this process has accepted a connection. */
+export function noteAccept(): void {
+  accepted++;
+}
+
+/**
+ * Returns a function like `setImmediate` that also waits while connections keep coming. Node.js accepts only one in
+ * each turn of the event loop, so a batch that ends with the turn would hold only one new session.
+ */
+export function afterAccepts(): (then: () => void) => void {
+  let seen = accepted;
+  const look = (then: () => void): void => {
+    if (seen === accepted) then();
+    else setImmediate(look, then);
+    seen = accepted;
+  };
+  return (then) => setImmediate(look, then);
+}

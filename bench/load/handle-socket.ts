@@ -1,0 +1,150 @@
+// TCP on the handles below node:net. Making and closing a `net.Socket` costs about as much as our server spends on a
+// whole session, so a load generator with such sockets mostly measures itself.
+import { writeSync } from "node:fs";
+import { getSystemErrorName } from "node:util";
+
+interface Request {
+  oncomplete(status: number): void;
+}
+
+/** Node's internal handle of a TCP socket. */
+export interface TcpHandle {
+  readonly fd: number;
+  onread(): void;
+  onconnection(status: number, accepted: TcpHandle): void;
+  bind(address: string, port: number): number;
+  listen(backlog: number): number;
+  connect(request: Request, address: string, port: number): number;
+  setNoDelay(isOn: boolean): void;
+  useUserBuffer(buffer: Buffer): void;
+  readStart(): void;
+  writeBuffer(request: Request, bytes: Buffer): number;
+  close(done: () => void): void;
+  reset(done: () => void): void;
+}
+
+interface Bindings {
+  binding(name: "tcp_wrap"): {
+    TCP: new (type: number) => TcpHandle;
+    TCPConnectWrap: new () => Request;
+    constants: { SOCKET: number; SERVER: number };
+  };
+  binding(name: "stream_wrap"): {
+    WriteWrap: new () => Request;
+    streamBaseState: Int32Array;
+    kReadBytesOrError: number;
+    kLastWriteWasAsync: number;
+  };
+}
+
+const internals = process as unknown as Bindings;
+const { TCP, TCPConnectWrap, constants } = internals.binding("tcp_wrap");
+const { WriteWrap, streamBaseState, kReadBytesOrError, kLastWriteWasAsync } =
+  internals.binding("stream_wrap");
+
+const LOOPBACK = "127.0.0.1";
+const BACKLOG = 4096;
+const END_OF_FILE = -4095;
+/** All sockets share this buffer, because each read is handled before the next one begins. */
+const input = Buffer.alloc(256 * 1024);
+
+/** Receives the events of a socket. */
+export interface SocketListener {
+  /** The first `count` bytes have arrived. They are valid during the call only. */
+  received(bytes: Buffer, count: number): void;
+  /** `error` is undefined if either side has closed the connection in order. */
+  closed(error: Error | undefined): void;
+}
+
+/** Listens on a port of this machine for as long as the process runs. */
+export function listen(port: number, onAccepted: (handle: TcpHandle) => void): void {
+  const server = new TCP(constants.SERVER);
+  server.onconnection = (status, handle) => {
+    if (status === 0) onAccepted(handle);
+  };
+  const status = server.bind(LOOPBACK, port) || server.listen(BACKLOG);
+  if (status !== 0) throw new Error(`cannot listen on port ${port}: ${getSystemErrorName(status)}`);
+}
+
+/** A TCP connection without a stream. */
+export class HandleSocket {
+  readonly #handle: TcpHandle;
+  readonly #listener: SocketListener;
+  /** The file descriptor, or -1 while connecting. */
+  #fd = -1;
+  #queuedWrites = 0;
+  #isClosed = false;
+
+  /** @param peer an accepted connection, or a port of this machine to connect to */
+  constructor(peer: TcpHandle | number, listener: SocketListener) {
+    this.#listener = listener;
+    this.#handle = typeof peer === "number" ? new TCP(constants.SOCKET) : peer;
+    if (typeof peer === "number") this.#connect(peer);
+    else this.#startReading();
+  }
+
+  /** Sends the first `length` bytes. It copies what must wait, so the caller may reuse its buffer at once. */
+  write(bytes: Uint8Array, length = bytes.length): void {
+    if (this.#isClosed || length === 0) return;
+    let sent = 0;
+    try {
+      if (this.#fd >= 0 && this.#queuedWrites === 0) sent = writeSync(this.#fd, bytes, 0, length);
+    } catch {
+      // The socket is full or broken. The queued write finds out which.
+    }
+    if (sent < length) this.#queue(Buffer.from(bytes.subarray(sent, length)));
+  }
+
+  /** Closes the connection, and drops what still waits to be sent. */
+  destroy(error?: Error): void {
+    this.#end("close", error);
+  }
+
+  /** Breaks the connection with a TCP reset. */
+  reset(): void {
+    this.#end("reset", undefined);
+  }
+
+  #connect(port: number): void {
+    const request = new TCPConnectWrap();
+    request.oncomplete = (status) => {
+      this.#check(status);
+      if (!this.#isClosed) this.#startReading();
+    };
+    this.#check(this.#handle.connect(request, LOOPBACK, port));
+  }
+
+  #startReading(): void {
+    const handle = this.#handle;
+    this.#fd = handle.fd;
+    handle.onread = () => {
+      const count = streamBaseState[kReadBytesOrError]!;
+      if (count > 0) this.#listener.received(input, count);
+      else this.#check(count);
+    };
+    handle.setNoDelay(true);
+    handle.useUserBuffer(input);
+    handle.readStart();
+  }
+
+  #queue(bytes: Buffer): void {
+    // The request refers to the bytes, so that they are not collected before they are sent.
+    const request = Object.assign(new WriteWrap(), { bytes });
+    request.oncomplete = (status) => {
+      this.#queuedWrites--;
+      this.#check(status);
+    };
+    this.#check(this.#handle.writeBuffer(request, bytes));
+    if (streamBaseState[kLastWriteWasAsync]) this.#queuedWrites++;
+  }
+
+  #check(status: number): void {
+    if (status < 0) this.destroy(status === END_OF_FILE ? undefined : new Error(getSystemErrorName(status)));
+  }
+
+  #end(how: "close" | "reset", error: Error | undefined): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#handle[how](() => this.#listener.closed(error));
+  }
+}
