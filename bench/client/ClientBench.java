@@ -1,6 +1,8 @@
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,22 +22,21 @@ public final class ClientBench {
   private final AtomicLong made = new AtomicLong();
   private final String base;
   private final ZooKeeper zk;
-  private final InterProcessMutex lock;
+  private final CuratorFramework curator;
 
   private ClientBench(String address, String base) throws Exception {
-    CuratorFramework curator = CuratorFrameworkFactory.newClient(address, new RetryOneTime(100));
+    curator = CuratorFrameworkFactory.newClient(address, new RetryOneTime(100));
     curator.start();
     curator.blockUntilConnected();
     this.base = base;
     zk = curator.getZookeeperClient().getZooKeeper();
-    lock = new InterProcessMutex(curator, base + "/lock");
   }
 
   private String newPath() {
     return base + "/made/" + made.incrementAndGet();
   }
 
-  private void call(String operation) throws Exception {
+  private void call(String operation, InterProcessMutex lock) throws Exception {
     switch (operation) {
       case "get" -> zk.getData(base, false, null);
       case "set" -> zk.setData(base, DATA, -1);
@@ -47,6 +48,18 @@ public final class ClientBench {
       }
       default -> throw new IllegalArgumentException(operation);
     }
+  }
+
+  /** Makes one synchronous call after the other. Each of these loops has its own lock. */
+  private void blockingLoop(String operation, int number, BooleanSupplier mayCall, CountDownLatch ended) {
+    InterProcessMutex lock = new InterProcessMutex(curator, base + "/lock-" + number);
+    try {
+      while (mayCall.getAsBoolean()) call(operation, lock);
+    } catch (Exception error) {
+      error.printStackTrace();
+      System.exit(1);
+    }
+    ended.countDown();
   }
 
   /** Makes one asynchronous call after the other, each from the callback of the one before. */
@@ -91,22 +104,27 @@ public final class ClientBench {
     AtomicLong calls = new AtomicLong();
     BooleanSupplier mayCall =
         () -> System.nanoTime() - startedAt < ms * 1_000_000 && calls.incrementAndGet() <= callsMax;
-    if (inFlight == 1) {
-      while (mayCall.getAsBoolean()) call(operation);
-    } else {
-      CountDownLatch ended = new CountDownLatch(inFlight);
-      for (int i = 0; i < inFlight; i++) loop(operation, mayCall, ended);
-      ended.await();
+    CountDownLatch ended = new CountDownLatch(inFlight);
+    for (int i = 0; i < inFlight; i++) {
+      int number = i;
+      if (inFlight == 1) blockingLoop(operation, number, mayCall, ended);
+      else if (operation.equals("lock")) new Thread(() -> blockingLoop(operation, number, mayCall, ended)).start();
+      else loop(operation, mayCall, ended);
     }
+    ended.await();
     long count = Math.min(calls.get(), callsMax);
     double perSecond = count * 1e9 / (System.nanoTime() - startedAt);
     System.out.println("measured " + perSecond + " " + (cpuNanos() - cpuBefore) / 1e3 / count);
   }
 
   public static void main(String[] args) throws Exception {
-    ClientBench bench = new ClientBench(args[0], args[1]);
+    Map<String, ClientBench> connected = new HashMap<>();
     Scanner orders = new Scanner(System.in);
-    while (orders.hasNext()) bench.slice(orders.next(), orders.nextInt(), orders.nextLong(), orders.nextLong());
+    while (orders.hasNext()) {
+      String address = orders.next();
+      if (!connected.containsKey(address)) connected.put(address, new ClientBench(address, args[0]));
+      connected.get(address).slice(orders.next(), orders.nextInt(), orders.nextLong(), orders.nextLong());
+    }
     System.exit(0);
   }
 }

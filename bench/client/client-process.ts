@@ -10,9 +10,13 @@ import type { Stage } from "../stage.ts";
 
 /** Apache's Java client, ours, and the npm packages `zookeeper` and `node-zookeeper-client`. */
 export const LIBRARIES = ["apache", "menagerie", "native", "javascript"] as const;
-export type LibraryName = (typeof LIBRARIES)[number];
+/** One of the libraries, or the bare client. */
+export type LibraryName = (typeof LIBRARIES)[number] | "ceiling";
 
 const CHILDREN = 20;
+/** How many locks a process can take side by side. */
+export const LOCKS = 20;
+let processes = 0;
 
 function commandOf({ scratch, options: { cpuProfile } }: Stage, library: LibraryName): string[] {
   if (library !== "apache") {
@@ -28,15 +32,19 @@ function commandOf({ scratch, options: { cpuProfile } }: Stage, library: Library
   return ["java", "-Xmx2g", "-cp", `${scratch}:${classPath}`, "ClientBench"];
 }
 
-/** A process that uses one client library on one server. measure.ts describes the lines that it reads and writes. */
+/** A process that uses one client library. measure.ts describes the lines that it reads and writes. */
 export class ClientProcess implements AsyncDisposable {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #lines: AsyncIterator<string>;
   readonly #ended: Promise<unknown>;
+  /** All processes have paths of the same length. */
+  readonly #base = `/client-${String(processes++).padStart(3, "0")}`;
+  readonly #preparedAddresses = new Set<string>();
   #errors = "";
 
-  private constructor([program, ...args]: readonly string[]) {
-    this.#child = spawn(program!, args);
+  constructor(stage: Stage, library: LibraryName) {
+    const [program, ...args] = commandOf(stage, library);
+    this.#child = spawn(program!, [...args, this.#base]);
     this.#ended = once(this.#child, "close");
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     this.#child.stderr.on("data", (text) => (this.#errors += text));
@@ -44,14 +52,13 @@ export class ClientProcess implements AsyncDisposable {
     this.#child.stdin.on("error", () => {});
   }
 
-  /** Creates the znodes that the library works on, and starts its process. */
-  static async start(stage: Stage, library: LibraryName, port: number): Promise<ClientProcess> {
-    const [address, base] = [`127.0.0.1:${port}`, `/client-${LIBRARIES.indexOf(library)}`];
+  /** Creates the znodes that the library works on. */
+  async #prepare(address: string): Promise<void> {
     await using zk = await connect(address);
-    const children = Array.from({ length: CHILDREN }, (_, i) => `/list/child-${i}`);
-    for (const path of ["", "/made", "/lock", "/list", ...children])
-      await zk.create(base + path, { data: Buffer.alloc(100) });
-    return new ClientProcess([...commandOf(stage, library), address, base]);
+    const numbered = (prefix: string, length: number) => Array.from({ length }, (_, i) => prefix + i);
+    const paths = ["", "/made", "/list", ...numbered("/list/child-", CHILDREN), ...numbered("/lock-", LOCKS)];
+    await Promise.all(paths.map((path) => zk.create(this.#base + path, { data: Buffer.alloc(100) })));
+    this.#preparedAddresses.add(address);
   }
 
   get pid(): number {
@@ -60,12 +67,15 @@ export class ClientProcess implements AsyncDisposable {
 
   /** Returns the calls per second, and the CPU time of the whole process per call in µs. */
   async measure(
+    port: number,
     operation: string,
     inFlight: number,
     ms: number,
     callsMax = Number.MAX_SAFE_INTEGER,
   ): Promise<number[]> {
-    this.#child.stdin.write(`${operation} ${inFlight} ${Math.ceil(ms)} ${callsMax}\n`);
+    const address = `127.0.0.1:${port}`;
+    if (!this.#preparedAddresses.has(address)) await this.#prepare(address);
+    this.#child.stdin.write(`${address} ${operation} ${inFlight} ${Math.ceil(ms)} ${callsMax}\n`);
     for (let line = await this.#lines.next(); !line.done; line = await this.#lines.next()) {
       // The native client also logs to its standard output.
       if (line.value.startsWith("measured ")) return line.value.split(" ").slice(1).map(Number);

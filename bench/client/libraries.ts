@@ -2,19 +2,7 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { REPOSITORY } from "../places.ts";
-
-const EPHEMERAL_SEQUENTIAL = 3;
-const NO_DATA = Buffer.alloc(0);
-
-/** The operations that are measured, as promises. */
-export interface Library {
-  get(path: string): Promise<unknown>;
-  set(path: string, data: Buffer): Promise<unknown>;
-  create(path: string, data: Buffer): Promise<unknown>;
-  list(path: string): Promise<unknown>;
-  /** Returns a function that takes the lock at `path` and releases it. */
-  locker(path: string): () => Promise<void>;
-}
+import { EPHEMERAL_SEQUENTIAL, type Library, NO_DATA } from "./library.ts";
 
 type Callback = (error: Error | null, value: unknown) => void;
 
@@ -42,16 +30,17 @@ async function menagerie(address: string): Promise<Library> {
   const { connect }: typeof import("../../src/client/index.ts") = await import(
     join(REPOSITORY, "dist/client.js")
   );
-  const { Lock }: typeof import("../../src/recipes/index.ts") = await import(
-    join(REPOSITORY, "dist/recipes.js")
-  );
   const zk = await connect(address);
   return {
     get: (path) => zk.get(path),
     set: (path, data) => zk.set(path, data),
     create: (path, data) => zk.create(path, { data }),
     list: (path) => zk.children(path),
-    locker(path) {
+    async locker(path) {
+      // The other libraries have no recipes, so ours are not loaded when the memory is compared.
+      const { Lock }: typeof import("../../src/recipes/index.ts") = await import(
+        join(REPOSITORY, "dist/recipes.js")
+      );
       const lock = new Lock(zk, path);
       return async () => (await lock.acquire()).release();
     },
@@ -98,9 +87,15 @@ async function nativeZookeeper(address: string, require: NodeJS.Require): Promis
   };
 }
 
-/** Connects with the library "menagerie", "native" or "javascript". */
+async function bareClient(address: string): Promise<Library> {
+  const { BareClient } = await import("./bare-client.ts");
+  return new Promise((resolve) => new BareClient(Number(address.split(":")[1]), resolve));
+}
+
+/** Connects with the library "menagerie", "ceiling", "native" or "javascript". */
 export function openLibrary(name: string, address: string): Promise<Library> {
   if (name === "menagerie") return menagerie(address);
+  if (name === "ceiling") return bareClient(address);
   const directory = join(REPOSITORY, ".cache/interop/npm/");
   if (!existsSync(directory))
     throw new Error("the npm clients are not there; run: npm run test:interop -- --install-only");

@@ -1,39 +1,67 @@
-import type { SubjectName } from "../options.ts";
 import { processMemory } from "../proc.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import type { Stage } from "../stage.ts";
 import { CPU_COST, type Measured, RATE, RESIDENT, type Workload } from "../workloads.ts";
-import { ClientProcess, LIBRARIES, type LibraryName } from "./client-process.ts";
+import { ClientProcess, LIBRARIES, type LibraryName, LOCKS } from "./client-process.ts";
 
 const PIPELINE = 100;
 const FIXED_CALLS = 20_000;
 const SERVER_NAMES = { apache: "Apache", menagerie: "Menagerie" };
+/** A JIT compiler counts calls, not seconds. It needs about this many before it has optimized their code. */
+const WARM_CALLS = 15_000;
+/** A snapshot that one library's writes have caused would be written during the turn of the next library. */
+const SERVER = { servers: 1, settings: { snapCount: 100_000_000 } };
+const NO_LIMIT_MS = 600_000;
+const MEMORY_ROUNDS_MAX = 3;
 
-async function clientOf(stage: Stage, library: LibraryName, server: SubjectName): Promise<ClientProcess> {
-  const { port } = await stage.cluster(server, { servers: 1 });
-  return stage.keep(`${library} on ${server}`, () => ClientProcess.start(stage, library, port));
+/** Our server if it takes part, because it gets through a fixed number of calls sooner. */
+async function fastestPort(stage: Stage): Promise<number> {
+  return (await stage.cluster(stage.options.subjects.at(-1)!, SERVER)).port;
+}
+
+/** One process serves both servers, so it is equally warm on both. */
+function clientOf(stage: Stage, library: LibraryName): Promise<ClientProcess> {
+  return stage.keep(`client ${library}`, async () => {
+    const client = new ClientProcess(stage, library);
+    // Pipelined calls share their reads and writes, so only sequential ones warm the code for those.
+    await client.measure(await fastestPort(stage), "get", 1, NO_LIMIT_MS, WARM_CALLS);
+    return client;
+  });
+}
+
+/** Warms up one library for a workload. Returns false if a JVM is still compiling. */
+async function warm(
+  stage: Stage,
+  library: LibraryName,
+  operation: string,
+  inFlight: number,
+): Promise<boolean> {
+  const { subjects, warmup } = stage.options;
+  const client = await clientOf(stage, library);
+  // The Java client goes first, and warms up both servers for the others.
+  const isJava = library === "apache";
+  let isWarm = true;
+  for (const server of isJava ? subjects : subjects.slice(-1)) {
+    const { port, pids } = await stage.cluster(server, SERVER);
+    // One by one, so many writes would take too long.
+    if (inFlight === 1) await client.measure(port, operation, LOCKS, NO_LIMIT_MS, WARM_CALLS);
+    const load = (ms: number) => client.measure(port, operation, inFlight, ms);
+    if (!(await warmUp(isJava ? [client.pid, ...pids] : [], warmup, load))) isWarm = false;
+  }
+  return isWarm;
 }
 
 async function measureCalls(stage: Stage, operation: string, inFlight: number): Promise<Measured> {
-  const { subjects, rounds, seconds, warmup } = stage.options;
+  const { subjects, rounds, seconds, ceiling } = stage.options;
+  const libraries: readonly LibraryName[] = ceiling ? [...LIBRARIES, "ceiling"] : LIBRARIES;
   let isCold = false;
-  for (const server of subjects) {
-    const { pids } = await stage.cluster(server, { servers: 1 });
-    for (const library of LIBRARIES) {
-      const client = await clientOf(stage, library, server);
-      // The Java client goes first, and warms up the server for the others.
-      const watched = library === "apache" ? [client.pid, ...pids] : [];
-      // Only a JVM repeats its warm-up, so the others get a longer one.
-      const warmupSeconds = library === "apache" ? warmup : 2 * warmup;
-      if (!(await warmUp(watched, warmupSeconds, (ms) => client.measure(operation, inFlight, ms))))
-        isCold = true;
-    }
-  }
-  const figures = await inTurns(LIBRARIES, rounds, async (library) => {
+  for (const library of libraries) if (!(await warm(stage, library, operation, inFlight))) isCold = true;
+  const figures = await inTurns(libraries, rounds, async (library) => {
+    const client = await clientOf(stage, library);
     const round: number[] = [];
     for (const server of subjects) {
-      const client = await clientOf(stage, library, server);
-      round.push(...(await client.measure(operation, inFlight, seconds * 1000)));
+      const { port } = await stage.cluster(server, SERVER);
+      round.push(...(await client.measure(port, operation, inFlight, seconds * 1000)));
     }
     return round;
   });
@@ -45,11 +73,17 @@ async function measureCalls(stage: Stage, operation: string, inFlight: number): 
 
 /** Every library makes the same number of calls. Otherwise a faster one would be measured after more work. */
 async function measureMemory(stage: Stage): Promise<Measured> {
-  const figures = await inTurns(LIBRARIES, 1, async (library) => {
-    const client = await clientOf(stage, library, stage.options.subjects.at(-1)!);
-    for (const operation of ["get", "list"]) await client.measure(operation, PIPELINE, 600_000, FIXED_CALLS);
-    return [processMemory(client.pid).rssBytes / 1024 ** 2];
-  });
+  const port = await fastestPort(stage);
+  const figures = await inTurns(
+    LIBRARIES,
+    Math.min(stage.options.rounds, MEMORY_ROUNDS_MAX),
+    async (library) => {
+      await using client = new ClientProcess(stage, library);
+      for (const operation of ["get", "list"])
+        await client.measure(port, operation, PIPELINE, NO_LIMIT_MS, FIXED_CALLS);
+      return [processMemory(client.pid).rssBytes / 1024 ** 2];
+    },
+  );
   return { metrics: [RESIDENT], figures };
 }
 
