@@ -3,7 +3,7 @@ import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.
 import { parentOf } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
-import { keysOfPaths } from "../index/keys.ts";
+import { isBeyondIndex, keysOfPaths } from "../index/keys.ts";
 import type { PastChange } from "../past.ts";
 import { PastUnknown } from "../past-unknown.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
@@ -52,6 +52,7 @@ export class ChangeList {
   /** Goes back through the index until it has passed enough blocks. Nearly every block has a change. */
   async #startOfNewest(from: Zxid, last: number): Promise<Zxid> {
     const { archive, scope } = this.#inquiry;
+    if (isBeyondIndex(scope)) return from;
     let blocks = 0;
     for (const log of archive.logs.filter(({ zxid }) => zxid > from && zxid <= this.#to).reverse()) {
       for (const stretch of await archive.stretchesOf(log)) {

@@ -20,6 +20,12 @@ export function isRareKey(key: number): boolean {
   return key === ACL_KEY || key === UNLISTED_KEY;
 }
 
+/**
+ * A txn is filed under at most this many of its ancestors, counted from the root. Otherwise each two bytes of a very
+ * deep path would add an entry, and building the index would take many times the log's size in memory.
+ */
+const ANCESTORS_MAX = 16;
+
 const HASH_START = 0x811c9dc5 | 0;
 const HASH_PRIME = 0x01000193;
 const SLASH = 0x2f;
@@ -33,7 +39,13 @@ export function keysOfScope(scope: Scope): number[] {
 
 /** The keys of the txns that name a path in the scope. */
 export function keysOfPaths({ path, depth }: Scope): number[] {
-  return [keyOf(path), ...(depth > 0 && path !== "/" ? [keyOf(`${path}/`)] : [])];
+  if (depth <= 0 || path === "/") return [keyOf(path)];
+  return [keyOf(path), keyOf(`${path.split("/", ANCESTORS_MAX).join("/")}/`)];
+}
+
+/** Whether the scope is so deep that {@link keysOfPaths} has to use an ancestor, and so finds other txns too. */
+export function isBeyondIndex({ path, depth }: Scope): boolean {
+  return depth > 0 && path.split("/", ANCESTORS_MAX + 1).length > ANCESTORS_MAX;
 }
 
 function keyOf(text: string): number {
@@ -84,9 +96,10 @@ function addKeysOfOperation(type: number, payload: Buffer, at: number, add: AddK
 
 function addKeysOfPath(bytes: Buffer, start: number, end: number, add: AddKey): void {
   let hash = HASH_START;
+  let ancestors = 0;
   for (let at = start; at < end; at++) {
     hash = Math.imul(hash ^ bytes[at]!, HASH_PRIME);
-    if (bytes[at] === SLASH) add(hash);
+    if (bytes[at] === SLASH && ancestors++ < ANCESTORS_MAX) add(hash);
   }
   add(hash);
 }

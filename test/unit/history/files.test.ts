@@ -2,16 +2,18 @@ import { describe, expect, test } from "vitest";
 import { keepLimits } from "../../../src/config/schema/history-options.ts";
 import { OPEN_ACL } from "../../../src/core/tree/acl-cache.ts";
 import { ActorJournal } from "../../../src/history/actor-journal.ts";
+import { addKeysOfTxn } from "../../../src/history/index/keys.ts";
 import { parseMoment } from "../../../src/history/moment.ts";
 import type { TimeMachine } from "../../../src/history/time-machine.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import type { LoggedTxn, TxnBody } from "../../../src/protocol/txn.ts";
+import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../src/protocol/txn.ts";
 import { WorkShare } from "../../../src/server/history/work-share.ts";
 import { purge } from "../../../src/storage/retention.ts";
 import { PastFiles } from "../../support/past/past-files.ts";
 import { linesOf } from "../../support/past/past-model.ts";
 import { range, TURNS, zx } from "../../support/storage.ts";
+import { createBody } from "../../support/tree.ts";
 
 const EPOCH = 2 ** 32;
 const MINUTE = 60_000;
@@ -103,6 +105,23 @@ describe("the index", () => {
       files.log(creates(1, last, "m"));
       expect(await listed(machine)).toEqual(range(1, last));
     }
+  });
+
+  test("files a txn under a bounded number of keys, however deep its path is", () => {
+    let keys = 0;
+    addKeysOfTxn(Buffer.from(encodeTxn(txn(1, createBody("/d".repeat(10_000))))), () => keys++);
+    expect(keys).toBe(17);
+  });
+
+  test.each([15, 16, 17, 19])("finds the changes below a znode at level %i", async (level) => {
+    const chain = range(1, 20).map((depth) => txn(depth, createBody("/d".repeat(depth))));
+    const machine = new PastFiles()
+      .log(chain)
+      .log(creates(21, 26, "d/".repeat(15)))
+      .machine();
+    const last = level === 15 ? 26 : 20;
+    expect(await listed(machine, "/d".repeat(level))).toEqual(range(level, last));
+    expect(await listed(machine, "/d".repeat(level), 1)).toEqual([last]);
   });
 
   test("comes back when it is deleted, and goes with its log", async () => {
