@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { inParallel } from "../../bench/load/populate.ts";
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { frame, WireClient } from "../../test/support/wire-client.ts";
-import { count } from "../reports/report.ts";
+import { count, MIB } from "../reports/report.ts";
 import { startHelper } from "./helpers.ts";
 import { RESIDENTS, type Target, type Trial } from "./trial.ts";
-import { openSessions, reads, SHORT_MS } from "./wire-sessions.ts";
+import { LONG_MS, openSessions, reads, SHORT_MS } from "./wire-sessions.ts";
 
 const EPHEMERAL = 1;
 const SNAP_COUNT = 200;
@@ -60,6 +60,30 @@ async function deafReaders({ port, client, size, reaches }: Target): Promise<str
   return `${sessions.length} clients ask for 10 GB each and read nothing; their sessions expire`;
 }
 
+/** No timeout helps here, because the sessions are long. Only the limit on the sum keeps the server small. */
+async function stuckCrowd({ port, client, size, logs }: Target): Promise<string> {
+  await client.create("/large", { data: Buffer.alloc(1_000_000) });
+  const requests = [reads("/large", false, 100), frame(Buffer.alloc(FRAME_BYTES_MAX)).subarray(0, -1)];
+  const sessions = await openSessions(port, Math.max(100, size(1_000)), LONG_MS, ({ socket }) =>
+    socket.pause(),
+  );
+  const states: string[] = [];
+  client.on("state", (state) => states.push(state));
+  for (const [i, session] of sessions.entries()) {
+    session.send(requests[i % 2]!);
+    await client.get("/large");
+  }
+  await logs(/limit maxClientBacklogBytes/);
+  assert.deepEqual(states, [], "a client that reads its large replies lost its connection");
+  await inParallel(sessions.length, 100, async (i) => {
+    const { sessionId, passwd } = sessions[i]!.session;
+    sessions[i]!.destroy();
+    await (await WireClient.connect(port, { sessionId, passwd: passwd! })).closeSession();
+  });
+  await client.delete("/large");
+  return `${count(sessions.length)} clients each leave a megabyte or more unread or unfinished; the oldest are closed`;
+}
+
 async function sessionFlood({ port, size }: Target): Promise<string> {
   const sessions = size(50_000);
   await inParallel(sessions, 500, async (i) => {
@@ -108,6 +132,7 @@ export const CONNECTION_TRIALS: readonly Trial[] = [
   },
   { name: "half-frames", run: halfFrames },
   { name: "deaf-readers", run: deafReaders },
+  { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 400, run: stuckCrowd },
   { name: "session-flood", run: sessionFlood },
   { name: "no-pings", run: neverPings },
 ];

@@ -85,6 +85,6 @@ export const TREE_TRIALS: readonly Trial[] = [
   { name: "giant-multis", run: giantMultis },
   { name: "giant-read", run: giantRead },
   { name: "reads-between-writes", run: readsBetweenWrites },
-  { name: "deep-tree", config: { snapCount: 300 }, run: deepTree },
+  { name: "deep-tree", config: { snapCount: 300 }, peakMibMax: 400, run: deepTree },
   { name: "wide-tree", config: { snapCount: 1_500 }, run: wideTree },
 ];

@@ -29,6 +29,8 @@ export interface Target {
 /** One way to overload a server. `run` cleans up after itself, throws on a wrong answer, and tells what happened. */
 export interface Trial extends Pick<SubjectOptions, "config" | "systemProperties" | "launcher"> {
   readonly name: string;
+  /** The most resident memory that the server may have at any time. */
+  readonly peakMibMax?: number;
   run(target: Target): Promise<string>;
 }
 
@@ -77,6 +79,8 @@ export async function runTrial(
     const after = await settledMemory(server, before.live + KEPT_MIB_MAX);
     if (after.live > before.live + KEPT_MIB_MAX)
       findings.push(`the server keeps ${count(after.live - before.live)} MiB`);
+    if (after.peak > (trial.peakMibMax ?? Number.POSITIVE_INFINITY))
+      findings.push(`the server had ${count(after.peak)} MiB resident, more than ${trial.peakMibMax}`);
     const cells = [
       [rounds],
       [slowestMs],

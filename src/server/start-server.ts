@@ -1,6 +1,7 @@
 import type { Clock, Disk, Log, Network, Rng, Timer } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
+import { BacklogBudget, defaultBacklogBytes } from "../transport/backlog-budget.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
 import { SocketBudget } from "../transport/socket-budget.ts";
@@ -45,8 +46,9 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
   let server: ServerRun | undefined;
   try {
     const sockets = new SocketBudget(fileDescriptors()?.max ?? -1);
+    const backlogs = new BacklogBudget(config.clients.backlogBytesMax ?? defaultBacklogBytes());
     const bind = ports.listen ?? listenForClients;
-    const listen: typeof bind = (listener) => bind({ ...listener, sockets });
+    const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs });
     const network = ports.network ?? createNodeNetwork();
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
     const dashboard = ports.dashboard as AdminPorts["dashboard"];

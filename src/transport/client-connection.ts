@@ -4,6 +4,7 @@ import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Log, Timer } from "../base/ports.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import type { SharedReader } from "./accepted-socket.ts";
+import type { BacklogBudget, BacklogHolder } from "./backlog-budget.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
 import { FrameRecords } from "./frame-records.ts";
 import { readRefusalNote } from "./tls/refusal-note.ts";
@@ -16,6 +17,12 @@ const OUTPUT_BYTES_TO_PAUSE = 1024 * 1024;
 
 /** A connection is closed when more than this many bytes wait to be sent on it. */
 export const OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
+
+/**
+ * Output or input of up to this size is not counted as a backlog, so ordinary requests need no accounting. It is not
+ * below a socket's high-water mark, so a `drain` event follows all output that is counted.
+ */
+const UNCOUNTED_BYTES_MAX = 64 * 1024;
 
 const WORD_BYTES = 4;
 
@@ -57,6 +64,8 @@ export interface ConnectionContext {
   readonly words: CommandWords;
   /** See {@link OUTPUT_BYTES_MAX}. */
   readonly outputBytesMax: number;
+  /** Shared with the server's other listeners. */
+  readonly backlogs?: BacklogBudget | undefined;
 }
 
 /** How a connection is encrypted, and with whom. */
@@ -78,7 +87,7 @@ const Pause = { turn: 1, output: 2, machine: 4 } as const;
 type State = "greeting" | "frames" | "command" | "closing" | "closed";
 
 /** One client connection: cuts what arrives into frames, and sends. */
-export class ClientConnection {
+export class ClientConnection implements BacklogHolder {
   /** Unique in the process. */
   readonly id: number;
   /** In Java's text form, see `peerAddressText`. */
@@ -94,6 +103,8 @@ export class ClientConnection {
   #state: State = "greeting";
   #pauses = 0;
   #wasClosedHere = false;
+  /** Whether the budget counts bytes of this connection. */
+  #hasBacklog = false;
   #cancelGrace: (() => void) | undefined;
 
   constructor(
@@ -113,7 +124,7 @@ export class ClientConnection {
     this.#socket = encryption ? readDecrypted(accepted, receive) : context.reader.adopt(accepted, receive);
     this.#records = encryption && new FrameRecords(this.#socket);
     this.#socket.on("end", () => this.#ended());
-    this.#socket.on("drain", () => this.#resume(Pause.output));
+    this.#socket.on("drain", () => this.#drained());
     this.#socket.on("error", (error) => this.#log("debug", {}, `connection broke: ${error.message}`));
     this.#socket.on("close", () => this.#closed());
   }
@@ -151,6 +162,7 @@ export class ClientConnection {
     const waiting = this.#socket.writableLength;
     if (isLast) this.close();
     else this.#boundOutput(waiting);
+    if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
     return isCopied || this.encryption !== undefined || waiting === 0;
   }
 
@@ -179,6 +191,24 @@ export class ClientConnection {
   #boundOutput(waiting: number): void {
     if (waiting > this.#context.outputBytesMax) this.#giveUp(waiting);
     else if (waiting > OUTPUT_BYTES_TO_PAUSE) this.#pause(Pause.output);
+  }
+
+  #drained(): void {
+    if (this.#hasBacklog) this.#countBacklog();
+    this.#resume(Pause.output);
+  }
+
+  #countBacklog(): void {
+    const isGone = this.#socket.destroyed;
+    const bytes = isGone ? 0 : counted(this.#socket.writableLength) + counted(this.#frames.pendingBytes);
+    this.#hasBacklog = bytes > 0;
+    this.#context.backlogs?.set(this, bytes);
+  }
+
+  /** Ends the connection at once to free its memory, and logs why. Its session stays alive. */
+  shed(reason: string): void {
+    if (!this.#socket.destroyed) this.#log("warn", {}, `closing the connection: ${reason}`);
+    this.destroy();
   }
 
   /** Delivers no more frames until {@link resumeReading}. Frames that were already read are kept. */
@@ -210,6 +240,7 @@ export class ClientConnection {
     this.#deliver();
     // Copy the undelivered bytes out of the shared buffer.
     if (this.#pauses !== 0 && this.isOpen) this.#frames.push(this.#frames.takeRest());
+    if (this.#hasBacklog || this.#frames.pendingBytes > UNCOUNTED_BYTES_MAX) this.#countBacklog();
   }
 
   /** Closes the connection with a clear message if its first bytes show that the two sides disagree about TLS. */
@@ -281,6 +312,7 @@ export class ClientConnection {
     if (this.#pauses !== 0) return;
     this.#deliver();
     if (this.#pauses === 0) this.#socket.resume();
+    if (this.#hasBacklog) this.#countBacklog();
   }
 
   /**
@@ -318,6 +350,7 @@ export class ClientConnection {
   #closed(): void {
     this.#state = "closed";
     this.#cancelGrace?.();
+    if (this.#hasBacklog) this.#countBacklog();
     this.#context.handler.closed(this);
   }
 
@@ -325,4 +358,8 @@ export class ClientConnection {
     const peer = `${this.peerAddress}:${this.peerPort}`;
     this.#context.log[level]({ connection: this.id, peer, ...fields }, message);
   }
+}
+
+function counted(bytes: number): number {
+  return bytes > UNCOUNTED_BYTES_MAX ? bytes : 0;
 }

@@ -103,6 +103,7 @@ function contextOf(options: ClientListenerOptions, counts: ConnectionCounts): Co
     log: options.log,
     frameBytesMax: options.frameBytesMax,
     words: options.words,
+    backlogs: options.backlogs,
     outputBytesMax: options.outputBytesMax ?? OUTPUT_BYTES_MAX,
   };
 }

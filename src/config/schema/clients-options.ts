@@ -65,6 +65,15 @@ export const clientsOptions = {
     importance: "should",
     since: "3.6",
   }),
+  /** The sum of unread replies and incomplete requests at which the slowest clients are closed; 0 means no limit. */
+  backlogBytesMax: passThrough<number | null>({
+    key: "maxClientBacklogBytes",
+    type: integer("bytes", { min: 0, bits: 64 }),
+    default: null,
+    defaultText: "a quarter of the memory",
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
   /** TCP keep-alive on client sockets. */
   hasTcpKeepAlive: passThrough({
     key: "clientTcpKeepAlive",

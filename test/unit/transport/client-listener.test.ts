@@ -3,6 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
 import { SharedReader } from "../../../src/transport/accepted-socket.ts";
+import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
 import type { ClientConnection, ClientHandler } from "../../../src/transport/client-connection.ts";
 import { type ClientListener, listenForClients } from "../../../src/transport/client-listener.ts";
 import { Changes } from "../../support/changes.ts";
@@ -300,6 +301,45 @@ describe("limits", () => {
     expect(recorder.warnings()[0]?.message).toContain(`limit ${outputBytesMax} bytes`);
     client.socket.resume();
     await client.closed;
+  });
+
+  it("closes the client whose backlog is oldest when the sum is too large, and serves the others", async () => {
+    const MIB = 1024 * 1024;
+    const backlogs = new BacklogBudget(4 * MIB);
+    const { recorder, port } = await listen({ backlogs, frameBytesMax: 4 * MIB });
+    const reaches = (bytes: number) =>
+      expect.poll(() => backlogs.bytes, { interval: 2, timeout: 20_000 }).toBe(bytes);
+    const fallBehind = async () => {
+      const index = recorder.connections.length;
+      const client = await WireClient.open(port);
+      client.socket.removeAllListeners("data").pause();
+      await recorder.until(() => recorder.connections.length > index);
+      const connection = recorder.connections[index]!;
+      while (connection.outputBytes < 2 * MIB) connection.send(Buffer.alloc(MIB / 4));
+      return client;
+    };
+    const request = frame(Buffer.alloc(3 * MIB));
+    const [healthy, stuck, leaving] = await Promise.all([0, 1, 2].map(() => WireClient.open(port)));
+    leaving!.send(request.subarray(0, MIB));
+    stuck!.send(request.subarray(0, 2 * MIB));
+    await reaches(3 * MIB);
+    leaving!.destroy();
+    await reaches(2 * MIB);
+    healthy!.send(request);
+    await Promise.all([stuck!.closed, recorder.until(() => recorder.frames.length === 1)]);
+    expect(backlogs.bytes).toBe(0);
+    expect(recorder.warnings()[0]?.message).toMatch(
+      /maxClientBacklogBytes = 4194304.* 2097152 bytes of this/,
+    );
+
+    const deaf = await fallBehind();
+    const slow = await fallBehind();
+    recorder.connections[4]!.send(Buffer.alloc(MIB));
+    expect(recorder.connections.slice(3).map(({ isOpen }) => isOpen)).toEqual([false, true]);
+    slow.socket.resume();
+    await reaches(0);
+    expect(recorder.warnings()).toHaveLength(2);
+    deaf.destroy();
   });
 
   it("reads on once the client has caught up", async () => {

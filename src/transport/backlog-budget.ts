@@ -1,0 +1,53 @@
+import { totalmem } from "node:os";
+
+/** A connection that holds unread output or an incomplete request in the server's memory. */
+export interface BacklogHolder {
+  /** Closes the connection at once, and logs the reason. */
+  shed(reason: string): void;
+}
+
+/** The default of `maxClientBacklogBytes`: a quarter of the memory of the machine, or of the container. */
+export function defaultBacklogBytes(): number {
+  return Math.floor(Math.min(totalmem(), process.constrainedMemory?.() || Number.POSITIVE_INFINITY) / 4);
+}
+
+/**
+ * Limits the sum of unread output and incomplete requests over all client ports of a server.
+ *
+ * Above the limit it closes the connections that have had a backlog for the longest time. Size would be a worse guide,
+ * because a healthy client that has just asked for a long list can hold more than each of a thousand stuck ones.
+ */
+export class BacklogBudget {
+  readonly #bytesMax: number;
+  /** The backlogs in the order in which they began. A Map keeps the place of a key whose value changes. */
+  readonly #backlogs = new Map<BacklogHolder, number>();
+  #bytes = 0;
+
+  /** @param bytesMax 0 means no limit */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax || Number.POSITIVE_INFINITY;
+  }
+
+  /** The sum of all backlogs. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Records the size of a connection's backlog, where 0 ends it. That may close this or other connections. */
+  set(holder: BacklogHolder, bytes: number): void {
+    this.#bytes += bytes - (this.#backlogs.get(holder) ?? 0);
+    if (bytes === 0) this.#backlogs.delete(holder);
+    else this.#backlogs.set(holder, bytes);
+    while (this.#bytes > this.#bytesMax) this.#shedOldest();
+  }
+
+  #shedOldest(): void {
+    const [holder, bytes] = this.#backlogs.entries().next().value!;
+    const reason =
+      `unread replies and incomplete requests take ${this.#bytes} bytes (limit maxClientBacklogBytes = ` +
+      `${this.#bytesMax}), and the ${bytes} bytes of this client have waited longest`;
+    this.#backlogs.delete(holder);
+    this.#bytes -= bytes;
+    holder.shed(reason);
+  }
+}
