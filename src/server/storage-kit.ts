@@ -178,7 +178,7 @@ export class StorageKit {
   }
 
   #databaseOptions(): DatabaseOptions {
-    const { tree, storage } = this.#config;
+    const { tree, storage, ensemble } = this.#config;
     const { rng, log } = this.#ports;
     return {
       hashSeed: rng.uint32() | 0,
@@ -186,6 +186,7 @@ export class StorageKit {
       hasExtendedTypes: tree.hasExtendedTypes,
       emulate353TTLNodes: tree.emulates353TtlNodes,
       commitLogCount: storage.commitLogCount,
+      isStandalone: !ensemble.isDistributed,
       fieldBytesMax: this.fieldBytesMax,
       onDigestMismatch: (mismatch) => {
         this.#observer.digestMismatch();

@@ -50,7 +50,8 @@ export const NO_IDS: readonly AuthId[] = Object.freeze([]);
 export function mergeIds(ids: readonly AuthId[], more: readonly AuthId[]): readonly AuthId[] {
   let merged = ids;
   for (const id of more) {
-    if (!merged.some((known) => known.scheme === id.scheme && known.id === id.id)) merged = [...merged, id];
+    // `concat` allocates exactly, whereas a spread leaves room for 16 more in the list of every connection.
+    if (!merged.some((known) => known.scheme === id.scheme && known.id === id.id)) merged = merged.concat(id);
   }
   return merged;
 }

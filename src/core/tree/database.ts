@@ -20,6 +20,8 @@ import {
 export interface DatabaseOptions extends DataTreeOptions {
   /** `zookeeper.commitLogCount`: how many committed txns are kept for learners a little behind; default 500. */
   readonly commitLogCount?: number;
+  /** A standalone server has no learners, so it keeps no copies of the txns that it replays. */
+  readonly isStandalone?: boolean;
   /**
    * The size limit for one string or buffer in a replayed record. It must cover whatever clients may send, or the
    * server would reject its own log.
@@ -57,6 +59,7 @@ export class Database {
   /** Empty unless an operator is watching changes or taking a backup. */
   readonly observers = new Set<TxnObserver>();
   readonly #fieldBytesMax: number | undefined;
+  readonly #isStandalone: boolean;
   readonly #sessions = new Map<string, SessionRow>();
   #isLoading = false;
   #isLoaded = false;
@@ -68,6 +71,7 @@ export class Database {
     this.tree = new DataTree(options);
     this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT);
     this.#fieldBytesMax = options.fieldBytesMax;
+    this.#isStandalone = options.isStandalone ?? false;
   }
 
   /** The global sessions by `id.key`, maintained by createSession and closeSession txns. */
@@ -182,7 +186,7 @@ export class Database {
     const txn = decodeTxn(bytes, this.#fieldBytesMax);
     const previous = this.lastProcessedZxid;
     this.applyTxn(txn, NO_CHANGE_SINK);
-    this.committed.append(txn.header.zxid, bytes, previous);
+    if (!this.#isStandalone) this.committed.append(txn.header.zxid, bytes, previous);
     this.#lastReplayed = txn;
   }
 

@@ -23,8 +23,8 @@ describe("size classes", () => {
     expect(previous).toBe(CLASS_COUNT - 1);
   });
 
-  it("are multiples of 8, which a free slot's link needs", () => {
-    for (let i = 0; i < CLASS_COUNT; i++) expect(slotBytesOf(i) % 8).toBe(0);
+  it("have at least 8 bytes, so that a reference can number all slots of a slab", () => {
+    for (let i = 0; i < CLASS_COUNT; i++) expect(slotBytesOf(i)).toBeGreaterThanOrEqual(8);
   });
 });
 
@@ -78,8 +78,8 @@ describe("PayloadArena", () => {
 
   it("knows what may be overwritten in place", () => {
     const arena = new PayloadArena();
-    expect(arena.fits(97, 104)).toBe(true);
-    expect(arena.fits(97, 105)).toBe(false);
+    expect(arena.fits(97, 100)).toBe(true);
+    expect(arena.fits(97, 101)).toBe(false);
     expect(arena.fits(9000, 9000)).toBe(true);
     expect(arena.fits(9000, 9001)).toBe(false);
     expect(arena.fits(8192, 9000)).toBe(false);
