@@ -8,6 +8,9 @@ import { NO_NODE, type NodeRef } from "./tree-types.ts";
 const SLOTS = 2048;
 /** The load factor at which a segment is split or enlarged, to keep probe sequences short. */
 const LOAD_MAX = 0.75;
+/** A segment is halved below this load factor, until it has {@link SLOTS_MIN} slots. */
+const LOAD_MIN = 0.125;
+const SLOTS_MIN = 64;
 /** The number of low hash bits that select a slot within a segment. The bits above them index the directory. */
 const SLOT_BITS = 11;
 const DEPTH_MAX = 32 - SLOT_BITS;
@@ -31,7 +34,7 @@ interface Segment {
  * It is an extendible hash table: a directory of segments that each use open addressing. It grows by splitting one
  * segment at a time, so an insertion never rehashes everything. Slots store the hash, so a miss normally reads no row.
  * If names were crafted to collide and splitting cannot help, the segment is enlarged instead, which is slower but
- * still correct.
+ * still correct. Segments are never merged. They shrink when rows are removed, which gives nearly all memory back.
  */
 export class ChildIndex {
   readonly #rows: NodeRows;
@@ -43,12 +46,19 @@ export class ChildIndex {
   #count = 0;
   #depth = 0;
   #depthMask = 0;
+  /** Meaningless. It is stored only so that the compiler cannot drop the reads of {@link prefetch}. */
+  #prefetched = 0;
 
   /** @param seed any int32, ideally secret so that clients cannot craft collisions. It affects only speed. */
   constructor(rows: NodeRows, arena: PayloadArena, seed: number) {
     this.#rows = rows;
     this.#arena = arena;
     this.#seed = seed;
+  }
+
+  /** The bytes of all slots. */
+  get bytes(): number {
+    return [...new Set(this.#directory)].reduce((sum, { slots }) => sum + slots.byteLength, 0);
   }
 
   /** The child of `parent` named `path[start … end)`. Allocates nothing. */
@@ -74,6 +84,19 @@ export class ChildIndex {
     return mixed(hash);
   }
 
+  /**
+   * Reads the slots of the first `count` hashes into the processor's cache. In this short loop the cache misses
+   * overlap, whereas each insertion would wait for its own.
+   */
+  prefetch(hashes: Int32Array, count: number): void {
+    let seen = this.#prefetched;
+    for (let i = 0; i < count; i++) {
+      const { slots, mask } = this.#segmentOf(hashes[i]!);
+      seen |= slots[(hashes[i]! & mask) * 2 + 1]!;
+    }
+    this.#prefetched = seen;
+  }
+
   /** Whether any row has this hash. */
   hasHash(hash: number): boolean {
     const { slots, mask } = this.#segmentOf(hash);
@@ -88,7 +111,7 @@ export class ChildIndex {
     let segment = this.#segmentOf(hash);
     while (segment.used >= (segment.mask + 1) * LOAD_MAX) {
       if (this.#mayDivide(segment)) this.#divide(segment, hash);
-      else grow(segment);
+      else resize(segment, (segment.mask + 1) * 2);
       segment = this.#segmentOf(hash);
     }
     put(segment, hash, row);
@@ -108,6 +131,9 @@ export class ChildIndex {
     segment.used--;
     this.#count--;
     closeGap(slots, mask, hole);
+    // The only segment of a small tree keeps its size, so that bursts of creates and deletes do not resize it.
+    if (segment.depth > 0 && segment.used < mask * LOAD_MIN && mask >= SLOTS_MIN)
+      resize(segment, (mask + 1) >> 1);
   }
 
   #segmentOf(hash: number): Segment {
@@ -115,6 +141,7 @@ export class ChildIndex {
   }
 
   #mayDivide(segment: Segment): boolean {
+    if (segment.mask + 1 < SLOTS) return false;
     if (segment.depth < this.#depth) return true;
     return this.#depth < DEPTH_MAX && this.#count >= this.#directory.length * ROWS_PER_SEGMENT_MIN;
   }
@@ -157,11 +184,11 @@ function newSegment(depth: number, slotCount: number): Segment {
   return { slots: new Int32Array(slotCount * 2), mask: slotCount - 1, used: 0, depth };
 }
 
-/** Doubles the segment's slots and reinserts its rows. */
-function grow(segment: Segment): void {
+/** Gives the segment `slotCount` slots, a power of two, and reinserts its rows. */
+function resize(segment: Segment, slotCount: number): void {
   const { slots, mask } = segment;
-  segment.slots = new Int32Array(slots.length * 2);
-  segment.mask = mask * 2 + 1;
+  segment.slots = new Int32Array(slotCount * 2);
+  segment.mask = slotCount - 1;
   segment.used = 0;
   for (let slot = 0; slot <= mask; slot++) {
     const row = slots[slot * 2 + 1]! - 1;

@@ -3,6 +3,7 @@
  * with `~state >>> 0`.
  */
 import { crc32 } from "node:zlib";
+import { bytesAt } from "./copy-bytes.ts";
 
 /** From this length on, zlib's speed makes up for the cost of calling it. At 1 KiB it is three times as fast. */
 const NATIVE_BYTES_MIN = 192;
@@ -41,6 +42,34 @@ export function crc32OfBytes(state: number, bytes: Uint8Array, start: number, en
       t[bytes[i + 7]!]!;
   }
   for (; i < end; i++) c = (c >>> 8) ^ t[(c ^ bytes[i]!) & 0xff]!;
+  return c;
+}
+
+/** Like {@link crc32OfBytes}, and faster because it reads words. */
+export function crc32OfView(state: number, view: DataView, start: number, end: number): number {
+  if (end - start >= NATIVE_BYTES_MIN) return ~crc32(bytesAt(view, start, end - start), ~state >>> 0);
+  const t = TABLE;
+  let c = state | 0;
+  let i = start;
+  for (const stepsEnd = end - 7; i < stepsEnd; i += 8) {
+    const first = c ^ view.getInt32(i, true);
+    const second = view.getInt32(i + 4, true);
+    // The second word comes first, because the processor can work on it before the previous step has ended.
+    c =
+      t[0x300 + (second & 0xff)]! ^
+      t[0x200 + ((second >>> 8) & 0xff)]! ^
+      t[0x100 + ((second >>> 16) & 0xff)]! ^
+      t[second >>> 24]! ^
+      t[0x700 + (first & 0xff)]! ^
+      t[0x600 + ((first >>> 8) & 0xff)]! ^
+      t[0x500 + ((first >>> 16) & 0xff)]! ^
+      t[0x400 + (first >>> 24)]!;
+  }
+  if (i + 4 <= end) {
+    c = crc32OfInt(c, view.getInt32(i));
+    i += 4;
+  }
+  for (; i < end; i++) c = (c >>> 8) ^ t[(c ^ view.getUint8(i)) & 0xff]!;
   return c;
 }
 

@@ -1,11 +1,9 @@
-import { crc32OfInt } from "./crc32.ts";
+import { crc32OfView } from "./crc32.ts";
 import type { RowStat } from "./node-rows.ts";
 
 /** The size of what follows a znode's data in a snapshot: the ACL id and the StatPersisted (storage-formats 3.1). */
 export const NODE_END_BYTES = 68;
 const TWO_32 = 0x1_0000_0000;
-/** The offsets of the stat's words in the order of the digest, which has pzxid after mzxid (quorum-protocol 7). */
-const DIGEST_ORDER = Uint8Array.of(8, 12, 16, 20, 60, 64, 24, 28, 32, 36, 40, 44, 48, 52, 56);
 
 /** Decodes the end of a snapshot's znode into `stat`, and returns the ACL id. */
 export function readNodeEnd(view: DataView, at: number, stat: RowStat): number {
@@ -39,9 +37,9 @@ export function writeNodeEnd(view: DataView, at: number, aclId: number, stat: Ro
 
 /** Updates the CRC of a znode's digest with its encoded stat. */
 export function crc32OfNodeEnd(state: number, view: DataView, at: number): number {
-  let crc = state;
-  for (let i = 0; i < DIGEST_ORDER.length; i++) crc = crc32OfInt(crc, view.getInt32(at + DIGEST_ORDER[i]!));
-  return crc;
+  // The digest has pzxid after czxid and mzxid (quorum-protocol 7), whereas a snapshot has it last.
+  const zxidsCrc = crc32OfView(crc32OfView(state, view, at + 8, at + 24), view, at + 60, at + 68);
+  return crc32OfView(zxidsCrc, view, at + 24, at + 60);
 }
 
 function longAt(view: DataView, at: number): number {

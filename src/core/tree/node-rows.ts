@@ -114,7 +114,7 @@ export class NodeRows {
   }
 
   isInUse(row: NodeRef): boolean {
-    return row >= 0 && row < this.#rows.end && this.fixed(row, IntField.parent) !== FREE;
+    return this.#rows.has(row) && this.fixed(row, IntField.parent) !== FREE;
   }
 
   /** A faster {@link int} for the fields that are never in the extension. */

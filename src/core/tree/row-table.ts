@@ -4,52 +4,85 @@ const CHUNK_ROWS = 1 << CHUNK_BITS;
 export const CHUNK_MASK = CHUNK_ROWS - 1;
 const NONE = -1;
 
+/** Which rows of a chunk are in use. */
+interface ChunkUse {
+  readonly number: number;
+  /** The index of the first free row. Each free row holds the index of the next one in its first int. */
+  freeHead: number;
+  /** The index of the first row that has never been used. */
+  fresh: number;
+  used: number;
+}
+
 /**
  * Numbered rows that each have the same number of doubles and of int32 values. Rows are allocated in chunks that never
- * move, so growing copies nothing. Freed rows are reused.
+ * move, so growing copies nothing and a row keeps its number. Freed rows are reused, and empty chunks are released.
  */
 export class RowTable {
   /** The chunks. Their user indexes them itself, because another layer of calls slows every request down. */
-  readonly doubles: Float64Array[] = [];
-  readonly ints: Int32Array[] = [];
+  readonly doubles: (Float64Array | undefined)[] = [];
+  readonly ints: (Int32Array | undefined)[] = [];
   readonly #doublesPerRow: number;
   readonly #intsPerRow: number;
-  /** The first free row. Each free row holds the number of the next one in its first int. */
-  #freeHead = NONE;
-  #end = 0;
+  readonly #chunks: (ChunkUse | undefined)[] = [];
+  readonly #releasedNumbers: number[] = [];
+  /** The chunks that are not full. Only the last one gets new rows, so that the others can become empty. */
+  readonly #withRoom: ChunkUse[] = [];
+  /** The chunk that became empty last. It is kept, or one znode that comes and goes could cost a chunk every time. */
+  #spare: ChunkUse | undefined;
 
   constructor(doublesPerRow: number, intsPerRow: number) {
     this.#doublesPerRow = doublesPerRow;
     this.#intsPerRow = intsPerRow;
   }
 
-  /** The first row that has never been used. */
-  get end(): number {
-    return this.#end;
+  /** The bytes of all rows that are in use or wait to be reused. */
+  get bytes(): number {
+    const rows = this.#chunks.reduce((sum, chunk) => sum + (chunk?.fresh ?? 0), 0);
+    return rows * (this.#doublesPerRow * 8 + this.#intsPerRow * 4);
   }
 
-  /** The bytes of all rows that were ever in use, including those that are free now. */
-  get bytes(): number {
-    return this.#end * (this.#doublesPerRow * 8 + this.#intsPerRow * 4);
+  /** Whether the row is in use or waits to be reused. */
+  has(row: number): boolean {
+    return (row & CHUNK_MASK) < (this.#chunks[row >> CHUNK_BITS]?.fresh ?? 0);
   }
 
   /** Allocates a row. The caller must set all of its columns. */
   allocate(): number {
-    const row = this.#freeHead;
-    if (row !== NONE) {
-      this.#freeHead = this.ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * this.#intsPerRow]!;
-      return row;
-    }
-    if ((this.#end & CHUNK_MASK) === 0) {
-      this.doubles.push(new Float64Array(CHUNK_ROWS * this.#doublesPerRow));
-      this.ints.push(new Int32Array(CHUNK_ROWS * this.#intsPerRow));
-    }
-    return this.#end++;
+    const room = this.#withRoom;
+    const chunk = room.length > 0 ? room[room.length - 1]! : this.#addChunk();
+    if (++chunk.used === CHUNK_ROWS) room.pop();
+    let index = chunk.freeHead;
+    if (index === NONE) index = chunk.fresh++;
+    else chunk.freeHead = this.ints[chunk.number]![index * this.#intsPerRow]!;
+    return (chunk.number << CHUNK_BITS) | index;
   }
 
   /** Frees a row, and overwrites its first int. */
   free(row: number): void {
-    this.ints[row >> CHUNK_BITS]![(row & CHUNK_MASK) * this.#intsPerRow] = this.#freeHead;
-    this.#freeHead = row;
+    const chunk = this.#chunks[row >> CHUNK_BITS]!;
+    this.ints[chunk.number]![(row & CHUNK_MASK) * this.#intsPerRow] = chunk.freeHead;
+    chunk.freeHead = row & CHUNK_MASK;
+    if (chunk.used-- === CHUNK_ROWS) this.#withRoom.push(chunk);
+    if (chunk.used > 0 || chunk === this.#spare) return;
+    if (this.#spare?.used === 0) this.#release(this.#spare);
+    this.#spare = chunk;
+  }
+
+  #addChunk(): ChunkUse {
+    const number = this.#releasedNumbers.pop() ?? this.#chunks.length;
+    const chunk = { number, freeHead: NONE, fresh: 0, used: 0 };
+    this.doubles[number] = new Float64Array(CHUNK_ROWS * this.#doublesPerRow);
+    this.ints[number] = new Int32Array(CHUNK_ROWS * this.#intsPerRow);
+    this.#chunks[number] = chunk;
+    this.#withRoom.push(chunk);
+    return chunk;
+  }
+
+  #release(chunk: ChunkUse): void {
+    const { number } = chunk;
+    this.#withRoom.splice(this.#withRoom.indexOf(chunk), 1);
+    this.#chunks[number] = this.doubles[number] = this.ints[number] = undefined;
+    this.#releasedNumbers.push(number);
   }
 }

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { OPEN_ACL_ID } from "./acl-cache.ts";
-import { crc32OfBytes, crc32OfText } from "./crc32.ts";
+import { crc32OfText, crc32OfView } from "./crc32.ts";
 import { crc32OfNodeEnd, NODE_END_BYTES, readNodeEnd } from "./node-end.ts";
 import { IntField, RowStat } from "./node-rows.ts";
 import { ZOOKEEPER_PATH } from "./path.ts";
@@ -10,6 +10,7 @@ import { NO_NODE, type NodeRef } from "./tree-types.ts";
 const SLASH = 0x2f;
 /** Longer paths and data are left to the decoder, which knows the limits. */
 const FIELD_BYTES_MAX = 1024 * 1024;
+const BATCH_ZNODES_MAX = 64;
 const NO_BYTES = Buffer.alloc(0);
 
 /**
@@ -23,6 +24,7 @@ export class SiblingLoader {
   readonly #parts: TreeParts;
   readonly #changes: TreeChanges;
   readonly #stat = new RowStat();
+  readonly #hashes = new Int32Array(BATCH_ZNODES_MAX);
   #bytes: Buffer = NO_BYTES;
   #view: DataView = new DataView(NO_BYTES.buffer);
   #knownAclId = OPEN_ACL_ID;
@@ -38,13 +40,21 @@ export class SiblingLoader {
     if (parentPath.startsWith(ZOOKEEPER_PATH)) return start;
     this.#open(bytes);
     let at = start;
-    let parentCrc = 0;
-    for (let end = this.#endOf(at); end >= 0 && this.#isChild(at, parentPath); end = this.#endOf(at)) {
-      if (at === start) parentCrc = crc32OfText(-1, parentPath, 0, parentPath.length);
-      const row = this.#add(at, end, parent, parentPath.length);
-      if (row === NO_NODE) break;
-      if (this.#parts.digests.isEnabled) this.#digest(row, at, end, parentPath.length, parentCrc);
-      at = end;
+    // Batches start small and double, so that little is wasted if most znodes are not ordinary.
+    let count = this.#lookAhead(at, 1, parent, parentPath);
+    const parentCrc = count === 0 ? 0 : crc32OfText(-1, parentPath, 0, parentPath.length);
+    for (
+      ;
+      count > 0;
+      count = this.#lookAhead(at, Math.min(2 * count, BATCH_ZNODES_MAX), parent, parentPath)
+    ) {
+      for (let i = 0; i < count; i++) {
+        const end = this.#endOf(at);
+        const row = this.#add(at, end, parent, parentPath.length, this.#hashes[i]!);
+        if (row === NO_NODE) return at;
+        if (this.#parts.digests.isEnabled) this.#digest(row, at, end, parentPath.length, parentCrc);
+        at = end;
+      }
     }
     return at;
   }
@@ -58,6 +68,21 @@ export class SiblingLoader {
     if (bytes !== this.#bytes) this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#bytes = bytes;
     this.#knownAclId = OPEN_ACL_ID;
+  }
+
+  /** Hashes the names of up to `countMax` children at `start`, prefetches their index slots, and returns the count. */
+  #lookAhead(start: number, countMax: number, parent: NodeRef, parentPath: string): number {
+    const { index } = this.#parts.store;
+    let count = 0;
+    for (let at = start; count < countMax; count++) {
+      const end = this.#endOf(at);
+      if (end < 0 || !this.#isChild(at, parentPath)) break;
+      const pathEnd = at + 4 + this.#view.getInt32(at);
+      this.#hashes[count] = index.hashOfAscii(parent, this.#view, at + 4 + parentPath.length + 1, pathEnd);
+      at = end;
+    }
+    index.prefetch(this.#hashes, count);
+    return count;
   }
 
   /** Returns where the znode at `at` ends, or -1 if it is incomplete or has an unusual length. */
@@ -86,7 +111,7 @@ export class SiblingLoader {
   }
 
   /** Adds the znode at `at … end` and returns its row. If it is not ordinary, this returns NO_NODE and adds nothing. */
-  #add(at: number, end: number, parent: NodeRef, parentBytes: number): NodeRef {
+  #add(at: number, end: number, parent: NodeRef, parentBytes: number, hash: number): NodeRef {
     const { store, acls, owners } = this.#parts;
     const view = this.#view;
     const stat = this.#stat;
@@ -95,7 +120,7 @@ export class SiblingLoader {
     this.#knownAclId = aclId;
     const pathBytes = view.getInt32(at);
     const pathEnd = at + 4 + pathBytes;
-    const row = store.tryAddChild(parent, view, at + 4 + parentBytes + 1, pathEnd);
+    const row = store.tryAddChild(parent, view, at + 4 + parentBytes + 1, pathEnd, hash);
     if (row === NO_NODE) return NO_NODE;
     store.rows.setInt(row, IntField.aclSlot, acls.acquireById(aclId));
     store.setStat(row, stat);
@@ -107,8 +132,8 @@ export class SiblingLoader {
 
   #digest(row: NodeRef, at: number, end: number, parentBytes: number, parentCrc: number): void {
     const pathEnd = at + 4 + this.#view.getInt32(at);
-    const pathCrc = crc32OfBytes(parentCrc, this.#bytes, at + 4 + parentBytes, pathEnd);
-    const dataCrc = crc32OfBytes(pathCrc, this.#bytes, pathEnd + 4, end - NODE_END_BYTES);
+    const pathCrc = crc32OfView(parentCrc, this.#view, at + 4 + parentBytes, pathEnd);
+    const dataCrc = crc32OfView(pathCrc, this.#view, pathEnd + 4, end - NODE_END_BYTES);
     const digest = ~crc32OfNodeEnd(dataCrc, this.#view, end - NODE_END_BYTES);
     this.#parts.store.rows.setFixed(row, IntField.digest, digest);
     this.#parts.digests.sum.add(digest >>> 0);

@@ -24,7 +24,7 @@ export class ZnodeStore {
   dataBytes = 0;
   /** The highest czxid that any znode ever had. */
   czxidMax = 0;
-  readonly #index: ChildIndex;
+  readonly index: ChildIndex;
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
   readonly #observers = new Set<WeakRef<RemovalObserver>>();
   /**
@@ -37,7 +37,7 @@ export class ZnodeStore {
 
   /** `hashSeed`: see {@link ChildIndex}. */
   constructor(hashSeed = 0) {
-    this.#index = new ChildIndex(this.rows, this.arena, hashSeed);
+    this.index = new ChildIndex(this.rows, this.arena, hashSeed);
     this.root = this.rows.allocate();
   }
 
@@ -80,7 +80,7 @@ export class ZnodeStore {
     while (row !== NO_NODE) {
       let stop = start;
       while (stop < end && path.charCodeAt(stop) !== SLASH) stop++;
-      row = this.#index.find(row, path, start, stop);
+      row = this.index.find(row, path, start, stop);
       if (stop < path.length) {
         this.#recentRow = row;
         this.#recentPath = path;
@@ -94,7 +94,7 @@ export class ZnodeStore {
 
   /** The child of `parent` named `path[start … end)`. */
   child(parent: NodeRef, path: string, start: number, end: number): NodeRef {
-    return this.#index.find(parent, path, start, end);
+    return this.index.find(parent, path, start, end);
   }
 
   /** Appends a child named `path[start … end)` with null data. The parent must not have a child of that name yet. */
@@ -108,22 +108,21 @@ export class ZnodeStore {
       this.rows.setInt(row, IntField.nameLength, length);
     }
     this.#link(parent, row);
-    this.#index.insert(row, parent, path, start, end);
+    this.index.insert(row, parent, path, start, end);
     return row;
   }
 
   /**
    * Like {@link addChild}, for a name of one or more ASCII bytes. It compares no names: if the child might exist, it
-   * adds nothing and returns NO_NODE.
+   * adds nothing and returns NO_NODE. `hash` comes from {@link ChildIndex.hashOfAscii}.
    */
-  tryAddChild(parent: NodeRef, source: DataView, start: number, end: number): NodeRef {
-    const hash = this.#index.hashOfAscii(parent, source, start, end);
-    if (this.#index.hasHash(hash)) return NO_NODE;
+  tryAddChild(parent: NodeRef, source: DataView, start: number, end: number, hash: number): NodeRef {
+    if (this.index.hasHash(hash)) return NO_NODE;
     const row = this.rows.allocate();
     this.rows.setFixed(row, IntField.nameRef, this.arena.storeRange(source, start, end - start));
     this.rows.setInt(row, IntField.nameLength, end - start);
     this.#link(parent, row);
-    this.#index.insertHashed(row, hash);
+    this.index.insertHashed(row, hash);
     return row;
   }
 
@@ -132,7 +131,7 @@ export class ZnodeStore {
     const { rows } = this;
     invariant(row !== this.root && rows.int(row, IntField.numChildren) === 0, "only a leaf can be removed");
     if (this.#observers.size > 0) this.#announceRemoval(row);
-    this.#index.remove(row, rows.fixed(row, IntField.parent), path, start, end);
+    this.index.remove(row, rows.fixed(row, IntField.parent), path, start, end);
     if (row === this.#recentRow) this.#recentRow = NO_NODE;
     this.#unlink(row);
     if (rows.int(row, IntField.nameLength) > 0) this.arena.free(rows.fixed(row, IntField.nameRef));

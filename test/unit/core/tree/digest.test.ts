@@ -1,6 +1,12 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { crc32OfBytes, crc32OfInt, crc32OfLong, crc32OfText } from "../../../../src/core/tree/crc32.ts";
+import {
+  crc32OfBytes,
+  crc32OfInt,
+  crc32OfLong,
+  crc32OfText,
+  crc32OfView,
+} from "../../../../src/core/tree/crc32.ts";
 import { DIGEST_VERSION, DigestSum, nodeDigest } from "../../../../src/core/tree/digest.ts";
 import { DigestTracker } from "../../../../src/core/tree/digest-tracker.ts";
 import type { DigestMismatch, TreeReport } from "../../../../src/core/tree/tree-types.ts";
@@ -17,6 +23,8 @@ describe("CRC-32", () => {
     for (let start = 0; start < 5; start++) {
       for (let end = start; end < 300; end += 7) {
         expect(finish(crc32OfBytes(-1, data, start, end))).toBe(crc32(data.subarray(start, end)));
+        const view = new DataView(data.buffer, data.byteOffset, data.length);
+        expect(finish(crc32OfView(-1, view, start, end))).toBe(crc32(data.subarray(start, end)));
       }
     }
   });
