@@ -31,6 +31,8 @@ export interface ClientPorts {
   readonly clock: Clock;
   /** Its `soon` runs before the next I/O, so that requests do not wait for another turn of the event loop. */
   readonly timer: Timer;
+  /** Runs `callback` after the promise callbacks that are queued now. Without it, `timer.soon` is used. */
+  readonly microtask?: ((callback: () => void) => void) | undefined;
   readonly rng: Rng;
   readonly log: ClientLog;
   /** Present if the client logs in by Kerberos. */

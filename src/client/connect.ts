@@ -17,6 +17,7 @@ import {
   type TlsOptions,
 } from "./options.ts";
 
+const RESOLVED = Promise.resolve();
 const SILENT: ClientLog = { debug() {}, info() {}, warn() {} };
 
 /** The clock and timer for a client's deadlines. @internal */
@@ -53,6 +54,7 @@ function nodePorts({ tls, sasl, log = SILENT }: ResolvedOptions, { clock, timer 
   return {
     clock,
     timer,
+    microtask: (callback) => void RESOLVED.then(callback),
     rng,
     log,
     dial: ({ host, port }, handler) => dial({ host, port, tls: tlsOptions }, handler),

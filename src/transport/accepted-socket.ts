@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
-import { writeSync } from "node:fs";
 import { type Server, Socket } from "node:net";
 import { CloseQueue } from "./close-queue.ts";
+import { writeDirectly } from "./write-directly.ts";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
@@ -92,27 +92,11 @@ class SharingSocket extends Socket {
     return this;
   }
 
-  /**
-   * Gives the bytes straight to the operating system if nothing waits before them. That spares the stream's objects and
-   * callbacks, and makes an event for 1,000 watchers a fifth faster. The stream gets whatever is left.
-   */
+  /** Writing past the stream makes an event for 1,000 watchers a fifth faster. */
   override write(chunk: Uint8Array | string, ...rest: unknown[]): boolean {
-    // Once the socket is destroyed, its descriptor may belong to something else. It is no longer `writable` then.
-    if (
-      rest.length > 0 ||
-      typeof chunk === "string" ||
-      this.#fd < 0 ||
-      !this.writable ||
-      this.writableLength > 0 ||
-      this.writableCorked > 0
-    )
-      return super.write(chunk, ...(rest as []));
-    let written = 0;
-    try {
-      written = writeSync(this.#fd, chunk, 0, chunk.length, null);
-    } catch {
-      // The socket is full or broken. The stream will find out which, and wait or report it.
-    }
+    if (rest.length > 0 || typeof chunk === "string") return super.write(chunk, ...(rest as []));
+    const written = writeDirectly(this, this.#fd, chunk);
+    if (written === 0) return super.write(chunk);
     return written === chunk.length || super.write(chunk.subarray(written));
   }
 

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { clearTimeout, setTimeout } from "../base/real-time.ts";
+import { descriptorOf, writeDirectly } from "./write-directly.ts";
 
 /** How long a link that is closed may take to send what was written. */
 const FLUSH_MS = 1_000;
@@ -32,6 +33,7 @@ export interface Link {
 export class SocketLink implements Link {
   readonly #handler: LinkHandler;
   #socket: Socket | undefined;
+  #fd = -1;
   #isOpen = false;
   #isDone = false;
   #error: NodeJS.ErrnoException | undefined;
@@ -57,6 +59,7 @@ export class SocketLink implements Link {
   opened(): void {
     if (this.#isDone) return;
     this.#isOpen = true;
+    if (this.#socket !== undefined) this.#fd = descriptorOf(this.#socket);
     this.#handler.opened();
   }
 
@@ -71,7 +74,10 @@ export class SocketLink implements Link {
   }
 
   write(bytes: Uint8Array): void {
-    if (!this.#isDone) this.#socket?.write(bytes);
+    const socket = this.#socket;
+    if (this.#isDone || socket === undefined) return;
+    const written = writeDirectly(socket, this.#fd, bytes);
+    if (written !== bytes.length) socket.write(bytes.subarray(written));
   }
 
   close(): void {

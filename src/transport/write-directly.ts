@@ -1,0 +1,26 @@
+import { writeSync } from "node:fs";
+import type { Socket } from "node:net";
+
+/** Runtimes that imitate Node.js may number their descriptors differently, or buffer below the stream. */
+const IS_NODE = process.versions.bun === undefined && process.versions.deno === undefined;
+
+/** Returns the file descriptor of a connected socket, or -1 if it cannot be written to, as with TLS or on Windows. */
+export function descriptorOf(socket: Socket): number {
+  if (!IS_NODE || "encrypted" in socket) return -1;
+  return (socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
+}
+
+/**
+ * Gives bytes straight to the operating system if nothing waits before them, which spares the stream's objects and
+ * callbacks. Returns how many it took. The caller must write the rest to the stream.
+ */
+export function writeDirectly(socket: Socket, fd: number, bytes: Uint8Array): number {
+  // Once the socket is destroyed, its descriptor may belong to something else. It is no longer `writable` then.
+  if (fd < 0 || !socket.writable || socket.writableLength > 0 || socket.writableCorked > 0) return 0;
+  try {
+    return writeSync(fd, bytes, 0, bytes.length, null);
+  } catch {
+    // The socket is full or broken. The stream will find out which, and wait or report it.
+    return 0;
+  }
+}
