@@ -2,13 +2,11 @@ import {
   bytes,
   callable,
   type Kind,
-  listOf,
   misuse,
   nonEmptyString,
   oneOf,
   string,
 } from "../base/arguments/index.ts";
-import { queueMicrotask } from "../base/real-time.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData, znodePath } from "../protocol/argument-kinds.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
@@ -27,7 +25,6 @@ import {
   type CallOptions,
   CLOSE,
   type CloseOptions,
-  CREATE,
   type CreateOptions,
   ENSURE,
   type EnsureOptions,
@@ -42,9 +39,9 @@ import { CallTracing } from "./call-tracing.ts";
 import { dataBytes, ownBytes, withChroot } from "./client-paths.ts";
 import type { ClientPorts } from "./client-ports.ts";
 import { type ConnectString, formatAddress, type ServerAddress, serverAddresses } from "./connect-string.ts";
-import { createKind, creationFault } from "./create-flags.ts";
+import { createCall, creationOptions, withOwnData } from "./create-call.ts";
 import { type EnsembleConfig, parseEnsembleConfig } from "./ensemble-config.ts";
-import { AbortedError, type ConnectionError, DeadlineError, KeeperError, MisuseError } from "./errors.ts";
+import { type ConnectionError, KeeperError, MisuseError } from "./errors.ts";
 import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
 import { ClientFeeds } from "./feed/client-feeds.ts";
 import { FeedConnection } from "./feed/feed-connection.ts";
@@ -62,6 +59,7 @@ import * as requests from "./path-request.ts";
 import { PersistentWatches } from "./persistent-watches.ts";
 import { createProtected, randomGuid } from "./protected-create.ts";
 import { reconfigRequest } from "./reconfig.ts";
+import { SessionDesk } from "./session-desk.ts";
 import { StateDesk } from "./state-desk.ts";
 import { createAll, deleteAll, ensureServerPath } from "./subtrees.ts";
 import type {
@@ -95,20 +93,21 @@ export class Client implements AsyncDisposable {
   readonly #desk: CallDesk;
   readonly #ports: ClientPorts;
   readonly #options: ResolvedOptions;
-  readonly #states = new StateDesk();
-  readonly #sessionListeners = new Set<(session: Session) => void>();
+  readonly #states: StateDesk;
+  readonly #sessions: SessionDesk;
   readonly #watches: PersistentWatches;
   readonly #feeds: ClientFeeds;
-  #shownSession: { readonly own: Session; readonly copy: Session } | undefined;
 
   /** @internal Applications use `connect` or `connectLazily`. */
   constructor(where: ConnectString, options: ResolvedOptions, ports: ClientPorts) {
     this.#ports = ports;
     this.#options = options;
     this.#machine = new ClientMachine(machineOptionsOf(where, options, ports));
+    this.#states = new StateDesk(ports.timer, () => this.#machine.endError);
+    this.#sessions = new SessionDesk(this.#machine);
     this.#host = new Host(this.#machine, ports, {
       state: (state) => this.#stateChanged(state),
-      session: () => this.#sessionChanged(),
+      session: () => this.#sessions.changed(),
     });
     const tracing = new CallTracing(() => this.#machine.session?.id);
     this.#desk = new CallDesk(this.#host, where.chroot, options.requestDeadlineMs, tracing);
@@ -126,12 +125,7 @@ export class Client implements AsyncDisposable {
 
   /** Id, password and timeout of the session; undefined before the first connection and after an expiry. */
   get session(): Session | undefined {
-    const own = this.#machine.session;
-    if (own === undefined) return undefined;
-    // Return a copy, because the application may transfer the password's buffer to a thread that resumes the session.
-    if (this.#shownSession?.own !== own)
-      this.#shownSession = { own, copy: { ...own, password: new Uint8Array(own.password) } };
-    return this.#shownSession.copy;
+    return this.#sessions.current;
   }
 
   /**
@@ -176,8 +170,7 @@ export class Client implements AsyncDisposable {
     anEvent.check(event, "on", "event");
     aListener.check(listener, "on", "listener");
     if (event === "state") return this.#states.on(listener as (state: ClientState) => void);
-    this.#sessionListeners.add(listener as (session: Session) => void);
-    return () => this.#sessionListeners.delete(listener as (session: Session) => void);
+    return this.#sessions.on(listener as (session: Session) => void);
   }
 
   /**
@@ -186,29 +179,8 @@ export class Client implements AsyncDisposable {
    * @throws {@link AbortedError} if `signal` is aborted
    * @throws {@link DeadlineError} after `deadlineMs`; by default there is no time limit
    */
-  async when(state: ClientState | readonly ClientState[], options?: CallOptions): Promise<ClientState> {
-    states.check(state, "when", "state");
-    if (state.length === 0) throw new MisuseError("when: state must name at least one state");
-    const { signal, deadlineMs = Number.POSITIVE_INFINITY } = CALL.given(options, "when");
-    const wanted = typeof state === "string" ? [state] : state;
-    const late = new AbortController();
-    const cancel =
-      deadlineMs === Number.POSITIVE_INFINITY
-        ? ignore
-        : this.#ports.timer.after(deadlineMs, () => late.abort());
-    const signals = [late.signal, ...(signal === undefined ? [] : [signal])];
-    try {
-      return await this.#states.when(wanted, signals, () => this.#machine.endError);
-    } catch (error) {
-      if (late.signal.aborted && error instanceof AbortedError && signal?.aborted !== true)
-        throw new DeadlineError(
-          `the deadline passed before the client was ${wanted.join(" or ")}`,
-          "not-applied",
-        );
-      throw error;
-    } finally {
-      cancel();
-    }
+  when(state: ClientState | readonly ClientState[], options?: CallOptions): Promise<ClientState> {
+    return this.#states.when(state, options);
   }
 
   /**
@@ -221,13 +193,7 @@ export class Client implements AsyncDisposable {
       const given = creationOptions(path, options, "create");
       if (given.protection !== undefined)
         return createProtected(this, randomGuid(this.#ports.rng), path, withOwnData(given));
-      const { op, flags } = createKind(given.mode);
-      const call = new Call(op, withChroot(this.chroot, path));
-      call.data = dataBytes(given.data);
-      call.acl = given.acl ?? OPEN_ACL;
-      call.number = flags;
-      call.ttlMs = given.ttlMs ?? 0;
-      return this.#desk.submit(call, given);
+      return this.#desk.submit(createCall(withChroot(this.chroot, path), given), given);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -540,12 +506,6 @@ export class Client implements AsyncDisposable {
       (ports) => new Client(where, options, ports),
     );
   }
-
-  #sessionChanged(): void {
-    const { session } = this;
-    if (session === undefined) return;
-    for (const listener of [...this.#sessionListeners]) queueMicrotask(() => listener(session));
-  }
 }
 
 /** Credentials from the `auth` option have no deadline: the client keeps sending them for as long as it is open. */
@@ -555,31 +515,8 @@ const FINAL_STATES: readonly ClientState[] = ["closed", "authFailed"];
 
 const anEvent: Kind<"state" | "session"> = oneOf("state", "session");
 const aListener: Kind<(...args: never[]) => unknown> = callable();
-const aState = oneOf(
-  "connecting",
-  "connected",
-  "connectedReadOnly",
-  "suspended",
-  "expired",
-  "authFailed",
-  "closed",
-);
-const states: Kind<ClientState | readonly ClientState[]> = aState.or(listOf(aState, "states"));
 /** null is allowed and sends no credential at all, which servers reject. */
 const credential: Kind<string | Uint8Array | null> = string.or(bytes).orNull().secret();
-
-/** Validates the path and the options of a create, and returns the options. */
-function creationOptions(path: string, options: CreateOptions | undefined, call: string): CreateOptions {
-  const given = CREATE.given(options, call);
-  const fault = creationFault(path, given.mode, given.ttlMs);
-  if (fault !== undefined) throw misuse(call, "", fault);
-  return given;
-}
-
-/** Copies the data for a create that may take several requests, because the caller could modify it in between. */
-function withOwnData(options: CreateOptions): CreateOptions {
-  return { ...options, data: ownBytes(options.data) };
-}
 
 function ignore(): void {}
 
