@@ -1,10 +1,11 @@
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Server, Socket } from "node:net";
+import { type AddressInfo, createServer, type Server } from "node:net";
 import { networkInterfaces } from "node:os";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { connect, connectLazily } from "../../src/client/index.ts";
 import { startFaultProxy, startTestServer } from "../../src/testing/index.ts";
 import { dial } from "../../src/transport/dialer.ts";
+import { SocketLink } from "../../src/transport/socket-link.ts";
 
 describe("one write per turn", () => {
   afterEach(() => vi.restoreAllMocks());
@@ -13,16 +14,10 @@ describe("one write per turn", () => {
     await using server = await startTestServer();
     await using zk = await connect(server.connectString);
     await zk.create("/a");
-    const port = Number(server.connectString.split(":")[1]);
-    let writes = 0;
-    const write = Socket.prototype.write;
-    vi.spyOn(Socket.prototype, "write").mockImplementation(function (this: Socket, ...args: unknown[]) {
-      if (this.remotePort === port) writes++;
-      return write.apply(this, args as Parameters<typeof write>);
-    });
+    const write = vi.spyOn(SocketLink.prototype, "write");
     await Promise.all(Array.from({ length: 500 }, () => zk.get("/a")));
-    expect(writes).toBe(1);
-    writes = 0;
+    expect(write).toHaveBeenCalledTimes(1);
+    write.mockClear();
     // Each of the answers comes with the others, and its program goes on with another call in the same turn.
     await Promise.all(
       Array.from({ length: 50 }, async () => {
@@ -30,7 +25,7 @@ describe("one write per turn", () => {
         await zk.exists("/a");
       }),
     );
-    expect(writes).toBeLessThanOrEqual(4);
+    expect(write.mock.calls.length).toBeLessThanOrEqual(4);
   });
 });
 

@@ -42,3 +42,26 @@ it("a client keeps credentials of its own: the program may give the memory of it
   ports.tick();
   expect(() => ports.accept()).not.toThrow();
 });
+
+it("sends the first calls after a single reply from a microtask, and all later ones of that turn together", () => {
+  const microtasks: (() => void)[] = [];
+  const ports = Object.assign(new ManualPorts(), { microtask: (run: () => void) => microtasks.push(run) });
+  const zk = new Client({ servers: [{ host: "a", port: 1 }], chroot: "" }, resolveOptions({}), ports);
+  const deleteBytes = 4 + 8 + 4 + "/a".length + 4;
+  ports.turn();
+  ports.accept();
+  void zk.delete("/a");
+  ports.turn();
+  const reply = Buffer.alloc(20);
+  reply.writeInt32BE(16);
+  reply.writeInt32BE(1, 4);
+  ports.dialed[0]!.handler.received(reply);
+  const before = ports.sentBytes;
+  for (const path of ["/b", "/c", "/d"]) {
+    void zk.delete(path);
+    microtasks.shift()?.();
+    expect(ports.sentBytes - before).toBe(deleteBytes);
+  }
+  ports.turn();
+  expect(ports.sentBytes - before).toBe(3 * deleteBytes);
+});
