@@ -1,9 +1,10 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type Client, connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
 import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { QuorumSecrets, SASL_REQUIRED } from "../../support/ensemble/quorum-secrets.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
@@ -32,7 +33,7 @@ async function writeValues(ensemble: EnsembleProcesses): Promise<void> {
 }
 
 async function expectRepaired(member: Member, how: string): Promise<void> {
-  await until(`the log says "${how}"`, () => member.log().includes(how), 10_000);
+  await untilLogged(member, how);
   expect(fileWith(member, "damaged.", "ROT")).toBeDefined();
   await using client = await connect(member.address);
   for (const [index, data] of VALUES.entries()) {
@@ -40,9 +41,75 @@ async function expectRepaired(member: Member, how: string): Promise<void> {
   }
 }
 
+function securedLinks() {
+  const secrets = new QuorumSecrets();
+  onTestFinished(() => secrets.dispose());
+  return { config: { ...config, ...secrets.tls(), ...SASL_REQUIRED }, systemProperties: secrets.digest() };
+}
+
+/** Starts a write that only server 1 and leader 5 get. Resolves when the leader has counted the ACK of server 1. */
+async function proposeToOne(ensemble: EnsembleProcesses, client: Client, data: string) {
+  const leader = ensemble.member(5);
+  const acks = async (): Promise<number> => Number((await leader.monitored("zk_cnt_1_ack_latency")) ?? 0);
+  const before = await acks();
+  for (const sid of [2, 3, 4]) ensemble.link(sid, 5).silence();
+  const answer = client.set("/", data);
+  answer.catch(() => undefined);
+  await until("the leader has the ACK", async () => (await acks()) > before, 20_000);
+  return { answer };
+}
+
+function untilLogged(member: Member, text: string): Promise<unknown> {
+  return until(`the log says "${text}"`, () => member.log().includes(text), 30_000);
+}
+
+it("a member never lacks a txn for which an Apache leader counts its earlier ACK", async () => {
+  await using ensemble = await EnsembleProcesses.start(
+    {
+      members: [
+        ...Array(4).fill(SUBJECT),
+        { kind: "apache-3.9", systemProperties: { "zookeeper.leader.ackLoggingFrequency": "1" } },
+      ],
+      config: { ...config, initLimit: 120, syncLimit: 120 },
+      links: "proxied",
+    },
+    5,
+  );
+  const member = ensemble.member(1);
+  await using client = await connect(ensemble.member(5).address, { sessionTimeoutMs: 60_000 });
+
+  const first = await proposeToOne(ensemble, client, VALUES[0]!);
+  await member.kill();
+  member.launch();
+  await untilLogged(member, "This server keeps that txn");
+  await member.kill();
+  // Only two of the five servers are connected now, so the third ACK is that of the dead member.
+  ensemble.link(2, 5).heal();
+  await first.answer;
+  expect(fileWith(member, "log.", VALUES[0]!)).toBeDefined();
+  await ensemble.heal();
+
+  const second = await proposeToOne(ensemble, client, VALUES[1]!);
+  await member.kill();
+  damage(member, "log.", VALUES[1]!);
+  member.launch();
+  await untilLogged(member, "the repair waits until leader 5 has committed");
+  expect(fileWith(member, "currentEpoch", "damaged")).toBeDefined();
+  await ensemble.heal();
+  await second.answer;
+  expect(fileWith(member, "snapshot.", VALUES[1]!)).toBeDefined();
+  expect(await treeComplaints(ensemble)).toEqual([]);
+});
+
 describe("damaged members, as real processes", () => {
-  it("mend each other's logs when each has lost a different txn", async () => {
-    await using ensemble = await EnsembleProcesses.start({ members: [SUBJECT, SUBJECT, SUBJECT], config });
+  it.each([
+    ["plain links", () => ({ config })],
+    ["TLS and SASL", securedLinks],
+  ])("mend each other's logs over %s when each has lost a different txn", async (_, settings) => {
+    await using ensemble = await EnsembleProcesses.start({
+      members: [SUBJECT, SUBJECT, SUBJECT],
+      ...settings(),
+    });
     await writeValues(ensemble);
     await ensemble.kill(1, 2, 3);
     for (const member of ensemble.members) damage(member, "log.", VALUES[member.sid - 1]!);

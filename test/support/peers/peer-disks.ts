@@ -128,6 +128,7 @@ export class PeerDisks {
     const { store } = node;
     switch (job.kind) {
       case "installSnapshot":
+        store.isDamaged = false;
         store.log = [];
         store.snapshot = { zxid: job.zxid, bytes: streamOf(job.database.snapshotSource()) };
         this.#world.input(node, { kind: "snapshotInstalled", zxid: job.zxid });

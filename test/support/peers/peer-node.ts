@@ -14,6 +14,8 @@ export interface PeerStore {
   current: number;
   /** False: empty, and nobody has said that it may be (`db.autocreate=false`). */
   mayVote: boolean;
+  /** The server has lost its data, and has not installed a snapshot since. */
+  isDamaged?: boolean;
 }
 
 export function emptyStore(): PeerStore {
