@@ -1,16 +1,12 @@
 // Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/reliability/differential.md.
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, Option } from "commander";
+import { wholeNumber } from "../reports/command.ts";
 import { PLANTED_SETTING, search } from "./search.ts";
 import { Site } from "./site.ts";
 
-function positiveInteger(text: string): number {
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError("Use a whole number from 1 to 999999999.");
-  return Number(text);
-}
-
 const options = new Command("npm run prove -- differential")
-  .option("--requests <count>", "requests for each number of servers", positiveInteger, 1_000_000)
-  .option("--seed <number>", "the seed of the first stream", positiveInteger, 1)
+  .option("--requests <count>", "requests for each number of servers", wholeNumber(1), 1_000_000)
+  .option("--seed <number>", "the seed of the first stream", wholeNumber(1), 1)
   .addOption(new Option("--servers <count>", "only this number of servers").choices(["1", "3"]))
   .addOption(new Option("--quick", "the same as --requests 10000").implies({ requests: 10_000 }))
   .option("--plant", "turn off Menagerie's ACL checks, to see the proof fail")

@@ -3,7 +3,7 @@ import type { Stream } from "./stream.ts";
 
 /** Counts what the streams have exercised, so that a generator that reaches too little is noticed. */
 export class Tally {
-  /** Generated requests only: a multi counts once, and the requests that the player adds do not count. */
+  /** Generated requests that got a reply or closed the connection. A multi counts once. */
   requests = 0;
   readonly counts = new Map<string, number>();
 
@@ -16,9 +16,13 @@ export class Tally {
     if (superseded.length > 0) this.#count("streams that Apache played again");
     for (const row of allowed) this.#count(`allowed: ${row}`);
     for (const [index, { action, requests }] of stream.entries()) {
-      this.requests += requests.length;
+      const step = recording[index + 1]!;
+      // Requests that are pipelined behind one that closes the connection are never read, and so prove nothing.
+      const outcomes = step.received.filter(({ kind }) => kind === "reply" || kind === "closed").length;
+      this.requests += Math.min(requests.length, outcomes);
+      if (outcomes < requests.length) this.#count("steps with unread requests");
       this.#count(`step: ${action}`);
-      for (const received of recording[index + 1]!.received) {
+      for (const received of step.received) {
         if (received.kind === "event") this.#count(`event of type ${received.frame.readInt32BE(16)}`);
         if (received.kind === "reply") this.#addReply(received.request.label, received.frame);
       }

@@ -11,7 +11,7 @@ export function proofCommand(name: string): Command {
 /** Makes the parser of an option that is a whole number. */
 export function wholeNumber(least: number): (text: string) => number {
   return (text) => {
-    if (/^\d+$/.test(text) && Number(text) >= least) return Number(text);
-    throw new InvalidArgumentError(`Give a whole number of at least ${least}.`);
+    if (/^\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);
+    throw new InvalidArgumentError(`Give a whole number of at least ${least}, with at most 15 digits.`);
   };
 }
