@@ -105,6 +105,7 @@ export async function fuzz(job: Job): Promise<Result> {
   const code = await new Promise((exited) => worker.once("exit", exited));
   // Node.js uses this code when nothing is left that could settle an awaited promise.
   if (code === 13) found("hang", "The reader waits for something that cannot happen.");
-  else if (result.inputs < job.inputs && result.findings.length === 0) found("crash", `Exit code ${code}.`);
+  else if ((code !== 0 || result.inputs < job.inputs) && result.findings.length === 0)
+    found("crash", `Exit code ${code}.`);
   return result;
 }

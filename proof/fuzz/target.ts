@@ -12,6 +12,19 @@ export interface Target {
   close?(): Promise<void>;
 }
 
+/** A target throws this for a reader that has no error class of its own, so that a refused seed is noticed. */
+export class Refused extends Error {}
+
+/** Whether `read` returns without an error. It picks the valid ones among candidates for seeds. */
+export function isAccepted(read: () => unknown): boolean {
+  try {
+    read();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /**
  * Separates the records of one input. A target adds lengths and checksums to the records itself, since hardly any
  * changed input would get past them otherwise.

@@ -14,10 +14,11 @@ test.each(PLAN)("$name reads its corpus and some seeded variations", async ({ na
   const target: Target = await TARGETS[name]();
   onTestFinished(() => target.close?.());
   // A target that refuses its valid inputs would test nothing beyond the first check.
-  await target.read(Buffer.from(target.seeds[0]!));
-  const corpus = [...target.seeds.map((seed) => Buffer.from(seed)), ...readCorpus(name)];
+  for (const seed of target.seeds) await target.read(Buffer.from(seed));
+  const stored = readCorpus(name);
+  const corpus = [...target.seeds.map((seed) => Buffer.from(seed)), ...stored];
   const rng = createPrng(1);
   const variations = Array.from({ length: Math.ceil(inputs / 5000) }, () => vary(corpus, rng));
-  for (const input of [...corpus, ...variations])
+  for (const input of [...stored, ...variations])
     expect(await check(target, input), input.toString("base64")).toBeUndefined();
 });

@@ -1,19 +1,32 @@
 // The files of `menagerie backup`, read as a restore reads them.
+
+import { ok } from "node:assert";
 import { readdirSync, readFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { deflateRawSync } from "node:zlib";
 import { BackupRefused } from "../../../src/backup/backup-refused.ts";
 import { positionText } from "../../../src/backup/checkpoint.ts";
-import { FrameSeal } from "../../../src/backup/format/frame-seal.ts";
+import {
+  BackupPassword,
+  checksum,
+  FrameSeal,
+  PREAMBLE_BYTES,
+  TAG_BYTES,
+} from "../../../src/backup/format/frame-seal.ts";
 import { decodeContent, decodeHeader } from "../../../src/backup/format/part-codec.ts";
 import { openArchive } from "../../../src/backup/open-archive.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { FileStore } from "../../../src/backup/stores/file-store.ts";
+import { firstLine } from "../../../src/base/decode-text.ts";
 import { createPrng } from "../../../src/base/prng.ts";
+import { Secret } from "../../../src/base/secret.ts";
 import { newDisk } from "../../../test/support/storage.ts";
-import { joinRecords, splitRecords, streamOf, type Target } from "../target.ts";
+import { inTwoChunks, joinRecords, splitRecords, streamOf, type Target } from "../target.ts";
 
-const RECORDED = "test/golden/vectors/backups/version-1/directory";
+const VECTORS = "test/golden/vectors/backups/version-1";
+const RECORDED = `${VECTORS}/directory`;
+/** The place of the salt in a part. */
+const SALT = { start: 16, end: 32 };
 const NAMES = readdirSync(RECORDED).sort();
 const partOf = (name: string) => streamOf([readFileSync(`${RECORDED}/${name}`)]);
 
@@ -56,6 +69,27 @@ export async function backupContents(): Promise<Target> {
         files.set(`/backups/${name}`, Buffer.concat([seal.preamble, ...frames]));
       }
       await restore("/backups", files);
+    },
+  };
+}
+
+/** An encrypted part, with a correct checksum of its preamble. No changed part may be accepted. */
+export async function encryptedParts(): Promise<Target> {
+  const disk = newDisk();
+  disk.put("/backups/all.backup", readFileSync(`${VECTORS}/encrypted.backup`));
+  const store = new FileStore(disk, createPrng(1), "/backups/all.backup");
+  const part = await buffer(store.read((await store.list())[0]!.name));
+  const password = new BackupPassword(new Secret(firstLine(readFileSync(`${VECTORS}/password.txt`))));
+  const checksumAt = PREAMBLE_BYTES - TAG_BYTES;
+  return {
+    seeds: [part],
+    refusals: [BackupRefused],
+    async read(input) {
+      // The salt is kept, because each new one costs a key derivation, which is slow on purpose.
+      part.copy(input, SALT.start, SALT.start, SALT.end);
+      checksum(input.subarray(0, checksumAt)).copy(input, checksumAt);
+      await buffer(decodeContent(streamOf(inTwoChunks(input)), "the part", password));
+      ok(input.equals(part), "a changed part was accepted");
     },
   };
 }

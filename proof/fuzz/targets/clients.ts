@@ -10,7 +10,7 @@ import { buffer } from "../../../src/protocol/record.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { CoreHarness, connectPayload, encode } from "../../../test/support/core-harness.ts";
 import { clientExchanges } from "../../../test/support/vectors.ts";
-import { inTwoChunks, joinRecords, splitRecords, type Target } from "../target.ts";
+import { inTwoChunks, isAccepted, joinRecords, splitRecords, type Target } from "../target.ts";
 import { FEED_REQUESTS } from "./recorded.ts";
 
 const REPLY_HEAD_BYTES = 20;
@@ -28,7 +28,10 @@ export function clientFrames(): Target {
     return reader.readInt() === 0 ? decodeConnectRequest(frame) : codecOf(reader.readInt())?.read(reader);
   };
   return {
-    seeds: recordedRequests().map((payload) => encode(buffer, payload)),
+    // The recording also has a request that was cut off on purpose.
+    seeds: recordedRequests()
+      .filter((payload) => isAccepted(() => decode(payload)))
+      .map((payload) => encode(buffer, payload)),
     refusals: [JuteError, FrameLengthError],
     read(input) {
       const frames = new FrameReader();

@@ -1,19 +1,26 @@
 // The files of a data directory.
 import { BackupError } from "../../../src/admin/backups.ts";
+import { Actors } from "../../../src/history/actors.ts";
 import { crcOf, findBlocks, HEAD_BYTES, summaryOf } from "../../../src/history/index/index-format.ts";
 import { readAt } from "../../../src/history/index/read-records.ts";
 import { scanStretch } from "../../../src/history/index/scan-stretch.ts";
 import { JuteError } from "../../../src/protocol/jute-reader.ts";
+import { decodeTxn } from "../../../src/protocol/txn.ts";
 import { readBackup } from "../../../src/server/backup/read-backup.ts";
 import { adlerOf } from "../../../src/storage/checksum.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
 import { recover } from "../../../src/storage/recovery/recovery.ts";
+import { diagnose } from "../../../src/storage/repair/diagnosis.ts";
+import { framedRecordsIn } from "../../../src/storage/repair/framed-records.ts";
+import { HoleFilling } from "../../../src/storage/repair/hole-filling.ts";
+import { findHole } from "../../../src/storage/repair/log-hole.ts";
 import { NewerSnapshot } from "../../../src/storage/snapshot/snapshot-decoder.ts";
 import { StartRefused } from "../../../src/storage/start-refused.ts";
+import { txnText } from "../../../src/tools/toolkits/txn-text.ts";
 import { newDisk, openDirectory, scanLog } from "../../../test/support/storage.ts";
 import { newDatabase } from "../../../test/support/tree.ts";
 import { vectorBytes } from "../../../test/support/vectors.ts";
-import { inTwoChunks, joinRecords, splitRecords, streamOf, type Target } from "../target.ts";
+import { inTwoChunks, joinRecords, splitRecords, streamOf, type Target, texts } from "../target.ts";
 import { firstSnapshot, logOf, recordedTxns } from "./recorded.ts";
 
 const LOG = "/data/version-2/log.1";
@@ -92,5 +99,37 @@ export async function historyIndex(): Promise<Target> {
       const file = { size: input.length, read, close: async () => {} };
       await findBlocks(input, (at, length) => readAt(file, at, length), keys);
     },
+  };
+}
+
+/** A member's start from a damaged log, up to the filling of the hole with another member's records. */
+export function damagedLogs(): Target {
+  const log = logOf(recordedTxns().slice(0, 8));
+  const copies = framedRecordsIn(log.subarray(LOG_HEADER_BYTES));
+  return {
+    seeds: [log, Buffer.concat([log, Buffer.alloc(512)])],
+    refusals: [StartRefused],
+    async read(input) {
+      const disk = diskWith([]);
+      disk.put(LOG, input);
+      const files = { disk, directory: await openDirectory(disk), recordBytesMax: 2 ** 20 };
+      const { damage } = await diagnose(recover({ ...files, createTarget: () => newDatabase() }));
+      const hole = damage && (await findHole(files, damage));
+      if (hole !== undefined) new HoleFilling(hole).offer(copies);
+    },
+  };
+}
+
+/** A txn, as the log toolkit prints it. */
+export function txnListings(): Target {
+  return { seeds: recordedTxns(), refusals: [JuteError], read: (input) => txnText(decodeTxn(input), input) };
+}
+
+/** A line of an audit log or of the journal of writers. */
+export function auditLines(): Target {
+  const line = "session=0x1f\tuser=bob,10.0.0.1\tip=10.0.0.1\toperation=create\tznode=/a\tresult=success";
+  return {
+    seeds: texts(line, JSON.stringify({ msg: line })),
+    read: (input) => new Actors().read(input.toString()),
   };
 }

@@ -5,6 +5,7 @@ import { connect } from "../../../src/client/connect.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { MemoryDisk } from "../../../src/testing/memory-disk.ts";
+import { ApiCaller } from "../../../test/support/dashboard/api-caller.ts";
 import { splitRecords, type Target } from "../target.ts";
 
 const ENTRIES = {
@@ -30,6 +31,8 @@ export interface Ports {
   exchange(bytes: Buffer, isDone?: (answer: Buffer) => boolean): Promise<void>;
   /** Sends the records method, path, Authorization and body to the AdminServer. */
   http(prefix: string, input: Buffer): Promise<void>;
+  /** The same for a call of the dashboard, signed in as the super user. */
+  dashboard(input: Buffer): Promise<void>;
 }
 
 function exchange(port: number, bytes: Buffer, isDone?: (answer: Buffer) => boolean): Promise<void> {
@@ -44,12 +47,13 @@ function exchange(port: number, bytes: Buffer, isDone?: (answer: Buffer) => bool
 }
 
 /** Node.js parses HTTP itself, so the request is kept well-formed. */
-function http(agent: Agent, port: number, prefix: string, input: Buffer): Promise<void> {
+function http(agent: Agent, port: number, prefix: string, input: Buffer, fixedHeaders = {}): Promise<void> {
   const [verb, target, login, body = Buffer.alloc(0)] = splitRecords(input);
   const method = ["POST", "PUT", "DELETE"].find((name) => verb!.includes(name)) ?? "GET";
   const path = prefix + (target?.toString("utf8", 0, 500) ?? "").replace(/[^!-~]+/g, encodeURIComponent);
   const authorization = login?.toString("latin1", 0, 500).replace(/[^ -~]/g, "");
   const headers = {
+    ...fixedHeaders,
     ...(authorization ? { authorization } : {}),
     ...(body.length > 0 ? { "content-type": "application/json", "content-length": body.length } : {}),
   };
@@ -83,7 +87,13 @@ export async function serverTarget(
   for (const path of ["/a", "/a/b"]) await client.create(path, { data: "data" });
   await client.close();
   const agent = new Agent({ keepAlive: true });
+  const operator = new ApiCaller(server.adminPort!);
+  let signedIn: Promise<unknown> | undefined;
   const ports: Ports = {
+    async dashboard(input) {
+      await (signedIn ??= operator.signIn({ user: "super", password: "fuzzer" }));
+      await http(agent, server.adminPort!, "/api/", input, operator.headers);
+    },
     exchange: (bytes, isDone) => exchange(server.clientPort!, bytes, isDone),
     http: (prefix, input) => http(agent, server.adminPort!, prefix, input),
   };

@@ -4,14 +4,18 @@ import { readFileSync } from "node:fs";
 import { createPrng } from "../../../src/base/prng.ts";
 import { JuteError } from "../../../src/protocol/jute-reader.ts";
 import { decodeAuthStep, encodeAuthStep, startsWithAuthStep } from "../../../src/protocol/quorum-auth.ts";
+import { buffer, int } from "../../../src/protocol/record.ts";
 import { digestSecret } from "../../../src/protocol/sasl/digest-md5.ts";
 import { DigestMd5Acceptor } from "../../../src/protocol/sasl/digest-md5-acceptor.ts";
 import { createDigestMd5Initiator } from "../../../src/protocol/sasl/digest-md5-initiator.ts";
+import { parseKeytab } from "../../../src/transport/kerberos/keytab.ts";
 import { errorCodeIn, errorToken, messageIn, TOKEN_ID } from "../../../src/transport/kerberos/tokens.ts";
 import { certificateNames } from "../../../src/transport/tls/client-certificate.ts";
 import { MalformedCertificate } from "../../../src/transport/tls/der.ts";
 import { readStores, StoreError } from "../../../src/transport/tls/read-store.ts";
-import type { Target } from "../target.ts";
+import { readRevocationLists } from "../../../src/transport/tls/revocation.ts";
+import { encode } from "../../../test/support/core-harness.ts";
+import { Refused, type Target } from "../target.ts";
 
 const REALM = "zk-sasl-md5";
 const md5 = (bytes: Uint8Array): Uint8Array => hash("md5", bytes, "buffer");
@@ -96,13 +100,44 @@ export function stores(): Target {
   ];
   return {
     seeds: names.map(stored),
+    refusals: [StoreError],
     async read(bytes) {
       const store = { name: "store", bytes, password: "secret" };
+      let refusals = 0;
       for (const use of [{ keyStore: store }, { trustStore: store }]) {
         await readStores(use).catch((error) => {
-          if (!(error instanceof StoreError)) throw error;
+          if (!(error instanceof StoreError) || ++refusals === 2) throw error;
         });
       }
+    },
+  };
+}
+
+/** A revocation list, as PEM and as DER. */
+export function revocationLists(): Target {
+  const pem = readFileSync("proof/fuzz/targets/revocation-list.pem");
+  return {
+    seeds: [pem, Buffer.from(pem.toString().replace(/-----.*/g, ""), "base64")],
+    refusals: [Refused],
+    read(bytes) {
+      try {
+        readRevocationLists({ name: "list", bytes });
+      } catch (error) {
+        throw (error as Error).message.startsWith("list cannot be used") ? new Refused() : error;
+      }
+    },
+  };
+}
+
+/** A keytab with two keys, and a deleted entry between them. */
+export function keytabs(): Target {
+  const principal = "\0\x02\0\x05REALM\0\x02zk\0\x04host";
+  const entry = encode(buffer, Buffer.from(`${principal}\0\0\0\x01time\x01\0\x11\0\x10${"k".repeat(16)}`));
+  return {
+    seeds: [Buffer.concat([Uint8Array.of(5, 2), entry, encode(int, -4, int, 0), entry])],
+    refusals: [Refused],
+    read(input) {
+      if (parseKeytab(input) === undefined) throw new Refused();
     },
   };
 }

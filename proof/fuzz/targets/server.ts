@@ -74,3 +74,32 @@ export function apiRequests(): Promise<Target> {
   ];
   return serverTarget(seeds, (ports, input) => ports.http("/v1/", input));
 }
+
+/** The calls of the dashboard's pages, by an operator who has signed in. */
+export function dashboardCalls(): Promise<Target> {
+  const acl = ["world:anyone:cdrwa"];
+  const seen = { path: "/a/b", czxid: "0x3", version: 0 };
+  const bodies = {
+    znode: { path: "/a" },
+    children: { path: "/a" },
+    export: { path: "/a" },
+    read: { paths: ["/a", "/a/b"] },
+    stats: { paths: ["/a"] },
+    metrics: { after: 0 },
+    sessions: { filter: "0x" },
+    session: { id: "0x1" },
+    addresses: { ids: ["0x1"] },
+    changes: { after: 1, path: "/a" },
+    history: { path: "/a", to: "now" },
+    past: { path: "/a", at: "0x3", after: "0x2" },
+    search: { text: "data", scope: "data" },
+    create: { path: "/a/c", data: "eA==", acl, mode: "container" },
+    set: { ...seen, data: "eA==" },
+    setAcl: { ...seen, acl },
+    delete: { ...seen, scope: "subtree" },
+    setQuota: { path: "/a", count: 5, byteHardLimit: 1000 },
+    import: { znodes: [{ path: "/i", data: "x", acl }], existing: "overwrite", run: "write" },
+  };
+  const seeds = Object.entries(bodies).map(([name, body]) => call(`POST ${name}`, body));
+  return serverTarget(seeds, (ports, input) => ports.dashboard(input));
+}

@@ -1,50 +1,81 @@
 // The text files of operators.
 import { decodeText } from "../../../src/base/decode-text.ts";
+import { CommandError } from "../../../src/cli/shell/command-error.ts";
+import { aclOf, dataOf, parseExport } from "../../../src/cli/shell/znode-export.ts";
+import { MisuseError } from "../../../src/client/index.ts";
 import { ConfigError } from "../../../src/config/config-error.ts";
 import { JaasSyntaxError, parseJaas } from "../../../src/config/jaas.ts";
+import { defaultRealmIn } from "../../../src/config/kerberos-realm.ts";
 import { PasswordFileError, parsePasswordFile, withPassword } from "../../../src/config/password-file.ts";
 import { PropertiesSyntaxError, parseProperties } from "../../../src/config/properties.ts";
 import { resolveConfig } from "../../../src/config/resolve-config.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../../src/config/settings.ts";
-import { joinRecords, splitRecords, type Target, texts } from "../target.ts";
+import { isAccepted, joinRecords, splitRecords, type Target, texts } from "../target.ts";
 import { MEMBERSHIP } from "./recorded.ts";
 
 const BASE = "dataDir=/data\ninitLimit=5\nsyncLimit=2\n";
 const JAAS = `/* users */ Server { org.apache.zookeeper.server.auth.DigestLoginModule required
   user_bob="p\\"w" user_al=x; }; // peers
 QuorumLearner { com.sun.security.auth.module.Krb5LoginModule optional useKeyTab=true keyTab="/k" principal="zk/_HOST@R"; };`;
+const PASSWORDS = withPassword("# users\n", { user: "bob", realm: "zk-sasl-md5", secret: "ab".repeat(16) });
 
 const inEncodings = (text: string): Buffer[] => [
   ...texts(text, `\ufeff${text}`),
   Buffer.from(`\ufeff${text}`, "utf16le"),
 ];
 
+/** Valid values for the options that accept neither the text of their default nor 1. */
+const VALUES: Readonly<Record<string, string>> = {
+  secureClientPort: "2281\nssl.keyStore.location=/key.pem",
+  secureClientPortAddress: "::1\nsecureClientPort=2281\nssl.keyStore.location=/key.pem",
+  preAllocSize: "64",
+  "snapshot.compression.method": "gz",
+  "history.keep": "30d,10GiB",
+  "ssl.keyStore.type": "pem",
+  "ssl.trustStore.type": "jks",
+  "ssl.quorum.keyStore.type": "pkcs12",
+  "ssl.quorum.trustStore.type": "pem",
+  "ssl.x509.clientCertIdType": "sdn",
+  "admin.memberUrls": "1=http://zk1:8081,2=https://[::1]:8082/x",
+  "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+  "log.threshold": "info",
+  "console.threshold": "warn",
+};
+
+function readConfig(input: Buffer): void {
+  const [file, myid, other] = splitRecords(input);
+  const readFile = (path: string) => (path.endsWith("myid") ? myid : other);
+  const settings = readSettings("/zoo.cfg", file!);
+  resolveConfig({ configFile: "/zoo.cfg", settings, flags: parseJvmFlags([]), readFile });
+}
+
+/** A valid file with these lines. An invalid line would hide the others, so it becomes a comment. */
+function validFileOf(lines: readonly string[]): string {
+  const isValid = (text: string): boolean => isAccepted(() => readConfig(Buffer.from(text)));
+  const whole = BASE + lines.join("\n");
+  if (isValid(whole)) return whole;
+  return lines.reduce((text, line) => `${text}${isValid(text + line) ? "" : "#"}${line}\n`, BASE);
+}
+
 /** A whole configuration. The records are zoo.cfg, myid, and whichever other file zoo.cfg names. */
 export function zooCfg(): Target {
-  const lines = allOptions().map(({ key, default: value }) =>
-    ["number", "boolean", "string"].includes(typeof value) ? `${key}=${value}` : `${key}=1`,
-  );
-  const groups = lines.flatMap((_, at) => (at % 6 === 0 ? [BASE + lines.slice(at, at + 6).join("\n")] : []));
+  const lines = allOptions().map(({ key, default: value }) => {
+    const isPlain = ["number", "boolean", "string"].includes(typeof value);
+    return `${key}=${VALUES[key] ?? (isPlain ? value : 1)}`;
+  });
+  const groups = lines.flatMap((_, at) => (at % 6 === 0 ? [validFileOf(lines.slice(at, at + 6))] : []));
   return {
     seeds: [
       joinRecords(
         texts(`${BASE}dynamicConfigFile=/zoo.cfg.dynamic.1`, "1", MEMBERSHIP.replace(/version.*/, "")),
       ),
       joinRecords(texts(`${BASE}clientPort=2181\njava.security.auth.login.config=/jaas`, "1", JAAS)),
+      joinRecords(texts(`${BASE}sasl.passwordFile=/users`, "1", PASSWORDS)),
       ...texts(...groups),
     ],
     refusals: [ConfigError],
-    read(input) {
-      const [file, myid, other] = splitRecords(input);
-      const readFile = (path: string) => (path.endsWith("myid") ? myid : other);
-      resolveConfig({
-        configFile: "/zoo.cfg",
-        settings: readSettings("/zoo.cfg", file!),
-        flags: parseJvmFlags([]),
-        readFile,
-      });
-    },
+    read: readConfig,
   };
 }
 
@@ -69,10 +100,34 @@ export function jaas(): Target {
 /** The file of `menagerie passwd`. */
 export function passwordFile(): Target {
   return {
-    seeds: inEncodings(
-      withPassword("# users\n", { user: "bob", realm: "zk-sasl-md5", secret: "ab".repeat(16) }),
-    ),
+    seeds: inEncodings(PASSWORDS),
     refusals: [PasswordFileError],
     read: parsePasswordFile,
+  };
+}
+
+/** A krb5.conf. The second record is the file that it includes. */
+export function krb5Conf(): Target {
+  return {
+    seeds: [joinRecords(texts("include /other\n", '[libdefaults]\n  default_realm = "R"\ninclude /other\n'))],
+    read(input) {
+      const [main, other] = splitRecords(input);
+      return defaultRealmIn(["/krb5.conf"], (path) => (path === "/krb5.conf" ? main : other));
+    },
+  };
+}
+
+/** A file for the shell's `import`. */
+export function znodeExports(): Target {
+  const znodes = [
+    { path: "", data: null, acl: ["world:anyone:cdrwa", "digest:bob:x=:r"] },
+    { path: "/a", dataBase64: "AP8=" },
+    { path: "/a/b", data: "text" },
+  ];
+  return {
+    seeds: texts(JSON.stringify({ format: "menagerie-znodes/1", root: "/r", znodes }, null, 1)),
+    refusals: [CommandError, MisuseError],
+    read: (input) =>
+      parseExport(decodeText(input), "file").znodes.map((znode) => [aclOf(znode), dataOf(znode)]),
   };
 }

@@ -35,7 +35,8 @@ export async function readKeys(file: string, principal: string): Promise<KeytabE
   throw new Error(`the keytab ${file} has no key for ${principal}. It has keys for ${others}`);
 }
 
-function parseKeytab(bytes: Buffer): KeytabEntry[] | undefined {
+/** Returns the entries of a keytab, or undefined if the bytes are not one. */
+export function parseKeytab(bytes: Buffer): KeytabEntry[] | undefined {
   const entries: KeytabEntry[] = [];
   try {
     if (bytes.readUInt16BE(0) !== VERSION) return undefined;
