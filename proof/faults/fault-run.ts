@@ -4,9 +4,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ObjectHistory } from "../../sim/objects/object-history.ts";
 import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
+import type { Member } from "../../test/support/ensemble/ensemble.ts";
 import { gatherEvidence } from "../../test/support/ensemble/ensemble-verdict.ts";
 import { findingsByCheck } from "../../test/support/history/history-checker.ts";
 import { Workload } from "../../test/support/history/history-workload.ts";
+import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
 import { saveJson } from "../reports/files.ts";
 import { Crowd } from "./crowd.ts";
@@ -16,6 +18,7 @@ import type { Recording, RunOptions } from "./recording.ts";
 import type { Testbed } from "./testbed.ts";
 
 const STALL_MS = 500;
+const SERVICE_DEADLINE_MS = 60_000;
 
 /** Applies one fault after another to an ensemble under load, and stores what happened in a folder. */
 export class FaultRun {
@@ -116,9 +119,9 @@ export class FaultRun {
     }
   }
 
-  async #apply({ kind, name, inject }: Fault): Promise<void> {
+  async #apply({ kind, name, ends, inject }: Fault): Promise<void> {
     const testbed = this.#testbed;
-    const { findings, faults, options } = this.#recording;
+    const { findings, faults } = this.#recording;
     const scene = await sceneOf(testbed, this.#rng);
     const fromMs = this.#now();
     const label = `${Math.round(fromMs / 1000)} s, ${name}`;
@@ -128,23 +131,33 @@ export class FaultRun {
     } catch (error) {
       findings.effects!.push(`${label}: ${error}`);
     }
-    await this.#hold(options.holdMs, kind === "kill" || kind === "full-disk" ? 1 : 0, label);
+    await this.#hold(label, ends && scene[ends]);
     await testbed.heal();
     faults.push({ kind, name, fromMs, toMs: this.#now() });
-    await this.#hold(options.holdMs, 0, label);
+    await this.#hold(`after ${label}`);
     saveJson(this.#folder, "run", this.#recording);
   }
 
-  /** Waits, and records a crash if more servers have ended by then than the fault explains. */
-  async #hold(ms: number, endedMax: number, label: string): Promise<void> {
-    await sleep(ms);
-    const ended = this.#testbed.ensemble.members.filter(({ isRunning }) => !isRunning).map(({ sid }) => sid);
-    if (ended.length > endedMax)
-      this.#recording.findings.crashes!.push(`${label}: servers ${ended} have ended`);
+  /** Waits. Every fault leaves a majority, so a write must then succeed, and only `victim` may have ended. */
+  async #hold(label: string, victim?: Member): Promise<void> {
+    const { acknowledgedAtMs, findings, options } = this.#recording;
+    await sleep(options.holdMs);
+    const before = acknowledgedAtMs.length;
+    const deadlineMs = SERVICE_DEADLINE_MS + options.beatMs;
+    await until("a write succeeds", () => acknowledgedAtMs.length > before, deadlineMs).catch((error) =>
+      findings.recovery!.push(`${label}: ${error}`),
+    );
+    for (const member of this.#testbed.ensemble.members) {
+      if (!member.isRunning && member !== victim)
+        findings.crashes!.push(`${label}: server ${member.sid} has ended`);
+    }
   }
 
   async #check(workload: Workload): Promise<void> {
     const { findings } = this.#recording;
+    // An empty history would pass every check of it.
+    if (workload.history.totals.acknowledged === 0)
+      findings.recovery!.push("no write of the mixed load succeeded");
     findings.crowd = await this.#crowd.leave();
     const { evidence, complaints } = await gatherEvidence(this.#testbed.ensemble, workload);
     saveJson(

@@ -29,6 +29,8 @@ export const KINDS = ["kill", "pause", "partition", "full-disk", "slow-disk", "c
 export interface Fault {
   readonly kind: (typeof KINDS)[number];
   readonly name: string;
+  /** The server that stays down while the fault lasts. Any other server that ends has crashed. */
+  readonly ends?: "leader" | "follower";
   inject(scene: Scene): unknown;
 }
 
@@ -98,6 +100,8 @@ async function rollTo(testbed: Testbed, kind: SubjectKind): Promise<void> {
     member.become(kind);
     await testbed.heal();
     await sleep(2_000);
+    // The next step would start a crashed server again without a word.
+    for (const { sid, isRunning } of testbed.ensemble.members) assert(isRunning, `server ${sid} has crashed`);
   }
 }
 
@@ -106,10 +110,13 @@ const fault = (kind: Fault["kind"], name: string, inject: Fault["inject"]): Faul
 /** Every fault of a run. */
 export const FAULTS: readonly Fault[] = [
   ...(["leader", "follower"] as const).flatMap((role) => [
-    fault("kill", `${role} killed`, (scene) => scene[role].kill()),
+    { ...fault("kill", `${role} killed`, (scene) => scene[role].kill()), ends: role },
     fault("pause", `${role} paused`, (scene) => scene[role].pause()),
     fault("partition", `${role} isolated`, (scene) => isolate(scene.testbed, scene[role])),
-    fault("full-disk", `${role}'s disk full`, (scene) => fillDisk(scene.testbed, scene[role])),
+    {
+      ...fault("full-disk", `${role}'s disk full`, (scene) => fillDisk(scene.testbed, scene[role])),
+      ends: role,
+    },
     fault("slow-disk", `${role}'s disk takes 4 s`, (scene) => slowDisks(scene.testbed, [scene[role]], 4_000)),
   ]),
   fault("kill", "all killed and restarted", async ({ testbed }) => {

@@ -8,7 +8,7 @@ import type { Recording } from "./recording.ts";
 import { overlap, throughput, windowsWithoutService } from "./service.ts";
 
 const CHECKS = {
-  recovery: "all servers serve again after each fault",
+  recovery: "a majority takes writes during each fault, and all servers serve after it",
   effects: "isolated servers stop serving, a full disk is reported, delays and clock jumps arrive",
   crashes: "no server ends unless it is killed or its disk is full",
   crowd: "each client of the crowd keeps its session, its ephemeral znode and its writes",
