@@ -37,7 +37,7 @@ export function checkObjects(
   return JSON.parse(execFileSync(PROGRAM, folder === undefined ? [] : [folder], options));
 }
 
-/** Returns one verdict per model. An undecided history is a finding, and so is a model without a successful write. */
+/** Returns one verdict per model. An undecided history is a finding, and so is a model without writes or reads. */
 export function linearizability(
   title: string,
   operations: readonly ObjectOperation[],
@@ -50,6 +50,9 @@ export function linearizability(
       .filter(([, verdict]) => verdict !== "Ok")
       .map(([object, verdict]) => `${object} is ${verdict === "Illegal" ? "not linearizable" : "undecided"}`);
     if (!own.some(({ result }) => result === "OK")) findings.push("no write succeeded");
+    // Writes alone can be ordered in almost any way. It takes a read to show that one was lost.
+    if (!own.some(({ name, result }) => name === "read" && result !== undefined))
+      findings.push("no read was answered");
     const sent = own.filter(({ name }) => name !== "expire");
     const unanswered = sent.filter(({ result }) => result === undefined);
     const scope = `${count(sent.length)} operations on ${count(verdicts.length)} objects, ${count(unanswered.length)} unanswered`;

@@ -46,8 +46,11 @@ async function record(faults: readonly Fault[], seed: number, reads: Reads): Pro
     const load = useObjects({ servers, history, rng, reads, beatMs: 25, signal: ending.signal });
     for (const fault of faults) {
       await sleep(HOLD_MS);
-      await fault.inject(await sceneOf(testbed, rng));
+      const scene = await sceneOf(testbed, rng);
+      await fault.inject(scene);
       await sleep(HOLD_MS);
+      // A paused leader is replaced only after syncLimit, and the history must include that change.
+      if (scene.leader.isPaused) await testbed.ensemble.leaderOtherThan(scene.leader.sid);
       await testbed.heal();
     }
     await sleep(HOLD_MS);
