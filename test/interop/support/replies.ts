@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { Unpacker } from "./jute.ts";
 
 /** How raw numbers become words that are equal on two servers which saw the same history. */
@@ -19,7 +20,7 @@ function text(bytes: Buffer | null): string {
   if (bytes === null) return "null";
   const utf8 = bytes.toString("utf8");
   if (!Buffer.from(utf8, "utf8").equals(bytes)) return `hex:${bytes.toString("hex")}`;
-  return JSON.stringify(utf8.length > 60 ? `${utf8.slice(0, 50)}…${bytes.length}` : utf8);
+  return JSON.stringify(utf8.length > 60 ? `${utf8.slice(0, 50)}…${bytes.length} crc=${crc32(bytes)}` : utf8);
 }
 
 function stat(r: Unpacker, names: Names): string {
