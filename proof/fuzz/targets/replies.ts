@@ -27,7 +27,11 @@ const SCRIPTS: readonly ((client: Client) => Promise<unknown>[])[] = [
   (client) => [client.multiRead([op.get("/a"), op.children("/"), op.get("/missing")])],
   (client) => [client.addAuth("digest", "bob:pw"), client.whoAmI(), client.ephemerals()],
   (client) => [client.sync(), client.countDescendants("/"), client.config()],
-  (client) => [client.watch("/", { mode: "persistent-recursive" }), client.set("/a", "y"), client.checkWatches("/")],
+  (client) => [
+    client.watch("/", { mode: "persistent-recursive" }),
+    client.set("/a", "y"),
+    client.checkWatches("/"),
+  ],
 ];
 
 /** Starts the calls of a script. Returns a function that closes the client and gives their outcomes. */
@@ -46,6 +50,8 @@ function startScript(number: number, ports: ManualPorts): () => Promise<PromiseS
     const closed = client.close({ session: "keep" });
     ports.turn();
     await closed;
+    // A call that retries after the loss fails only in the next turn.
+    ports.turn();
     return outcomes;
   };
 }
@@ -89,6 +95,7 @@ export async function serverReplies(): Promise<Target> {
       const finish = startScript(input[0] ?? 0, ports);
       for (const frame of splitRecords(input).slice(1)) deliver(ports, frame);
       const errors = (await finish()).flatMap((each) => (each.status === "rejected" ? [each.reason] : []));
+      // One script fails with NONODE on purpose.
       const unexpected = errors.filter((error) => error.code !== "NONODE");
       if (unexpected.length > 0)
         throw errors.find((error) => !(error instanceof ZooKeeperError)) ?? unexpected[0];
