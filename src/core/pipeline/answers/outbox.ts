@@ -14,6 +14,8 @@ const BYTES_KEPT_MAX = 12 * 1024 * 1024;
  * this much output in one turn, its further read requests wait until the output has drained.
  */
 export const OUTPUT_BYTES_FULL: number = 1024 * 1024;
+/** Smaller outputs are not added up, so that ordinary reads need no accounting. */
+export const OUTPUT_BYTES_LARGE: number = 64 * 1024;
 
 const NONE: readonly never[] = Object.freeze([]);
 const EMPTY = new Uint8Array(0);
@@ -29,10 +31,19 @@ export class Outbox {
   /** Connections whose reading was paused or resumed in this turn, perhaps both. */
   #readingChanged: Connection[] = [];
   #full: ConnectionId[] = [];
+  #postponed: ConnectionId[] = [];
+  /** The large outputs of this turn, each with its size after its latest read, and their sum. */
+  readonly #large = new Map<Connection, number>();
+  #largeBytes = 0;
   #refused: LentOutput[] = [];
   #events: MachineEvent[] = [];
   readonly #writers: JuteWriter[] = [];
   #keptBytes = 0;
+
+  /** The bytes of this turn's outputs that reads have brought to {@link OUTPUT_BYTES_LARGE} or more. */
+  get largeBytes(): number {
+    return this.#largeBytes;
+  }
 
   /** Returns the writer to which the connection's outgoing frames are appended. */
   writer(connection: Connection): JuteWriter {
@@ -74,10 +85,19 @@ export class Outbox {
    */
   becameFull(connection: Connection): boolean {
     const { output } = connection;
-    if (output === null || output.length < OUTPUT_BYTES_FULL || connection.isOutputFull) return false;
+    if (output === null || output.length < OUTPUT_BYTES_LARGE) return false;
+    this.#largeBytes += output.length - (this.#large.get(connection) ?? 0);
+    this.#large.set(connection, output.length);
+    if (output.length < OUTPUT_BYTES_FULL || connection.isOutputFull) return false;
     this.setReading(connection, true);
     this.#full.push(connection.id);
     return true;
+  }
+
+  /** Pauses a connection as if its output were full, until the host has sent the output of this turn. */
+  postpone(connection: Connection): void {
+    this.setReading(connection, true);
+    this.#postponed.push(connection.id);
   }
 
   event(event: MachineEvent): void {
@@ -92,8 +112,6 @@ export class Outbox {
     if (append.length > 0) this.#append = [];
     if (connections.length > 0) this.#connections = [];
     if (events.length > 0) this.#events = [];
-    const full = this.#full;
-    if (full.length > 0) this.#full = [];
     const { pauseReading, resumeReading } = this.#takeReading();
     return {
       append: append.length > 0 ? append : NONE,
@@ -101,9 +119,19 @@ export class Outbox {
       output: connections.length > 0 || this.#refused.length > 0 ? this.#outputs(connections) : NONE,
       pauseReading,
       resumeReading,
-      reportTaken: full.length > 0 ? full : NONE,
+      reportTaken: this.#largeBytes > 0 ? this.#takeWaiting() : NONE,
       events: events.length > 0 ? events : NONE,
     };
+  }
+
+  /** Postponed connections come first, or those that have just been served could use up the next turn too. */
+  #takeWaiting(): readonly ConnectionId[] {
+    const waiting = this.#postponed.concat(this.#full);
+    this.#postponed = [];
+    this.#full = [];
+    this.#large.clear();
+    this.#largeBytes = 0;
+    return waiting;
   }
 
   /** Lists only the connections whose paused state differs from what the host was last told. */

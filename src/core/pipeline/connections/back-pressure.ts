@@ -1,5 +1,5 @@
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
-import type { Outbox } from "../answers/outbox.ts";
+import { OUTPUT_BYTES_LARGE, type Outbox } from "../answers/outbox.ts";
 import type { LimitOptions } from "../server-options.ts";
 import type { Connection, Request } from "./connection.ts";
 import { RequestLoad } from "./request-load.ts";
@@ -9,6 +9,15 @@ import { RequestLoad } from "./request-load.ts";
  * `globalOutstandingLimit` alone would let a thousand 1 MB writes wait for the disk, each held in memory three times.
  */
 export const REQUEST_BYTES_MAX: number = 64 * 1024 * 1024;
+
+/** When the large outputs of one turn reach this many bytes, further reads wait until the host has sent them. */
+const TURN_OUTPUT_BYTES_FULL = 32 * 1024 * 1024;
+/**
+ * Reads that are queued before a write cannot wait. These are their limits for one connection and for one turn. The
+ * transport closes a connection at the first of them anyway, so further replies would only use up memory.
+ */
+const FORCED_OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
+const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
 
 /**
  * Counts the requests in flight and pauses connections when there are too many.
@@ -103,6 +112,26 @@ export class BackPressure {
       if (connection.isOutputFull) this.#untaken.remove(request.frame.length, largeBytes);
     }
     this.#remove(request);
+  }
+
+  /** Whether a read may run now. If not, the host will report `outputTaken` for the connection. */
+  admitsRead(connection: Connection): boolean {
+    if (connection.isOutputFull) return false;
+    if (this.#outbox.largeBytes < TURN_OUTPUT_BYTES_FULL || connection.phase !== "open") return true;
+    this.#outbox.postpone(connection);
+    this.outputFull(connection);
+    return false;
+  }
+
+  /** Returns the reason to close a connection after a read that had to run before a write, if there is one. */
+  refusalOfForcedRead(connection: Connection): string | undefined {
+    const bytes = connection.output?.length ?? 0;
+    if (bytes < OUTPUT_BYTES_LARGE) return undefined;
+    const cause = `the reads before a write have ${bytes} bytes of replies`;
+    if (bytes > FORCED_OUTPUT_BYTES_MAX) return `${cause} (limit ${FORCED_OUTPUT_BYTES_MAX} bytes)`;
+    const sum = this.#outbox.largeBytes;
+    if (sum <= FORCED_TURN_BYTES_MAX) return undefined;
+    return `${cause}, and all clients together have ${sum} (limit ${FORCED_TURN_BYTES_MAX} bytes)`;
   }
 
   /** Marks the connection's output as full. Its read requests wait until the output has drained. */

@@ -57,9 +57,12 @@ export class Housekeeping {
   }
 
   #expire(session: TrackedSession): void {
-    const { outbox, stats, turn } = this.#context;
+    const { connections, outbox, stats, turn } = this.#context;
     stats.counters.stale_sessions_expired++;
     outbox.event({ kind: "sessionExpired", session: session.id, timeoutMs: session.timeoutMs });
+    // Reads that wait for a client that does not read would all have to run before the closeSession, for nobody.
+    const connection = connections.byId.get(session.connection);
+    if (connection?.isOutputFull) connections.close(connection);
     if (session.isLocal) this.#context.endSession(session);
     else this.#next.take(ownRequest(turn, closeSession, session));
   }
