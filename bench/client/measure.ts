@@ -8,6 +8,8 @@ const [name, base] = process.argv.slice(2) as [string, string];
 const connected = new Map<string, Library>();
 const data = Buffer.alloc(100, 1);
 let made = 0;
+/** The calls of the current slice. */
+let count = 0;
 
 /** Each returns the call of one of the loops that run side by side. */
 const OPERATIONS: Readonly<Record<string, (library: Library, loop: number) => Call | Promise<Call>>> = {
@@ -18,18 +20,20 @@ const OPERATIONS: Readonly<Record<string, (library: Library, loop: number) => Ca
   lock: (library, loop) => library.locker(`${base}/lock-${loop}`),
 };
 
+/** This is no closure of `slice`, because V8 may compile a new closure again while it is measured. */
+async function repeat(call: Call, untilMs: number, callsMax: number): Promise<void> {
+  while (performance.now() < untilMs && count < callsMax) {
+    count++;
+    await call();
+  }
+}
+
 /** Repeats each of the calls in a loop of its own, until the time or the number of calls is used up. */
 async function slice(calls: readonly Call[], ms: number, callsMax: number): Promise<void> {
   const startedAt = performance.now();
   const cpuBefore = process.cpuUsage();
-  let count = 0;
-  const loop = async (call: Call): Promise<void> => {
-    while (performance.now() - startedAt < ms && count < callsMax) {
-      count++;
-      await call();
-    }
-  };
-  await Promise.all(calls.map(loop));
+  count = 0;
+  await Promise.all(calls.map((call) => repeat(call, startedAt + ms, callsMax)));
   const perSecond = (count * 1000) / (performance.now() - startedAt);
   const { user, system } = process.cpuUsage(cpuBefore);
   console.log(`measured ${perSecond} ${(user + system) / count}`);

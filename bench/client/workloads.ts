@@ -23,6 +23,9 @@ async function fastestPort(stage: Stage): Promise<number> {
 function clientOf(stage: Stage, library: LibraryName): Promise<ClientProcess> {
   return stage.keep(`client ${library}`, async () => {
     const client = new ClientProcess(stage, library);
+    // A second connection can make a compiler discard code, so both are opened before the warm-up.
+    for (const server of stage.options.subjects)
+      await client.measure((await stage.cluster(server, SERVER)).port, "get", 1, NO_LIMIT_MS, 1);
     // Pipelined calls share their reads and writes, so only sequential ones warm the code for those.
     await client.measure(await fastestPort(stage), "get", 1, NO_LIMIT_MS, WARM_CALLS);
     return client;
@@ -41,10 +44,11 @@ async function warm(
   // The Java client goes first, and warms up both servers for the others.
   const isJava = library === "apache";
   let isWarm = true;
-  for (const server of isJava ? subjects : subjects.slice(-1)) {
+  for (const server of subjects.toReversed()) {
     const { port, pids } = await stage.cluster(server, SERVER);
     // One by one, so many writes would take too long.
-    if (inFlight === 1) await client.measure(port, operation, LOCKS, NO_LIMIT_MS, WARM_CALLS);
+    if (inFlight === 1 && (isJava || server === subjects.at(-1)))
+      await client.measure(port, operation, LOCKS, NO_LIMIT_MS, WARM_CALLS);
     const load = (ms: number) => client.measure(port, operation, inFlight, ms);
     if (!(await warmUp(isJava ? [client.pid, ...pids] : [], warmup, load))) isWarm = false;
   }
