@@ -1,21 +1,21 @@
 // Tries mutants against the tests that reach them: the nearest and cheapest first.
-import { readFileSync } from "node:fs";
-import { hashOf, type Mutant } from "./mutants.ts";
-import { notice, type PassedTest, type Trial, type TrialRunner } from "./trial.ts";
+import type { Mutant } from "./mutants.ts";
+import type { Survey } from "./reach.ts";
+import { notice, type Trial, type TrialRunner } from "./trial.ts";
 
-/** What is known so far. A test file is named with a hash of its text, so a resumed run tries a changed file again. */
+/** What is known so far about the mutants of a run. */
 export interface Progress {
-  readonly surveys: Record<string, readonly PassedTest[]>;
   /** By mutant: the test that noticed it. */
   readonly noticed: Record<string, string>;
   /** By mutant: the batches that passed with it. */
   readonly tried: Record<string, string[]>;
+  /** The mutants that the first complete run noticed. A resumed run never adds to them. */
+  firstPass?: readonly string[];
 }
 
 /** What a campaign works with. */
 export interface Campaign {
   readonly runner: TrialRunner;
-  readonly tree: string;
   readonly progress: Progress;
   /** The processor time of the tests that one mutant may get from one circle of files. */
   readonly budgetMs: number;
@@ -33,8 +33,8 @@ const BATCH_MS = 300;
 const HANG_FACTOR = 10;
 const HANG_MARGIN_MS = 4000;
 
-function batchesOf(mutant: Mutant, file: string, version: string, survey: readonly PassedTest[]): Batch[] {
-  const left = survey.filter(({ reached }) => reached.includes(mutant.id)).sort((a, b) => a.cpuMs - b.cpuMs);
+function batchesOf(mutant: Mutant, { file, version, passed }: Survey): Batch[] {
+  const left = passed.filter(({ reached }) => reached.includes(mutant.id)).sort((a, b) => a.cpuMs - b.cpuMs);
   const batches: Batch[] = [];
   while (left.length > 0) {
     const tests: string[] = [];
@@ -80,31 +80,15 @@ async function tryMutant(campaign: Campaign, mutant: Mutant, batches: Batch[]): 
   }
 }
 
-/** Runs `files` once to see which test reaches which place, then tries the mutants that are not noticed yet. */
+/** Tries `mutants` against the test files of `surveys`, and adds the outcomes to the campaign's progress. */
 export async function tryCircle(
   campaign: Campaign,
   mutants: readonly Mutant[],
-  files: string[],
+  surveys: readonly Survey[],
 ): Promise<void> {
-  const { surveys, noticed } = campaign.progress;
-  const alive = mutants.filter(({ id }) => noticed[id] === undefined);
-  if (alive.length === 0) return;
-  const versions = files.map((file) => ({
-    file,
-    version: `${file} ${hashOf(readFileSync(`${campaign.tree}/${file}`, "utf8"))}`,
-  }));
-  for (const { file, version } of versions) {
-    if (version in surveys) continue;
-    const { passed, failure } = await campaign.runner.run({ file, cpuMsMax: 300_000, idleMsMax: 30_000 });
-    if (failure !== undefined)
-      console.log(`Not used, since it fails without a mutant: ${file}: ${failure.text}`);
-    surveys[version] = passed.filter(({ reached }) => reached.length > 0);
-    campaign.save();
-  }
-  for (const mutant of alive) {
-    const batches = versions.flatMap(({ file, version }) =>
-      batchesOf(mutant, file, version, surveys[version]!),
-    );
+  const { noticed } = campaign.progress;
+  for (const mutant of mutants) {
+    const batches = surveys.flatMap((survey) => batchesOf(mutant, survey));
     await tryMutant(campaign, mutant, batches);
     campaign.save();
     const by = noticed[mutant.id]?.split(":")[0];

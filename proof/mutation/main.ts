@@ -1,57 +1,106 @@
 // npm run prove -- mutation: breaks the production code on purpose. docs/reliability/mutation.md describes it.
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { Command } from "commander";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../reports/command.ts";
 import { type Progress, tryCircle } from "./campaign.ts";
-import { drawMutants, findMutants, type Mutant } from "./mutants.ts";
-import { report } from "./report.ts";
+import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
+import { type Survey, surveyOf } from "./reach.ts";
+import { report, reportUnreached } from "./report.ts";
+import { CIRCLES, filesUnder, possibleMutants } from "./scope.ts";
 import { makeScratchCopy } from "./scratch-copy.ts";
 import { TestProcess } from "./test-process.ts";
 
-const GUARDS_OF_DATA = ["src/core", "src/storage", "src/server/ensemble"];
+interface Options {
+  readonly seed: number;
+  readonly count: number;
+  readonly budget: number;
+  readonly all?: RegExp;
+  readonly tests?: RegExp;
+  readonly unreached?: true;
+  readonly keepReach?: true;
+  readonly resume?: true;
+  readonly quick?: true;
+}
 
-/** The test files, from near to far. Only the survivors of one circle meet the next. */
-const CIRCLES = [
-  /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
-  /^test\/scenario\/(election|change-feed|client-suite|foreign-peers|quorum-security|admin-(ensemble|backup))/,
-  /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config)\/|simulation\/(repair|damage|disk))/,
-];
+function pattern(text: string): RegExp {
+  try {
+    return new RegExp(text);
+  } catch {
+    throw new InvalidArgumentError("Give a regular expression.");
+  }
+}
 
-const options = new Command("npm run prove -- mutation")
-  .option("--seed <number>", "the seed of the draw", wholeNumber(1), 1)
-  .option("--count <number>", "how many mutants to draw", wholeNumber(1), 120)
+const command = new Command("npm run prove -- mutation")
+  .option("--seed <number>", "the seed of the draw", wholeNumber(1), 2)
+  .option("--count <number>", "how many mutants to draw", wholeNumber(1), 200)
   .option("--budget <seconds>", "processor time of tests for one mutant in one circle", wholeNumber(1), 6)
-  .option("--tests <pattern>", "use only the test files that match this regular expression")
-  .option("--resume", "continue the last run with this seed, and try its survivors against changed tests")
+  .option(
+    "--all <pattern>",
+    "instead of a draw, try all mutants whose operator, file:line or id matches",
+    pattern,
+  )
+  .option("--tests <pattern>", "use only the test files that match this regular expression", pattern)
+  .option("--unreached", "try nothing, and list the places that no test runs through")
+  .option("--keep-reach", "record which places a test reaches only for changed test files")
+  .option("--resume", "continue the last run of these mutants, and try its survivors against changed tests")
   .option("--quick", "12 mutants of the watches, against their unit tests")
-  .parse()
-  .opts<{ seed: number; count: number; budget: number; tests?: string; resume?: true; quick?: true }>();
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
+const options = command.parse().opts<Options>();
 
-function filesUnder(directory: string, ending: string): string[] {
-  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
-  return names
-    .filter((name) => name.endsWith(ending))
-    .map((name) => `${directory}/${name}`)
-    .sort();
+function chosenMutants(): Mutant[] {
+  const { all, seed, quick, count } = options;
+  if (all === undefined) return drawMutants(places, seed, quick ? 12 : count);
+  return places.filter(({ operator, file, line, id }) =>
+    [operator, `${file}:${line}`, id].some((text) => all.test(text)),
+  );
 }
 
-function startingProgress(): Progress {
-  if (!options.resume || !existsSync(progressFile)) return { surveys: {}, noticed: {}, tried: {} };
-  const saved: Progress & { mutants: Mutant[] } = JSON.parse(readFileSync(progressFile, "utf8"));
-  // The old surveys do not tell which tests reach a mutant that has joined the draw since.
-  const isSameDraw = mutants.every(({ id }) => saved.mutants.some((old) => old.id === id));
-  return isSameDraw ? saved : { ...saved, surveys: {}, tried: {} };
+function chosenCircles(): string[][] {
+  const only = options.tests ?? (options.quick ? /unit\/core\/watch|watch-model/ : undefined);
+  const files = filesUnder("test", ".test.ts");
+  return (only === undefined ? CIRCLES : [only]).map((circle) => files.filter((file) => circle.test(file)));
 }
 
-const places = (options.quick ? ["src/core/watch"] : GUARDS_OF_DATA)
-  .flatMap((directory) => filesUnder(directory, ".ts"))
-  .flatMap((file) => findMutants(file, readFileSync(file, "utf8")));
-const mutants = drawMutants(places, options.seed, options.quick ? 12 : options.count);
-console.log(`Seed ${options.seed} draws ${mutants.length} of ${places.length} possible mutants.`);
+async function surveysOf(files: readonly string[]): Promise<Survey[]> {
+  const surveys: Survey[] = [];
+  for (const file of files) surveys.push(await surveyOf({ runner, tree, directory: reachDirectory }, file));
+  return surveys;
+}
 
-const progressFile = `.cache/proof/mutation-${options.quick ? "quick" : options.seed}.json`;
-const progress = startingProgress();
-const tree = makeScratchCopy(mutants);
+async function tryMutants(): Promise<boolean> {
+  const name =
+    options.all === undefined ? `seed-${options.seed}-${mutants.length}` : hashOf(options.all.source);
+  const path = `${cache}/${name}.json`;
+  const isResumed = options.resume && existsSync(path);
+  const progress: Progress = isResumed ? JSON.parse(readFileSync(path, "utf8")) : { noticed: {}, tried: {} };
+  const save = (): void => writeFileSync(path, JSON.stringify(progress));
+  const campaign = { runner, progress, budgetMs: options.budget * 1000, save };
+  for (const files of circles) {
+    const alive = mutants.filter(({ id }) => !(id in progress.noticed));
+    if (alive.length === 0) break;
+    console.log(
+      `Trying ${alive.length} of ${places.length} possible mutants against ${files.length} test files.`,
+    );
+    await tryCircle(campaign, alive, await surveysOf(files));
+  }
+  progress.firstPass ??= Object.keys(progress.noticed);
+  save();
+  console.log(`${path} tells which test noticed each mutant.`);
+  return report(mutants, progress, JSON.parse(readFileSync("proof/mutation/reasons.json", "utf8")));
+}
+
+const places = possibleMutants().filter(({ file }) => !options.quick || file.startsWith("src/core/watch/"));
+const mutants = chosenMutants();
+const circles = chosenCircles();
+if (mutants.length === 0)
+  command.error("No mutant matches --all. Give an operator, a path under src/ or an id.");
+if (circles.flat().length === 0)
+  command.error("No test file matches --tests. Give a part of a path under test/.");
+
+const cache = `.cache/proof/mutation${options.quick ? "-quick" : ""}`;
+const reachDirectory = `${cache}/reach`;
+if (!options.keepReach && !options.resume) rmSync(reachDirectory, { recursive: true, force: true });
+const tree = makeScratchCopy(places);
 const runner = new TestProcess(tree);
 process.on("exit", () => {
   runner.stop();
@@ -59,14 +108,7 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
 
-const save = (): void => writeFileSync(progressFile, JSON.stringify({ ...progress, mutants }));
-const campaign = { runner, tree, progress, budgetMs: options.budget * 1000, save };
-const pattern = options.tests ?? (options.quick ? "unit/core/watch|watch-model" : undefined);
-const testFiles = filesUnder("test", ".test.ts");
-for (const circle of pattern === undefined ? CIRCLES : [new RegExp(pattern)]) {
-  const files = testFiles.filter((file) => circle.test(file));
-  console.log(`Trying ${files.length} test files.`);
-  await tryCircle(campaign, mutants, files);
-}
+if (options.unreached) reportUnreached(places, await surveysOf(circles.flat()));
+else process.exitCode = (await tryMutants()) ? 0 : 1;
 runner.stop();
-process.exitCode = report(mutants, progress.noticed) ? 0 : 1;
+console.log(`The tests used ${Math.round(runner.spentMs / 1000)} s of processor time.`);

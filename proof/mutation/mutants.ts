@@ -44,31 +44,40 @@ export function findMutants(file: string, source: string): Mutant[] {
   return mutants;
 }
 
-/** Draws `count` mutants that do not overlap. Each operator gets its share, as far as it has places. */
+/** Draws `count` mutants. Each operator gets its share, as far as it has places. */
 export function drawMutants(all: readonly Mutant[], seed: number, count: number): Mutant[] {
   const shuffled = all
     .map((mutant) => ({ mutant, rank: Number.parseInt(hashOf(`${seed} ${mutant.id}`), 16) }))
-    .sort((a, b) => a.rank - b.rank);
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ mutant }) => mutant);
   const drawn: Mutant[] = [];
   for (const [operator, { share }] of Object.entries(OPERATORS)) {
-    const goal = Math.min(count, drawn.length + Math.round(count * share));
-    for (const { mutant } of shuffled) {
-      if (mutant.operator !== operator || drawn.length === goal) continue;
-      const overlaps = drawn.some(
-        ({ file, start, end }) => file === mutant.file && start < mutant.end && mutant.start < end,
-      );
-      if (!overlaps) drawn.push(mutant);
-    }
+    const own = shuffled.filter((mutant) => mutant.operator === operator);
+    drawn.push(...own.slice(0, Math.min(count - drawn.length, Math.round(count * share))));
   }
   return drawn;
 }
 
-/** Puts each mutant behind a switch, so that one process can try them all without loading the code again. */
-export function plantMutants(source: string, mutants: readonly Mutant[]): string {
-  let text = source;
-  for (const { id, start, end, original, replacement } of mutants.toSorted((a, b) => b.start - a.start)) {
-    const switched = `(globalThis.isMutantOn?.("${id}") ? ${replacement} : (${original}))`;
-    text = text.slice(0, start) + switched + text.slice(end);
-  }
-  return text;
+/**
+ * Puts each mutant of `file` behind a switch, so that one process can try them all without loading the code again.
+ * A switch is named by the mutant's index in `all`, which is cheap in hot loops. One place may lie inside another.
+ */
+export function plantMutants(file: string, source: string, all: readonly Mutant[]): string {
+  const insertions = all.flatMap((mutant, index) =>
+    mutant.file === file
+      ? [
+          {
+            at: mutant.start,
+            end: mutant.end,
+            text: `(globalThis.isMutantOn?.(${index}) ? ${mutant.replacement} : (`,
+          },
+          { at: mutant.end, end: mutant.end, text: "))" },
+        ]
+      : [],
+  );
+  let planted = source;
+  // Going backwards keeps the offsets valid. Where two places start together, the longer one ends up outside.
+  for (const { at, text } of insertions.sort((a, b) => b.at - a.at || a.end - b.end))
+    planted = planted.slice(0, at) + text + planted.slice(at);
+  return planted;
 }

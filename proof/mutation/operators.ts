@@ -7,6 +7,8 @@ export interface SyntaxNode {
   readonly end: number;
   readonly operator?: string;
   readonly callee?: SyntaxNode;
+  readonly arguments?: readonly SyntaxNode[];
+  readonly right?: SyntaxNode;
   readonly test?: SyntaxNode;
   readonly consequent?: SyntaxNode;
   readonly body?: readonly SyntaxNode[];
@@ -27,9 +29,18 @@ function swapWatchEvent(node: SyntaxNode, textOf: TextOf): Edit {
   return replacement === undefined ? undefined : { node, replacement };
 }
 
+/** The txn log never calls `sync`. It opens its files so that each write is durable, and that is a sync too. */
 function leaveOutSync(node: SyntaxNode, textOf: TextOf): Edit {
-  const isSync = node.type === "CallExpression" && /\.(sync|syncDirectory)$/.test(textOf(node.callee!));
-  return isSync ? { node, replacement: "Promise.resolve()" } : undefined;
+  if (node.operator === "|" && textOf(node.right!) === "O_DSYNC")
+    return { node: node.right!, replacement: "0" };
+  if (node.type !== "CallExpression") return undefined;
+  const callee = textOf(node.callee!);
+  if (/\.(sync|syncDirectory)$/.test(callee)) return { node, replacement: "Promise.resolve()" };
+  if (/\.(fsync|fdatasync)$/.test(callee))
+    return { node, replacement: `${textOf(node.arguments![1]!)}(null)` };
+  if (callee.endsWith(".createDurable"))
+    return { node, replacement: textOf(node).replace(".createDurable", ".create") };
+  return undefined;
 }
 
 /** A guard that leaves never leaves, and any other branch is always taken. */

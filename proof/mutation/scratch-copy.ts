@@ -11,9 +11,8 @@ export function makeScratchCopy(mutants: readonly Mutant[]): string {
   for (const name of COPIED) cpSync(name, join(tree, name), { recursive: true });
   symlinkSync(resolve("node_modules"), join(tree, "node_modules"));
   mkdirSync(join(tree, "tmp"));
-  for (const file of new Set(mutants.map((mutant) => mutant.file))) {
-    const own = mutants.filter((mutant) => mutant.file === file);
-    writeFileSync(join(tree, file), plantMutants(readFileSync(file, "utf8"), own));
-  }
+  writeFileSync(join(tree, "mutant-ids.json"), JSON.stringify(mutants.map(({ id }) => id)));
+  for (const file of new Set(mutants.map((mutant) => mutant.file)))
+    writeFileSync(join(tree, file), plantMutants(file, readFileSync(file, "utf8"), mutants));
   return tree;
 }

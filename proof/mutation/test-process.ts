@@ -12,7 +12,8 @@ interface Worker {
   readonly socket: Socket;
   readonly lines: AsyncIterator<string>;
   readonly loadedFiles: Set<string>;
-  end(): void;
+  /** Returns the processor time that it has used. */
+  end(): number;
 }
 
 async function startWorker(tree: string): Promise<Worker> {
@@ -28,9 +29,11 @@ async function startWorker(tree: string): Promise<Worker> {
   }).finally(() => server.close());
   const lines = createInterface({ input: socket })[Symbol.asyncIterator]();
   const pid = Number((await lines.next()).value);
-  const end = (): void => {
+  const end = (): number => {
+    const spentMs = cpuMsOf(pid) + cpuMsOf(vitest.pid!);
     if (!socket.readableEnded && !socket.destroyed) process.kill(pid, "SIGKILL");
     vitest.kill("SIGKILL");
+    return spentMs;
   };
   return { pid, socket, lines, loadedFiles: new Set(), end };
 }
@@ -39,6 +42,8 @@ async function startWorker(tree: string): Promise<Worker> {
 export class TestProcess implements TrialRunner {
   readonly #tree: string;
   #worker: Worker | undefined;
+  /** The processor time of the test processes that have been stopped. */
+  spentMs = 0;
 
   constructor(tree: string) {
     this.#tree = tree;
@@ -69,7 +74,7 @@ export class TestProcess implements TrialRunner {
   }
 
   stop(): void {
-    this.#worker?.end();
+    this.spentMs += this.#worker?.end() ?? 0;
     this.#worker = undefined;
   }
 }

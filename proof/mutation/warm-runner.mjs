@@ -1,5 +1,6 @@
 // A runner for Vitest that stays in its worker process and runs the trials of trial.ts as they arrive on a socket.
 // The production code is loaded once, so a trial costs only the time of its tests.
+import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -15,12 +16,27 @@ function cpuMs() {
   return (user + system) / 1000;
 }
 
+const IDS = JSON.parse(readFileSync("mutant-ids.json", "utf8"));
+const isReached = new Uint8Array(IDS.length);
+let indexOn = -1;
+
+globalThis.isMutantOn = (index) => {
+  isReached[index] = 1;
+  return index === indexOn;
+};
+
+/** Returns the ids of the mutants whose places have run since the last call. */
+function takeReached() {
+  const ids = IDS.filter((_, index) => isReached[index] === 1);
+  isReached.fill(0);
+  return ids;
+}
+
 class OneTrial extends TestRunner {
   passed = [];
   failure;
   /** What runs outside of a test, such as a shared fixture, counts for each later test of the file. */
   reachedByFile = new Set();
-  reached = this.reachedByFile;
 
   fail(error, task) {
     const id = task?.type === "test" ? task.id : undefined;
@@ -30,7 +46,7 @@ class OneTrial extends TestRunner {
   async onBeforeRunTask(test) {
     const { tests } = this.trial;
     if (tests !== undefined && (this.failure !== undefined || !tests.includes(test.id))) test.mode = "skip";
-    else this.reached = new Set(this.reachedByFile);
+    else for (const id of takeReached()) this.reachedByFile.add(id);
     this.before = { cpuMs: cpuMs(), idleMs: idleMs() };
     await super.onBeforeRunTask(test);
   }
@@ -48,9 +64,9 @@ class OneTrial extends TestRunner {
 
   onAfterRunTask(test) {
     const cost = { cpuMs: cpuMs() - this.before.cpuMs, idleMs: idleMs() - this.before.idleMs };
+    const reached = [...new Set([...this.reachedByFile, ...takeReached()])];
     if (test.result.state === "fail") this.fail(test.result.errors?.[0], test);
-    else this.passed.push({ id: test.id, ...cost, reached: [...this.reached] });
-    this.reached = this.reachedByFile;
+    else this.passed.push({ id: test.id, ...cost, reached });
     super.onAfterRunTask(test);
   }
 
@@ -65,12 +81,10 @@ class OneTrial extends TestRunner {
     const loaded = evaluatedModules.getModuleById(path);
     if (loaded !== undefined) evaluatedModules.invalidateModule(loaded);
     this.workerState.filepath = path;
-    globalThis.isMutantOn = (id) => {
-      this.reached.add(id);
-      return id === this.trial.mutant;
-    };
+    isReached.fill(0);
+    indexOn = IDS.indexOf(this.trial.mutant);
     const [file] = await startTests([path], this);
-    globalThis.isMutantOn = undefined;
+    indexOn = -1;
     this.noteSuiteErrors(file);
     vi.useRealTimers();
     vi.restoreAllMocks();

@@ -1,6 +1,7 @@
 import { runInNewContext } from "node:vm";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { drawMutants, findMutants, plantMutants } from "../../../proof/mutation/mutants.ts";
+import { report } from "../../../proof/mutation/report.ts";
 import { notice } from "../../../proof/mutation/trial.ts";
 
 const SOURCE = `(() => {
@@ -19,11 +20,11 @@ test.each([
   ["watch event swapped", false, "synced deleted"],
 ])("only the mutant that is on changes the code: %s", (operator, isOldEpoch, expected) => {
   const steps: string[] = [];
-  const result = runInNewContext(plantMutants(SOURCE, MUTANTS), {
+  const result = runInNewContext(plantMutants("a.ts", SOURCE, MUTANTS), {
     isOldEpoch,
     file: { sync: () => steps.push("synced") },
     WatchEventType: { NodeCreated: "created", NodeDeleted: "deleted" },
-    isMutantOn: (id: string) => id === MUTANTS.find((mutant) => mutant.operator === operator)?.id,
+    isMutantOn: (index: number) => MUTANTS[index]!.operator === operator,
   });
   expect([...steps, result].join(" ")).toBe(expected);
 });
@@ -52,4 +53,48 @@ test.each([
     { file: "a.test.ts", mutant: "m", cpuMsMax: 1, idleMsMax: 1 },
   );
   expect(failure !== undefined).toBe(isNoticed);
+});
+
+test("a place inside another one has a switch of its own", () => {
+  const source = "if (epoch > 1 && epoch < 3) taken.push(epoch);";
+  const mutants = findMutants("a.ts", source);
+  const takenWith = (on: number): number[] => {
+    const taken: number[] = [];
+    for (const epoch of [1, 2, 3])
+      runInNewContext(plantMutants("a.ts", source, mutants), {
+        epoch,
+        taken,
+        isMutantOn: (index: number) => index === on,
+      });
+    return taken;
+  };
+  expect([-1, 0, 1, 2].map(takenWith)).toEqual([[2], [1, 2, 3], [1], [3]]);
+});
+
+test.each([
+  ["open(path, O_RDWR | O_DSYNC)", "0"],
+  ["fs.fdatasync(fd, done)", "done(null)"],
+  ["disk.createDurable(path)", "disk.create(path)"],
+])("%s counts as a sync", (source, replacement) => {
+  expect(findMutants("a.ts", source)).toMatchObject([{ operator: "sync left out", replacement }]);
+});
+
+test.each([
+  [19, true, true],
+  [19, false, false],
+  [18, true, false],
+])("the verdict on %i of 20 mutants, survivors have reasons: %s", (count, hasReasons, passes) => {
+  const print = vi.spyOn(console, "log").mockImplementation(() => {});
+  onTestFinished(() => print.mockRestore());
+  const mutants = findMutants("a.ts", "a < b;\n".repeat(20));
+  const texts = mutants.map(({ id }) => [id, "text"]);
+  const progress = {
+    noticed: Object.fromEntries(texts.slice(0, count)),
+    tried: {},
+    firstPass: [mutants[0]!.id],
+  };
+  expect(report(mutants, progress, hasReasons ? Object.fromEntries(texts) : {})).toBe(passes);
+  expect(print).toHaveBeenLastCalledWith(
+    `The tests notice ${count} of 20 (${count * 5}.0 %), 1 in the first pass.`,
+  );
 });
