@@ -27,6 +27,9 @@ export async function completeInstall({
   const [install] = installNames(await disk.list(snapDir));
   if (install === undefined) return undefined;
   const { name, zxid, compression } = install;
+  // A killed process may have left the snapshot's name in the page cache only. If the log is in another directory, a
+  // power failure could then lose the snapshot after the log has been deleted.
+  await disk.syncDirectory(snapDir);
   await removeAll(disk, logDir, logNames(await disk.list(logDir)));
   await removeAll(disk, snapDir, snapshotNames(await disk.list(snapDir)));
   await disk.rename(pathIn(snapDir, name), pathIn(snapDir, snapshotName(zxid, compression)));

@@ -1,11 +1,23 @@
 // Each step that creates, renames or removes a file has made that durable when it returns.
+
 import { expect, test } from "vitest";
 import type { VirtualDisk } from "../../../sim/virtual-disk.ts";
 import { settleLog } from "../../../src/storage/log/log-settle.ts";
 import { clearLogTail } from "../../../src/storage/log/log-tail-repair.ts";
 import { DamagedFiles } from "../../../src/storage/repair/damaged-files.ts";
 import type { LogHole } from "../../../src/storage/repair/log-hole.ts";
-import { cleanTail, logBytes, newDisk, openDirectory, recoverZxids } from "../../support/storage.ts";
+import { purge } from "../../../src/storage/retention.ts";
+import { completeInstall } from "../../../src/storage/snapshot/snapshot-install.ts";
+import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
+import {
+  cleanTail,
+  logBytes,
+  newDisk,
+  openDirectory,
+  recoverZxids,
+  TURNS,
+  ZxidDatabase,
+} from "../../support/storage.ts";
 
 const DIRECTORY = "/data/version-2";
 const LOG = `${DIRECTORY}/log.1`;
@@ -68,4 +80,31 @@ test("a log is moved aside durably, and only once the leader's snapshot has a du
   const paths = disk.reboot("lost").paths();
   expect(paths).toContain(install);
   expect(paths).not.toContain(log);
+});
+
+test("a resumed install deletes the log only once the leader's snapshot has a durable name", async () => {
+  const disk = diskWith("/logs/version-2/log.1");
+  const directory = await openDirectory(disk, "/data", "/logs");
+  await leaveUnnamed(disk, `${DIRECTORY}/install.snapshot.5`);
+  // The step ends after the log is gone.
+  disk.inject({ operation: "rename", code: "EIO" });
+  await expect(completeInstall({ disk, directory })).rejects.toMatchObject({ code: "EIO" });
+  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/install.snapshot.5`]);
+});
+
+test("an installed snapshot keeps its name, and the log in another directory stays away", async () => {
+  const disk = diskWith("/logs/version-2/log.1");
+  disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
+  await completeInstall({ disk, directory: await openDirectory(disk, "/data", "/logs") });
+  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.5`]);
+});
+
+test("a purged snapshot stays away", async () => {
+  const disk = newDisk();
+  const directory = await openDirectory(disk);
+  const store = new SnapshotStore({ disk, timer: TURNS, directory: DIRECTORY });
+  for (const zxid of [1, 2, 3, 4])
+    await store.write(Object.assign(new ZxidDatabase(), { zxid }).snapshotSource());
+  await purge({ disk, directory, snapRetainCount: 3 });
+  expect(disk.reboot("lost").paths()).toEqual([2, 3, 4].map((zxid) => `${DIRECTORY}/snapshot.${zxid}`));
 });
