@@ -21,9 +21,11 @@ export function editStaticConfig(bytes: Uint8Array, edit: StaticConfigEdit): Buf
   });
   const text = kept.join("\n").replace(/\n+$/, "");
   const pointer = `dynamicConfigFile=${escapeValue(edit.dynamicConfigFile)}\n`;
+  // A last line that ends in a backslash would take the pointer as the rest of its value. An empty line ends it.
+  const lineEnd = endsInContinuation(text) ? "\n\n" : "\n";
   // A UTF-16 file is written back as UTF-8.
   const encoding = before.encoding === "latin1" ? "latin1" : "utf8";
-  return Buffer.from(text === "" ? pointer : `${text}\n${pointer}`, encoding);
+  return Buffer.from(text === "" ? pointer : `${text}${lineEnd}${pointer}`, encoding);
 }
 
 /** The prefixes that Apache looks at. */

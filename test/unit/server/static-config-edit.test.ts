@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { parseProperties } from "../../../src/config/properties.ts";
 import { editStaticConfig } from "../../../src/server/ensemble/static-config-edit.ts";
 
 const FILE = "/conf/zoo.cfg.dynamic.100000000";
@@ -65,3 +66,17 @@ describe("editStaticConfig", () => {
     expect(edited.toString("latin1")).toBe("dynamicConfigFile=/\\u4e2d\\\\x\n");
   });
 });
+
+it("a backslash does not continue a comment", () => {
+  expect(edit("# in C:\\\nserver.1=a:1:2\n")).not.toContain("server.1");
+});
+
+it.each(["", "\n", "\r\n\r\nserver.1=a:1:2\r\n"])(
+  "a last setting that ends in a backslash and %j does not swallow the pointer",
+  (rest) => {
+    expect(parseProperties(edit(`dataDir=/data\\${rest}`))).toMatchObject([
+      { key: "dataDir", value: "/data" },
+      { key: "dynamicConfigFile", value: FILE },
+    ]);
+  },
+);
