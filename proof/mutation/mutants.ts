@@ -59,25 +59,32 @@ export function drawMutants(all: readonly Mutant[], seed: number, count: number)
 }
 
 /**
+ * Returns the code before and after a place. A removed check asks its switch only where the check decides otherwise,
+ * so the many tests that merely pass it do not count as reaching it.
+ */
+function switchAround(replacement: string, isOn: string): [string, string] {
+  if (replacement === "false") return ["((", `) && !${isOn})`];
+  if (replacement === "true") return ["((", `) || ${isOn})`];
+  return [`(${isOn} ? ${replacement} : (`, "))"];
+}
+
+/**
  * Puts each mutant of `file` behind a switch, so that one process can try them all without loading the code again.
  * A switch is named by the mutant's index in `all`, which is cheap in hot loops. One place may lie inside another.
  */
 export function plantMutants(file: string, source: string, all: readonly Mutant[]): string {
-  const insertions = all.flatMap((mutant, index) =>
-    mutant.file === file
-      ? [
-          {
-            at: mutant.start,
-            end: mutant.end,
-            text: `(globalThis.isMutantOn?.(${index}) ? ${mutant.replacement} : (`,
-          },
-          { at: mutant.end, end: mutant.end, text: "))" },
-        ]
-      : [],
-  );
+  const insertions = all.flatMap((mutant, index) => {
+    if (mutant.file !== file) return [];
+    const { start, end, replacement } = mutant;
+    const [before, after] = switchAround(replacement, `globalThis.isMutantOn?.(${index})`);
+    return [
+      { at: start, order: -index, text: before },
+      { at: end, order: index, text: after },
+    ];
+  });
   let planted = source;
-  // Going backwards keeps the offsets valid. Where two places start together, the longer one ends up outside.
-  for (const { at, text } of insertions.sort((a, b) => b.at - a.at || a.end - b.end))
+  // Going backwards keeps the offsets valid. An outer place has the lower index, and must end up outside.
+  for (const { at, text } of insertions.sort((a, b) => b.at - a.at || a.order - b.order))
     planted = planted.slice(0, at) + text + planted.slice(at);
   return planted;
 }

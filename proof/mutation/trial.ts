@@ -41,8 +41,9 @@ const counts = (failure: Failure | undefined): failure is Failure =>
   failure !== undefined && !/(Test|Hook) timed out/.test(failure.text);
 
 /**
- * Returns the failure by which the tests notice the trial's mutant. A test must fail with the mutant, pass without it,
- * and fail with it again. This rules out flaky tests and the leftovers of other mutants. A timeout never counts.
+ * Returns the failure by which the tests notice the trial's mutant. A test must fail with the mutant, pass twice
+ * without it, and fail with it again. This guards against flaky tests, tests that fail on every second run, and the
+ * leftovers of other mutants. A timeout of Vitest never counts.
  */
 export async function notice(runner: TrialRunner, trial: Trial): Promise<Failure | undefined> {
   const { failure } = await runner.run(trial);
@@ -53,6 +54,7 @@ export async function notice(runner: TrialRunner, trial: Trial): Promise<Failure
     runner.stop();
     if (!(await passesWithout())) return undefined;
   }
+  if (!(await passesWithout())) return undefined;
   const second = await runner.run(again);
   if (!(await passesWithout())) runner.stop();
   return counts(second.failure) ? second.failure : undefined;

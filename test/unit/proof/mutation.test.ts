@@ -98,3 +98,10 @@ test.each([
     `The tests notice ${count} of 20 (${count * 5}.0 %), 1 in the first pass.`,
   );
 });
+
+test("a test that fails on every second run notices nothing", async () => {
+  let runs = 0;
+  const run = async () => ({ passed: [], failure: runs++ % 2 === 0 ? { text: "wrong" } : undefined });
+  const trial = { file: "a.test.ts", mutant: "m", cpuMsMax: 1, idleMsMax: 1 };
+  expect(await notice({ run, stop() {} }, trial)).toBeUndefined();
+});
