@@ -85,3 +85,10 @@ describe("a power failure at every write boundary of reconfigs", () => {
     }
   });
 });
+
+it("clientPort leaves the static file once the server's line has the client address", async () => {
+  const disk = newDisk();
+  disk.put(CONFIG_FILE, Buffer.from(`${STATIC}clientPort=2181\n`));
+  await new MembershipFiles(load(disk), disk).store({ committed: FIRST, lastSeen: null });
+  expect(Buffer.from(disk.get(CONFIG_FILE)!).toString()).not.toContain("clientPort");
+});

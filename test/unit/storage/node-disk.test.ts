@@ -1,10 +1,21 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
+import {
+  constants as fileConstants,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { DiskError } from "../../../src/base/ports.ts";
+import { holderOf } from "../../../src/storage/directory/directory-holder.ts";
 import { TxnLog } from "../../../src/storage/log/txn-log.ts";
+import { createNodeClaimSystem } from "../../../src/storage/node-claim-system.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { diskError } from "../../../src/storage/node-errors.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
@@ -199,4 +210,41 @@ it("a life on a real disk: log, snapshot and recovery", async () => {
   expect(second).toMatchObject({ lastZxid: 500, snapshotZxid: 300, recordsReplayed: 200, notices: [] });
   expect(second.target.txns).toEqual(first.target.txns);
   await second.directory.release();
+});
+
+it.each([
+  ["createDurable", true],
+  ["create", false],
+] as const)("after %s, the kernel syncs each write: %s", async (create, isSynced) => {
+  const path = join(realpathSync(dir), "log.1");
+  const file = await disk[create](path);
+  onTestFinished(() => file.close());
+  const fd = readdirSync("/proc/self/fd").find((each) => targetOf(each) === path);
+  const [, flags] = /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "latin1"))!;
+  expect((Number.parseInt(flags!, 8) & fileConstants.O_DSYNC) !== 0).toBe(isSynced);
+});
+
+/** The file of a descriptor, or undefined if it has been closed since it was listed. */
+function targetOf(fd: string): string | undefined {
+  try {
+    return readlinkSync(`/proc/self/fd/${fd}`);
+  } catch {
+    return undefined;
+  }
+}
+
+it("the holder of a directory is the process that answers, and not the one that left a claim", async () => {
+  const system = createNodeClaimSystem();
+  const lock = await disk.lock(dir);
+  const holder = await holderOf(system, dir);
+  const silent = await holderOf({ ...system, isAnswered: async () => false }, dir);
+  await lock.release();
+  expect([holder?.pid, silent]).toEqual([process.pid, undefined]);
+});
+
+it("a socket that refuses proves that its process is gone, and a missing one proves nothing", async () => {
+  const system = createNodeClaimSystem();
+  writeFileSync(join(dir, "left"), "");
+  expect(await system.isAnswered(dir, "left")).toBe(false);
+  expect(await system.isAnswered(dir, "missing")).toBeUndefined();
 });

@@ -63,3 +63,9 @@ describe("names of files", () => {
     ]);
   });
 });
+
+it("of snapshots with one zxid, the uncompressed one comes first", () => {
+  const names = ["snapshot.5", "snapshot.5.gz"];
+  for (const listed of [names, names.toReversed()])
+    expect(snapshotNames(listed).map(({ name }) => name)).toEqual(names);
+});

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.ts";
 import { StartRefused } from "../../../../src/storage/start-refused.ts";
 import {
@@ -46,4 +47,41 @@ it("snapshot and log of different days: each way out is told with what it loses,
 
   await disk.remove(`${DIR}/log.29`);
   expect((await recoverZxids(disk.reboot("kept"))).lastZxid).toBe(30);
+});
+
+/** It ends as a snapshot does, but cannot be read. */
+const DAMAGED_SNAPSHOT = Buffer.from("eeeeeeeeeeeeeeee000000012f", "hex");
+
+async function refusalOf(disk: VirtualDisk): Promise<string> {
+  return recoverZxids(disk).then(
+    () => "no refusal",
+    (error: Error) => error.message,
+  );
+}
+
+it.each([
+  [1, true],
+  [makeZxid(1, 1), true],
+  [7, false],
+])("a log from txn %i on is offered in place of damaged snapshots: %s", async (first, isOffered) => {
+  const disk = newDisk();
+  disk.put(`${DIR}/snapshot.0`, DAMAGED_SNAPSHOT);
+  disk.put(`${DIR}/log.${first.toString(16)}`, logBytes([first]));
+  expect((await refusalOf(disk)).includes("Move the damaged snapshots out")).toBe(isOffered);
+});
+
+it("the way out of a gap also moves the damaged snapshots behind it", async () => {
+  const disk = await restored();
+  disk.put(`${DIR}/snapshot.2d`, DAMAGED_SNAPSHOT);
+  expect(await refusalOf(disk)).toContain(`all later log files and ${DIR}/snapshot.2d out of it`);
+});
+
+it.each([
+  [0, "nothing is missing if it is replayed on an empty tree"],
+  [1, "does not tell whether there was anything before"],
+])("without a snapshot and digests, a log from the start of epoch %i: %s", async (epoch, advice) => {
+  const disk = newDisk();
+  const first = makeZxid(epoch, 1);
+  disk.put(`${DIR}/log.${first.toString(16)}`, logBytes([first]));
+  expect(await refusalOf(disk)).toContain(advice);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
-import { RECORD_FRAME_BYTES, writeRecord } from "../../../../src/storage/log/log-format.ts";
+import { LOG_HEADER_BYTES, RECORD_FRAME_BYTES, writeRecord } from "../../../../src/storage/log/log-format.ts";
 import type { FramedRecord } from "../../../../src/storage/repair/framed-records.ts";
 import { HoleFilling } from "../../../../src/storage/repair/hole-filling.ts";
 
@@ -67,4 +67,39 @@ describe("filling a hole in a log", () => {
     expect(fill([GARBAGE, record(1, 9).frame], [record(1, 6)], true)).toBeUndefined();
     expect(fill([GARBAGE, record(1, 9).frame], [record(1, 6, 133)], true)).toBeUndefined();
   });
+});
+
+it("a zxid of epoch 0 does not identify a destroyed record, since every standalone server uses it", () => {
+  const isFilled = (epoch: number): boolean => {
+    const remains = Buffer.concat([GARBAGE, record(epoch, 7).frame]);
+    const file = { name: "log", zxid: makeZxid(epoch, 1) };
+    const filling = new HoleFilling({
+      file,
+      offset: 400,
+      previous: makeZxid(epoch, 5),
+      remains,
+      usedBytes: remains.length,
+      isInLastEpoch: true,
+    });
+    filling.offer([record(epoch, 6)]);
+    return filling.result !== undefined;
+  };
+  expect([0, 1].map(isFilled)).toEqual([false, true]);
+});
+
+it("a destroyed header needs no copies if the txn that names the file follows it", () => {
+  const headerBefore = (counter: number): string | undefined => {
+    const remains = Buffer.concat([GARBAGE.subarray(0, LOG_HEADER_BYTES), record(1, counter).frame]);
+    const file = { name: "log.100000001", zxid: makeZxid(1, 1) };
+    const hole = {
+      file,
+      offset: 0,
+      previous: undefined,
+      remains,
+      usedBytes: remains.length,
+      isInLastEpoch: true,
+    };
+    return new HoleFilling(hole).result?.bytes.toString("latin1", 0, 4);
+  };
+  expect([1, 2].map(headerBefore)).toEqual(["ZKLG", undefined]);
 });

@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
+import { diagnose } from "../../../../src/storage/repair/diagnosis.ts";
+import type { DigestVerdict } from "../../../../src/storage/snapshot/snapshot-port.ts";
+import { logBytes, newDisk, range, recoverZxids, ZxidDatabase } from "../../../support/storage.ts";
+
+const DIRECTORY = "/data/version-2";
+/** Enough of a gzip file to look complete, though nothing can be read from it. */
+const BROKEN_GZIP = Buffer.from("1f8b".padEnd(40, "e"), "hex");
+
+/** A disk with snapshot.0 and these files. */
+async function diskWith(files: Record<string, Uint8Array>): Promise<VirtualDisk> {
+  const disk = newDisk();
+  await recoverZxids(disk);
+  for (const [name, bytes] of Object.entries(files)) disk.put(`${DIRECTORY}/${name}`, bytes);
+  return disk.reboot("kept");
+}
+
+test("a damaged snapshot is a loss only if the log does not reach as far", async () => {
+  const findingWith = async (last: number) => {
+    const disk = await diskWith({ "log.1": logBytes(range(1, last)), "snapshot.5.gz": BROKEN_GZIP });
+    return (await diagnose(recoverZxids(disk))).damage?.finding;
+  };
+  expect(await findingWith(5)).toBeUndefined();
+  expect(await findingWith(4)).toMatch(/snapshot.5.gz cannot be used: .* reach only to 0x4/);
+});
+
+test("a snapshot that the disk fails to read is no case for a repair", async () => {
+  const disk = await diskWith({ "snapshot.5.gz": BROKEN_GZIP });
+  disk.inject({ operation: "read", path: /snapshot\.5/, code: "EIO" });
+  await expect(diagnose(recoverZxids(disk))).rejects.toThrow("EIO");
+});
+
+test.each([
+  ["within an epoch", makeZxid(1, 1), makeZxid(1, 2), false, 0],
+  ["where an epoch begins", makeZxid(1, 1), makeZxid(2, 1), true, 1],
+  ["where a standalone server has joined an ensemble", makeZxid(0, 1), makeZxid(1, 1), false, 1],
+])("whether txns seem lost if the digest stops matching %s", async (_, good, bad, isLoss, warnings) => {
+  class Judging extends ZxidDatabase {
+    judgeLastTxn(): DigestVerdict {
+      return this.zxid === bad ? "differs" : "agrees";
+    }
+  }
+  const disk = await diskWith({ [`log.${good.toString(16)}`]: logBytes([good, bad]) });
+  const { damage, recovered } = await diagnose(recoverZxids(disk, { createTarget: () => new Judging() }));
+  expect(damage?.suspectAfter).toBe(isLoss ? good : undefined);
+  expect(recovered!.notices).toHaveLength(warnings);
+});
+
+test("zeroed sectors are a loss if the next file begins another epoch, and none if it continues this one", async () => {
+  const zeroed = logBytes(range(1, 40)).fill(0, 1024, 1536);
+  const { lastZxid, notices } = await recoverZxids(await diskWith({ "log.1": zeroed }));
+  expect(notices[0]).toMatch(/with \d+ later records of the same write/);
+  const findingWith = async (next: number) => {
+    const disk = await diskWith({ "log.1": zeroed, [`log.${next.toString(16)}`]: logBytes([next]) });
+    return (await diagnose(recoverZxids(disk))).damage?.finding;
+  };
+  expect(await findingWith(makeZxid(1, 1))).toContain("has zeroed sectors");
+  expect(await findingWith(lastZxid + 1)).toBeUndefined();
+});
+
+test("a txn that was logged twice is no damage, in whichever file", async () => {
+  const disk = await diskWith({ "log.1": logBytes([1, 2]), "log.3": logBytes([3, 4, 4, 5]) });
+  expect(await diagnose(recoverZxids(disk))).toMatchObject({ damage: undefined, recovered: { lastZxid: 5 } });
+});
