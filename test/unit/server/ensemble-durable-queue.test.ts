@@ -147,3 +147,9 @@ it("stores a membership that comes without anything else", () => {
   queue.add({ ...NOTHING, memberships: {} as NonNullable<PeerReady["memberships"]> });
   expect(events).toEqual(["memberships begun"]);
 });
+
+it("a job alone does not tell the machine that epochs are stored", async () => {
+  queue.add({ ...NOTHING, jobs: [RELOAD] });
+  await finish("reload");
+  expect(events).toEqual(["reload begun", "step snapshotInstalled"]);
+});

@@ -320,3 +320,20 @@ describe("what others want of the log", () => {
     expect(await desk.survey(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined, bytes: 0 });
   });
 });
+
+describe("a reload that finds zeroed sectors in the log", () => {
+  const zeroSector = (last: number): void =>
+    disk.put("/data/version-2/log.1", logBytes(range(1, last), txn).fill(0, 1536, 2048));
+
+  it("ends the server if txns are gone that it had on disk", async () => {
+    await append(...range(11, 40));
+    zeroSector(40);
+    await expect(perform({ kind: "reload" })).rejects.toThrow("Start the server again");
+  });
+
+  it("goes on if they are the torn end that the start has accepted", async () => {
+    zeroSector(40);
+    const { lastZxid } = await restart();
+    expect(await perform({ kind: "reload" })).toMatchObject({ kind: "recovered", lastZxid });
+  });
+});

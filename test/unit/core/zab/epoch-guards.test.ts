@@ -4,8 +4,9 @@ import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { notices } from "../../../support/peers/findings.ts";
-import { learnerInfo, voteFor } from "../../../support/peers/foreign-words.ts";
+import { endings, notices } from "../../../support/peers/findings.ts";
+import { errorTxn, int, joinAs, learnerInfo, OURS, voteFor } from "../../../support/peers/foreign-words.ts";
+import { endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
 import { newDatabase } from "../../../support/tree.ts";
@@ -64,4 +65,92 @@ test("no restore begins while the epoch changes", () => {
   expect(leader.isChangingEpoch).toBe(true);
   offer(0);
   expect(cluster.peer(3).role === leader).toBe(true);
+});
+
+/** Server 3 of three has won an election, and waits for its learners. */
+function electedLeader(): PeerCluster {
+  const cluster = new PeerCluster(membershipOf(3));
+  cluster.start(3);
+  voteFor(cluster, 3, 3, 1, 2);
+  cluster.until(() => cluster.peer(3).state === "leading");
+  return cluster;
+}
+
+test.each([
+  ["epoch", 1, 0],
+  ["txn", 0, 5],
+])(
+  "a follower with a later %s is not cut back by a new leader, and does not establish it",
+  (_, epoch, zxid) => {
+    const cluster = electedLeader();
+    const follower = cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(epoch, 0), learnerInfo(1));
+    follower.say(PacketType.ACKEPOCH, zxid, int(epoch));
+    expect([follower.isClosed, follower.types]).toEqual([true, [PacketType.LEADERINFO]]);
+    expect(notices(cluster, 3)).toContain("it is ahead of this leader");
+    expect(cluster.store(3).current).toBe(0);
+  },
+);
+
+test("an ACK of an earlier NEWLEADER does not establish a leader", () => {
+  const cluster = electedLeader();
+  const follower = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(0, 0));
+  expect(cluster.peer(3).isServing).toBe(false);
+  follower.say(PacketType.ACK, makeZxid(1, 0));
+  expect(cluster.peer(3).isServing).toBe(true);
+});
+
+test("a leader counts itself once its currentEpoch is stored, and its acceptedEpoch is not enough", () => {
+  const cluster = electedLeader();
+  const follower = cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(1));
+  cluster.slowEpochs.add(3);
+  follower.say(PacketType.ACKEPOCH, 0, int(0)).say(PacketType.ACK, makeZxid(1, 0));
+  expect(cluster.peer(3).isServing).toBe(false);
+  cluster.tellStored();
+  expect(cluster.peer(3).isServing).toBe(true);
+});
+
+/** Server 1 serves in epoch 9 under a leader that the test speaks for. It feeds any observer. */
+function servingFollower() {
+  const { cluster, leaders } = followImpostor({
+    ensemble: { observerMasterPort: 2191 },
+    server: { allowsReconfig: true },
+  });
+  return { cluster, leader: endSync(lead(leaders[0]!, 9).say(PacketType.DIFF, 0), 9) };
+}
+
+test.each([
+  ["an earlier epoch", makeZxid(8, 0)],
+  ["its own epoch", makeZxid(9, 0)],
+  ["the middle of an epoch", makeZxid(10, 1)],
+])("a follower leaves a leader that moves to %s", (_, zxid) => {
+  const { cluster, leader } = servingFollower();
+  leader.say(PacketType.LEADERINFO, zxid, int(OURS));
+  expect(endings(cluster, 1)).toMatch(/LEADERINFO of .* while serving/);
+  expect(cluster.store(1)).toMatchObject({ accepted: 9, current: 9 });
+});
+
+test("a follower logs a txn of the next epoch only when its disk has confirmed that epoch", () => {
+  const { cluster, leader } = servingFollower();
+  lead(leader, 10);
+  cluster.slowEpochs.add(1);
+  leader
+    .say(PacketType.NEWLEADER, makeZxid(10, 0))
+    .say(PacketType.PROPOSAL, makeZxid(10, 1), errorTxn(makeZxid(10, 1)));
+  expect(cluster.store(1).log).toEqual([]);
+  cluster.tellStored();
+  expect(cluster.store(1).log).toHaveLength(1);
+});
+
+test("a follower takes no observer into an epoch that it is leaving", () => {
+  const { cluster, leader } = servingFollower();
+  lead(leader, 10);
+  const observer = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
+  expect([observer.isClosed, observer.types]).toEqual([true, []]);
+  expect(notices(cluster, 1)).toContain("the epoch is changing");
+});
+
+test("a follower lets an observer serve only when that has acknowledged this epoch's NEWLEADER", () => {
+  const observer = joinAs(servingFollower().cluster.intrude(1), 4, 0, PacketType.OBSERVERINFO);
+  expect(observer.say(PacketType.ACK, makeZxid(8, 0)).types).not.toContain(PacketType.UPTODATE);
+  expect(observer.say(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);
 });

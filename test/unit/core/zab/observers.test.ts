@@ -6,10 +6,11 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core-client.ts";
 import { connectPayload } from "../../../support/core-harness.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { notices } from "../../../support/peers/findings.ts";
+import { ENSEMBLE_OPTIONS, membershipOf, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
+import { hasNode, notices } from "../../../support/peers/findings.ts";
 import { joinAs, learnerInfo } from "../../../support/peers/foreign-words.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
 import { servingCluster, startServing, untilServing } from "../../../support/peers/scenes.ts";
 
 function syncBody(path: string): Uint8Array {
@@ -118,4 +119,67 @@ describe("a server without a quorum, with readonlymode.enabled", () => {
     untilServing(cluster, 1);
     expect(client.isClosed).toBe(true);
   });
+});
+
+describe("a follower that feeds an observer", () => {
+  const ensemble = { observerMasterPort: 2191 };
+
+  test("keeps the sessions of the observer's clients alive while they only read", () => {
+    const cluster = servingCluster(3, 1, { ensemble });
+    const client = cluster.connect(4, 8000);
+    expect(zk.create(client, "/mine", { flags: 1 })).toBe(0);
+    for (let second = 0; second < 20; second++) {
+      cluster.advance(1000);
+      expect(zk.exists(client, "/mine")).toBe(0);
+    }
+    cluster.advance(20_000);
+    expect(hasNode(cluster, 3, "/mine")).toBe(false);
+  });
+
+  test("gives the answer to a sync to the one who asked", () => {
+    const cluster = servingCluster(3, 1, { ensemble });
+    for (const sid of [4, 1, 2, 4]) expect(cluster.connect(sid).call(OpCode.sync, syncBody("/")).err).toBe(0);
+  });
+
+  test("passes a reconfig on with its leader, and any other txn without", () => {
+    const cluster = servingCluster(3, 1, { ensemble, server: RECONFIG_OPEN });
+    const observer = joinAs(cluster.intrude(1), 9, 0, PacketType.OBSERVERINFO).say(
+      PacketType.ACK,
+      makeZxid(1, 0),
+    );
+    expect(reconfig(cluster.connect(3), { leavingServers: "4" })).toBe(0);
+    expect(observer.types.slice(-2)).toEqual([PacketType.INFORM, PacketType.INFORMANDACTIVATE]);
+  });
+
+  test("waits initLimit for an observer that joins, and syncLimit for one that serves", () => {
+    const cluster = new PeerCluster(membershipOf(3, 3), { ensemble });
+    startServing(cluster, 1, 2, 3);
+    const observers = [
+      cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4)),
+      joinAs(cluster.intrude(1), 5, 0, PacketType.OBSERVERINFO),
+      joinAs(cluster.intrude(1), 6, 0, PacketType.OBSERVERINFO).say(PacketType.ACK, makeZxid(1, 0)),
+    ];
+    cluster.advance((ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS);
+    expect(observers.map(({ isClosed }) => isClosed)).toEqual([false, false, true]);
+    cluster.advance(2 * TICK_MS);
+    expect(observers.map(({ isClosed }) => isClosed)).toEqual([true, true, true]);
+  });
+
+  test("forgets an observer whose link has closed, and does not report it as late", () => {
+    const cluster = servingCluster(3, 1, { ensemble });
+    cluster.kill(4);
+    cluster.advance(30_000);
+    expect(notices(cluster, 1) + notices(cluster, 2)).not.toContain("closing the connection");
+  });
+});
+
+test("a read-only server does not continue a session that only a quorum can keep alive", () => {
+  const cluster = servingCluster(3, 0, { ensemble: { hasReadOnlyMode: true } });
+  const { sessionId, password } = cluster.connect(1);
+  cluster.kill(2, 3);
+  cluster.until(() => cluster.peer(1).server?.role === "read-only");
+  const client = cluster.open(1);
+  // The last byte says that the client accepts a read-only server.
+  client.send(connectPayload({ session: sessionId, password }).with(-1, 1));
+  expect([client.isClosed, client.frames]).toEqual([true, []]);
 });

@@ -291,3 +291,13 @@ test("an oracle that follows the documented rule loses no acknowledged write und
   }
   expect(aloneCount).toBeGreaterThan(5);
 });
+
+test("the log tells each change of the oracle's answer once", () => {
+  const cluster = leaveAlone(pair(), 2);
+  grant(cluster);
+  cluster.advance(LONG_MS);
+  expect(notices(cluster, 2).match(/(no longer )?allows(?= this server to work alone)/g)).toEqual([
+    "allows",
+    "no longer allows",
+  ]);
+});

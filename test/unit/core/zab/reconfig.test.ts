@@ -1,8 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
+import { PacketType } from "../../../../src/core/zab/packets.ts";
+import { ServedLearner } from "../../../../src/core/zab/serving-learners/served-learner.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { GetDataResponse } from "../../../../src/protocol/operations/get-data.ts";
+import { ReconfigRequest } from "../../../../src/protocol/records/proto.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
+import { joinAs, reconfigTxn } from "../../../support/peers/foreign-words.ts";
+import { endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";
 import { servingCluster, startServing, untilServing } from "../../../support/peers/scenes.ts";
@@ -116,4 +124,60 @@ describe("reconfig", () => {
     for (const sid of [1, 2, 3]) expect(cluster.peer(sid).view.committed.version).toBe(proposed);
     expect(cluster.peer(3).state).toBe("observing");
   });
+});
+
+test("a reconfig is answered with the new configuration", () => {
+  const cluster = started(3);
+  const request = { joiningServers: null, leavingServers: "1", newMembers: null, curConfigId: -1 };
+  const { body } = cluster.connect(3).call(OpCode.reconfig, ReconfigRequest.encode(request));
+  expect(new TextDecoder().decode(GetDataResponse.read(body).data!)).toBe(
+    formatMembership(cluster.peer(3).view.committed),
+  );
+});
+
+test("a leader whose quorum port moves hands over to another voter", () => {
+  const cluster = started(3);
+  reconfig(cluster.connect(1), { joiningServers: memberLine(3).replace("2888", "2889") });
+  expect(cluster.peer(3).state).toBe("following");
+});
+
+test("a leader that leaves names the voter that has acknowledged most", () => {
+  const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
+  startServing(cluster, 2, 3);
+  const ahead = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(1, 0));
+  const [operator, writer] = [cluster.connect(3), cluster.connect(3)];
+  reconfig(operator, { leavingServers: "3" });
+  cluster.hold(2, 3);
+  writer.request(OpCode.create, zk.createBody("/later"));
+  ahead.say(PacketType.ACK, ahead.received.at(-1)!.zxid);
+  const { data } = ahead.received.find(({ type }) => type === PacketType.COMMITANDACTIVATE)!;
+  expect(Buffer.from(data!).readBigInt64BE()).toBe(1n);
+});
+
+test("an observer counts towards a quorum only if a pending reconfig promotes it", () => {
+  const observer = Object.assign(new ServedLearner(1, "s4", 0, 0), { sid: 4, isObserver: true });
+  const counts = [null, membershipOf(3, 2), membershipOf(4)].map((lastSeen) =>
+    observer.countsIn({ committed: membershipOf(3, 1), lastSeen }),
+  );
+  expect(counts).toEqual([false, false, true]);
+});
+
+test("the configuration in Apache's NEWLEADER is not taken as committed while its txn is only proposed", () => {
+  const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
+  const version = makeZxid(9, 1);
+  const text = formatMembership({ ...membershipOf(3), version });
+  const leader = lead(leaders[0]!, 9).say(PacketType.DIFF, 0);
+  endSync(leader.say(PacketType.PROPOSAL, version, reconfigTxn(version, text)), 9, text);
+  expect(cluster.peer(1).isServing).toBe(true);
+  expect(cluster.peer(1).view).toMatchObject({ committed: { version: 0 }, lastSeen: { version } });
+});
+
+test("a follower notes the configuration in NEWLEADER as proposed, and commits it at UPTODATE", () => {
+  const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
+  const version = makeZxid(9, 0);
+  const leader = lead(leaders[0]!, 9).say(PacketType.DIFF, 0);
+  leader.say(PacketType.NEWLEADER, version, bytes(formatMembership({ ...membershipOf(3), version })));
+  expect(cluster.peer(1).view).toMatchObject({ committed: { version: 0 }, lastSeen: { version } });
+  leader.say(PacketType.UPTODATE, -1);
+  expect(cluster.peer(1).view).toMatchObject({ committed: { version }, lastSeen: null });
 });

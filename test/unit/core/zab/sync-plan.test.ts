@@ -91,3 +91,14 @@ describe("C8: what an Apache and what a server of ours gets, by its last zxid (q
     }
   });
 });
+
+it("the log on disk is sent up to where memory begins, unless it is large beside a snapshot", () => {
+  const planWith = (bytes: number) =>
+    planSync({
+      ...facts(at(1, 5), LATER, true),
+      before: at(1, 0x22),
+      survey: { atOrBelow: at(1, 5), above: at(1, 6), bytes, snapshotBytes: 1000 },
+    });
+  expect(planWith(300)).toEqual({ mode: "DIFF", zxid: at(3, 3), after: at(1, 5), diskThrough: at(1, 0x22) });
+  expect(planWith(400).mode).toBe("SNAP");
+});

@@ -1,0 +1,81 @@
+import { expect, test } from "vitest";
+import { Perms } from "../../../../src/core/auth/perms.ts";
+import { ChangeRecorder } from "../../../../src/core/feed/change-recorder.ts";
+import { LoggedSpan } from "../../../../src/core/feed/logged-span.ts";
+import { LastAcls } from "../../../../src/core/feed/past-acls.ts";
+import { ReadAccess } from "../../../../src/core/feed/read-access.ts";
+import { readChanges } from "../../../../src/core/feed/read-changes.ts";
+import type { FeedPosition } from "../../../../src/protocol/feed.ts";
+import { ZXID_NONE } from "../../../../src/protocol/zxid.ts";
+import { zk } from "../../../support/core-client.ts";
+import { servingCluster } from "../../../support/peers/scenes.ts";
+import { zx } from "../../../support/storage.ts";
+
+const UNREADABLE = [{ perms: Perms.ADMIN, id: { scheme: "world", id: "anyone" } }];
+
+/** Creates `paths` on a server while its changes are recorded. The reader follows /top and has no identity. */
+function recorded(...paths: string[]) {
+  const cluster = servingCluster(3);
+  const client = cluster.connect(3);
+  const server = cluster.peer(3).server!;
+  const recorder = new ChangeRecorder(server.database, 1 << 20, () => {});
+  for (const path of paths) expect(zk.create(client, path)).toBe(0);
+  const read = (bytesMax = 1 << 20, from: FeedPosition = { zxid: recorder.span.after }) => {
+    const access = new ReadAccess(server, [], "/top");
+    const { events, position } = readChanges(
+      recorder.span,
+      from,
+      { path: "/top", isRecursive: true },
+      access,
+      bytesMax,
+    );
+    return { paths: events.map(({ path }) => path), position };
+  };
+  return { client, recorder, read };
+}
+
+test("a page ends when it is full, and the next one continues there", () => {
+  const { read } = recorded("/top", "/top/a", "/top/b");
+  const first = read(1000);
+  expect(first.paths).toEqual(["/top", "/top/a"]);
+  expect(read(1000, first.position).paths).toEqual(["/top/b"]);
+});
+
+test("the present ACL of an ancestor hides its children, even if the span does not have the setACL", () => {
+  const { client, recorder, read } = recorded("/top", "/top/a", "/top/a/secret", "/top/b");
+  recorder.stop();
+  expect(zk.setAcl(client, "/top/a", UNREADABLE)).toBe(0);
+  expect(read().paths).toEqual(["/top", "/top/b"]);
+});
+
+test("changes from the logs learn of an ACL that was set after them", () => {
+  const { client, recorder } = recorded("/top");
+  const logged = new LoggedSpan(recorder.span.after);
+  logged.add(recorder.span.txns.at(0)!, false);
+  expect(zk.setAcl(client, "/top", UNREADABLE)).toBe(0);
+  expect(logged.catchUp(recorder.span)).toBe(true);
+  expect(logged.lastAcls.lockedAt("/top", () => false)).toBe(recorder.span.through);
+});
+
+test("forgetting an old ACL does not lift the one that has replaced it", () => {
+  const acls = new LastAcls();
+  const change = (version: number) => ({ path: "/top", zxid: zx(version), acl: UNREADABLE, version });
+  for (const version of [1, 2]) acls.add(change(version));
+  acls.forget(change(1));
+  expect(acls.lockedAt("/top", () => false)).toBe(2);
+  acls.forget(change(2));
+  expect(acls.lockedAt("/top", () => false)).toBe(ZXID_NONE);
+});
+
+test("the children of a znode that could not be read stay hidden after it is deleted", () => {
+  const { client, read } = recorded("/top");
+  const acl = [{ ...UNREADABLE[0]!, perms: Perms.CREATE | Perms.DELETE }];
+  expect([zk.create(client, "/top/a", { acl }), zk.create(client, "/top/a/secret")]).toEqual([0, 0]);
+  expect([zk.delete(client, "/top/a/secret"), zk.delete(client, "/top/a")]).toEqual([0, 0]);
+  expect(read().paths).toEqual(["/top"]);
+});
+
+test("no memory is spent on the ACLs of ancestors that everybody may read", () => {
+  const { span } = recorded("/top", "/top/a").recorder;
+  expect(span.txns.at(1)!.changes).toMatchObject([{ path: "/top/a", ancestorAcls: [] }]);
+});

@@ -1,0 +1,51 @@
+import { setImmediate } from "node:timers/promises";
+import { expect, test, vi } from "vitest";
+import { LinkOutbox } from "../../../src/server/ensemble/link-outbox.ts";
+import type { LogRecord } from "../../../src/storage/log/log-format.ts";
+import { FakeNetLink } from "../../support/fake-net-link.ts";
+import { range, TURNS, zx } from "../../support/storage.ts";
+
+const KIB = 1024;
+const WHOLE_LOG = { kind: "log", link: 1, after: zx(0), through: zx(500) } as const;
+
+/** An outbox over a log of 500 txns of 1 KiB each, for a learner that reads only when the test says so. */
+function slowLink() {
+  const net = Object.assign(new FakeNetLink(), { takesAtOnce: false });
+  const progress = vi.fn();
+  async function* readLog(): AsyncIterable<LogRecord[]> {
+    yield range(1, 500).map((zxid) => ({ zxid: zx(zxid), bytes: Buffer.alloc(KIB), offset: 0, checksum: 0 }));
+  }
+  const events = { progress, failed: vi.fn(), snapshotSent: vi.fn(), logFailed: vi.fn() };
+  return {
+    net,
+    progress,
+    outbox: new LinkOutbox({ net, timer: TURNS, readLog, bytesMax: 1024 * KIB, ...events }),
+  };
+}
+
+async function someTurns(): Promise<void> {
+  for (let turn = 0; turn < 20; turn++) await setImmediate();
+}
+
+test("a log is sent in slices of 64 KiB, and only four of them wait for a slow learner", async () => {
+  const { net, progress, outbox } = slowLink();
+  outbox.stream(WHOLE_LOG);
+  await someTurns();
+  expect(progress).toHaveBeenCalledTimes(4);
+  expect(Math.round(net.bufferedBytes / (64 * KIB))).toBe(4);
+  net.takesAtOnce = true;
+  net.take();
+  await someTurns();
+  expect(net.sent.length).toBeGreaterThan(500 * KIB);
+});
+
+test("a closed link abandons the snapshots that wait and those that come later", () => {
+  const { outbox } = slowLink();
+  const walk = { writeNext: vi.fn(), abandon: vi.fn() };
+  outbox.stream(WHOLE_LOG);
+  outbox.stream({ kind: "snapshot", link: 1, walk });
+  outbox.close();
+  expect(walk.abandon).toHaveBeenCalledTimes(1);
+  outbox.stream({ kind: "snapshot", link: 1, walk });
+  expect(walk.abandon).toHaveBeenCalledTimes(2);
+});
