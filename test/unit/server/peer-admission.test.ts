@@ -194,3 +194,10 @@ describe("Kerberos principals", () => {
     ]);
   });
 });
+
+it("an observer is admitted as a follower is", async () => {
+  const { send, state } = await guardedPort("admitLearner");
+  const observerInfo = hex("00000010 0000000000000000 00000008 0000000000000002 ffffffff");
+  await send(login("zk/s2@R"), observerInfo);
+  expect(state).toMatchObject({ passed: [...observerInfo], closed: 0 });
+});

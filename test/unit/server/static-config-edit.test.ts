@@ -68,7 +68,7 @@ describe("editStaticConfig", () => {
 });
 
 it("a backslash does not continue a comment", () => {
-  expect(edit("# in C:\\\nserver.1=a:1:2\n")).not.toContain("server.1");
+  expect(edit("# in C:\\\nserver.1=a:1:2\n")).toBe(`# in C:\\\n\ndynamicConfigFile=${FILE}\n`);
 });
 
 it.each(["", "\n", "\r\n\r\nserver.1=a:1:2\r\n"])(

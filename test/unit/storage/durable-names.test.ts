@@ -101,7 +101,7 @@ test("an installed snapshot keeps its name, and the log in another directory sta
 
 test("a purged snapshot stays away", async () => {
   const disk = newDisk();
-  const directory = await openDirectory(disk);
+  const directory = await openDirectory(disk, "/data", "/logs");
   const store = new SnapshotStore({ disk, timer: TURNS, directory: DIRECTORY });
   for (const zxid of [1, 2, 3, 4])
     await store.write(Object.assign(new ZxidDatabase(), { zxid }).snapshotSource());

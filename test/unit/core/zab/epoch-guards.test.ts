@@ -154,3 +154,10 @@ test("a follower lets an observer serve only when that has acknowledged this epo
   expect(observer.say(PacketType.ACK, makeZxid(8, 0)).types).not.toContain(PacketType.UPTODATE);
   expect(observer.say(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);
 });
+
+test("a voter that has accepted a later epoch is not offered the leader's old one", () => {
+  const cluster = servingCluster(3);
+  cluster.kill(1);
+  const voter = cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1));
+  expect([voter.isClosed, voter.types, cluster.peer(3).currentEpoch]).toEqual([true, [], 8]);
+});

@@ -138,7 +138,9 @@ describe("a follower that feeds an observer", () => {
 
   test("gives the answer to a sync to the one who asked", () => {
     const cluster = servingCluster(3, 1, { ensemble });
-    for (const sid of [4, 1, 2, 4]) expect(cluster.connect(sid).call(OpCode.sync, syncBody("/")).err).toBe(0);
+    const clients = [1, 2, 4].map((sid) => cluster.connect(sid));
+    for (const client of [...clients, ...clients])
+      expect(client.call(OpCode.sync, syncBody("/")).err).toBe(0);
   });
 
   test("passes a reconfig on with its leader, and any other txn without", () => {

@@ -5,9 +5,10 @@ import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { restoreObstacle } from "../../../../src/core/zab/restoring-leader.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { epochOf, makeZxid } from "../../../../src/protocol/zxid.ts";
+import { EPOCH_MAX, epochOf, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
 import { zk } from "../../../support/core-client.ts";
+import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
 import { int, learnerInfo } from "../../../support/peers/foreign-words.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster, startServing, untilServing, write } from "../../../support/peers/scenes.ts";
@@ -140,4 +141,28 @@ describe("a restore is refused", () => {
       .say(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
     expect(obstacle(cluster, 3)).toContain("Server 1 runs Apache ZooKeeper");
   });
+});
+
+test("a snapshot of the last possible epoch is not restored, and keeps no member out afterwards", () => {
+  const cluster = servingCluster(3, 0, { ensemble: { counterMax: 3 } });
+  restore(cluster, backup(EPOCH_MAX));
+  write(cluster, 3, "/old", "/a", "/b", "/after");
+  expect(cluster.peer(1).currentEpoch).toBe(2);
+  cluster.kill(1);
+  cluster.start(1);
+  expect(agreedData(cluster)).toBe("/old /after");
+});
+
+test("a leader pings its followers while it writes the snapshot, and gives up after initLimit", () => {
+  const cluster = withOldData();
+  // The leader is stepped without the cluster, so its disk never finishes.
+  const leader = cluster.peer(3);
+  leader.step({ kind: "restoreOffered", database: backup() }, cluster.now);
+  leader.takeReady();
+  const readyAfter = (ticks: number) => {
+    leader.step({ kind: "tick" }, { ...cluster.now, elapsedMs: cluster.now.elapsedMs + ticks * TICK_MS });
+    return leader.takeReady();
+  };
+  expect(readyAfter(1)).toMatchObject({ sendNow: [{ kind: "packet" }, { kind: "packet" }], closeLinks: [] });
+  expect(readyAfter(ENSEMBLE_OPTIONS.initLimitTicks).closeLinks).toHaveLength(2);
 });
