@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
 import { OracleFile } from "../../../src/server/ensemble/oracle-file.ts";
+import { writeAtomically } from "../../../src/storage/directory/atomic-file.ts";
+import { startTestEnsemble } from "../../../src/testing/index.ts";
 import { SAVED } from "../../support/saved-text.ts";
 import { RecordedLog } from "../../support/test-server.ts";
 
@@ -25,4 +27,20 @@ it.each([
   ["/oracle cannot be read (no such file)", new Error("no such file")],
 ])("grants nothing and warns once: %s", async (words, contents) => {
   expect(await readTwice(contents)).toEqual({ isGranted: false, warnings: [expect.stringContaining(words)] });
+});
+
+it("one server of two serves alone when its file of oraclePath says 1", async () => {
+  await using zk = await startTestEnsemble({
+    size: 2,
+    settings: { tickTime: "2000", oraclePath: "/oracle/grant" },
+  });
+  await zk.kill(1);
+  const { disk } = zk.server(2);
+  await disk.makeDirectory("/oracle");
+  await writeAtomically(disk, "/oracle", "grant", Buffer.from("1"));
+  await zk.advanceClock(30_000);
+  expect(zk.server(2).role).toBe("leader");
+  const client = await zk.server(2).connect();
+  await client.create("/alone");
+  expect(await client.exists("/alone")).not.toBeNull();
 });

@@ -4,6 +4,7 @@ import { mergeIds } from "../../../../src/core/auth/auth-scheme.ts";
 import { DigestScheme } from "../../../../src/core/auth/digest-scheme.ts";
 import { IpScheme } from "../../../../src/core/auth/ip-scheme.ts";
 import { Perms, permsToText } from "../../../../src/core/auth/perms.ts";
+import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import type { ACL } from "../../../../src/protocol/records/data.ts";
 
 const schemes = [new IpScheme(), new DigestScheme({ algorithm: "SHA1", superDigest: undefined })];
@@ -120,4 +121,10 @@ describe("identities", () => {
     expect(ids).toEqual([IP, BOB]);
     expect(mergeIds(ids, [BOB])).toBe(ids);
   });
+});
+
+it("only a list of nothing but world:anyone with all rights becomes the open ACL", () => {
+  const acl = [entry(Perms.ALL, "world", "anyone"), entry(Perms.READ, "digest", "bob:hash")];
+  expect(authority.fixUp(acl, [])).toEqual({ acl });
+  expect(authority.fixUp([entry(Perms.ALL, "world", "bob")], [])).toEqual({ err: ErrorCode.INVALIDACL });
 });

@@ -92,3 +92,14 @@ describe("AclCache (storage-formats 3.1)", () => {
     expect(cache.toMap().map(({ id }) => id)).toEqual([2, 3]);
   });
 });
+
+it.each([
+  [1, "x509", "bob"],
+  [1, "sasl", "eve"],
+  [2, "sasl", "bob"],
+])("an ACL that differs from the last one in one field stays its own: %i %s:%s", (perms, scheme, id) => {
+  const cache = new AclCache();
+  cache.acquire([{ perms: 1, id: { scheme: "sasl", id: "bob" } }]);
+  const other = [{ perms, id: { scheme, id } }];
+  expect(cache.aclOf(cache.acquire(other))).toEqual(other);
+});
