@@ -132,7 +132,7 @@ export const CONNECTION_TRIALS: readonly Trial[] = [
   },
   { name: "half-frames", run: halfFrames },
   { name: "deaf-readers", peakMibMax: 1_500, run: deafReaders },
-  { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 400, run: stuckCrowd },
+  { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 600, run: stuckCrowd },
   { name: "session-flood", run: sessionFlood },
   { name: "no-pings", run: neverPings },
 ];

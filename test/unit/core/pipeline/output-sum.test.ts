@@ -1,0 +1,45 @@
+import { expect, it } from "vitest";
+import { Outbox } from "../../../../src/core/pipeline/answers/outbox.ts";
+import { BackPressure } from "../../../../src/core/pipeline/connections/back-pressure.ts";
+import type { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { GetDataRequest, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
+import { CoreHarness } from "../../../support/core-harness.ts";
+import { serverOptions } from "../../../support/server-options.ts";
+import { requestBytes } from "../../../support/wire-client.ts";
+
+const MIB = 1024 * 1024;
+const read = (xid: number) => requestBytes(xid, OpCode.getData, GetDataRequest, { path: "/", watch: false });
+
+function withLargeRoot(): CoreHarness {
+  const harness = new CoreHarness();
+  const data = new Uint8Array(1_000_000);
+  harness.connect().callRecord(OpCode.setData, SetDataRequest, { path: "/", data, version: -1 });
+  harness.autoTake = false;
+  return harness;
+}
+
+it("does not run the waiting reads of a client that does not read when its session expires", () => {
+  const harness = withLargeRoot();
+  const client = harness.connect(4_000);
+  for (let xid = 1; xid <= 10; xid++)
+    harness.machine.step({ kind: "frame", connection: client.id, bytes: read(xid) }, harness.now);
+  harness.advance(8_000);
+  expect(harness.txns().at(-1)?.body.type).toBe(OpCode.closeSession);
+  expect([client.frames.length, client.isClosed]).toEqual([2, true]);
+});
+
+it("refuses large reads before a write once the replies of a turn pass 512 MiB, until the next turn", () => {
+  const outbox = new Outbox();
+  const pressure = new BackPressure(serverOptions().limits, outbox);
+  const refusalAfter = (length: number) => {
+    const connection = { output: { length } } as Connection;
+    outbox.becameFull(connection);
+    return pressure.refusalOfForcedRead(connection);
+  };
+  for (let i = 0; i < 4; i++) expect(refusalAfter(128 * MIB)).toBeUndefined();
+  expect(refusalAfter(MIB)).toContain("limit 536870912 bytes");
+  expect(refusalAfter(100)).toBeUndefined();
+  outbox.take();
+  expect(refusalAfter(MIB)).toBeUndefined();
+});
