@@ -7,9 +7,6 @@ import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
 
-/** The transport closes a connection for which more than this waits, so further replies would only use up memory. */
-const FORCED_OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
-
 /**
  * Releases committed txns one at a time, in zxid order. Each is applied and answered, and then the requests queued
  * behind it in its session run, with nothing else in between (client-protocol 5.5). Reads also wait here while their
@@ -92,7 +89,7 @@ export class AwaitTurn implements Stage {
   #runReady(queue: Fifo<Request>): void {
     for (let next = queue.peek(); next !== undefined && !next.isPending; next = queue.peek()) {
       const { connection } = next;
-      if (connection?.isOutputFull === true && connection.phase === "open") return;
+      if (connection?.phase === "open" && !this.#context.pressure.admitsRead(connection)) return;
       queue.shift();
       this.#run(next);
     }
@@ -108,14 +105,14 @@ export class AwaitTurn implements Stage {
   }
 
   #boundOutput(connection: Connection): void {
-    const bytes = connection.output?.length ?? 0;
-    if (bytes <= FORCED_OUTPUT_BYTES_MAX || connection.phase === "closed") return;
+    const reason = this.#context.pressure.refusalOfForcedRead(connection);
+    if (reason === undefined || connection.phase === "closed") return;
     this.#context.outbox.event({
       kind: "connectionExpired",
       connection: connection.id,
       peerAddress: connection.peerAddress,
       session: connection.sessionId,
-      reason: `the reads before a write have ${bytes} bytes of replies (limit ${FORCED_OUTPUT_BYTES_MAX} bytes)`,
+      reason,
     });
     this.#context.connections.close(connection);
   }

@@ -31,7 +31,7 @@ export class Enqueue implements Stage {
       pressure.accepted(kept);
       this.#enqueue(kept);
       this.#next.take(kept);
-    } else if (connection === null || (connection.queue.length === 0 && !connection.isOutputFull)) {
+    } else if (connection === null || (connection.queue.length === 0 && pressure.admitsRead(connection))) {
       this.#next.take(request);
     } else {
       const kept = request.keep();
