@@ -24,7 +24,6 @@ export async function hasIdenticalRecord(where: Where, record: LogRecord, path: 
     } finally {
       await file.close();
     }
-    if (file.path === path) return false;
   }
   return false;
 }
