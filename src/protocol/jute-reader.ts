@@ -131,6 +131,40 @@ export class JuteReader {
     return b.toString("latin1", at, end);
   }
 
+  /** Like {@link readString}, but faster for the ASCII texts in `common`, which need no decoding and no memory. */
+  readCommonString(common: readonly string[]): string | null {
+    const start = this.#at;
+    const length = this.#readLength("string");
+    for (const text of common) {
+      if (text.length !== length || !this.#continuesWith(text)) continue;
+      this.#take(length, "string");
+      return text;
+    }
+    this.#at = start;
+    return this.readString();
+  }
+
+  #continuesWith(ascii: string): boolean {
+    for (let i = 0; i < ascii.length; i++)
+      if (this.#bytes[this.#at + i] !== ascii.charCodeAt(i)) return false;
+    return true;
+  }
+
+  /** Decodes the contents of a length-prefixed buffer in place. `read` sees only them, and may leave some unread. */
+  readNested<T>(read: () => T): T {
+    const outerEnd = this.#end;
+    const start = this.#take(Math.max(0, this.#readLength("buffer")), "buffer");
+    const end = this.#at;
+    this.#at = start;
+    this.#end = end;
+    try {
+      return read();
+    } finally {
+      this.#at = end;
+      this.#end = outerEnd;
+    }
+  }
+
   /**
    * Reads a vector's element count. -1 means null, and other negative counts mean empty, as in Java. Each element takes
    * at least `elementBytesMin` bytes, so a count that cannot fit in the remaining bytes is rejected before any

@@ -60,16 +60,21 @@ export function validatePath(path: string | null): string | undefined {
   for (let i = 1; i < length; i++) {
     const unit = path.charCodeAt(i);
     if (unit === SLASH) {
-      if (i === segmentAt) return `empty znode name at offset ${i}`;
-      if (isRelative(path, segmentAt, i)) return `relative path segment at offset ${segmentAt}`;
+      if (i === segmentAt) return atOffset("empty znode name", i);
+      if (isRelative(path, segmentAt, i)) return atOffset("relative path segment", segmentAt);
       segmentAt = i + 1;
     } else if (unit === 0) {
-      return `NUL character at offset ${i}`;
+      return atOffset("NUL character", i);
     } else if (isForbidden(unit)) {
-      return `invalid character U+${unit.toString(16).toUpperCase().padStart(4, "0")} at offset ${i}`;
+      return atOffset(`invalid character U+${unit.toString(16).toUpperCase().padStart(4, "0")}`, i);
     }
   }
-  return isRelative(path, segmentAt, length) ? `relative path segment at offset ${segmentAt}` : undefined;
+  return isRelative(path, segmentAt, length) ? atOffset("relative path segment", segmentAt) : undefined;
+}
+
+/** With this template in the branches of the loop, V8 would turn the offset of every valid character into text. */
+function atOffset(fault: string, offset: number): string {
+  return `${fault} at offset ${offset}`;
 }
 
 function isRelative(path: string, start: number, end: number): boolean {

@@ -5,7 +5,7 @@ import { OpCode } from "./opcode.ts";
 import { byOpcode } from "./operations/by-opcode.ts";
 import type { OPERATIONS, OperationName } from "./operations/index.ts";
 import { type Codec, int, readWithType } from "./record.ts";
-import { CreateTxnV0, ErrorTxn, MultiTxn, TxnDigest, TxnHeader } from "./records/txn.ts";
+import { CreateTxnV0, ErrorTxn, Txn, TxnDigest, TxnHeader } from "./records/txn.ts";
 import type { Zxid } from "./zxid.ts";
 
 /**
@@ -61,15 +61,19 @@ function lacksPathList(reader: JuteReader): boolean {
   return isDigest;
 }
 
-function readBody(reader: JuteReader, type: number): TxnBody {
-  if (type === OpCode.multi) {
-    const { txns } = MultiTxn.read(reader);
-    const parts = (txns ?? []).map((part) => {
-      if (part.type === OpCode.multi) throw new JuteError("a multi inside a multi");
-      return readBody(new JuteReader(part.data ?? new Uint8Array(0), reader.fieldBytesMax), part.type);
-    });
-    return { type, txns: parts };
+/** Reads the layout of `MultiTxn`, and decodes each part in place. */
+function readParts(reader: JuteReader): TxnBody[] {
+  const parts: TxnBody[] = [];
+  for (let left = reader.readCount(Txn.bytesMin); left > 0; left--) {
+    const type = reader.readInt();
+    if (type === OpCode.multi) throw new JuteError("a multi inside a multi");
+    parts.push(reader.readNested(() => readBody(reader, type)));
   }
+  return parts;
+}
+
+function readBody(reader: JuteReader, type: number): TxnBody {
+  if (type === OpCode.multi) return { type, txns: readParts(reader) };
   if (type === OpCode.closeSession && lacksPathList(reader)) return { type, paths2Delete: null };
   const start = reader.position;
   try {

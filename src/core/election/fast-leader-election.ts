@@ -232,7 +232,7 @@ export class FastLeaderElection {
 
   /** Returns the actions that have accumulated since the last call. */
   take(): ElectionOutput {
-    if (this.#isSilent) return NOTHING;
+    if (this.isSilent) return NOTHING;
     const output: ElectionOutput = {
       send: this.#send,
       decided: this.#decided,
@@ -250,7 +250,8 @@ export class FastLeaderElection {
     return output;
   }
 
-  get #isSilent(): boolean {
+  /** Whether {@link take} has nothing to report. */
+  get isSilent(): boolean {
     if (this.#send.length > 0 || this.#decided !== undefined || this.#adoptConfig !== undefined) return false;
     return this.#disloyalVoters.size + this.#malformed.length + this.#nonsense.length === 0;
   }

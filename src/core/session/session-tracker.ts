@@ -13,6 +13,13 @@ export type SessionOwner = number;
 export const OWNER_THIS_SERVER: SessionOwner = 0;
 const OWNER_NONE: SessionOwner = -1;
 
+const RECENT_SLOTS = 4096;
+
+/** Each server numbers its sessions from 0, so the server id in the top byte keeps them apart. */
+function slotOf({ hi, lo }: SessionId): number {
+  return (lo + (hi >>> 24) * 577) & (RECENT_SLOTS - 1);
+}
+
 /** The state that this server keeps for one session. */
 export class TrackedSession implements Expiring {
   readonly id: SessionId;
@@ -54,6 +61,8 @@ export class SessionTracker {
   readonly local: ExpiryBuckets<TrackedSession>;
   readonly #ids: SessionIds;
   readonly #sessions = new Map<string, TrackedSession>();
+  /** A cache in front of the map. Each txn from another server brings a new id, whose key is slow to build and hash. */
+  readonly #recent = new Array<TrackedSession | undefined>(RECENT_SLOTS).fill(undefined);
   readonly #expiresGlobal: boolean;
   #touched = new Set<TrackedSession>();
   #localCount = 0;
@@ -78,7 +87,11 @@ export class SessionTracker {
   }
 
   get(id: SessionId): TrackedSession | undefined {
-    return this.#sessions.get(id.key);
+    const recent = this.#recent[slotOf(id)];
+    if (recent?.id.equals(id)) return recent;
+    const session = this.#sessions.get(id.key);
+    this.#recent[slotOf(id)] = session;
+    return session;
   }
 
   sessions(): Iterable<TrackedSession> {
@@ -161,6 +174,7 @@ export class SessionTracker {
     if (session === undefined) return undefined;
     this.startClosing(session);
     this.#sessions.delete(id.key);
+    this.#recent[slotOf(id)] = undefined;
     this.#touched.delete(session);
     if (session.isLocal) this.#localCount--;
     return session;
@@ -181,7 +195,7 @@ export class SessionTracker {
    * SESSIONEXPIRED if it is closing, or SESSIONMOVED. A session without an owner is assigned to `owner`.
    */
   check(id: SessionId, owner: SessionOwner): ErrorCode {
-    const session = this.#sessions.get(id.key);
+    const session = this.get(id);
     if (session === undefined) return ErrorCode.UNKNOWNSESSION;
     if (session.isClosing) return ErrorCode.SESSIONEXPIRED;
     if (session.owner === OWNER_NONE) session.owner = owner;
@@ -207,6 +221,7 @@ export class SessionTracker {
   #add(id: SessionId, timeoutMs: number, isLocal: boolean, nowMs: number): TrackedSession {
     const session = new TrackedSession(id, timeoutMs, isLocal);
     this.#sessions.set(id.key, session);
+    this.#recent[slotOf(id)] = session;
     if (isLocal) this.#localCount++;
     this.#restart(session, nowMs);
     return session;

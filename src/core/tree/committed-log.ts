@@ -14,7 +14,9 @@ export interface CommittedTxn {
  * here rather than from disk (quorum-protocol 3.4).
  */
 export class CommittedLog {
-  readonly #ring: (CommittedTxn | undefined)[];
+  readonly #payloads: Uint8Array[] = [];
+  /** Apart from the payloads, because reading the zxid from the oldest object would miss the cache at every append. */
+  readonly #zxids: Float64Array;
   #before: Zxid | undefined;
   /** Copies share a block, because an allocation outside the heap for each txn slows down the replay of the log. */
   #block = new Uint8Array(0);
@@ -23,7 +25,7 @@ export class CommittedLog {
   #count = 0;
 
   constructor(capacity: number) {
-    this.#ring = new Array<CommittedTxn | undefined>(Math.max(1, capacity)).fill(undefined);
+    this.#zxids = new Float64Array(Math.max(1, capacity));
   }
 
   get count(): number {
@@ -32,12 +34,12 @@ export class CommittedLog {
 
   /** The oldest zxid kept; 0 while there is none. */
   get zxidMin(): Zxid {
-    return this.#ring[this.#start]?.zxid ?? ZXID_ZERO;
+    return this.#zxidAt(0);
   }
 
   /** The newest zxid kept; 0 while there is none. */
   get zxidMax(): Zxid {
-    return this.#count === 0 ? ZXID_ZERO : this.#at(this.#count - 1).zxid;
+    return this.#count === 0 ? ZXID_ZERO : this.#zxidAt(this.#count - 1);
   }
 
   /** The zxid just before the oldest txn in the buffer, or undefined if the buffer is empty. */
@@ -60,23 +62,29 @@ export class CommittedLog {
   /** Appends without copying, so `bytes` must not be modified afterwards. `previous` is the preceding txn's zxid. */
   appendOwned(zxid: Zxid, bytes: Uint8Array, previous: Zxid): void {
     if (this.#count > 0 && zxid <= this.zxidMax) return;
-    const txn = { zxid, bytes };
+    const slot = this.#slotOf(this.#count);
     if (this.#count === 0) this.#before = previous;
-    if (this.#count < this.#ring.length) {
-      this.#ring[(this.#start + this.#count++) % this.#ring.length] = txn;
+    if (this.#count < this.#zxids.length) {
+      this.#count++;
     } else {
-      this.#before = this.#ring[this.#start]!.zxid;
-      this.#ring[this.#start] = txn;
-      this.#start = (this.#start + 1) % this.#ring.length;
+      this.#before = this.zxidMin;
+      this.#start = this.#slotOf(1);
     }
+    this.#zxids[slot] = zxid;
+    this.#payloads[slot] = bytes;
   }
 
   /** Iterates over the txns, oldest first. */
   *[Symbol.iterator](): Iterator<CommittedTxn> {
-    for (let i = 0; i < this.#count; i++) yield this.#at(i);
+    for (let i = 0; i < this.#count; i++)
+      yield { zxid: this.#zxidAt(i), bytes: this.#payloads[this.#slotOf(i)]! };
   }
 
-  #at(index: number): CommittedTxn {
-    return this.#ring[(this.#start + index) % this.#ring.length]!;
+  #zxidAt(index: number): Zxid {
+    return this.#zxids[this.#slotOf(index)] as Zxid;
+  }
+
+  #slotOf(index: number): number {
+    return (this.#start + index) % this.#zxids.length;
   }
 }

@@ -102,7 +102,7 @@ export class DigestTracker {
 
   #record(zxid: Zxid): void {
     this.#lastZxid = zxid;
-    if (zxid % LOG_INTERVAL !== 0) return;
+    if ((zxid >>> 0) % LOG_INTERVAL !== 0) return;
     const entry = { zxid, version: DIGEST_VERSION, treeDigest: this.sum.toInt64() };
     if (this.#log.length < LOG_LENGTH_MAX) {
       this.#log.push(entry);

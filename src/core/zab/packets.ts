@@ -1,8 +1,9 @@
 import { JuteError, JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
-import { vector } from "../../protocol/record.ts";
+import { int64, vector } from "../../protocol/record.ts";
 import { Id } from "../../protocol/records/data.ts";
 import { LearnerInfo, type QuorumPacket } from "../../protocol/records/quorum.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import { shortLivedBuffer } from "../../protocol/short-lived.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { DurablePacket, Packet } from "./peer-face.ts";
@@ -49,12 +50,16 @@ const BARE_BYTES = 20;
 const AUTHINFO = vector(Id);
 type AuthInfo = QuorumPacket["authinfo"];
 
-function encode(type: number, zxid: Zxid, data: Uint8Array | null, authinfo: AuthInfo = null): Packet {
-  const writer = new JuteWriter(
-    shortLivedBuffer(BARE_BYTES + (data?.length ?? 0) + (authinfo?.length ?? 0) * 64),
-  );
+/** Writes the type and the zxid, with room for the rest of the packet. */
+function beginPacket(type: number, zxid: Zxid, dataBytes: number, authinfo: AuthInfo): JuteWriter {
+  const writer = new JuteWriter(shortLivedBuffer(BARE_BYTES + dataBytes + (authinfo?.length ?? 0) * 64));
   writer.writeInt(type);
   writer.writeZxid(zxid);
+  return writer;
+}
+
+function encode(type: number, zxid: Zxid, data: Uint8Array | null, authinfo: AuthInfo = null): Packet {
+  const writer = beginPacket(type, zxid, data?.length ?? 0, authinfo);
   writer.writeBuffer(data);
   AUTHINFO.write(writer, authinfo);
   return writer.take(0);
@@ -138,6 +143,17 @@ export function encodeNewLeader(epoch: number, membership: string | null): Packe
 /** Encodes a REQUEST. `body` holds the session id, the cxid, the type and the client's record. */
 export function encodeRequest(body: Uint8Array, authinfo: AuthInfo): Packet {
   return encode(PacketType.REQUEST, ZXID_NONE, body, authinfo);
+}
+
+/** Encodes the REQUEST for a client's frame, which holds the cxid, the type and the record. */
+export function encodeClientRequest(session: SessionId, frame: Uint8Array, authinfo: AuthInfo): Packet {
+  const dataBytes = int64.bytesMin + frame.length;
+  const writer = beginPacket(PacketType.REQUEST, ZXID_NONE, dataBytes, authinfo);
+  writer.writeInt(dataBytes);
+  writer.writeInt64(session);
+  writer.writeRaw(frame);
+  AUTHINFO.write(writer, authinfo);
+  return writer.take(0);
 }
 
 /** Encodes a packet whose data the caller has serialized: a PING reply, a REVALIDATE or its reply. */

@@ -118,6 +118,7 @@ export class Roles {
   settle(): void {
     for (;;) {
       this.#goOn();
+      if (this.#election.isSilent) return;
       const output = this.#election.take();
       for (const message of output.malformed)
         this.#context.notice("warn", `malformed notification of ${message}`);

@@ -8,53 +8,66 @@ import type { Zxid } from "../zxid.ts";
 import type { Asked } from "./asked.ts";
 import type { Operation } from "./operation.ts";
 
+const acls = vector(ACL);
+
 export const CreateRequest = record("CreateRequest", {
   path: ustring,
   data: buffer,
-  acl: vector(ACL),
+  acl: acls,
   flags: int,
 });
 export const CreateTTLRequest = record("CreateTTLRequest", {
   path: ustring,
   data: buffer,
-  acl: vector(ACL),
+  acl: acls,
   flags: int,
   ttl: long,
 });
 export const CreateResponse = record("CreateResponse", { path: ustring });
 export const Create2Response = record("Create2Response", { path: ustring, stat: Stat });
-export const CreateTxn = record("CreateTxn", {
-  path: ustring,
-  data: buffer,
-  acl: vector(ACL),
-  ephemeral: boolean,
-  parentCVersion: int,
-});
+export const CreateTxn = record(
+  "CreateTxn",
+  { path: ustring, data: buffer, acl: acls, ephemeral: boolean, parentCVersion: int },
+  {
+    read: (reader) => ({
+      path: reader.readString(),
+      data: reader.readBuffer(),
+      acl: acls.read(reader),
+      ephemeral: reader.readBoolean(),
+      parentCVersion: reader.readInt(),
+    }),
+    write(writer, txn) {
+      writer.writeString(txn.path);
+      writer.writeBuffer(txn.data);
+      acls.write(writer, txn.acl);
+      writer.writeBoolean(txn.ephemeral);
+      writer.writeInt(txn.parentCVersion);
+    },
+  },
+);
 export type CreateTxn = ValueOf<typeof CreateTxn>;
 /** The create txn before ZooKeeper 3.3. It has no parentCVersion, which is then read as -1. */
 export const CreateTxnV0 = record("CreateTxnV0", {
   path: ustring,
   data: buffer,
-  acl: vector(ACL),
+  acl: acls,
   ephemeral: boolean,
 });
 export const CreateContainerTxn = record("CreateContainerTxn", {
   path: ustring,
   data: buffer,
-  acl: vector(ACL),
+  acl: acls,
   parentCVersion: int,
 });
 export type CreateContainerTxn = ValueOf<typeof CreateContainerTxn>;
 export const CreateTTLTxn = record("CreateTTLTxn", {
   path: ustring,
   data: buffer,
-  acl: vector(ACL),
+  acl: acls,
   parentCVersion: int,
   ttl: long,
 });
 export type CreateTTLTxn = ValueOf<typeof CreateTTLTxn>;
-
-const acls = vector(ACL);
 
 function writeCreate(writer: JuteWriter, { path, data, acl, number }: Asked): void {
   writer.writeString(path);

@@ -2,12 +2,38 @@ import { int, int64, long, record, ustring, type ValueOf, zxid } from "../record
 
 /** The records of Apache's jute module `org.apache.zookeeper.data`. */
 
+const COMMON_SCHEMES = ["world", "ip", "digest", "sasl", "x509"];
+const COMMON_IDS = ["anyone"];
+
 /** An identity: an authentication scheme and an id within that scheme. */
-export const Id = record("Id", { scheme: ustring, id: ustring });
+export const Id = record(
+  "Id",
+  { scheme: ustring, id: ustring },
+  {
+    read: (reader) => ({
+      scheme: reader.readCommonString(COMMON_SCHEMES),
+      id: reader.readCommonString(COMMON_IDS),
+    }),
+    write(writer, { scheme, id }) {
+      writer.writeString(scheme);
+      writer.writeString(id);
+    },
+  },
+);
 export type Id = ValueOf<typeof Id>;
 
 /** One entry of an ACL: the permission bits (see `Perms`) and the identity that they are granted to. */
-export const ACL = record("ACL", { perms: int, id: Id });
+export const ACL = record(
+  "ACL",
+  { perms: int, id: Id },
+  {
+    read: (reader) => ({ perms: reader.readInt(), id: Id.read(reader) }),
+    write(writer, { perms, id }) {
+      writer.writeInt(perms);
+      Id.write(writer, id);
+    },
+  },
+);
 export type ACL = ValueOf<typeof ACL>;
 
 /**

@@ -37,23 +37,23 @@ export const TxnHeader = record(
 export type TxnHeader = ValueOf<typeof TxnHeader>;
 
 /** The optional 12-byte trailer of a txn: the tree's digest after the txn is applied. */
-export const TxnDigest = record("TxnDigest", { version: int, treeDigest: int64 });
+export const TxnDigest = record(
+  "TxnDigest",
+  { version: int, treeDigest: int64 },
+  {
+    read: (reader) => ({ version: reader.readInt(), treeDigest: reader.readInt64() }),
+    write(writer, { version, treeDigest }) {
+      writer.writeInt(version);
+      writer.writeInt64(treeDigest);
+    },
+  },
+);
 export type TxnDigest = ValueOf<typeof TxnDigest>;
 
 export const ErrorTxn = record("ErrorTxn", { err: int });
 export type ErrorTxn = ValueOf<typeof ErrorTxn>;
 /** One part of a multi: its type and its body, without header or digest. */
-export const Txn = record(
-  "Txn",
-  { type: int, data: buffer },
-  {
-    read: (reader) => ({ type: reader.readInt(), data: reader.readBuffer() }),
-    write(writer, { type, data }) {
-      writer.writeInt(type);
-      writer.writeBuffer(data);
-    },
-  },
-);
+export const Txn = record("Txn", { type: int, data: buffer });
 export type Txn = ValueOf<typeof Txn>;
 export const MultiTxn = record("MultiTxn", { txns: vector(Txn) });
 export type MultiTxn = ValueOf<typeof MultiTxn>;

@@ -3,11 +3,10 @@ import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
-import { shortLivedBuffer } from "../../../protocol/short-lived.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import type { Request } from "../../pipeline/connections/connection.ts";
 import type { LeaderAccess } from "../../pipeline/machine-options.ts";
-import { encodeRequest, encodeWithData, PacketType } from "../packets.ts";
+import { encodeClientRequest, encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { ObserverMaster } from "../serving-learners/observer-master.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
@@ -61,12 +60,9 @@ export class ClientRelay implements LeaderAccess {
   forward(request: Request): void {
     const { frame, ids, operation } = request;
     request.askedBehind = this.#proposals.last;
-    const body = new JuteWriter(shortLivedBuffer(8 + frame.length));
-    body.writeInt64(request.sessionId);
-    body.writeRaw(frame);
     if (operation.type === OpCode.sync) this.#syncAskers.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;
-    this.#link.send(encodeRequest(body.take(0), authinfo));
+    this.#link.send(encodeClientRequest(request.sessionId, frame, authinfo));
   }
 
   syncAnswered(): void {
