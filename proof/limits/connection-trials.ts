@@ -131,7 +131,7 @@ export const CONNECTION_TRIALS: readonly Trial[] = [
     run: (target) => staySilent(target, 1_000, /refused a connection.*ulimit -n/),
   },
   { name: "half-frames", run: halfFrames },
-  { name: "deaf-readers", peakMibMax: 1_500, run: deafReaders },
+  { name: "deaf-readers", peakMibMax: 800, run: deafReaders },
   { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 600, run: stuckCrowd },
   { name: "session-flood", run: sessionFlood },
   { name: "no-pings", run: neverPings },

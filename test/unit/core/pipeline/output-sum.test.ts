@@ -29,6 +29,28 @@ it("does not run the waiting reads of a client that does not read when its sessi
   expect([client.frames.length, client.isClosed]).toEqual([2, true]);
 });
 
+it("builds about 32 MiB of replies in a turn, and serves those who had to wait first in the next", () => {
+  const harness = withLargeRoot();
+  const clients = Array.from({ length: 36 }, () => harness.connect());
+  for (const [i, { id }] of clients.entries()) {
+    for (const xid of i === 0 ? [1, 2, 3] : [1, 2])
+      harness.machine.step({ kind: "frame", connection: id, bytes: read(xid) }, harness.now);
+  }
+  const endTurn = (): string => {
+    harness.collect();
+    for (const connection of harness.full)
+      harness.machine.step({ kind: "outputTaken", connection }, harness.now);
+    harness.full.clear();
+    return clients.map(({ frames }) => frames.length).join("");
+  };
+  expect(endTurn()).toBe("2".repeat(17).padEnd(36, "0"));
+  expect(endTurn()).toBe("2".repeat(34).padEnd(36, "0"));
+  expect(endTurn()).toBe("3".padEnd(36, "2"));
+  endTurn();
+  expect(harness.paused.size).toBe(0);
+  for (const client of clients) expect([client.reply().xid, client.reply().xid]).toEqual([1, 2]);
+});
+
 it("refuses large reads before a write once the replies of a turn pass 512 MiB, until the next turn", () => {
   const outbox = new Outbox();
   const pressure = new BackPressure(serverOptions().limits, outbox);
