@@ -9,13 +9,21 @@ export class Votes implements Checker {
   readonly kinds = ["voted", "durable", "ended"] as const;
   /** The servers that have been damaged since their start. An abstention may be repeated after the repair. */
   readonly #abstaining = new Set<number>();
+  /**
+   * The votes for a server that others have sent to it. Such a vote can be from before its log was truncated, and it
+   * repeats the best vote like any other server. If it wins, ACKEPOCH compares its real log (quorum-protocol 3.2).
+   */
+  readonly #heard = new Set<string>();
 
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind === "ended") this.#abstaining.delete(seen.server);
     if (seen.kind === "durable" && facts.durable(seen.server).isFenced) this.#abstaining.add(seen.server);
     if (seen.kind !== "voted") return undefined;
-    const { state, leader, zxid, peerEpoch } = seen.notification;
-    if (state !== LOOKING || leader !== seen.from) return undefined;
+    const { state, leader, zxid, peerEpoch, round } = seen.notification;
+    if (state !== LOOKING) return undefined;
+    const vote = `${leader} ${zxid} ${peerEpoch} ${round}`;
+    if (leader === seen.to) this.#heard.add(vote);
+    if (leader !== seen.from || this.#heard.has(vote)) return undefined;
     if (zxid === -1 && this.#abstaining.has(seen.from)) return undefined;
     const { lastZxid, current = 0 } = facts.durable(seen.from);
     const { history } = facts;

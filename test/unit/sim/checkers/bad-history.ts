@@ -14,6 +14,7 @@ class FakeDisk implements DurableState {
   current: number | undefined = 0;
   configVersion = 0 as Zxid;
   configLines: readonly string[] = [];
+  isDamaged = false;
   readonly zxids: Zxid[] = [];
   get lastZxid(): Zxid {
     return this.zxids.at(-1) ?? (0 as Zxid);

@@ -179,4 +179,16 @@ describe("votes", () => {
       expect.stringMatching(/offers epoch 2/),
     ]);
   });
+
+  it("lets a server repeat an outdated vote for itself only in the round in which another server has sent it", () => {
+    const vote = (from: number, to: number, round: number): Observation => ({
+      kind: "voted",
+      from,
+      to,
+      notification: { state: 0, leader: 1, zxid: z(1, 2), round, peerEpoch: 1 },
+    });
+    const rings = expect.stringMatching(/offers 1:2/);
+    const votes = [vote(2, 3, 1), vote(1, 2, 1), vote(2, 1, 1), vote(1, 2, 1), vote(1, 2, 2)];
+    expect(show(new Votes(), new FakeFacts(), ...votes)).toEqual([quiet, rings, quiet, quiet, rings]);
+  });
 });

@@ -81,3 +81,13 @@ describe("what trees must be", () => {
     expect(ask(z(1, 2), "a")).toMatch(/is lost/);
   });
 });
+
+it("excuses a wrong digest only until the damaged files are repaired", () => {
+  const [checker, facts] = [new Digest(), new FakeFacts()];
+  const said = { kind: "said", server: 1, level: "error", message: "the digest differs" } as const;
+  facts.durable(1).isDamaged = true;
+  checker.see({ kind: "damaged", server: 1 }, facts);
+  expect(checker.see(said, facts)).toBeUndefined();
+  facts.durable(1).isDamaged = false;
+  expect(checker.see(said, facts)).toBe("server 1: the digest differs");
+});
