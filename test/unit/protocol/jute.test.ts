@@ -193,3 +193,20 @@ describe("JuteWriter memory", () => {
     expect(new Int64(1, 2).equals(Int64.fromHex("0x100000002"))).toBe(true);
   });
 });
+
+describe("reading in place", () => {
+  it("reads a common string, a similar one and null, and refuses one that is cut off", () => {
+    const strings = reader("00000002 6970  00000002 6971  ffffffff  00000002 69");
+    const next = () => strings.readCommonString(["ip"]);
+    expect([next(), next(), next()]).toEqual(["ip", "iq", null]);
+    expect(next).toThrow(JuteError);
+  });
+
+  it("keeps a nested read inside its buffer, and goes on behind it", () => {
+    const outer = reader("00000005 00000007 ff  00000002 0000  ffffffff  00000009");
+    expect(outer.readNested(() => outer.readInt())).toBe(7);
+    expect(() => outer.readNested(() => outer.readInt())).toThrow(JuteError);
+    expect(outer.readNested(() => outer.remaining)).toBe(0);
+    expect(outer.readInt()).toBe(9);
+  });
+});

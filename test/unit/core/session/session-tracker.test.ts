@@ -24,6 +24,15 @@ describe("session tracker", () => {
     expect(sessions.checkGlobal(session.id, 5)).toBe(ErrorCode.SESSIONEXPIRED);
   });
 
+  it("tells sessions with similar ids apart, and does not find a removed one", () => {
+    const sessions = tracker();
+    const [first, second] = [1, 2].map((hi) => sessions.trackGlobal(new Int64(hi, 5), 4000, 0));
+    expect(sessions.get(new Int64(1, 5))).toBe(first);
+    sessions.remove(new Int64(1, 5));
+    expect(sessions.get(new Int64(1, 5))).toBeUndefined();
+    expect(sessions.get(new Int64(2, 5))).toBe(second);
+  });
+
   it("the first user of a recovered session becomes its owner", () => {
     const sessions = tracker();
     const session = sessions.trackGlobal(new Int64(1, 1), 4000, 0);
