@@ -101,6 +101,11 @@ const FAULT_PAUSE_MS = 700;
 const RECOVERY_MS = 30_000;
 /** The number of acknowledged writes that proves that a server is serving. */
 const PROBE_WRITES = 3;
+/**
+ * For this long before its deadline, a probe that lacks writes does nothing else. A slow probe performs so few random
+ * actions that they may include too few valid writes.
+ */
+const PROBE_WRITING_MS = (PROBE_WRITES + 1) * SLOW_THINK_MS;
 const SYNC_LIMIT_MS = TICK_MS * 5;
 /** How long the ensemble must stay stable after it has recovered. */
 const CALM_MS = 9_000;
@@ -322,7 +327,9 @@ class Run {
   async #settleMembership(): Promise<boolean> {
     const operator = this.#memberOperator;
     operator?.finish();
-    const isDone = await this.#advanceUntil(RECOVERY_MS, () => operator?.isDone ?? true);
+    const wait = (): Promise<boolean> => this.#advanceUntil(RECOVERY_MS, () => operator?.isDone ?? true);
+    let isDone = await wait();
+    if (!isDone && this.#world.alarm === undefined && operator?.restoreQuorum()) isDone = await wait();
     this.#operator.stop();
     return isDone;
   }
@@ -358,12 +365,13 @@ class Run {
     const isReconfigured = this.#shape.operator !== "none";
     const isSlow = this.#mode.counterMax !== undefined;
     const limitMs = RECOVERY_MS + (isSlow ? PROBE_WRITES * SLOW_THINK_MS : 0);
-    const isServed = await this.#advanceUntil(limitMs, () =>
+    const isServed = (): boolean =>
       [...probes, ...(isReconfigured ? [this.#operator] : [])].every(
         (client) => client.acknowledged >= PROBE_WRITES || client.isEnded,
-      ),
-    );
-    if (!isServed) {
+      );
+    await this.#advanceUntil(limitMs - PROBE_WRITING_MS, isServed);
+    for (const probe of probes) probe.writeUntil(PROBE_WRITES);
+    if (!(await this.#advanceUntil(PROBE_WRITING_MS, isServed))) {
       const without = probes
         .filter(({ acknowledged }) => acknowledged < PROBE_WRITES)
         .map(({ name }) => name.slice(1));

@@ -77,6 +77,7 @@ export class WorkloadClient {
   /** The maximum pause between two calls, in ms. */
   thinkMs: number;
   #sequence = 0;
+  #writesWanted = 0;
   #created: string[] = [];
   #isStopped = false;
   #isEnded = false;
@@ -124,9 +125,15 @@ export class WorkloadClient {
     while (!this.#isStopped) {
       await this.#process.wait(1 + this.#rng.below(this.thinkMs));
       if (this.#isStopped) break;
-      await this.#attempt(this.#acts[this.#rng.below(this.#acts.length)]!);
+      if (this.acknowledged < this.#writesWanted) await this.#attempt((self) => self.set());
+      else await this.#attempt(this.#acts[this.#rng.below(this.#acts.length)]!);
     }
     this.#isEnded = true;
+  }
+
+  /** Makes {@link run} choose only plain writes until `count` writes have been acknowledged in total. */
+  writeUntil(count: number): void {
+    this.#writesWanted = count;
   }
 
   /** Opens a session, creates an ephemeral znode, and then sends only pings. */

@@ -77,6 +77,27 @@ export class MemberOperator {
     if (this.#asked !== undefined) await this.#ask(client, this.#asked, rng);
   }
 
+  /**
+   * Configures the voters that refuse to start because their stored configuration omits them, but only if the others
+   * are no majority of the current or of the requested voters. {@link step} cannot help then, because it needs a quorum
+   * to read the membership. Returns whether a server was configured.
+   */
+  restoreQuorum(): boolean {
+    const current = this.#seen?.voters ?? [];
+    const requested = [
+      ...current.filter((sid) => !this.#asked?.leaving.includes(sid)),
+      ...(this.#asked?.joining ?? []).filter((sid) => this.#roles.get(sid) === "participant"),
+    ];
+    const needed = [current, requested].flatMap((voters) => {
+      const refusing = voters
+        .map((sid) => this.#member(sid))
+        .filter((each) => !each.listsItself && !each.isOn);
+      return 2 * refusing.length >= voters.length ? refusing : [];
+    });
+    for (const member of new Set(needed)) this.#configureAnew(member);
+    return needed.length > 0;
+  }
+
   async #ask(client: Client, asked: Request, rng: Rng): Promise<void> {
     const { from, joining, leaving } = asked;
     try {
@@ -121,14 +142,17 @@ export class MemberOperator {
   #mend(): void {
     for (const sid of [...this.present, ...(this.#joiner === undefined ? [] : [this.#joiner])]) {
       const member = this.#member(sid);
-      if (!this.#isLost(member)) continue;
-      this.#count("configured anew");
-      this.#options.say(`${member.host} is given the present configuration`);
-      member.kill();
-      this.#configure(member);
-      member.repairDisk();
-      member.start();
+      if (this.#isLost(member)) this.#configureAnew(member);
     }
+  }
+
+  #configureAnew(member: VirtualMember): void {
+    this.#count("configured anew");
+    this.#options.say(`${member.host} is given the present configuration`);
+    member.kill();
+    this.#configure(member);
+    member.repairDisk();
+    member.start();
   }
 
   /**
