@@ -5,12 +5,12 @@ import { ExitCode, ServerFailure } from "../server/exit-code.ts";
 import { ProcessLog } from "../server/process-log.ts";
 import type { RunningServer } from "../server/server-face.ts";
 import { startServer } from "../server/start-server.ts";
-import { tuneCollector } from "./collector.ts";
 import { endOnSignal } from "./end-on-signal.ts";
 import { LogOutput, standardStream } from "./log-output.ts";
 import type { Output } from "./output.ts";
 import { watchParent } from "./parent-watch.ts";
 import { announceReady } from "./readiness.ts";
+import { tuneV8 } from "./v8-flags.ts";
 
 const USAGE = "Usage: ZooKeeperServerMain configfile | port datadir [ticktime] [maxcnxns]";
 
@@ -59,7 +59,7 @@ export async function serve(
   config: Config,
   greeting: (server: RunningServer) => Promise<string> = async () => "",
 ): Promise<number> {
-  tuneCollector();
+  tuneV8();
   const { level, format } = config.log;
   const serverId =
     config.files.serverId === 0 && !config.ensemble.isDistributed ? null : config.files.serverId;

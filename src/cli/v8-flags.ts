@@ -4,6 +4,12 @@ import { setFlagsFromString } from "node:v8";
 const PROCESSORS_FEW = 2;
 
 /**
+ * A request passes through many small functions. V8 stops inlining them after 920 bytes of bytecode in all, and a
+ * larger budget makes writes faster (docs/decisions/0031).
+ */
+export const COMPILER_FLAGS: readonly string[] = ["--max-inlined-bytecode-size-cumulative=3000"];
+
+/**
  * Returns the V8 garbage collector flags for a server process. V8 marks the heap in up to four background threads. On a
  * machine with few processors they compete with the main thread and with other servers: on two processors, the p99
  * latency of a set was 50 % higher. Such machines use incremental marking on the main thread instead.
@@ -13,6 +19,6 @@ export function collectorFlags(processors: number): readonly string[] {
 }
 
 /** Sets the flags for this machine, for the rest of this process. */
-export function tuneCollector(): void {
-  for (const flag of collectorFlags(availableParallelism())) setFlagsFromString(flag);
+export function tuneV8(): void {
+  for (const flag of [...COMPILER_FLAGS, ...collectorFlags(availableParallelism())]) setFlagsFromString(flag);
 }
