@@ -50,8 +50,7 @@ export const NO_IDS: readonly AuthId[] = Object.freeze([]);
 export function mergeIds(ids: readonly AuthId[], more: readonly AuthId[]): readonly AuthId[] {
   let merged = ids;
   for (const id of more) {
-    // `concat` allocates exactly, whereas a spread leaves room for 16 more in the list of every connection.
-    if (!merged.some((known) => known.scheme === id.scheme && known.id === id.id)) merged = merged.concat(id);
+    if (!merged.some((known) => known.scheme === id.scheme && known.id === id.id)) merged = [...merged, id];
   }
   return merged;
 }
