@@ -69,6 +69,15 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   return { dataDir, dataLogDir, snapDir, logDir, release };
 }
 
+/**
+ * Makes the present file names of both directories durable. A killed process may have created, renamed or deleted a
+ * file in the page cache only. Whoever acts on what it lists must call this, or a power failure could undo that change.
+ */
+export async function settleNames(disk: Disk, { snapDir, logDir }: DataDirectory): Promise<void> {
+  await disk.syncDirectory(snapDir);
+  if (logDir !== snapDir) await disk.syncDirectory(logDir);
+}
+
 async function requireDirectory(
   disk: Disk,
   directory: string,

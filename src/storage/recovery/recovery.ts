@@ -3,7 +3,7 @@ import { JuteError } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { epochOf, follows, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { writeAtomically } from "../directory/atomic-file.ts";
-import type { DataDirectory } from "../directory/data-directory.ts";
+import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
 import { type LogName, logNames, pathIn, snapshotName } from "../directory/file-names.ts";
 import type { LogRecord } from "../log/log-format.ts";
 import { filesFrom, LogFileReader } from "../log/log-reader.ts";
@@ -135,7 +135,7 @@ async function recoverFrom<T extends Target>(
   });
   // The server will claim to have everything it just read, so that must be on disk and not only in the page cache.
   if (replayed.end !== undefined) await settleLog(disk, directory.logDir, replayed.end);
-  await disk.syncDirectory(directory.snapDir);
+  await settleNames(disk, directory);
   return {
     target,
     lastZxid: replayed.tail.lastZxid,

@@ -1,6 +1,6 @@
 import type { Disk } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { DataDirectory } from "../directory/data-directory.ts";
+import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
 import { installNames, logNames, pathIn, snapshotName, snapshotNames } from "../directory/file-names.ts";
 
 export interface CompleteInstallOptions {
@@ -27,9 +27,9 @@ export async function completeInstall({
   const [install] = installNames(await disk.list(snapDir));
   if (install === undefined) return undefined;
   const { name, zxid, compression } = install;
-  // A killed process may have left the snapshot's name in the page cache only. If the log is in another directory, a
-  // power failure could then lose the snapshot after the log has been deleted.
-  await disk.syncDirectory(snapDir);
+  // If a killed process began this install, a power failure could otherwise lose the snapshot after the log has been
+  // deleted, or bring the deleted log back after the snapshot has its final name.
+  await settleNames(disk, directory);
   await removeAll(disk, logDir, logNames(await disk.list(logDir)));
   await removeAll(disk, snapDir, snapshotNames(await disk.list(snapDir)));
   await disk.rename(pathIn(snapDir, name), pathIn(snapDir, snapshotName(zxid, compression)));

@@ -2,8 +2,10 @@
 
 import { expect, test } from "vitest";
 import type { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { settleLog } from "../../../src/storage/log/log-settle.ts";
 import { clearLogTail } from "../../../src/storage/log/log-tail-repair.ts";
+import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
 import { DamagedFiles } from "../../../src/storage/repair/damaged-files.ts";
 import type { LogHole } from "../../../src/storage/repair/log-hole.ts";
 import { purge } from "../../../src/storage/retention.ts";
@@ -97,6 +99,26 @@ test("an installed snapshot keeps its name, and the log in another directory sta
   disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
   await completeInstall({ disk, directory: await openDirectory(disk, "/data", "/logs") });
   expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.5`]);
+});
+
+test("a resumed install does not let the log return that a killed process has deleted", async () => {
+  const disk = diskWith("/logs/version-2/log.1");
+  disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
+  await disk.remove("/logs/version-2/log.1");
+  await completeInstall({ disk, directory: await openDirectory(disk, "/data", "/logs") });
+  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.5`]);
+});
+
+test("txns that a killed process has truncated do not return after a recovery without them", async () => {
+  const disk = newDisk();
+  const directory = await openDirectory(disk, "/data", "/logs");
+  await recoverZxids(disk, { directory });
+  disk.put("/logs/version-2/log.1", logBytes([1]));
+  // The truncation ends after it has deleted the only log file.
+  disk.inject({ operation: "syncDirectory", code: "EIO", times: 1 });
+  await expect(truncateLog({ disk, directory, zxid: ZXID_ZERO })).rejects.toMatchObject({ code: "EIO" });
+  expect((await recoverZxids(disk, { directory })).lastZxid).toBe(0);
+  expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.0`]);
 });
 
 test("a purged snapshot stays away", async () => {
