@@ -170,8 +170,11 @@ export class ClientConnection implements BacklogHolder {
   sendPart(bytes: Uint8Array): Promise<void> | undefined {
     if (!this.isOpen || this.#socket.write(bytes)) return undefined;
     return new Promise((resolve) => {
-      this.#socket.once("drain", resolve);
-      this.#socket.once("close", resolve);
+      const done = (): void => {
+        this.#socket.off("drain", done).off("close", done);
+        resolve();
+      };
+      this.#socket.on("drain", done).on("close", done);
     });
   }
 

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
 import { SharedReader } from "../../../src/transport/accepted-socket.ts";
 import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
@@ -458,4 +458,20 @@ it("makes one socket for each client on this Node, and never writes to the descr
   expect(String(await once(next.client, "data"))).toBe("new");
   next.client.destroy();
   next.socket.destroy();
+});
+
+it("leaves no listeners behind while a long answer waits for its reader again and again", async () => {
+  const warn = vi.spyOn(process, "emitWarning");
+  onTestFinished(() => warn.mockRestore());
+  const { recorder, port } = await listen();
+  const socket = connect(port, "127.0.0.1").resume();
+  await recorder.until(() => recorder.connections.length === 1);
+  const part = Buffer.alloc(256 * 1024);
+  for (let waits = 0; waits <= socket.getMaxListeners(); ) {
+    const sent = recorder.connections[0]!.sendPart(part);
+    if (sent !== undefined) waits++;
+    await sent;
+  }
+  socket.destroy();
+  expect(warn.mock.calls.map(([warning]) => String(warning))).toEqual([]);
 });
