@@ -5,8 +5,9 @@ import type { Config } from "../../src/config/config.ts";
 import { resolveConfig } from "../../src/config/resolve-config.ts";
 import { parseJvmFlags, readSettings } from "../../src/config/settings.ts";
 import { formatMembership, parseMembershipText } from "../../src/core/quorum/membership-text.ts";
+import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import { MembershipFiles } from "../../src/server/ensemble/membership-files.ts";
-import { newDisk } from "../support/storage.ts";
+import { newDisk, openDirectory } from "../support/storage.ts";
 
 /**
  * The power fails at every write boundary while a configuration is proposed and then committed. The next start reads a
@@ -91,4 +92,14 @@ it("clientPort leaves the static file once the server's line has the client addr
   disk.put(CONFIG_FILE, Buffer.from(`${STATIC}clientPort=2181\n`));
   await new MembershipFiles(load(disk), disk).store({ committed: FIRST, lastSeen: null });
   expect(Buffer.from(disk.get(CONFIG_FILE)!).toString()).not.toContain("clientPort");
+});
+
+it("a proposal that a killed process has dropped does not return after the next start", async () => {
+  const disk = newDisk();
+  disk.put(CONFIG_FILE, Buffer.from(STATIC));
+  await new MembershipFiles(load(disk), disk).store({ committed: FIRST, lastSeen: SECOND });
+  await disk.remove(`${CONFIG_FILE}.dynamic.next`);
+  const storage = { directory: await openDirectory(disk), recovered: { lastZxid: 0 } };
+  await prepareMember(load(disk), { disk } as never, storage as never);
+  expect(load(disk.reboot("lost")).ensemble.lastSeenMembership).toBeNull();
 });

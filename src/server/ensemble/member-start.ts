@@ -31,6 +31,7 @@ export async function prepareMember(
   );
   const memberships = new MembershipKeeper(config, disk, log);
   if (config.ensemble.dynamicConfigFile === null) await memberships.backUp();
+  else await memberships.settle();
   const view = { committed: membership, lastSeen: config.ensemble.lastSeenMembership };
   const { hasTls, isPortUnified, sasl } = config.ensemble;
   const secure = hasTls || isPortUnified || sasl.isEnabled ? await loadQuorumSecurity() : undefined;

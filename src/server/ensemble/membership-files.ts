@@ -41,6 +41,14 @@ export class MembershipFiles {
     await writeAtomically(this.#disk, this.#directory, `${this.#name}.bak`, bytes);
   }
 
+  /**
+   * Makes the files durable as this start has read them. A killed process may have replaced or deleted one in the page
+   * cache only, and a power failure would then bring an older configuration back.
+   */
+  async settle(): Promise<void> {
+    if (this.#name !== null) await this.#disk.syncDirectory(this.#directory);
+  }
+
   async store({ committed, lastSeen }: QuorumView): Promise<void> {
     if (this.#name === null) return;
     if (committed.version > this.#stored) {

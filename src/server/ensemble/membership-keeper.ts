@@ -26,6 +26,11 @@ export class MembershipKeeper {
     await this.#attempt(() => this.#files.backUp());
   }
 
+  /** See {@link MembershipFiles.settle}. */
+  async settle(): Promise<void> {
+    await this.#attempt(() => this.#files.settle());
+  }
+
   /** See {@link MembershipFiles.store}. */
   async store(view: QuorumView): Promise<void> {
     await this.#attempt(() => this.#files.store(view));
