@@ -1,5 +1,4 @@
 import type { AdminView } from "../admin/admin-view.ts";
-import type { AdminServer } from "../admin/http/start-admin-server.ts";
 import { decodeText } from "../base/decode-text.ts";
 import { DiskError, type Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
@@ -8,18 +7,18 @@ import { diskAdvice } from "../storage/disk-advice.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
 import type { AdminPorts } from "./admin/admin-foundation.ts";
+import type { ClientEntrance } from "./admin/client-admission.ts";
+import { BackgroundServices } from "./background-services.ts";
 import { ClientPort } from "./client-port.ts";
 import type { prepareMember } from "./ensemble/member-start.ts";
 import { ExitCode, ServerFailure } from "./exit-code.ts";
-import { startHistory } from "./history/start-history.ts";
 import { Observability } from "./observability/observability.ts";
 import { openPortsLine } from "./open-ports.ts";
 import { type OpenStorage, openStorage, type StoragePorts } from "./open-storage.ts";
-import { startPurges } from "./purge-schedule.ts";
 import type { RunningServer } from "./server-face.ts";
 import { ServerMetrics } from "./server-metrics.ts";
 import type { ServerFoundation, ServerParts } from "./server-parts.ts";
-import { startStallMonitor } from "./stall-monitor.ts";
+import { finishClients, within } from "./shutdown.ts";
 import { connectStandalone } from "./standalone-parts.ts";
 import { Timeline } from "./timeline.ts";
 
@@ -36,9 +35,6 @@ export interface ServerSystem extends StoragePorts, AdminPorts {
 
 /** How long a failed server may take to release its resources, in ms. */
 const FAIL_MAX_MS = 1_000;
-
-/** How long a shutdown waits for clients that do not read their responses, in ms. */
-const CLOSE_MAX_MS = 2_000;
 
 /**
  * - `starting`: the data is recovered, but no client is served yet
@@ -60,11 +56,10 @@ export class ServerRun implements RunningServer {
   readonly #parts: ServerParts;
   readonly #clientPort: ClientPort;
   readonly #securePort: ClientPort;
-  readonly #stoppers: (() => void | Promise<void>)[] = [];
+  readonly #services: BackgroundServices;
   #resolveEnded: (failure: ServerFailure | undefined) => void = () => {};
   #state: State = "starting";
-  #extras: Promise<void> = Promise.resolve();
-  #admin: AdminServer | undefined;
+  #ready: Promise<void> = Promise.resolve();
 
   /**
    * Locks the data directory and recovers the data.
@@ -135,6 +130,16 @@ export class ServerRun implements RunningServer {
     const { handshakes } = metrics;
     this.#clientPort = new ClientPort({ ...ports, handshakes, isUnified: true });
     this.#securePort = new ClientPort({ ...ports, handshakes, isUnified: false });
+    this.#services = new BackgroundServices({
+      config,
+      ports: system,
+      storage,
+      metrics,
+      parts: this.#parts,
+      entrances: () => this.#entrances(),
+      isRunning: () => this.#state === "serving",
+      failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
+    });
   }
 
   get metricsPort(): number | null {
@@ -166,7 +171,7 @@ export class ServerRun implements RunningServer {
 
   /** The AdminServer's bound port; null until {@link ready} and without one. */
   get adminPort(): number | null {
-    return this.#admin?.port ?? null;
+    return this.#services.adminPort;
   }
 
   /**
@@ -204,14 +209,14 @@ export class ServerRun implements RunningServer {
       log.info({ sid, address: host, port, securePort, zxid }, what);
     else log.warn({ sid, zxid }, "running, but no client can connect: clientPort is not set");
     if (this.#config.audit.isEnabled) audit.server("serverStart", "success");
-    this.#extras = this.#startExtras().then(() => {
+    this.#ready = this.#services.start().then(() => {
       if (this.#state === "serving") log.info({}, openPortsLine(this.#config, this));
     });
   }
 
   /** Resolves when the parts that start after the client port, such as the AdminServer, are running. */
   async ready(): Promise<void> {
-    await this.#extras;
+    await this.#ready;
   }
 
   /** Stops reading requests, answers the accepted ones, and closes connections and files. */
@@ -226,9 +231,7 @@ export class ServerRun implements RunningServer {
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
     gateway.pauseAll();
     await stopped;
-    await this.#within(this.#config.requests.shutdownTimeoutMs, this.#finishAccepted());
-    const areClosed = await this.#within(CLOSE_MAX_MS, gateway.closeAll());
-    if (!areClosed) gateway.destroyAll();
+    await finishClients(this.#parts, this.#system.timer, this.#config.requests.shutdownTimeoutMs);
     replica.stop();
     await ensemble?.end();
     try {
@@ -252,93 +255,16 @@ export class ServerRun implements RunningServer {
     this.#end(undefined);
   }
 
+  #entrances(): ClientEntrance[] {
+    return [this.#clientPort, this.#securePort].flatMap((port) =>
+      port.bound === null ? [] : [{ host: port.bound.host, isSecure: port === this.#securePort }],
+    );
+  }
+
   async #snapshot(): Promise<void> {
     this.#parts.snapshots.start();
     await this.#parts.snapshots.idle();
     if (this.#state === "ended") throw (await this.ended)!;
-  }
-
-  async #startExtras(): Promise<void> {
-    const { admin, log: logConfig, storage } = this.#config;
-    const { timer, clock, log, measureDisk } = this.#system;
-    this.#stoppers.push(startPurges(storage, this.#system, this.#storage.directory));
-    // A simulated server has no real disk, and must not load code while it runs.
-    if (measureDisk !== undefined) {
-      const run = { config: this.#config, ports: this.#system, storage: this.#storage, parts: this.#parts };
-      this.#stoppers.push(startHistory(run));
-    }
-    if (logConfig.watchesStalls) {
-      this.#stoppers.push(
-        startStallMonitor({
-          clock,
-          timer,
-          log,
-          sampleMs: logConfig.stallSampleMs,
-          infoMs: logConfig.stallInfoMs,
-          warnMs: logConfig.stallWarnMs,
-          observe: (delayMs) => this.#metrics.stalled(delayMs),
-        }),
-      );
-    }
-    if (this.#config.backup.location !== null) {
-      const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
-      const server = { config: this.#config, ports: this.#system, storage: this.#storage };
-      this.#stoppers.push(startBackupSchedule({ ...server, parts: this.#parts, metrics: this.#metrics }));
-    }
-    if (!admin.isEnabled) return;
-    try {
-      const { startAdmin } = await import("./admin/start-admin.ts");
-      const server = await startAdmin({
-        config: this.#config,
-        ports: this.#system,
-        storage: this.#storage,
-        metrics: this.#metrics,
-        parts: this.#parts,
-        entrances: () =>
-          [this.#clientPort, this.#securePort].flatMap((port) =>
-            port.bound === null ? [] : [{ host: port.bound.host, isSecure: port === this.#securePort }],
-          ),
-        isRunning: () => this.#state === "serving",
-      });
-      this.#admin = server;
-      this.#stoppers.push(() => server.close());
-    } catch (error) {
-      const what = "the AdminServer cannot be started";
-      // Members on one machine often share the admin port by oversight. Apache's members continue too.
-      if (this.#parts.ensemble === undefined) this.#fail(ExitCode.adminServer, what, error);
-      else
-        log.warn({ port: admin.port }, `${what}, the server goes on without it: ${(error as Error).message}`);
-    }
-  }
-
-  async #stopExtras(): Promise<void> {
-    await this.#extras;
-    await Promise.all(this.#stoppers.splice(0).map((stop) => stop()));
-  }
-
-  /** Waits until the log is drained. This loops, because an answer can release the next write of its session. */
-  async #finishAccepted(): Promise<void> {
-    const { worker } = this.#parts;
-    do {
-      await this.#turnEnded();
-      await worker.drained();
-      await this.#turnEnded();
-    } while (worker.waiting > 0);
-  }
-
-  #turnEnded(): Promise<void> {
-    return new Promise((resolve) => this.#system.timer.soon(resolve));
-  }
-
-  /** Whether `work` was done in time. */
-  #within(limitMs: number, work: Promise<void>): Promise<boolean> {
-    return new Promise((resolve, reject) => {
-      const cancel = this.#system.timer.after(limitMs, () => resolve(false));
-      work.then(() => {
-        cancel();
-        resolve(true);
-      }, reject);
-    });
   }
 
   /**
@@ -354,7 +280,8 @@ export class ServerRun implements RunningServer {
     gateway.destroyAll();
     const detail = error instanceof Error ? error.message : String(error);
     const failure = new ServerFailure(exitCode, `${what}: ${detail}${adviceAfter(error)}`, error);
-    void this.#within(
+    void within(
+      this.#system.timer,
       FAIL_MAX_MS,
       this.#giveBack().catch(() => {}),
     ).then(() => this.#end(failure));
@@ -368,7 +295,7 @@ export class ServerRun implements RunningServer {
       this.#parts.ensemble?.end(),
       this.#parts.tickets.close(),
       this.#parts.feed.close(),
-      this.#stopExtras(),
+      this.#ready.then(() => this.#services.stop()),
     ]);
     await this.#parts.snapshots.idle();
     await this.#storage.directory.release();
