@@ -102,11 +102,12 @@ export class TestEnsemble implements AsyncDisposable {
   }
 
   /**
-   * Waits until a leader is serving and has a quorum of followers, and resolves with its id.
+   * Waits until a leader is serving and has a quorum of followers, and resolves with its id. With two voters, the
+   * leader's oracle (`oraclePath`) can stand in for the follower.
    * @throws Error after 20 s, with the state of each server
    */
   async leader(): Promise<number> {
-    return this.#until("leader", "there is no leader", () => this.#leader()?.sid);
+    return this.#until("leader", "there is no leader", async () => (await this.#leader())?.sid);
   }
 
   /**
@@ -114,8 +115,8 @@ export class TestEnsemble implements AsyncDisposable {
    * @throws Error after 20 s, with the state of each server
    */
   async ready(): Promise<void> {
-    await this.#until("ready", "not every server serves", () => {
-      const leader = this.#leader();
+    await this.#until("ready", "not every server serves", async () => {
+      const leader = await this.#leader();
       if (leader === undefined) return undefined;
       return this.#reachableFrom(leader).every((member) => this.#follows(member, leader)) || undefined;
     });
@@ -218,7 +219,7 @@ export class TestEnsemble implements AsyncDisposable {
     this.#life.check("start");
     await Promise.all([...this.#members.values()].map((member) => member.start()));
     // There are no sessions yet that could expire, so fast-forward through the first election.
-    for (let step = 0; step < 1000 && this.#leader() === undefined; step++) {
+    for (let step = 0; step < 1000 && (await this.#leader()) === undefined; step++) {
       this.#time.advance(10);
       await this.#settle();
     }
@@ -256,13 +257,16 @@ export class TestEnsemble implements AsyncDisposable {
     return [...this.#members.values()].filter(({ isRunning }) => isRunning);
   }
 
-  #leader(): TestMember | undefined {
+  async #leader(): Promise<TestMember | undefined> {
     const { size = 3 } = this.#options;
+    // The role alone proves nothing: a leader that is cut off keeps it until its timeout, also without a grant.
+    const granted = new Set<TestMember>();
+    if (size === 2) for (const member of this.#running()) if (await member.hasGrant()) granted.add(member);
     return this.#running().find((leader) => {
       if (leader.role !== "leader") return false;
       const voters = this.#reachableFrom(leader).filter(({ sid }) => sid <= size);
       const following = voters.filter((voter) => voter.role !== null && voter.leaderSid === leader.sid);
-      return following.length > size / 2;
+      return following.length > size / 2 || granted.has(leader);
     });
   }
 
@@ -280,11 +284,11 @@ export class TestEnsemble implements AsyncDisposable {
     return settle(this.#time, disks, ROUNDS_MAX);
   }
 
-  async #until<T>(call: string, complaint: string, look: () => T | undefined): Promise<T> {
+  async #until<T>(call: string, complaint: string, look: () => Promise<T | undefined>): Promise<T> {
     const endMs = nodeClock.now().elapsedMs + WAIT_MAX_MS;
     for (;;) {
       this.#life.check(call);
-      const found = look();
+      const found = await look();
       if (found !== undefined) return found;
       if (nodeClock.now().elapsedMs > endMs)
         throw new Error(`within ${WAIT_MAX_MS} ms ${complaint}: ${this.#describe()}`);

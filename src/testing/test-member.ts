@@ -3,8 +3,9 @@ import type { ServerState } from "../admin/admin-view.ts";
 import type { Log } from "../base/ports.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { readFileOnDisk } from "../config/load.ts";
+import { OracleFile } from "../server/ensemble/oracle-file.ts";
 import type { RunningServer } from "../server/server-face.ts";
-import { startServer } from "../server/start-server.ts";
+import { SILENT_LOG, startServer } from "../server/start-server.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
 import { aLog } from "./argument-kinds.ts";
 import { ClientSide } from "./client-side.ts";
@@ -40,6 +41,7 @@ export class TestMember {
   readonly #side = new ClientSide();
   readonly #turns = new Turns();
   #server: RunningServer | undefined;
+  #oraclePath: string | null = null;
 
   /** @internal */
   constructor(sid: number, dataDir: string, surroundings: MemberSurroundings) {
@@ -106,6 +108,13 @@ export class TestMember {
     else this.#side.deafen();
   }
 
+  /** @internal Whether the file of `oraclePath` allows this server to work alone. */
+  async hasGrant(): Promise<boolean> {
+    return (
+      this.#oraclePath !== null && (await new OracleFile(this.#oraclePath, this.disk, SILENT_LOG).isGranted())
+    );
+  }
+
   /** @internal Starts the server with the data on its disk. */
   start(): Promise<void> {
     return this.#turns.take(() => this.#start());
@@ -136,6 +145,7 @@ export class TestMember {
     const config = testConfig(entries, (path) =>
       path.endsWith("/myid") ? Buffer.from(`${this.sid}\n`) : readFileOnDisk(path),
     );
+    this.#oraclePath = config.ensemble.oraclePath;
     const log: Log | undefined = options.log?.(this.sid);
     if (log !== undefined) aLog.check(log, "startTestEnsemble", `what log(${this.sid}) returns`);
     this.#server = await startServer(config, {

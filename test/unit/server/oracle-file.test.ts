@@ -40,7 +40,22 @@ it("one server of two serves alone when its file of oraclePath says 1", async ()
   await writeAtomically(disk, "/oracle", "grant", Buffer.from("1"));
   await zk.advanceClock(30_000);
   expect(zk.server(2).role).toBe("leader");
+  expect(await zk.leader()).toBe(2);
+  await zk.ready();
   const client = await zk.server(2).connect();
   await client.create("/alone");
   expect(await client.exists("/alone")).not.toBeNull();
+});
+
+it("leader() passes over a leader that is cut off without a grant", async () => {
+  await using zk = await startTestEnsemble({
+    size: 2,
+    settings: { tickTime: 2000, oraclePath: "/oracle/grant" },
+  });
+  const follower = zk.server(3 - (await zk.leader()));
+  await follower.disk.makeDirectory("/oracle");
+  await writeAtomically(follower.disk, "/oracle", "grant", Buffer.from("1"));
+  zk.partition([1], [2]);
+  const [leader] = await Promise.all([zk.leader(), zk.advanceClock(40_000)]);
+  expect(leader).toBe(follower.sid);
 });
