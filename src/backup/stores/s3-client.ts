@@ -10,7 +10,11 @@ export const IDLE_TIMEOUT_MS = 120_000;
 
 /** The calls that we make, with the fields of their answers that we read. The package is optional, as are its types. */
 export interface S3Answers {
-  listObjectsV2: { Contents?: { Key: string; Size: number }[]; NextContinuationToken?: string };
+  listObjectsV2: {
+    Contents?: { Key?: string; Size?: number }[];
+    IsTruncated?: boolean;
+    NextContinuationToken?: string;
+  };
   getObject: { Body: Readable };
   putObject: unknown;
   deleteObject: unknown;

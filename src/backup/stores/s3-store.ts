@@ -17,14 +17,18 @@ export class S3Store implements Store {
   readonly #closed = new AbortController();
 
   /** @param url `s3://bucket` or `s3://bucket/prefix` */
-  constructor(url: string, endpoint: string | undefined) {
+  constructor(
+    url: string,
+    endpoint: string | undefined,
+    createClient: typeof createS3Client = createS3Client,
+  ) {
     const [bucket, ...folders] = url.split("/").slice(2).filter(Boolean);
     if (bucket === undefined)
       throw new BackupRefused("usage", `"${url}" has no bucket: write s3://bucket/prefix`);
     this.#bucket = bucket;
     this.#prefix = folders.map((folder) => `${folder}/`).join("");
     this.location = `s3://${bucket}/${this.#prefix}`;
-    this.#client = createS3Client(endpoint);
+    this.#client = createClient(endpoint);
   }
 
   where(name: string): string {
@@ -33,6 +37,7 @@ export class S3Store implements Store {
 
   async list(): Promise<StoredPart[]> {
     const parts: StoredPart[] = [];
+    const tokens = new Set<string | undefined>();
     let token: string | undefined;
     do {
       const page = await this.#call("listObjectsV2", {
@@ -40,11 +45,14 @@ export class S3Store implements Store {
         Delimiter: "/",
         ContinuationToken: token,
       });
-      for (const { Key, Size } of page.Contents ?? [])
-        parts.push({ name: Key.slice(this.#prefix.length), bytes: Size });
+      for (const part of this.#partsIn(page)) parts.push(part);
       token = page.NextContinuationToken;
+      // The newest parts come last, so a restore from an incomplete listing would silently take an old backup.
+      if (page.IsTruncated && !token) throw this.#badListing("is incomplete and names no next page");
+      if (tokens.has(token)) throw this.#badListing("repeats a page");
+      tokens.add(token);
     } while (token);
-    return parts.filter(({ name }) => isPartName(name));
+    return parts;
   }
 
   async *read(name: string, bytesMax?: number): Chunks {
@@ -88,6 +96,16 @@ export class S3Store implements Store {
     this.#client.destroy();
   }
 
+  *#partsIn({ Contents = [] }: S3Answers["listObjectsV2"]): Iterable<StoredPart> {
+    for (const { Key, Size = -1 } of Contents) {
+      if (Key === undefined) throw this.#badListing("has an object without a key");
+      const name = Key.slice(this.#prefix.length);
+      if (!Key.startsWith(this.#prefix) || !isPartName(name)) continue;
+      if (!Number.isSafeInteger(Size) || Size < 0) throw this.#badListing(`has no valid size for ${name}`);
+      yield { name, bytes: Size };
+    }
+  }
+
   async #writeInPieces(key: string, first: Uint8Array, rest: ByteStream): Promise<void> {
     const { UploadId } = await this.#call("createMultipartUpload", { Key: key });
     const upload = { Key: key, UploadId };
@@ -112,6 +130,11 @@ export class S3Store implements Store {
     } catch (error) {
       throw this.#failure(call, error);
     }
+  }
+
+  #badListing(detail: string): BackupRefused {
+    const advice = "Check the endpoint, and that the store supports ListObjectsV2";
+    return new BackupRefused("unreachable", `${this.location}: the listing ${detail}. ${advice}`);
   }
 
   #failure(what: string, error: unknown): BackupRefused {
