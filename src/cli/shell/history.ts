@@ -1,4 +1,6 @@
 import { CommandError } from "./command-error.ts";
+import { takeJson } from "./program-arguments.ts";
+import { tokenize } from "./tokenize.ts";
 
 /** The number of earlier commands that `history` shows. */
 const SHOWN = 10;
@@ -41,7 +43,8 @@ export class History {
       throw new CommandError(`redo needs the number of a command, not "${numberText}"`);
     const line = number < 0 || number >= this.#next ? undefined : this.#lines[number];
     if (line === undefined) throw new CommandError("Command index out of range");
-    if (/^\s*redo(\s|$)/.test(line)) throw new CommandError("No redoing redos");
+    // Read the line as the shell will, or a quoted `redo` could repeat itself for ever.
+    if (takeJson(tokenize(line)).words[0] === "redo") throw new CommandError("No redoing redos");
     this.#lines[this.#next] = line;
     return line;
   }

@@ -24,8 +24,9 @@ export const find: ShellCommand = {
     const onDenied = (path: string): void => context.err(`${path}: not readable`);
     const met = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
     const pattern = words.value("name");
-    const name = pattern === undefined ? undefined : globPattern(pattern);
-    const named = levelOrder(met, root).filter((path) => name === undefined || name.test(nameOf(path)));
+    const named = levelOrder(met, root).filter(
+      (path) => pattern === undefined || matchesGlob(pattern, nameOf(path)),
+    );
     const text = words.value("data");
     const kept = new Set<string>();
     await inParallel(named, async (path) => {
@@ -38,13 +39,20 @@ export const find: ShellCommand = {
   },
 };
 
-/** Converts a glob to a RegExp for a whole name. `*` matches any number of characters, and `?` matches one. */
-export function globPattern(pattern: string): RegExp {
-  const escaped = pattern
-    .replace(/[.+^${}()|[\]\\]/g, "\\$&")
-    .replace(/\*/g, ".*")
-    .replace(/\?/g, ".");
-  return new RegExp(`^${escaped}$`, "s");
+/**
+ * Whether a whole name matches a glob, in which `*` is any number of characters and `?` is one. A mismatch goes back
+ * only to the last star. A RegExp would go back to all of them, which takes exponential time.
+ */
+export function matchesGlob(pattern: string, name: string): boolean {
+  let next = 0;
+  let lastStar: { readonly next: number; at: number } | undefined;
+  for (let at = 0; at < name.length; ) {
+    if (pattern[next] === "*") lastStar = { next: ++next, at };
+    else if (pattern[next] === "?" || pattern[next] === name[at]) [next, at] = [next + 1, at + 1];
+    else if (lastStar !== undefined) [next, at] = [lastStar.next, ++lastStar.at];
+    else return false;
+  }
+  return /^\**$/.test(pattern.slice(next));
 }
 
 async function holds(

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { clientSettings } from "../../../../src/cli/shell/client-settings.ts";
-import { globPattern } from "../../../../src/cli/shell/commands/find.ts";
+import { matchesGlob } from "../../../../src/cli/shell/commands/find.ts";
 import { complete } from "../../../../src/cli/shell/completion.ts";
 import { History } from "../../../../src/cli/shell/history.ts";
 import { HistoryFile } from "../../../../src/cli/shell/history-file.ts";
@@ -95,6 +95,10 @@ describe("history and redo", () => {
     ["x", 'redo needs the number of a command, not "x"'],
   ])("redo %s is refused", (text, message) => {
     expect(() => typed(["a", "b", "redo 0"]).redo(text)).toThrow(message);
+  });
+
+  it.each(['"redo" 0', "--json redo 0"])("%s is not redone, since it would never end", (line) => {
+    expect(() => typed([line]).redo("0")).toThrow("No redoing redos");
   });
 });
 
@@ -197,9 +201,19 @@ describe("which watches are set", () => {
 
 describe("find -name", () => {
   it("knows * and ?, and nothing else", () => {
-    expect(globPattern("a*.b?").test("axx.bc")).toBe(true);
-    expect(globPattern("a.b").test("axb")).toBe(false);
-    expect(globPattern("[a]").test("a")).toBe(false);
+    expect(matchesGlob("a*.b?", "axx.bc")).toBe(true);
+    expect(matchesGlob("a.b", "axb")).toBe(false);
+    expect(matchesGlob("[a]", "a")).toBe(false);
+  });
+
+  it("matches whole names, and gives a star as much as it needs", () => {
+    const names = ["", "ab", "aab", "abab", "aba", "b"];
+    expect(names.filter((name) => matchesGlob("*ab", name))).toEqual(["ab", "aab", "abab"]);
+    expect(names.filter((name) => matchesGlob("a??**", name))).toEqual(["aab", "abab", "aba"]);
+  });
+
+  it("comes to an end with many stars", () => {
+    expect(matchesGlob(`${"*a".repeat(40)}b`, "a".repeat(100))).toBe(false);
   });
 });
 
