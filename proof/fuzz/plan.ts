@@ -36,7 +36,9 @@ const INPUTS = {
     txnListings: 100_000,
     auditLines: 50_000,
   },
-  backups: { backupFiles: 10_000, backupContents: 5000, encryptedParts: 20_000 },
+  backups: { backupFiles: 10_000, backupContents: 5000, encryptedParts: 20_000, s3Listings: 200_000 },
+  directory: { epochFiles: 100_000, lockFiles: 50_000 },
+  shell: { shellLines: 2000 },
   server: {
     fourLetterWords: 5000,
     feedRequests: 5000,

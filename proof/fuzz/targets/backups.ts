@@ -20,8 +20,9 @@ import { FileStore } from "../../../src/backup/stores/file-store.ts";
 import { firstLine } from "../../../src/base/decode-text.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Secret } from "../../../src/base/secret.ts";
+import { listPages, PART, type Page } from "../../../test/support/s3-listing.ts";
 import { newDisk } from "../../../test/support/storage.ts";
-import { inTwoChunks, joinRecords, splitRecords, streamOf, type Target } from "../target.ts";
+import { inTwoChunks, joinRecords, splitRecords, streamOf, type Target, texts } from "../target.ts";
 
 const VECTORS = "test/golden/vectors/backups/version-1";
 const RECORDED = `${VECTORS}/directory`;
@@ -90,6 +91,41 @@ export async function encryptedParts(): Promise<Target> {
       checksum(input.subarray(0, checksumAt)).copy(input, checksumAt);
       await buffer(decodeContent(streamOf(inTwoChunks(input)), "the part", password));
       ok(input.equals(part), "a changed part was accepted");
+    },
+  };
+}
+
+/** The official client gives each field its type, but leaves out whatever the store has not sent. */
+function pageOf(record: Buffer): Page {
+  const [head, ...objects] = record
+    .toString()
+    .split("\n")
+    .map((line) => Object.fromEntries(new URLSearchParams(line)));
+  return {
+    ...(head!.more !== undefined && { IsTruncated: head!.more === "true" }),
+    ...(head!.next !== undefined && { NextContinuationToken: head!.next }),
+    ...(objects.length > 0 && {
+      Contents: objects.map(({ key, size }) => ({
+        ...(key !== undefined && { Key: key }),
+        ...(size !== undefined && { Size: Number(size) }),
+      })),
+    }),
+  };
+}
+
+/** The pages of a listing of S3. Each is a record, with one line for its own fields and one for each object. */
+export function s3Listings(): Target {
+  const pages = texts(
+    `more=true&next=a\nkey=zk/${PART}&size=70`,
+    "more=true&next=b",
+    "more=false\nkey=zk/notes&size=0",
+  );
+  return {
+    seeds: [joinRecords(pages)],
+    refusals: [BackupRefused],
+    async read(input) {
+      for (const { bytes } of await listPages(splitRecords(input).map(pageOf)))
+        ok(Number.isSafeInteger(bytes) && bytes >= 0, `a part of ${bytes} bytes`);
     },
   };
 }
