@@ -1,30 +1,77 @@
-// Power failures are tested on the virtual disk. This file shows that the real one asks the system to sync.
+// Power failures are tested on the virtual disk. This file shows that the real one asks the system to sync, and
+// how it takes answers that Linux does not give here.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { createNodeClaimSystem } from "../../src/storage/node-claim-system.ts";
 
-/** The real disk as it is on macOS, where every sync fails. */
-async function diskWithFailingSyncs() {
-  const fail = (_fd: number, done: (error: Error) => void) =>
-    done(Object.assign(new Error("i/o error"), { code: "EIO" }));
-  vi.doMock("node:fs", async (original) => ({ ...(await original()), fdatasync: fail, fsync: fail }));
-  const platform = vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
+let copies = 0;
+
+/** A replacement for a sync of `node:fs`. */
+const failWith = (code: string) => (_fd: number, done: (error: Error) => void) =>
+  done(Object.assign(new Error("the sync has failed"), { code }));
+
+function pretendPlatform(name: NodeJS.Platform): void {
+  const platform = vi.spyOn(process, "platform", "get").mockReturnValue(name);
+  onTestFinished(() => platform.mockRestore());
+}
+
+function newDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "sync-errors-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+/** The real disk, with some functions of `node:fs` replaced. */
+async function diskWith(replacements: object) {
+  vi.doMock("node:fs", async (original) => ({ ...(await original()), ...replacements }));
   try {
     // The query gives this test a copy of the module of its own.
-    const path = "../../src/storage/node-disk.ts?macOS";
+    const path = `../../src/storage/node-disk.ts?copy${copies++}`;
     const module: typeof import("../../src/storage/node-disk.ts") = await import(path);
     return module.createNodeDisk();
   } finally {
-    platform.mockRestore();
     vi.doUnmock("node:fs");
   }
 }
 
 test("without O_DSYNC, a durable write is not done before its sync has succeeded", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "sync-errors-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const file = await (await diskWithFailingSyncs()).createDurable(join(directory, "log.1"));
+  pretendPlatform("darwin");
+  const disk = await diskWith({ fdatasync: failWith("EIO"), fsync: failWith("EIO") });
+  const file = await disk.createDurable(join(newDirectory(), "log.1"));
   onTestFinished(() => file.close());
   await expect(file.write(Buffer.from("txn"), 0)).rejects.toMatchObject({ code: "EIO" });
+});
+
+test.each([
+  ["win32", "EACCES", "fulfilled"],
+  ["win32", "EIO", "rejected"],
+  ["linux", "EACCES", "rejected"],
+] as const)("on %s, the sync of a directory that meets %s is %s", async (platform, code, status) => {
+  const [directory, disk] = [newDirectory(), await diskWith({ fsync: failWith(code) })];
+  pretendPlatform(platform);
+  expect(await Promise.allSettled([disk.syncDirectory(directory)])).toMatchObject([{ status }]);
+});
+
+test("a write of which the system takes nothing fails, unless it is empty", async () => {
+  const disk = await diskWith({
+    write: (...given: unknown[]) =>
+      setImmediate(given.at(-1) as (error: null, count: number) => void, null, 0),
+  });
+  const file = await disk.create(join(newDirectory(), "log.1"));
+  onTestFinished(() => file.close());
+  await file.write(Buffer.alloc(0), 0);
+  await expect(file.write(Buffer.from("txn"), 0)).rejects.toThrow("the system wrote 0 bytes");
+});
+
+test("on macOS, a lock goes without a socket if the system would cut its path short", async () => {
+  const directory = newDirectory();
+  pretendPlatform("darwin");
+  const stop = await createNodeClaimSystem().listen(
+    directory,
+    "s".repeat(Math.max(1, 100 - directory.length)),
+  );
+  await stop?.();
+  expect(stop).toBeUndefined();
 });

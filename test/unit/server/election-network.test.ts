@@ -247,6 +247,12 @@ describe("a notification", () => {
     expect(link.drain()).toBe(1);
     await ms(5);
     expect(arrived).toEqual(["1<3: a", "1<3: b999"]);
+    // The same link can be held up again.
+    link.bufferedBytes = 1_000_000;
+    three.send(1, text("c"));
+    link.drain();
+    await ms(5);
+    expect(arrived.at(-1)).toBe("1<3: c");
   });
 
   it("to oneself is nobody's business here, and after the end nothing is sent", async () => {

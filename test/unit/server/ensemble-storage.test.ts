@@ -331,6 +331,14 @@ describe("a reload that finds zeroed sectors in the log", () => {
     await expect(perform({ kind: "reload" })).rejects.toThrow("Start the server again");
   });
 
+  it("ends the server if a later epoch follows them, although its last zxid is unchanged", async () => {
+    await append(...range(11, 40));
+    await perform({ kind: "reload" });
+    await append(EPOCH_2 + 1);
+    zeroSector(40);
+    await expect(perform({ kind: "reload" })).rejects.toThrow(/zeroed sectors.*Start the server again/);
+  });
+
   it("goes on if they are the torn end that the start has accepted", async () => {
     zeroSector(40);
     const { lastZxid } = await restart();

@@ -201,3 +201,17 @@ it("an observer is admitted as a follower is", async () => {
   await send(login("zk/s2@R"), observerInfo);
   expect(state).toMatchObject({ passed: [...observerInfo], closed: 0 });
 });
+
+it("a learner whose first packet is no introduction is refused", async () => {
+  const { send, state, log } = await guardedPort("admitLearner");
+  await send(login("zk/s2@R"), hex("00000003 0000000000000000 00000008 0000000000000002 ffffffff"));
+  expect(state).toMatchObject({ passed: [], closed: 1 });
+  expect(log.messages("warn")).toEqual([expect.stringContaining("does not say which server it is")]);
+});
+
+it("a login that takes too long is logged", async () => {
+  const { send, clock, log } = await guardedPort("admitLearner");
+  await send();
+  await clock.advance(TIMEOUT_MS + 1);
+  expect(log.messages("warn")).toEqual([expect.stringContaining(`did not finish within ${TIMEOUT_MS} ms`)]);
+});

@@ -172,3 +172,12 @@ it("a request that waits in the throttler goes on when the leader has answered t
   harness.collect();
   expect([a.frames.length, b.frames.length]).toEqual([1, 1]);
 });
+
+it("reads that are dropped with their connection still count as operations", () => {
+  const { harness, client } = start();
+  client.request(OpCode.setData, set(2));
+  for (let i = 0; i < 8; i++) client.request(OpCode.getData, get);
+  harness.persist();
+  harness.drop(client.id);
+  expect(harness.machine.stats.counters).toMatchObject({ op_count_get_data: 8, stale_replies: 8 - TO_FULL });
+});

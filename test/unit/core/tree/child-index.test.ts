@@ -115,3 +115,21 @@ describe("names chosen to collide", () => {
     expect(NAMES.every((name, i) => children.find(name) === rows[i])).toBe(true);
   });
 });
+
+it("a full segment is split a few times, and enlarged if that does not separate its rows", () => {
+  const { index } = new Children();
+  const segmentBytes = index.bytes;
+  // One row more than a segment takes. Only the eleventh split would separate them.
+  for (let row = 0; row <= 1536; row++) index.insertHashed(row, row | ((row & 1) << 21));
+  // Three splits leave three empty segments, and the full one doubles.
+  expect(index.bytes).toBe((3 + 2) * segmentBytes);
+});
+
+it("finds a child whose name is empty", () => {
+  const { rows, index, parent } = new Children();
+  const row = rows.allocate();
+  rows.setInt(row, IntField.parent, parent);
+  rows.setInt(row, IntField.nameLength, 0);
+  index.insert(row, parent, "", 0, 0);
+  expect(index.find(parent, "", 0, 0)).toBe(row);
+});

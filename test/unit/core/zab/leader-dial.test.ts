@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
-import { createPrng } from "../../../../src/base/prng.ts";
 import type { Membership } from "../../../../src/core/quorum/membership.ts";
 import { LeaderDial } from "../../../../src/core/zab/learner/leader-dial.ts";
 import { PeerContext } from "../../../../src/core/zab/peer-context.ts";
-import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { lonePeerOptions } from "../../../support/peers/lone-peer.ts";
 import { serverOptions } from "../../../support/server-options.ts";
 
 const LIMIT_MS = ENSEMBLE_OPTIONS.connectLimitTicks * serverOptions().tickTimeMs;
@@ -18,21 +17,9 @@ function dialsWhile(
   silent: (host: string) => boolean,
   sid = 6,
   membership = membershipOf(5, 1),
+  lastSeen: Membership | null = null,
 ): { host: string; atMs: number }[] {
-  const cluster = new PeerCluster(membership);
-  const context = new PeerContext({
-    server: serverOptions(),
-    ensemble: { ...ENSEMBLE_OPTIONS, sid, observerMasterPort: 2191 },
-    view: { committed: membership, lastSeen: null },
-    database: cluster.databaseAt(0),
-    createDatabase: () => cluster.databaseAt(0),
-    mayVote: true,
-    acceptedEpoch: 1,
-    currentEpoch: 1,
-    lastZxid: ZXID_ZERO,
-    rng: createPrng(1),
-    startedAt: { elapsedMs: 0, wallMs: 0 },
-  });
+  const context = new PeerContext(lonePeerOptions(sid, { committed: membership, lastSeen }));
   const dial = new LeaderDial(context, 5);
   const dials: { host: string; atMs: number }[] = [];
   let pending: { readonly link: number; readonly endMs: number }[] = [];
@@ -93,4 +80,9 @@ test.each([
   expect(second[0]!.atMs).toBe(first.atMs);
   // Its port is about to open: four tries at once, and five with a pause.
   expect(second).toHaveLength(9);
+});
+
+test("a leader that only the proposed configuration has is dialed at its address there", () => {
+  const proposed = { ...membershipOf(5), version: makeZxid(1, 1) };
+  expect(dialsWhile(() => false, 1, membershipOf(4), proposed)[0]).toEqual({ host: "s5", atMs: 0 });
 });

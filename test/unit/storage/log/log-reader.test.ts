@@ -58,6 +58,13 @@ describe("readLog", () => {
     expect(await read(disk, 11, 20)).toEqual(range(11, 20));
   });
 
+  it("gives the records of a small file in one portion", async () => {
+    const options = { disk: diskWith(logs), directory: DIR, from: zx(1), through: zx(30) };
+    const counts: number[] = [];
+    for await (const records of readLog(options)) counts.push(records.length);
+    expect(counts).toEqual([9, 16, 5]);
+  });
+
   it("reads large files in portions", async () => {
     const disk = diskWith({
       "log.1": logBytes(range(1, 30), (zxid) => payloadOf(zxid, new Uint8Array(200_000))),
