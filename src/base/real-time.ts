@@ -27,7 +27,7 @@ type Monotonic = { readonly now: () => number };
 const clock = original<Monotonic>("performance", globalThis.performance);
 /** The monotonic clock. `now` is taken from the prototype, because fakes also overwrite it on the instance. */
 export const performance: Monotonic = {
-  now: (Object.getPrototypeOf(clock) as Monotonic).now.bind(clock),
+  now: ((Object.getPrototypeOf(clock) as Partial<Monotonic>).now ?? clock.now).bind(clock),
 };
 
 /** Milliseconds since 1970. */
