@@ -14,6 +14,8 @@ import type { VirtualFile } from "./virtual-file.ts";
 
 /** Where a simulated server keeps its logs, snapshots and epochs. */
 export const DATA_DIRECTORY = "/data/version-2/";
+/** Where it keeps its logs instead, if it has a `dataLogDir`. */
+export const LOG_DIRECTORY = "/logs/version-2/";
 const ACCEPTED_EPOCH = `${DATA_DIRECTORY}acceptedEpoch`;
 const CURRENT_EPOCH = `${DATA_DIRECTORY}currentEpoch`;
 
@@ -45,6 +47,16 @@ export interface DurableRecord {
   /** The zxid of the preceding record or snapshot on this disk, if there is one. */
   readonly previous: Zxid | undefined;
   readonly bytes: Uint8Array;
+}
+
+/** Returns the names of those files that are in one of the two directories. */
+export function dataFileNames(paths: Iterable<string>): string[] {
+  const names: string[] = [];
+  for (const path of paths) {
+    if (path.startsWith(DATA_DIRECTORY)) names.push(path.slice(DATA_DIRECTORY.length));
+    else if (path.startsWith(LOG_DIRECTORY)) names.push(path.slice(LOG_DIRECTORY.length));
+  }
+  return names;
 }
 
 interface ParsedLog {
@@ -193,8 +205,7 @@ export class DurableView implements DurableState {
   }
 
   #names(): string[] {
-    const paths = [...this.#disk.durableFiles.keys()].filter((path) => path.startsWith(DATA_DIRECTORY));
-    return paths.map((path) => path.slice(DATA_DIRECTORY.length));
+    return dataFileNames(this.#disk.durableFiles.keys());
   }
 
   #readDirectory(): void {
@@ -209,7 +220,7 @@ export class DurableView implements DurableState {
     const known = new Map(this.#logs.map(({ name, log }) => [name, log]));
     this.#logs = [];
     for (const { name } of install === undefined ? logNames(local) : []) {
-      const file = files.get(DATA_DIRECTORY + name)!;
+      const file = files.get(DATA_DIRECTORY + name) ?? files.get(LOG_DIRECTORY + name)!;
       const old = known.get(name);
       const isKnown = old?.file === file;
       if (isKnown) known.delete(name);

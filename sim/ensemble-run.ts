@@ -44,6 +44,8 @@ export interface EnsembleRunOptions {
   readonly mode?: ModeName;
   /** Makes leaders treat all learners as Apache servers. The mode then defaults to `plain`. */
   readonly isForeign?: boolean;
+  /** Gives every server a `dataLogDir` apart from its `dataDir`. */
+  readonly hasLogDirectory?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */

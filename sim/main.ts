@@ -17,6 +17,7 @@ function commandOf(seeds: string): string {
     values.faults === "20" ? "" : ` --faults ${values.faults}`,
     values.mode === undefined ? "" : ` --mode ${values.mode}`,
     values.foreign ? " --foreign" : "",
+    values["log-dir"] ? " --log-dir" : "",
     values.outcomes ? " --outcomes" : "",
     values.bug === undefined ? "" : ` --bug ${values.bug}`,
   ];

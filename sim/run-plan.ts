@@ -4,7 +4,7 @@ import { type Shape, shapeOf } from "./shapes/shape.ts";
 
 /** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
 export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; readonly shape: Shape } {
-  const { seed, bug, servers = 3 } = options;
+  const { seed, bug, servers = 3, hasLogDirectory = false } = options;
   // The oracle needs two voters, so a seed does not choose it if another layout was asked for.
   const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
   const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit;
@@ -14,5 +14,5 @@ export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; read
       ? { ...shapeOf(seed, 2, "plain"), operator: "none" }
       : shapeOf(seed, servers, options.shape);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
-  return { mode, shape: { ...shape, settings } };
+  return { mode, shape: { ...shape, settings, hasLogDirectory } };
 }

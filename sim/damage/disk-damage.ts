@@ -1,7 +1,7 @@
 import { nextZxid } from "../../src/protocol/zxid.ts";
 import { logNames, snapshotNames } from "../../src/storage/directory/file-names.ts";
 import { filesFrom } from "../../src/storage/log/log-reader.ts";
-import { DATA_DIRECTORY } from "../durable-view.ts";
+import { DATA_DIRECTORY, dataFileNames, LOG_DIRECTORY } from "../durable-view.ts";
 import { type Feature, pick, type Stage } from "../features/feature.ts";
 import type { VirtualMember } from "../virtual-member.ts";
 import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
@@ -51,12 +51,13 @@ export class DiskDamage implements Feature {
   /** Returns what was done, or undefined if the server has no such file. */
   #damage(member: VirtualMember): string | undefined {
     const { rng, world } = this.#stage;
-    const names = member.disk.paths().map((path) => path.replace(DATA_DIRECTORY, ""));
+    const names = dataFileNames(member.disk.paths());
     const snapshots = snapshotNames(names);
     // Older log files are not read at a start, so damage in them would have no effect.
     const log = pick(filesFrom(logNames(names), nextZxid(snapshots[0]!.zxid)), rng);
     const kind = rng.below(8);
-    if (kind > 1) return log && this.#damageLog(member, DATA_DIRECTORY + log.name, kind);
+    const logDirectory = this.#stage.shape.hasLogDirectory ? LOG_DIRECTORY : DATA_DIRECTORY;
+    if (kind > 1) return log && this.#damageLog(member, logDirectory + log.name, kind);
     const hit = kind === 0 ? snapshots : snapshots.slice(0, 1);
     for (const { name } of hit) {
       const bytes = Buffer.from(member.disk.get(DATA_DIRECTORY + name)!);

@@ -17,6 +17,8 @@ export interface Shape {
   readonly hierarchy: readonly string[];
   /** Whether observers sync from followers instead of the leader. */
   readonly hasObserverMasters: boolean;
+  /** Whether the logs are in a `dataLogDir`. Its file names become durable apart from those of the snapshots. */
+  readonly hasLogDirectory: boolean;
   readonly operator: "none" | "roles" | "members" | "quorums";
   readonly snapCount: number;
   readonly commitLogCount: number;
@@ -55,6 +57,7 @@ export function shapeOf(seed: number, count: number, name = shapeNameOf(seed)): 
     spares: [],
     hierarchy: [],
     hasObserverMasters: false,
+    hasLogDirectory: false,
     settings: [],
     snapCount: [20, 40, 100][rng.below(3)]!,
     commitLogCount: [5, 30, 500][rng.below(3)]!,

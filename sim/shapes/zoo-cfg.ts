@@ -11,6 +11,7 @@ export function zooCfgOf(sid: number, membership: string, shape: Shape): string 
     .some((line) => line.startsWith(`server.${sid}=`) && line.includes(":observer;"));
   return [
     "dataDir=/data",
+    ...(shape.hasLogDirectory ? ["dataLogDir=/logs"] : []),
     `tickTime=${TICK_MS}`,
     "initLimit=10",
     "syncLimit=5",

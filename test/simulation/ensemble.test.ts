@@ -15,6 +15,14 @@ describe("an ensemble of production servers under faults, and without them", { t
     expect(acknowledged).toBeGreaterThan(50);
   });
 
+  it("servers with a dataLogDir, in which logs are damaged and mended", async () => {
+    const lines: string[] = [];
+    const write = (line: string): void => void lines.push(line);
+    const { modeCounts } = await expectQuiet({ seed: 2, mode: "damage", hasLogDirectory: true, write });
+    expect(lines.some((line) => line.includes("/logs/version-2/log."))).toBe(true);
+    expect(modeCounts.get("holes mended")).toBeGreaterThan(0);
+  });
+
   it("leaders that take all learners for servers of Apache", async () => {
     let snapshots = 0;
     for (const seed of [4, 7]) {
