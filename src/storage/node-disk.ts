@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { dirname, resolve } from "node:path";
 import {
   type Disk,
   DiskError,
@@ -51,7 +52,17 @@ class NodeDisk implements Disk {
   }
 
   async makeDirectory(directory: string): Promise<void> {
+    const parents: string[] = [];
+    for (let at = resolve(directory); at !== dirname(at) && !fs.existsSync(at); at = dirname(at))
+      parents.push(dirname(at));
     await attempt("create directory", directory, async () => makeDirectory(directory));
+    // A new directory is an entry of its parent. A power failure that loses the entry loses every file below it.
+    for (const parent of parents) {
+      await this.syncDirectory(parent).catch((error: unknown) => {
+        // A parent may take new entries and yet be unreadable. It cannot be synced then.
+        if (codeOf(error) !== "EACCES") throw error;
+      });
+    }
   }
 
   async size(path: string): Promise<number | undefined> {

@@ -1,6 +1,6 @@
 // Power failures are tested on the virtual disk. This file shows that the real one asks the system to sync, and
 // how it takes answers that Linux does not give here.
-import { mkdtempSync, rmSync } from "node:fs";
+import { fstatSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -52,6 +52,30 @@ test.each([
   const [directory, disk] = [newDirectory(), await diskWith({ fsync: failWith(code) })];
   pretendPlatform(platform);
   expect(await Promise.allSettled([disk.syncDirectory(directory)])).toMatchObject([{ status }]);
+});
+
+test("the parent of each new directory is synced, and no other", async () => {
+  const synced: number[] = [];
+  const disk = await diskWith({
+    fsync(fd: number, done: (error: null) => void) {
+      synced.push(fstatSync(fd).ino);
+      done(null);
+    },
+  });
+  const top = newDirectory();
+  await disk.makeDirectory(join(top, "data", "version-2"));
+  await disk.makeDirectory(join(top, "data"));
+  expect(synced).toEqual([join(top, "data"), top].map((path) => statSync(path).ino));
+});
+
+test.each([
+  ["EACCES", "fulfilled"],
+  ["EIO", "rejected"],
+])("a new directory whose parent's sync meets %s is %s", async (code, status) => {
+  const disk = await diskWith({ fsync: failWith(code) });
+  expect(await Promise.allSettled([disk.makeDirectory(join(newDirectory(), "data"))])).toMatchObject([
+    { status },
+  ]);
 });
 
 test("a write of which the system takes nothing fails, unless it is empty", async () => {
