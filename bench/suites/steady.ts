@@ -27,11 +27,18 @@ async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promi
   const { load, metrics } = steady;
   const clusterOf = (name: SubjectName) => stage.cluster(name, { servers });
   let isCold = false;
+  let warmupsMax = 0;
   for (const name of subjects) {
     const cluster = await clusterOf(name);
     await stage.load.run({ kind: "prepare", port: cluster.port });
-    if (!(await warmUp(cluster.pids, warmup, (ms) => stage.load.measure(cluster, load, ms, 0))))
-      isCold = true;
+    let warmups = 0;
+    const run = (ms: number) => {
+      warmupsMax = Math.max(warmupsMax, ++warmups);
+      return stage.load.measure(cluster, load, ms, 0);
+    };
+    if (!(await warmUp(cluster.pids, warmup, run))) isCold = true;
+    // V8 compiles too, but it cannot be watched. So our side, which comes second, gets as long as the JVM needed.
+    while (warmups < warmupsMax) await run(warmup * 1000);
     await cluster.settle();
   }
   const hasCeiling = stage.options.ceiling && subjects.includes("menagerie");
