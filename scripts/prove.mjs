@@ -51,6 +51,14 @@ async function proveAll(isFull) {
   const steps = [
     ["damaged entries", () => node("scripts/sim.mjs", "--matrix")],
     ["simulation", () => node("scripts/sim.mjs", "--seeds", isFull ? "100000" : "200")],
+    [
+      "simulation with a dataLogDir",
+      () => node("scripts/sim.mjs", "--log-dir", "--seeds", isFull ? "10000" : "50"),
+    ],
+    [
+      "change feed, backups and planted bugs",
+      () => node("node_modules/vitest/vitest.mjs", "run", "test/simulation"),
+    ],
     ...PROOFS.map((name) => [name, () => prove(name, isFull ? [] : ["--quick"])]),
   ];
   const verdicts = [];
