@@ -1,21 +1,13 @@
 import { Buffer } from "node:buffer";
-import { type Server, Socket } from "node:net";
-import { CloseQueue } from "./close-queue.ts";
-import { writeDirectly } from "./write-directly.ts";
+import { Socket } from "node:net";
+import { CLOSES } from "./close-queue.ts";
+import { writeDirectly } from "./socket-descriptor.ts";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
 
-/** All listeners share one event loop, and so one queue. */
-const CLOSES = new CloseQueue();
-
 /** Receives data from a socket. The next read of any socket overwrites `bytes`. */
 export type OnBytes = (bytes: Buffer) => void;
-
-/** Node's handle of a listening socket. */
-interface ListeningHandle {
-  onconnection?: (status: number, handle: object) => void;
-}
 
 /**
  * Makes accepted sockets read into one shared buffer. With a `data` listener each read would allocate 64 KiB and pass
@@ -25,31 +17,13 @@ interface ListeningHandle {
  * the paused, accepted socket to a new socket.
  */
 export class SharedReader {
-  readonly #buffer = Buffer.allocUnsafeSlow(READ_BYTES);
-
-  /**
-   * Makes `server` create its sockets on the shared buffer in the first place, which saves moving their handles. They
-   * are reading already, so the `connection` listener must {@link adopt} or destroy each of them before it returns.
-   */
-  acceptFor(server: Server, hasKeepAlive: boolean): Server {
-    return server.once("listening", () => {
-      const listening = (server as { _handle?: ListeningHandle })._handle;
-      const usual = listening?.onconnection?.bind(listening);
-      if (listening === undefined || usual === undefined) return;
-      listening.onconnection = (status, handle) => {
-        if (status !== 0) return usual(status, handle);
-        const socket = new SharingSocket(handle, this.#buffer);
-        server.emit("connection", socket.setNoDelay(true).setKeepAlive(hasKeepAlive));
-      };
-    });
-  }
+  readonly buffer: Buffer = Buffer.allocUnsafeSlow(READ_BYTES);
 
   /**
    * @param accepted comes from a server with `pauseOnConnect` and `allowHalfOpen`, or is encrypted
    * @returns the socket to use from now on, which is already reading
    */
   adopt(accepted: Socket, onBytes: OnBytes): Socket {
-    if (accepted instanceof SharingSocket) return accepted.deliverTo(onBytes);
     const owner = accepted as Socket & { _handle?: object | null };
     const handle = owner._handle;
     if (handle === null || handle === undefined || "encrypted" in accepted)
@@ -59,7 +33,7 @@ export class SharedReader {
     owner._handle = null;
     // The handle is detached, so destroy() only removes the socket from the server's open connections.
     accepted.destroy();
-    return new SharingSocket(handle, this.#buffer).deliverTo(onBytes);
+    return new SharingSocket(handle, this.buffer, onBytes);
   }
 }
 
@@ -67,11 +41,10 @@ export class SharedReader {
 class SharingSocket extends Socket {
   /** The file descriptor, or -1 on Windows. */
   readonly #fd: number;
-  #onBytes: OnBytes | undefined;
 
-  constructor(handle: object, buffer: Buffer) {
+  constructor(handle: object, buffer: Buffer, onBytes: OnBytes) {
     const callback = (length: number): boolean => {
-      this.#onBytes?.(buffer.subarray(0, length));
+      onBytes(buffer.subarray(0, length));
       return true;
     };
     // Node copies the options and sets the last three. Adding them to the copy would take most of the time of this call.
@@ -85,11 +58,6 @@ class SharingSocket extends Socket {
     };
     super(options);
     this.#fd = (handle as { fd?: number }).fd ?? -1;
-  }
-
-  deliverTo(onBytes: OnBytes): this {
-    this.#onBytes = onBytes;
-    return this;
   }
 
   /** Writing past the stream makes an event for 1,000 watchers a fifth faster. */

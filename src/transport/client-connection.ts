@@ -5,8 +5,10 @@ import type { Log, Timer } from "../base/ports.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import type { SharedReader } from "./accepted-socket.ts";
 import type { BacklogBudget, BacklogHolder } from "./backlog-budget.ts";
+import type { ClientSocket } from "./client-socket.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
 import { FrameRecords } from "./frame-records.ts";
+import type { LeanSocket } from "./lean-socket.ts";
 import { readRefusalNote } from "./tls/refusal-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
@@ -97,7 +99,7 @@ export class ClientConnection implements BacklogHolder {
   readonly encryption: Encryption | undefined;
   readonly #context: ConnectionContext;
   readonly #frames: FrameReader;
-  readonly #socket: Socket;
+  readonly #socket: ClientSocket;
   /** Set while an encrypted connection needs a TLS record for each frame. */
   #records: FrameRecords | undefined;
   #state: State = "greeting";
@@ -109,7 +111,7 @@ export class ClientConnection implements BacklogHolder {
 
   constructor(
     id: number,
-    accepted: Socket,
+    accepted: Socket | LeanSocket,
     peerAddress: string,
     context: ConnectionContext,
     encryption?: Encryption,
@@ -121,8 +123,12 @@ export class ClientConnection implements BacklogHolder {
     this.#context = context;
     this.#frames = new FrameReader(context.frameBytesMax);
     const receive = (bytes: Buffer): void => this.#receive(bytes);
-    this.#socket = encryption ? readDecrypted(accepted, receive) : context.reader.adopt(accepted, receive);
-    this.#records = encryption && new FrameRecords(this.#socket);
+    if ("deliverTo" in accepted) this.#socket = accepted.deliverTo(receive);
+    else if (encryption === undefined) this.#socket = context.reader.adopt(accepted, receive);
+    else {
+      this.#socket = readDecrypted(accepted, receive);
+      this.#records = new FrameRecords(accepted);
+    }
     this.#socket.on("end", () => this.#ended());
     this.#socket.on("drain", () => this.#drained());
     this.#socket.on("error", (error) => this.#log("debug", {}, `connection broke: ${error.message}`));

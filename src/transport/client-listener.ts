@@ -1,4 +1,5 @@
 import { createServer, type Socket } from "node:net";
+import { AcceptBurst } from "./accept-burst.ts";
 import { SharedReader } from "./accepted-socket.ts";
 import {
   ClientConnection,
@@ -8,8 +9,10 @@ import {
 } from "./client-connection.ts";
 import { type ClientPortTls, shakeHands } from "./client-handshakes.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
+import { LeanSocket } from "./lean-socket.ts";
 import { type BoundPort, listenAt } from "./listen.ts";
 import { peerAddressText } from "./peer-address.ts";
+import { acceptHandles, type TcpHandle } from "./tcp-handle.ts";
 
 export interface ClientListenerOptions
   extends ConnectionLimits,
@@ -65,13 +68,18 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     noDelay: true,
     keepAlive: hasTcpKeepAlive,
   };
+  const burst = new AcceptBurst<TcpHandle>(options.timer, (handle) => {
+    handle.setNoDelay(true);
+    if (hasTcpKeepAlive) handle.setKeepAlive(true, 0);
+    accept(new LeanSocket(handle, context.reader.buffer), options, counts, context);
+  });
   const bound = await listenAt({
     host,
     port,
     backlog: backlog < 0 ? BACKLOG_DEFAULT : backlog,
     create() {
       const server = createServer(socketOptions, (socket) => accept(socket, options, counts, context));
-      return options.tls === undefined ? context.reader.acceptFor(server, hasTcpKeepAlive) : server;
+      return options.tls === undefined ? acceptHandles(server, (handle) => burst.add(handle)) : server;
     },
     failed,
   });
@@ -82,7 +90,10 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     get connectionCount() {
       return counts.total;
     },
-    stop: () => bound.close(),
+    stop() {
+      burst.flush();
+      return bound.close();
+    },
   };
 }
 
@@ -109,7 +120,7 @@ function contextOf(options: ClientListenerOptions, counts: ConnectionCounts): Co
 }
 
 function accept(
-  socket: Socket,
+  socket: Socket | LeanSocket,
   options: ClientListenerOptions,
   counts: ConnectionCounts,
   context: ConnectionContext,
@@ -126,11 +137,11 @@ function accept(
     options.rejected();
     return;
   }
-  const open = (ready: Socket, encryption?: Encryption): void => {
+  const open = (ready: Socket | LeanSocket, encryption?: Encryption): void => {
     const id = options.nextConnectionId();
     options.handler.opened(new ClientConnection(id, ready, peerAddress, context, encryption));
   };
-  if (options.tls === undefined) {
+  if (options.tls === undefined || socket instanceof LeanSocket) {
     open(socket);
     return;
   }

@@ -25,3 +25,6 @@ export class CloseQueue {
       this.add(this.#waiting.shift()!);
   }
 }
+
+/** All listeners share one event loop, and so one queue. */
+export const CLOSES: CloseQueue = new CloseQueue();

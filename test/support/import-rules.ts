@@ -83,7 +83,7 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   {
     modules: /^node:fs(\/promises)?$/,
     homes:
-      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|claim-system)\.ts|config\/load\.ts|transport\/write-directly\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)/,
+      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|claim-system)\.ts|config\/load\.ts|transport\/socket-descriptor\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)/,
   },
 ];
 

@@ -6,10 +6,11 @@ import { CloseQueue } from "../../../src/transport/close-queue.ts";
 
 /** Returns both ends of a new connection. */
 async function connection(): Promise<{ accepted: Socket; client: Socket }> {
-  const server = new SharedReader().acceptFor(createServer(), false);
+  const server = createServer({ pauseOnConnect: true });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => {});
-  const [[accepted]] = await Promise.all([once(server, "connection"), once(client, "connect")]);
+  const [[paused]] = await Promise.all([once(server, "connection"), once(client, "connect")]);
+  const accepted = new SharedReader().adopt(paused, () => {});
   onTestFinished(() => {
     client.destroy();
     accepted.destroy();

@@ -439,15 +439,14 @@ it("reads through the shared buffer on this Node, not through data events", asyn
   await new Promise<void>((resolve) => server.close(() => resolve()));
 });
 
-it("makes one socket for each client on this Node, and never writes to the descriptor of a closed one", async () => {
+it("never writes to the descriptor of an adopted socket that is closed", async () => {
   const reader = new SharedReader();
-  await using server = reader.acceptFor(createServer(), false);
+  await using server = createServer({ pauseOnConnect: true });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const accept = async () => {
     const client = connect((server.address() as { port: number }).port, "127.0.0.1");
     const [socket] = (await once(server, "connection")) as [Socket];
-    expect(reader.adopt(socket, () => {})).toBe(socket);
-    return { client, socket };
+    return { client, socket: reader.adopt(socket, () => {}) };
   };
   const old = await accept();
   old.client.destroy();

@@ -1,0 +1,17 @@
+/** The part of a `net.Socket` that a client's connection uses. The names mean what they mean there. */
+export interface ClientSocket {
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+  readonly writableLength: number;
+  readonly destroyed: boolean;
+  write(bytes: Uint8Array): boolean;
+  pause(): void;
+  resume(): void;
+  destroy(): void;
+  destroySoon(): void;
+  resetAndDestroy(): void;
+  on(event: "end" | "drain" | "close", listener: () => void): ClientSocket;
+  on(event: "error", listener: (error: Error) => void): void;
+  once(event: "drain", listener: () => void): void;
+  off(event: "drain" | "close", listener: () => void): ClientSocket;
+}

@@ -1,0 +1,129 @@
+import type { Buffer } from "node:buffer";
+import { EventEmitter } from "node:events";
+import { Socket, type SocketConstructorOpts } from "node:net";
+import type { OnBytes } from "./accepted-socket.ts";
+import type { ClientSocket } from "./client-socket.ts";
+import { CLOSES } from "./close-queue.ts";
+import { tryRead, tryWrite } from "./socket-descriptor.ts";
+import type { TcpHandle } from "./tcp-handle.ts";
+
+/**
+ * An accepted TCP connection without Node's stream, which takes memory for each idle client and time for each
+ * reset (docs/decisions/0030). It gets a stream only when the operating system does not take a write at once.
+ */
+export class LeanSocket extends EventEmitter implements ClientSocket {
+  /** Undefined if the peer left while the connection waited to be accepted. */
+  readonly remoteAddress: string | undefined;
+  readonly remotePort: number | undefined;
+  readonly #handle: TcpHandle;
+  readonly #fd: number;
+  readonly #buffer: Buffer;
+  #onBytes: OnBytes | undefined;
+  #bytesRead = 0;
+  #hasEnded = false;
+  #isDestroyed = false;
+  /** Queues output. Once it exists, it also closes the handle. */
+  #stream: Socket | undefined;
+
+  /** @param buffer receives each read, and may be shared with other sockets */
+  constructor(handle: TcpHandle, buffer: Buffer) {
+    super();
+    const peer = { address: undefined, family: undefined, port: undefined };
+    handle.getpeername(peer);
+    this.remoteAddress = peer.address;
+    this.remotePort = peer.port;
+    this.#handle = handle;
+    this.#fd = handle.fd;
+    this.#buffer = buffer;
+    handle.onread = () => this.#read();
+    handle.useUserBuffer(buffer);
+  }
+
+  get destroyed(): boolean {
+    return this.#isDestroyed || this.#stream?.destroyed === true;
+  }
+
+  get writableLength(): number {
+    return this.#stream?.writableLength ?? 0;
+  }
+
+  /** Starts reading. */
+  deliverTo(onBytes: OnBytes): this {
+    this.#onBytes = onBytes;
+    this.resume();
+    return this;
+  }
+
+  pause(): void {
+    if (!this.destroyed) this.#handle.readStop();
+  }
+
+  resume(): void {
+    if (!this.destroyed && !this.#hasEnded) this.#handle.readStart();
+  }
+
+  write(bytes: Uint8Array): boolean {
+    // The descriptor of a destroyed socket may belong to something else by now.
+    if (this.destroyed) return false;
+    const written = this.writableLength === 0 ? tryWrite(this.#fd, bytes) : 0;
+    if (written === bytes.length) return true;
+    this.#stream ??= this.#openStream();
+    return this.#stream.write(bytes.subarray(written));
+  }
+
+  destroy(): void {
+    if (this.destroyed) return;
+    this.pause();
+    this.#isDestroyed = true;
+    if (this.#stream !== undefined) this.#stream.destroy();
+    else CLOSES.add(() => this.#handle.close(() => this.emit("close")));
+  }
+
+  destroySoon(): void {
+    if (this.#stream === undefined) this.destroy();
+    else this.#stream.destroySoon();
+  }
+
+  resetAndDestroy(): void {
+    if (this.destroyed) return;
+    this.#stream ??= this.#openStream();
+    this.#stream.resetAndDestroy();
+  }
+
+  #read(): void {
+    // Node passes the result of a read through memory that only its own code can reach, but it also counts the bytes.
+    const { bytesRead } = this.#handle;
+    const length = bytesRead - this.#bytesRead;
+    this.#bytesRead = bytesRead;
+    if (length > 0) this.#onBytes?.(this.#buffer.subarray(0, length));
+    else if (!this.destroyed) this.#findOutWhyEmpty();
+  }
+
+  /** A read without bytes means that none are there yet, or that the connection is over. Another read tells which. */
+  #findOutWhyEmpty(): void {
+    let length: number | undefined;
+    try {
+      length = tryRead(this.#fd, this.#buffer);
+    } catch (error) {
+      this.destroy();
+      this.emit("error", error);
+      return;
+    }
+    if (length === undefined) return;
+    if (length > 0) return void this.#onBytes?.(this.#buffer.subarray(0, length));
+    this.pause();
+    this.#hasEnded = true;
+    this.emit("end");
+  }
+
+  #openStream(): Socket {
+    const handle = this.#handle;
+    const stream = new Socket({ handle, readable: false, allowHalfOpen: true } as SocketConstructorOpts);
+    // The stream has put its own reader in the place of ours.
+    handle.onread = () => this.#read();
+    stream.on("drain", () => this.emit("drain"));
+    stream.on("error", (error) => this.emit("error", error));
+    stream.on("close", () => this.emit("close"));
+    return stream;
+  }
+}

@@ -1,0 +1,104 @@
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { LeanSocket } from "../../../src/transport/lean-socket.ts";
+import { acceptHandles } from "../../../src/transport/tcp-handle.ts";
+
+const READ_BYTES = 4;
+/** More than the buffers of both ends hold. */
+const LARGE = randomBytes(16 * 1024 * 1024);
+
+/** Returns both ends of a new connection. The accepted end emits `bytes` after each read. */
+async function connection() {
+  const server = createServer(() => server.emit("error", new Error("this Node.js has no usable handles")));
+  acceptHandles(server, (handle) => server.emit("lean", new LeanSocket(handle, Buffer.alloc(READ_BYTES))));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => {});
+  const [accepted] = await Promise.all([once(server, "lean"), once(client, "connect")]);
+  const socket = accepted[0] as LeanSocket;
+  const seen: string[] = [];
+  socket.on("end", () => seen.push("end")).on("error", () => {});
+  socket.deliverTo((bytes) => socket.emit("bytes", seen.push(String(bytes))));
+  const closed = new Promise((resolve) => socket.on("close", resolve));
+  onTestFinished(() => {
+    client.destroy();
+    socket.destroy();
+    server.close();
+  });
+  return { socket, client, seen, closed };
+}
+
+/** Making another connection has the event loop poll its sockets. */
+const poll = connection;
+
+describe.runIf(process.platform !== "win32")("a lean socket", () => {
+  it("knows its peer", async () => {
+    const { socket, client } = await connection();
+    expect([socket.remoteAddress, socket.remotePort]).toEqual(["127.0.0.1", client.localPort]);
+  });
+
+  it("does not take the empty read after a full buffer for the end", async () => {
+    const { socket, client, seen } = await connection();
+    client.write("full");
+    await once(socket, "bytes");
+    await poll();
+    client.end("last bytes");
+    await once(socket, "end");
+    expect(seen).toEqual(["full", "last", " byt", "es", "end"]);
+  });
+
+  it("reads nothing while it is paused, even if it gets a stream meanwhile", async () => {
+    const { socket, client, seen } = await connection();
+    socket.pause();
+    expect(socket.write(LARGE)).toBe(false);
+    client.write("a");
+    await poll();
+    expect(seen).toEqual([]);
+    socket.resume();
+    await once(socket, "bytes");
+    expect(seen).toEqual(["a"]);
+  });
+
+  it("sends all output in order to a client that has closed its side", async () => {
+    const { socket, client, seen, closed } = await connection();
+    client.end();
+    await once(socket, "end");
+    socket.write(LARGE);
+    socket.write(Buffer.from("queued"));
+    const received = buffer(client);
+    await once(socket, "drain");
+    socket.write(LARGE);
+    socket.resume();
+    socket.destroySoon();
+    expect((await received).equals(Buffer.concat([LARGE, Buffer.from("queued"), LARGE]))).toBe(true);
+    await closed;
+    expect(seen).toEqual(["end"]);
+  });
+
+  it("closes if the client is reset while output waits", async () => {
+    const { socket, client, closed } = await connection();
+    socket.write(LARGE);
+    client.resetAndDestroy();
+    await closed;
+    expect(socket.destroyed).toBe(true);
+  });
+
+  it("reports a reset as the end of its input", async () => {
+    const { socket, client, seen } = await connection();
+    client.resetAndDestroy();
+    await once(socket, "end");
+    expect(seen).toEqual(["end"]);
+  });
+
+  it("never writes to its descriptor once it is destroyed", async () => {
+    const { socket, closed } = await connection();
+    socket.destroy();
+    await closed;
+    const next = await connection();
+    expect(socket.write(Buffer.from("old"))).toBe(false);
+    next.socket.write(Buffer.from("new"));
+    expect(String(await once(next.client, "data"))).toBe("new");
+  });
+});
