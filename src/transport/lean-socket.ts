@@ -110,7 +110,12 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
       return;
     }
     if (length === undefined) return;
-    if (length > 0) return void this.#onBytes?.(this.#buffer.subarray(0, length));
+    if (length > 0) {
+      // Node stops after a short read from a peer that has hung up, even if bytes are left. We would miss the end.
+      this.resume();
+      this.#onBytes?.(this.#buffer.subarray(0, length));
+      return;
+    }
     this.pause();
     this.#hasEnded = true;
     this.emit("end");

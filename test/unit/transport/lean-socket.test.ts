@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { LeanSocket } from "../../../src/transport/lean-socket.ts";
-import { acceptHandles } from "../../../src/transport/tcp-handle.ts";
+import { acceptHandles, type TcpHandle } from "../../../src/transport/tcp-handle.ts";
 
 const READ_BYTES = 4;
 /** More than the buffers of both ends hold. */
@@ -13,11 +13,12 @@ const LARGE = randomBytes(16 * 1024 * 1024);
 /** Returns both ends of a new connection. The accepted end emits `bytes` after each read. */
 async function connection() {
   const server = createServer(() => server.emit("error", new Error("this Node.js has no usable handles")));
-  acceptHandles(server, (handle) => server.emit("lean", new LeanSocket(handle, Buffer.alloc(READ_BYTES))));
+  acceptHandles(server, (handle) => server.emit("lean", handle));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => {});
   const [accepted] = await Promise.all([once(server, "lean"), once(client, "connect")]);
-  const socket = accepted[0] as LeanSocket;
+  const handle = accepted[0] as TcpHandle;
+  const socket = new LeanSocket(handle, Buffer.alloc(READ_BYTES));
   const seen: string[] = [];
   socket.on("end", () => seen.push("end")).on("error", () => {});
   socket.deliverTo((bytes) => socket.emit("bytes", seen.push(String(bytes))));
@@ -27,7 +28,7 @@ async function connection() {
     socket.destroy();
     server.close();
   });
-  return { socket, client, seen, closed };
+  return { socket, handle, client, seen, closed };
 }
 
 /** Making another connection has the event loop poll its sockets. */
@@ -47,6 +48,19 @@ describe.runIf(process.platform !== "win32")("a lean socket", () => {
     client.end("last bytes");
     await once(socket, "end");
     expect(seen).toEqual(["full", "last", " byt", "es", "end"]);
+  });
+
+  it("reaches the end although Node has stopped reading before the last bytes", async () => {
+    const { socket, handle, client, seen } = await connection();
+    // Node does this when urgent data cuts a read short and a reset follows. A client in Node cannot send such data.
+    handle.readStop();
+    client.end("last bytes");
+    while (seen.length === 0) {
+      await poll();
+      handle.onread();
+    }
+    await once(socket, "end");
+    expect(seen).toEqual(["last", " byt", "es", "end"]);
   });
 
   it("reads nothing while it is paused, even if it gets a stream meanwhile", async () => {
