@@ -1,6 +1,6 @@
 import type { Timer } from "../base/ports.ts";
 
-/** Opening this many connections takes about a millisecond, for which the other clients wait. */
+/** Starting this many connections takes about a millisecond, for which the other clients wait. */
 export const BURST_CONNECTIONS_MAX = 32;
 
 /**
@@ -9,31 +9,30 @@ export const BURST_CONNECTIONS_MAX = 32;
  */
 export class AcceptBurst<T> {
   readonly #timer: Timer;
-  readonly #open: (connection: T) => void;
+  readonly #start: (connection: T) => void;
   #waiting: T[] = [];
 
-  constructor(timer: Timer, open: (connection: T) => void) {
+  constructor(timer: Timer, start: (connection: T) => void) {
     this.#timer = timer;
-    this.#open = open;
+    this.#start = start;
   }
 
-  /** Opens the connection after the first turn in which no other one arrives, or once the burst is full. */
+  /** Starts the connection after the first turn in which no other one arrives, or once the burst is full. */
   add(connection: T): void {
     if (this.#waiting.push(connection) === 1) this.#awaitMoreThan(0);
   }
 
-  /** Opens all waiting connections now. */
-  flush(): void {
+  #flush(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const connection of waiting) this.#open(connection);
+    for (const connection of waiting) this.#start(connection);
   }
 
   #awaitMoreThan(seen: number): void {
     this.#timer.soon(() => {
       const { length } = this.#waiting;
       if (length > seen && length < BURST_CONNECTIONS_MAX) this.#awaitMoreThan(length);
-      else this.flush();
+      else this.#flush();
     });
   }
 }

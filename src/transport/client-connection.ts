@@ -80,7 +80,7 @@ export interface Encryption {
 }
 
 /** The reasons for a pause in reading. They are bits, because several can apply at once. */
-const Pause = { turn: 1, output: 2, machine: 4 } as const;
+const Pause = { turn: 1, output: 2, machine: 4, burst: 8 } as const;
 
 /**
  * How incoming bytes are treated. In `greeting` it is not yet known whether `frames` or a four-letter `command` follow.
@@ -145,9 +145,9 @@ export class ClientConnection implements BacklogHolder {
     return this.#wasClosedHere;
   }
 
-  /** Whether the client's next bytes would be taken. */
+  /** Whether the client's next bytes would be taken. The short wait for a burst does not count as a pause. */
   get isReading(): boolean {
-    return this.#pauses === 0 && (this.#state === "greeting" || this.#state === "frames");
+    return (this.#pauses & ~Pause.burst) === 0 && (this.#state === "greeting" || this.#state === "frames");
   }
 
   /** Bytes handed over for sending that the operating system has not taken yet. */
@@ -227,6 +227,15 @@ export class ClientConnection implements BacklogHolder {
 
   resumeReading(): void {
     this.#resume(Pause.machine);
+  }
+
+  /** Reads nothing until {@link endBurst}, so that clients who arrive together get their sessions together. */
+  awaitBurst(): void {
+    this.#pause(Pause.burst);
+  }
+
+  endBurst(): void {
+    this.#resume(Pause.burst);
   }
 
   /** Ends the connection at once; what was not sent yet is lost. */

@@ -68,18 +68,19 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     noDelay: true,
     keepAlive: hasTcpKeepAlive,
   };
-  const burst = new AcceptBurst<TcpHandle>(options.timer, (handle) => {
+  const burst = new AcceptBurst<ClientConnection>(options.timer, (connection) => connection.endBurst());
+  const acceptHandle = (handle: TcpHandle): void => {
     handle.setNoDelay(true);
     if (hasTcpKeepAlive) handle.setKeepAlive(true, 0);
-    accept(new LeanSocket(handle, context.reader.buffer), options, counts, context);
-  });
+    accept(new LeanSocket(handle, context.reader.buffer), options, counts, context, burst);
+  };
   const bound = await listenAt({
     host,
     port,
     backlog: backlog < 0 ? BACKLOG_DEFAULT : backlog,
     create() {
       const server = createServer(socketOptions, (socket) => accept(socket, options, counts, context));
-      return options.tls === undefined ? acceptHandles(server, (handle) => burst.add(handle)) : server;
+      return options.tls === undefined ? acceptHandles(server, acceptHandle) : server;
     },
     failed,
   });
@@ -90,10 +91,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     get connectionCount() {
       return counts.total;
     },
-    stop() {
-      burst.flush();
-      return bound.close();
-    },
+    stop: () => bound.close(),
   };
 }
 
@@ -124,6 +122,7 @@ function accept(
   options: ClientListenerOptions,
   counts: ConnectionCounts,
   context: ConnectionContext,
+  burst?: AcceptBurst<ClientConnection>,
 ): void {
   const { remoteAddress } = socket;
   // The peer may have gone while the connection waited in the backlog.
@@ -139,7 +138,13 @@ function accept(
   }
   const open = (ready: Socket | LeanSocket, encryption?: Encryption): void => {
     const id = options.nextConnectionId();
-    options.handler.opened(new ClientConnection(id, ready, peerAddress, context, encryption));
+    const connection = new ClientConnection(id, ready, peerAddress, context, encryption);
+    // Only reading waits for the burst. The limits and a shutdown must know of every accepted connection at once.
+    if (burst !== undefined) {
+      connection.awaitBurst();
+      burst.add(connection);
+    }
+    options.handler.opened(connection);
   };
   if (options.tls === undefined || socket instanceof LeanSocket) {
     open(socket);

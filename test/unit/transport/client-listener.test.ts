@@ -474,3 +474,49 @@ it("leaves no listeners behind while a long answer waits for its reader again an
   socket.destroy();
   expect(warn.mock.calls.map(([warning]) => String(warning))).toEqual([]);
 });
+
+describe.runIf(process.platform !== "win32")("a connection that waits for the end of its burst", () => {
+  /** Connects a client to a listener whose turns end only in `endBurst`, as those of a paused test server do. */
+  async function waiting(options: Parameters<typeof listen>[0] = {}) {
+    const turns: (() => void)[] = [];
+    const changes = new Changes();
+    const soon = (callback: () => void): void => {
+      turns.push(callback);
+      changes.note();
+    };
+    const listening = await listen({ ...options, timer: { soon, after: () => () => {} } });
+    const client = await WireClient.open(listening.port);
+    await changes.until(() => turns.length > 0);
+    const endBurst = (): void => {
+      while (turns.length > 0) turns.shift()!();
+    };
+    return { ...listening, client, endBurst };
+  }
+
+  it("is closed by a server that fails", async () => {
+    const { recorder, listener, client, endBurst } = await waiting();
+    for (const connection of recorder.connections) connection.destroy();
+    await listener.stop();
+    endBurst();
+    expect(recorder.connections.map(({ isOpen }) => isOpen)).toEqual([false]);
+    await client.closed;
+  });
+
+  it("is not read by a server that shuts down", async () => {
+    const { recorder, listener, endBurst } = await waiting();
+    for (const connection of recorder.connections) connection.pauseReading();
+    await listener.stop();
+    endBurst();
+    expect(recorder.connections.map(({ isReading }) => isReading)).toEqual([false]);
+  });
+
+  it("counts against the limits at once, and is read afterwards", async () => {
+    const { recorder, listener, port, client, endBurst } = await waiting({ totalMax: 1 });
+    expect(listener.connectionCount).toBe(1);
+    client.send(frame(Buffer.from("early")));
+    await once(connect(port, "127.0.0.1").resume(), "error");
+    expect([recorder.rejectedCount, recorder.frames]).toEqual([1, []]);
+    endBurst();
+    await recorder.until(() => recorder.frames.length === 1);
+  });
+});
