@@ -6,6 +6,13 @@ import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
+const OTHER_DATA =
+  "the data of this server belongs to another ensemble, or the others have lost theirs. To have the leader's data " +
+  "here, move version-2 of this server aside (keep myid) and start it again";
+/** A server that has only accepted the higher epoch has no data of it, so nothing suggests that its data is wrong. */
+const UNFINISHED_ELECTION =
+  "that election did not finish. This server can join after the next one. If none comes, restart the leader";
+
 /** Accepts the epochs that a leader proposes to this learner: the one at joining, and any later epoch changes. */
 export class EpochAcceptance {
   readonly #context: PeerContext;
@@ -38,15 +45,14 @@ export class EpochAcceptance {
    */
   join({ type, zxid, data }: QuorumPacket, lastZxid: Zxid): void {
     const link = this.#link;
-    const { acceptedEpoch } = this.#context;
+    const { acceptedEpoch, currentEpoch } = this.#context;
     if (type !== PacketType.LEADERINFO) {
       throw new JuteError(`its first packet has type ${type}, not LEADERINFO`);
     }
     if (epochOf(zxid) < acceptedEpoch) {
+      const advice = currentEpoch > epochOf(zxid) ? OTHER_DATA : UNFINISHED_ELECTION;
       this.#end.ended(
-        `leader ${link.leaderSid} leads epoch ${epochOf(zxid)}, but epoch ${acceptedEpoch} was accepted here: the data of ` +
-          "this server belongs to another ensemble, or the others have lost theirs. To have the leader's data here, move version-2 " +
-          "of this server aside (keep myid) and start it again",
+        `leader ${link.leaderSid} leads epoch ${epochOf(zxid)}, but epoch ${acceptedEpoch} was accepted here: ${advice}`,
       );
       return;
     }

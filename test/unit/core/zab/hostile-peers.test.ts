@@ -274,6 +274,19 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     expect(cluster.store(1)).toMatchObject({ accepted: 12, current: 0 });
   });
 
+  test.each([
+    [11, /that election did not finish/],
+    [12, /belongs to another ensemble/],
+  ])("F52: with data of epoch %i, the refusal of epoch 11 says %s", (current, advice) => {
+    const cluster = new PeerCluster(membershipOf(2));
+    Object.assign(cluster.store(1), { accepted: 12, current });
+    const leaders = cluster.impersonate(2);
+    cluster.start(1);
+    info(elect(cluster, leaders), 11);
+    cluster.advance(1_000);
+    expect(endings(cluster, 1)).toMatch(advice);
+  });
+
   test("F68: a PING before UPTODATE has no answer: it would overtake the ACK of NEWLEADER, for which Apache's leaders wait", () => {
     const { cluster, leader } = following();
     info(leader).say(PacketType.DIFF, 0).say(PacketType.PING, 0);

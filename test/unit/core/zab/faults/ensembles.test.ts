@@ -55,7 +55,10 @@ describe("fault scenarios (quorum-protocol 8.3): a server that cannot follow", (
       client.request(OpCode.ping, undefined, -2);
     }
     expect(cluster.peer(1).isServing).toBe(false);
-    expect(endings(cluster, 1)).toMatch(/leads epoch 1, but epoch 7 was accepted here/);
+    expect(endings(cluster, 1)).toMatch(
+      /leads epoch 1, but epoch 7 was accepted here: .* restart the leader/,
+    );
+    expect(endings(cluster, 1)).not.toMatch(/version-2/);
     expect(cluster.store(1)).toMatchObject({ accepted: 7, current: 1 });
     expect([cluster.leader(), cluster.peer(3).currentEpoch, apache.isClosed]).toEqual([3, 1, false]);
     client.flush();
