@@ -1,7 +1,7 @@
 import { createPrng } from "../src/base/prng.ts";
-import type { Session } from "../src/client/types.ts";
 import type { Peer } from "../src/core/zab/peer.ts";
 import { loadDataRepair, loadQuorumSecurity } from "../src/server/ensemble/optional-parts.ts";
+import { Aftermath, RECOVERY_MS, THINK_MS } from "./aftermath.ts";
 import { several } from "./bugs/several.ts";
 import { allCheckers } from "./checkers/all-checkers.ts";
 import { type Act, WorkloadClient } from "./ensemble-workload.ts";
@@ -21,10 +21,9 @@ import { planOf } from "./run-plan.ts";
 import { MemberOperator } from "./shapes/member-operator.ts";
 import { changeQuorums, changeRole } from "./shapes/operators.ts";
 import { membershipTextOf, type Shape, type ShapeName } from "./shapes/shape.ts";
-import { TICK_MS, zooCfgOf } from "./shapes/zoo-cfg.ts";
+import { zooCfgOf } from "./shapes/zoo-cfg.ts";
 import { type SlowWalks, walksOf } from "./slow-walks.ts";
 import { Trace, type Write } from "./trace.ts";
-import { show } from "./txn-history.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 import { VirtualMember, type VirtualMemberOptions } from "./virtual-member.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
@@ -92,34 +91,9 @@ export interface EnsembleRun {
 
 const CLIENTS = 3;
 const SESSION_TIMEOUT_MS = 4000;
-const THINK_MS = 120;
-const SLOW_THINK_MS = 2000;
 const FAULTS_MS = 20_000;
 const FAULT_PAUSE_MS = 700;
-/**
- * Every server must serve again within this time after the last fault. It covers the session, election and sync
- * timeouts.
- */
-const RECOVERY_MS = 30_000;
-/** The number of acknowledged writes that proves that a server is serving. */
-const PROBE_WRITES = 3;
-/**
- * For this long before its deadline, a probe that lacks writes does nothing else. A slow probe performs so few random
- * actions that they may include too few valid writes.
- */
-const PROBE_WRITING_MS = (PROBE_WRITES + 1) * SLOW_THINK_MS;
-const SYNC_LIMIT_MS = TICK_MS * 5;
-/** How long the ensemble must stay stable after it has recovered. */
-const CALM_MS = 9_000;
 const STEP_MS = 250;
-/**
- * The shortest epoch for which connections must stay stable. With shorter epochs, a learner can fall a whole epoch
- * behind and must reconnect.
- */
-const STEADY_EPOCH_TXNS = 20;
-/** The time allowed after the faults for detecting broken connections. Then none may break for STEADY_MS. */
-const UNSTEADY_MS = 4_000;
-const STEADY_MS = 3_000;
 
 /**
  * Runs production servers and clients through a period of faults and a period of recovery. All randomness comes from
@@ -325,133 +299,22 @@ class Run {
     }
   }
 
-  /** Waits for the operator to finish its pending changes. Returns false if it does not finish in time. */
-  async #settleMembership(): Promise<boolean> {
-    const operator = this.#memberOperator;
-    operator?.finish();
-    const wait = (): Promise<boolean> => this.#advanceUntil(RECOVERY_MS, () => operator?.isDone ?? true);
-    let isDone = await wait();
-    if (!isDone && this.#world.alarm === undefined && operator?.restoreQuorum()) isDone = await wait();
-    this.#operator.stop();
-    return isDone;
-  }
-
-  /** The servers that are currently members. */
-  get #present(): readonly VirtualMember[] {
-    const { lines } = this.#world.rule;
-    return this.#members.filter(({ sid }) => lines.has(sid));
-  }
-
-  /** Checks that service resumes and that every server has every acknowledged write. */
   async #afterFaults(): Promise<void> {
     this.#trace.say("FAULT", "no more faults");
     this.#modeFaults.stop();
     this.#visitors.stop();
     this.#nemesis.stop();
-    this.#slowDown(this.#clients);
-    // Kill one client to check that its session expires.
-    const gone = this.#clients.at(-1)!;
-    gone.kill();
-    for (const feature of this.#features) {
-      // A process that is killed in the instant of its start would still go on to lock its directory.
-      await this.#advance(1);
-      await feature.finish();
-    }
-    if (!(await this.#settleMembership())) {
-      return void this.#world.ring("liveness", "what the operator has begun does not come to an end");
-    }
-    const probes = this.#present.map(({ sid }) => this.#client(`p${sid}`, [sid]));
-    this.#clients.push(...probes);
-    this.#slowDown(probes);
-    for (const probe of probes) void probe.run();
-    const isReconfigured = this.#shape.operator !== "none";
-    const isSlow = this.#mode.counterMax !== undefined;
-    const limitMs = RECOVERY_MS + (isSlow ? PROBE_WRITES * SLOW_THINK_MS : 0);
-    const isServed = (): boolean =>
-      [...probes, ...(isReconfigured ? [this.#operator] : [])].every(
-        (client) => client.acknowledged >= PROBE_WRITES || client.isEnded,
-      );
-    await this.#advanceUntil(limitMs - PROBE_WRITING_MS, isServed);
-    for (const probe of probes) probe.writeUntil(PROBE_WRITES);
-    if (!(await this.#advanceUntil(PROBE_WRITING_MS, isServed))) {
-      const without = probes
-        .filter(({ acknowledged }) => acknowledged < PROBE_WRITES)
-        .map(({ name }) => name.slice(1));
-      return void this.#world.ring(
-        "liveness",
-        `no service at ${without.map((sid) => `s${sid}`)} after the faults`,
-      );
-    }
-    const { history } = this.#world;
-    // A reconfig whose reply was lost may still be in progress and change the leader.
-    if (isReconfigured) await this.#advance(SYNC_LIMIT_MS * 2);
-    const leaderships = this.#modeCounts.leaderships;
-    if ((this.#mode.counterMax ?? 0) >= STEADY_EPOCH_TXNS) await this.#workInPeace();
-    // The clients send only pings, for longer than the session timeout.
-    for (const client of this.#clients) client.stop();
-    this.#world.see({ kind: "calm", sessions: this.#livingSessions() });
-    await this.#advance(CALM_MS);
-    const { session } = gone.client;
-    const isSettled = await this.#advanceUntil(
-      RECOVERY_MS,
-      () =>
-        this.#clients.every((client) => client.isEnded || client === gone) &&
-        (session === undefined || !this.#isKnown(session)) &&
-        this.#present.every(
-          ({ database }) => database && history.resolve(database.lastProcessedZxid) === history.tip,
-        ),
-    );
-    if (this.#world.alarm !== undefined) return;
-    if (this.#modeCounts.leaderships !== leaderships)
-      this.#world.ring("liveness", "the leader changed although nothing was wrong");
-    this.#world.see({ kind: "rest", sessions: this.#knownSessions(gone) });
-    if (!isSettled) this.#world.ring("liveness", this.#unsettled(session));
-    for (const { sid, database, metrics } of this.#present) {
-      this.#world.see({ kind: "settled", server: sid, database: database! });
-      this.#world.see({ kind: "measured", server: sid, values: metrics });
-    }
-  }
-
-  /** With very short epochs, slows the clients down so that a restarted server can join between two rollovers. */
-  #slowDown(clients: readonly WorkloadClient[]): void {
-    if (this.#mode.counterMax !== undefined) for (const client of clients) client.thinkMs = SLOW_THINK_MS;
-  }
-
-  /** Runs the clients at full speed through epoch rollovers, without faults. */
-  async #workInPeace(): Promise<void> {
-    for (const client of this.#clients) client.thinkMs = THINK_MS;
-    await this.#advance(UNSTEADY_MS);
-    const connected = [...this.#clients, this.#idle].filter(
-      ({ client, isGone }) => client.state === "connected" && !isGone,
-    );
-    this.#world.see({ kind: "steady", clients: connected.map(({ name }) => name) });
-    await this.#advance(STEADY_MS);
-  }
-
-  #isKnown({ id }: Session): boolean {
-    return (
-      this.#world.expected.sessions.has(id.key) || this.#members.some((member) => member.knowsSession(id))
-    );
-  }
-
-  #knownSessions(gone: WorkloadClient): string[] {
-    return [...this.#clients, this.#idle, this.#operator].flatMap((each) =>
-      each === gone || each.client.session === undefined ? [] : [each.client.session.id.key],
-    );
-  }
-
-  #livingSessions(): string[] {
-    return [...this.#clients, this.#idle].flatMap(({ client, isGone }) =>
-      client.state === "connected" && !isGone && client.session !== undefined ? [client.session.id.key] : [],
-    );
-  }
-
-  #unsettled(session: Session | undefined): string {
-    const where = this.#present.map(
-      ({ host, database }) => `${host} ${database && show(database.lastProcessedZxid)}`,
-    );
-    const old = session !== undefined && this.#isKnown(session);
-    return `not at rest: decided ${show(this.#world.history.tip)}, ${where.join(", ")}${old ? ", a session does not expire" : ""}`;
+    await new Aftermath({
+      ...this.#stage(),
+      mode: this.#mode,
+      modeCounts: this.#modeCounts,
+      features: this.#features,
+      clients: this.#clients,
+      idle: this.#idle,
+      memberOperator: this.#memberOperator,
+      isForeign: this.#options.isForeign ?? false,
+      probeOf: (sid) => this.#client(`p${sid}`, [sid]),
+    }).check();
   }
 
   #client(name: string, servers: readonly number[], followsEnsemble = false): WorkloadClient {

@@ -1,6 +1,7 @@
 import { PacketType } from "../src/core/zab/packets.ts";
 import type { PeerInput } from "../src/core/zab/peer-face.ts";
 import { withInt } from "./bugs/packet-bytes.ts";
+import type { Stage } from "./features/feature.ts";
 import type { PeerMutation } from "./peer-hooks.ts";
 
 /** The offset of the protocol version in a LearnerInfo, and the version that Apache's servers send. */
@@ -18,4 +19,23 @@ export function foreignLearners(): PeerMutation {
       return [{ ...input, packet: { ...packet, data: withInt(packet.data, VERSION_AT, APACHE) } }];
     },
   };
+}
+
+/**
+ * F52: a leader of Apache learners cannot move to a higher epoch, so a server that has accepted one waits for the next
+ * election. If that explains all unserved servers, this restarts the leader, as their logs advise, and returns true.
+ */
+export function restartLeaderFor(unserved: readonly number[], { members, world, say }: Stage): boolean {
+  const leader = members.find(({ isOn, peer }) => isOn && peer?.isServing && peer.leaderSid === peer.sid);
+  if (leader === undefined || unserved.length === 0) return false;
+  const epoch = leader.peer!.currentEpoch;
+  const isKeptOut = (sid: number): boolean => {
+    const { accepted = 0, current = 0 } = world.durable(sid);
+    return accepted > epoch && current <= epoch;
+  };
+  if (!unserved.every(isKeptOut)) return false;
+  say("OPERATOR", `the leader ${leader.host} is restarted`);
+  leader.kill();
+  leader.start();
+  return true;
 }

@@ -13,11 +13,20 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
     await expectQuiet(unlucky);
   });
 
-  it("fails if the writes of a probe are never answered", async () => {
-    const set = vi.spyOn(WorkloadClient.prototype, "set").mockReturnValue(new Promise(() => {}));
-    onTestFinished(() => set.mockRestore());
-    const { alarm } = await runEnsemble(unlucky);
-    expect(alarm?.message).toMatch(/^no service at s1,s2,s3/);
+  it.each([false, true])(
+    "fails if the writes of a probe are never answered (foreign: %s)",
+    async (isForeign) => {
+      const set = vi.spyOn(WorkloadClient.prototype, "set").mockReturnValue(new Promise(() => {}));
+      onTestFinished(() => set.mockRestore());
+      const { alarm } = await runEnsemble({ ...unlucky, isForeign });
+      expect(alarm?.message).toMatch(/^no service at s1,s2,s3/);
+    },
+  );
+
+  it("F52: lets the operator restart a leader of Apache learners for a server with a higher epoch", async () => {
+    const lines: string[] = [];
+    await expectQuiet({ seed: 96485, faultsMs: 10_000, isForeign: true, write: (line) => lines.push(line) });
+    expect(lines.filter((line) => /OPERATOR the leader .* is restarted/.test(line))).toHaveLength(1);
   });
 
   it("lets the operator configure new voters that a quorum needs and that refuse to start", async () => {
