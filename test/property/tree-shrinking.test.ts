@@ -4,7 +4,7 @@ import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Database } from "../../src/core/tree/database.ts";
 import { IntField } from "../../src/core/tree/node-rows.ts";
-import { CHUNK_MASK, RowTable } from "../../src/core/tree/row-table.ts";
+import { CHUNK_MASK, FIRST_CHUNK_ROWS, RowTable } from "../../src/core/tree/row-table.ts";
 import { NO_CHANGE_SINK, NO_NODE } from "../../src/core/tree/tree-types.ts";
 import { ZnodeStore } from "../../src/core/tree/znode-store.ts";
 import type { LoggedTxn, TxnBody } from "../../src/protocol/txn.ts";
@@ -70,7 +70,7 @@ it.each([1, 2])("a store follows its model while it grows and shrinks, and ends 
 
 it("a table keeps one empty chunk, and never releases it while it is in use again", () => {
   const table = new RowTable(0, 1);
-  const rows = Array.from({ length: CHUNK_ROWS }, () => table.allocate());
+  const rows = Array.from({ length: FIRST_CHUNK_ROWS }, () => table.allocate());
   table.free(table.allocate());
   const spare = table.ints[1];
   table.free(table.allocate());

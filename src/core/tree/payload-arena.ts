@@ -6,6 +6,8 @@ import { CLASS_COUNT, classOfLength, SLOT_BYTES_MAX, slotBytesOf } from "./size-
 export type PayloadRef = number;
 
 const SLAB_BYTES = 256 * 1024;
+/** The first slab of each size class is small. Otherwise an empty tree would reserve almost a megabyte. */
+const FIRST_SLAB_BYTES = SLOT_BYTES_MAX;
 const SLOT_BITS = 15; // 256 KiB in slots of at least 8 bytes
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const SLABS_MAX = 1 << (31 - SLOT_BITS);
@@ -39,6 +41,8 @@ export class PayloadArena {
   readonly #unusedSlabNumbers: number[] = [];
   /** By size class: numbers of the slabs that have a free slot. */
   readonly #withRoom: number[][] = Array.from({ length: CLASS_COUNT }, () => []);
+  /** The size classes that have had a slab. */
+  readonly #begun = new Set<number>();
   readonly #large: (Uint8Array | undefined)[] = [];
   readonly #unusedLarge: number[] = [];
   #bytesReserved = 0;
@@ -145,21 +149,22 @@ export class PayloadArena {
     invariant(number < SLABS_MAX, `more than ${SLABS_MAX} slabs of ${SLAB_BYTES} bytes of small payloads`);
     const slotBytes = slotBytesOf(sizeClass);
     const room = this.#withRoom[sizeClass]!;
-    const buffer = new ArrayBuffer(SLAB_BYTES);
+    const buffer = new ArrayBuffer(this.#begun.has(sizeClass) ? SLAB_BYTES : FIRST_SLAB_BYTES);
+    this.#begun.add(sizeClass);
     this.#slabs[number] = {
       bytes: new Uint8Array(buffer),
       buffer,
       view: new DataView(buffer),
       sizeClass,
       slotBytes,
-      slots: Math.floor(SLAB_BYTES / slotBytes),
+      slots: Math.floor(buffer.byteLength / slotBytes),
       freeHead: NONE,
       fresh: 0,
       used: 0,
       roomAt: room.length,
     };
     room.push(number);
-    this.#bytesReserved += SLAB_BYTES;
+    this.#bytesReserved += buffer.byteLength;
     return number;
   }
 
@@ -171,7 +176,7 @@ export class PayloadArena {
     }
     this.#slabs[number] = undefined;
     this.#unusedSlabNumbers.push(number);
-    this.#bytesReserved -= SLAB_BYTES;
+    this.#bytesReserved -= slab.buffer.byteLength;
   }
 }
 

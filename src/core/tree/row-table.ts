@@ -2,11 +2,14 @@
 export const CHUNK_BITS = 12;
 const CHUNK_ROWS = 1 << CHUNK_BITS;
 export const CHUNK_MASK = CHUNK_ROWS - 1;
+/** The chunk with the number 0 is smaller, so that a small tree stays small. */
+export const FIRST_CHUNK_ROWS = 256;
 const NONE = -1;
 
 /** Which rows of a chunk are in use. */
 interface ChunkUse {
   readonly number: number;
+  readonly rows: number;
   /** The index of the first free row. Each free row holds the index of the next one in its first int. */
   freeHead: number;
   /** The index of the first row that has never been used. */
@@ -51,7 +54,7 @@ export class RowTable {
   allocate(): number {
     const room = this.#withRoom;
     const chunk = room.length > 0 ? room[room.length - 1]! : this.#addChunk();
-    if (++chunk.used === CHUNK_ROWS) room.pop();
+    if (++chunk.used === chunk.rows) room.pop();
     let index = chunk.freeHead;
     if (index === NONE) index = chunk.fresh++;
     else chunk.freeHead = this.ints[chunk.number]![index * this.#intsPerRow]!;
@@ -63,7 +66,7 @@ export class RowTable {
     const chunk = this.#chunks[row >> CHUNK_BITS]!;
     this.ints[chunk.number]![(row & CHUNK_MASK) * this.#intsPerRow] = chunk.freeHead;
     chunk.freeHead = row & CHUNK_MASK;
-    if (chunk.used-- === CHUNK_ROWS) this.#withRoom.push(chunk);
+    if (chunk.used-- === chunk.rows) this.#withRoom.push(chunk);
     if (chunk.used > 0 || chunk === this.#spare) return;
     if (this.#spare?.used === 0) this.#release(this.#spare);
     this.#spare = chunk;
@@ -71,9 +74,10 @@ export class RowTable {
 
   #addChunk(): ChunkUse {
     const number = this.#releasedNumbers.pop() ?? this.#chunks.length;
-    const chunk = { number, freeHead: NONE, fresh: 0, used: 0 };
-    this.doubles[number] = new Float64Array(CHUNK_ROWS * this.#doublesPerRow);
-    this.ints[number] = new Int32Array(CHUNK_ROWS * this.#intsPerRow);
+    const rows = number === 0 ? FIRST_CHUNK_ROWS : CHUNK_ROWS;
+    const chunk = { number, rows, freeHead: NONE, fresh: 0, used: 0 };
+    this.doubles[number] = new Float64Array(rows * this.#doublesPerRow);
+    this.ints[number] = new Int32Array(rows * this.#intsPerRow);
     this.#chunks[number] = chunk;
     this.#withRoom.push(chunk);
     return chunk;

@@ -41,14 +41,22 @@ describe("PayloadArena", () => {
       expect(isFilled(arena.view(refs[i]!, length), length, i + 1)).toBe(true);
   });
 
+  it("begins each size with a small slab", () => {
+    const arena = new PayloadArena();
+    const refs = [100, 8192].map((length) => arena.store(filled(length, 1)));
+    expect(arena.bytesReserved).toBe(2 * 8192);
+    arena.store(filled(8192, 2));
+    expect(arena.bytesReserved).toBe(2 * 8192 + 256 * 1024);
+    expect(isFilled(arena.view(refs[1]!, 8192), 8192, 1)).toBe(true);
+  });
+
   it("uses freed slots again before it asks for memory", () => {
     const arena = new PayloadArena();
-    const refs = Array.from({ length: 1000 }, () => arena.store(filled(100, 1)));
-    const reserved = arena.bytesReserved;
-    for (const ref of refs) arena.free(ref);
-    const again = Array.from({ length: 1000 }, () => arena.store(filled(97, 2)));
-    expect(arena.bytesReserved).toBe(reserved);
-    expect(new Set(again).size).toBe(1000);
+    for (const ref of Array.from({ length: 1000 }, () => arena.store(filled(100, 1)))) arena.free(ref);
+    expect(arena.bytesReserved).toBe(256 * 1024);
+    const again = Array.from({ length: 2600 }, () => arena.store(filled(97, 2)));
+    expect(arena.bytesReserved).toBe(256 * 1024);
+    expect(new Set(again).size).toBe(2600);
   });
 
   it("returns slabs that become empty, but keeps one for what comes and goes", () => {
