@@ -11,7 +11,8 @@ await build({
   input: "sim/main.ts",
   platform: "node",
   external: (id) => !id.startsWith(".") && !id.endsWith(".ts"),
-  transform: { target: "node20" },
+  // Node defines these two globals as getters, which the simulator would call for every event.
+  transform: { target: "node20", inject: { Buffer: ["node:buffer", "Buffer"], process: "node:process" } },
   optimization: { inlineConst: { mode: "all" } },
   checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
   output: { dir: dirname(program), entryFileNames: "sim.mjs", chunkFileNames: "[name].mjs", sourcemap: true },

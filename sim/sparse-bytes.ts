@@ -1,8 +1,15 @@
 const PAGE_BYTES = 4096;
+/** Stands for every page that was written with zeros, as a log does ahead of its records. */
+const ZERO_PAGE = Buffer.alloc(PAGE_BYTES);
 
-/** The bytes of a virtual file: pages that were never written take no memory and read as zeros. */
+/**
+ * The bytes of a virtual file: pages that were never written take no memory and read as zeros. A clone shares its pages
+ * with the original until one of them changes a page, because every power failure clones every file.
+ */
 export class SparseBytes {
-  readonly #pages = new Map<number, Uint8Array>();
+  #pages = new Map<number, Uint8Array>();
+  /** The pages that nobody else has, which may be changed in place. */
+  readonly #own = new Set<Uint8Array>();
   #size = 0;
 
   get size(): number {
@@ -31,15 +38,16 @@ export class SparseBytes {
   clone(): SparseBytes {
     const out = new SparseBytes();
     out.#size = this.#size;
-    for (const [page, bytes] of this.#pages) out.#pages.set(page, bytes.slice());
+    out.#pages = new Map(this.#pages);
+    this.#own.clear();
     return out;
   }
 
   write(bytes: Uint8Array, position: number): void {
     this.#forEachPart(position, bytes.length, (page, from, count, done) => {
-      let target = this.#pages.get(page);
-      if (target === undefined) this.#pages.set(page, (target = new Uint8Array(PAGE_BYTES)));
-      target.set(bytes.subarray(done, done + count), from);
+      const part = count === bytes.length ? bytes : bytes.subarray(done, done + count);
+      if (count === PAGE_BYTES && ZERO_PAGE.equals(part)) this.#pages.set(page, ZERO_PAGE);
+      else this.#changeable(page).set(part, from);
     });
     this.#size = Math.max(this.#size, position + bytes.length);
   }
@@ -61,7 +69,7 @@ export class SparseBytes {
       for (const page of [...this.#pages.keys()]) {
         if (page > last) this.#pages.delete(page);
       }
-      this.#pages.get(last)?.fill(0, size % PAGE_BYTES);
+      if (this.#pages.has(last)) this.#changeable(last).fill(0, size % PAGE_BYTES);
     }
     this.#size = size;
   }
@@ -70,6 +78,15 @@ export class SparseBytes {
     const out = new Uint8Array(this.#size);
     this.read(out, 0);
     return out;
+  }
+
+  #changeable(page: number): Uint8Array {
+    const present = this.#pages.get(page) ?? ZERO_PAGE;
+    if (this.#own.has(present)) return present;
+    const copy = new Uint8Array(present);
+    this.#pages.set(page, copy);
+    this.#own.add(copy);
+    return copy;
   }
 
   #forEachPart(
