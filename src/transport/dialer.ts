@@ -2,8 +2,12 @@ import { connect as connectTcp, type Socket } from "node:net";
 import type { DialOptions, TlsConnectionOptions } from "./dial-options.ts";
 import { type Link, type LinkHandler, SocketLink } from "./socket-link.ts";
 
-/** The size of a connection's read buffer. */
 const READ_BYTES = 64 * 1024;
+/**
+ * All connections read into this buffer, which is safe because reads never overlap. With a buffer for each attempt, a
+ * crowd of clients that reconnects would keep the garbage collector busy (docs/decisions/0034).
+ */
+let readBuffer: Buffer | undefined;
 
 /**
  * Opens a connection. The name is resolved anew each time, and all its addresses are tried (Node's happy eyeballs), so
@@ -17,6 +21,7 @@ export function dial(options: DialOptions, handler: LinkHandler): Link {
 }
 
 function dialPlain({ host, port, lookup }: DialOptions, link: SocketLink): Socket {
+  readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES);
   const socket = connectTcp({
     host,
     port,
@@ -24,7 +29,7 @@ function dialPlain({ host, port, lookup }: DialOptions, link: SocketLink): Socke
     keepAlive: true,
     ...(lookup === undefined ? {} : { lookup }),
     onread: {
-      buffer: Buffer.allocUnsafeSlow(READ_BYTES),
+      buffer: readBuffer,
       callback: (length, buffer) => {
         link.received(length === buffer.length ? buffer : buffer.subarray(0, length));
         return true;

@@ -4,6 +4,28 @@ import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { dial } from "../../../src/transport/dialer.ts";
 
+it("links read into one buffer, and each gets its own bytes", async () => {
+  const server = createServer((socket) => socket.pipe(socket)).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const buffers = new Set<ArrayBufferLike>();
+  const isEchoed = (sent: Buffer): Promise<boolean> =>
+    new Promise((resolve) => {
+      let echo = Buffer.alloc(0);
+      const received = (bytes: Uint8Array): void => {
+        buffers.add(bytes.buffer);
+        echo = Buffer.concat([echo, bytes]);
+        if (echo.length >= sent.length) resolve(echo.equals(sent));
+      };
+      const handler = { opened: () => link.write(sent), received, closed: () => resolve(false) };
+      const link = dial({ host: "127.0.0.1", port }, handler);
+      onTestFinished(() => link.close());
+    });
+  expect(await Promise.all([1, 2, 3].map(() => isEchoed(randomBytes(300_000))))).toEqual([true, true, true]);
+  expect(buffers.size).toBe(1);
+});
+
 it("a link keeps the order of its writes while the kernel takes only a part of them", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
