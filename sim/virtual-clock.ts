@@ -3,7 +3,11 @@ import { EventQueue } from "./event-queue.ts";
 
 /** More callbacks than this at one instant indicate a busy loop that keeps time from advancing. */
 const CALLBACKS_PER_MOMENT_MAX = 200_000;
-const RESOLVED = Promise.resolve();
+/**
+ * Runs all pending ticks and microtasks. Node.js has no public function for that, and waiting for a tick after each
+ * callback takes a tenth of the simulator's time.
+ */
+const runMicrotasks = (process as unknown as { _tickCallback(): void })._tickCallback;
 
 /**
  * A clock that advances only on request and jumps from one timer to the next, so waiting costs no real time. Callbacks
@@ -80,23 +84,19 @@ export class VirtualClock implements Clock, Timer {
    */
   async advance(ms: number): Promise<void> {
     const target = this.#elapsedMs + ms;
-    await settle();
     await new Promise<void>((resolve, reject) => {
-      // A tick that a microtask schedules runs after all microtasks. That is far cheaper than a turn of the event loop.
-      const afterMicrotasks = (): void => process.nextTick(step);
-      const step = (): void => {
-        if (this.nextDeadlineMs > target) {
-          resolve();
-          return;
-        }
+      // Microtasks cannot be run from within a microtask, so the loop gets a turn of its own.
+      setImmediate(() => {
         try {
-          this.runNext();
-          void RESOLVED.then(afterMicrotasks);
+          while (this.nextDeadlineMs <= target) {
+            this.runNext();
+            runMicrotasks();
+          }
+          resolve();
         } catch (error) {
           reject(error);
         }
-      };
-      step();
+      });
     });
     this.#elapsedMs = target;
   }
