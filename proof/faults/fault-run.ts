@@ -11,7 +11,7 @@ import { Workload } from "../../test/support/history/history-workload.ts";
 import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
 import { saveJson } from "../reports/files.ts";
-import { Crowd } from "./crowd.ts";
+import { CrowdThread } from "./crowd-thread.ts";
 import { type Fault, sceneOf } from "./faults.ts";
 import { probe } from "./probe.ts";
 import type { Recording, RunOptions } from "./recording.ts";
@@ -27,7 +27,7 @@ export class FaultRun {
   readonly #recording: Recording;
   readonly #rng: Rng;
   readonly #objects = new ObjectHistory();
-  readonly #crowd = new Crowd();
+  readonly #crowd: CrowdThread;
   readonly #ending = new AbortController();
   #startMs = 0;
 
@@ -35,6 +35,7 @@ export class FaultRun {
     this.#testbed = testbed;
     this.#folder = folder;
     this.#rng = createPrng(options.seed);
+    this.#crowd = new CrowdThread({ servers: testbed.ensemble.connectString, clients: options.clients });
     const network = testbed.namespaces === undefined ? "proxies" : "namespaces";
     const findings = { recovery: [], effects: [], crashes: [] };
     this.#recording = {
@@ -42,6 +43,7 @@ export class FaultRun {
       network,
       faults: [],
       acknowledgedAtMs: [],
+      crowdAcknowledgedAtMs: [],
       stalls: [],
       findings,
       durationMs: 0,
@@ -67,9 +69,9 @@ export class FaultRun {
 
   async #underLoad(faults: readonly Fault[]): Promise<void> {
     const { ensemble } = this.#testbed;
-    const { beatMs, clients, seed } = this.#recording.options;
+    const { beatMs, seed } = this.#recording.options;
     const servers = ensemble.members.map(({ address }) => address);
-    await this.#crowd.join(ensemble.connectString, clients);
+    await this.#crowd.join();
     const workload = await Workload.start({
       servers,
       depth: 1,
@@ -101,10 +103,10 @@ export class FaultRun {
     const { beatMs, seed } = this.#recording.options;
     const count = (): void => void this.#recording.acknowledgedAtMs.push(this.#now());
     const rng = createPrng(seed);
+    this.#crowd.startWriting();
     return Promise.all([
       useObjects({ servers, history: this.#objects, rng, reads: "fenced", beatMs, signal }),
       ...servers.map((server) => probe(server, beatMs, signal, count)),
-      this.#crowd.write(signal, count),
       this.#watchForStalls(),
     ]);
   }
@@ -158,7 +160,9 @@ export class FaultRun {
     // An empty history would pass every check of it.
     if (workload.history.totals.acknowledged === 0)
       findings.recovery!.push("no write of the mixed load succeeded");
-    findings.crowd = await this.#crowd.leave();
+    const crowd = await this.#crowd.leave();
+    findings.crowd = crowd.findings;
+    this.#recording.crowdAcknowledgedAtMs = crowd.acknowledgedAtMs;
     const { evidence, complaints } = await gatherEvidence(this.#testbed.ensemble, workload);
     saveJson(
       this.#folder,

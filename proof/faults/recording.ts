@@ -19,9 +19,11 @@ export interface Recording {
   readonly network: "namespaces" | "proxies";
   /** Each lasts from its injection until all servers serve again. */
   readonly faults: (Span & Pick<Fault, "kind" | "name">)[];
-  /** When each write of the probes and the crowd was acknowledged. */
+  /** When each write of the probes was acknowledged. */
   readonly acknowledgedAtMs: number[];
-  /** When the process of the clients did not run, because the machine was busy. */
+  /** The same for the crowd. These times are late if its thread was stalled, so they do not show when there was service. */
+  crowdAcknowledgedAtMs: number[];
+  /** When the thread of the probes did not run, because the machine was busy. */
   readonly stalls: Span[];
   /** The findings by the name of the check. */
   readonly findings: Record<string, string[]>;

@@ -43,9 +43,9 @@ export function reportFaults(folder: string): number {
       .map(([outcome, n]) => `${count(n)} ${outcome}`)
       .join(", ")}.`,
     "![Acknowledged writes over time](faults.svg)",
-    `A window without service is more than ${gapMs} ms in which no server acknowledged a write. ` +
+    `A window without service is more than ${gapMs} ms in which no server acknowledged a write of the probes. ` +
       `There were [${windows.length} windows](windows.md), ${count(total(windows) / 1000)} s in all. ` +
-      `Windows outside of any fault: ${calm.length}. Stalls of the clients' own process: ${run.stalls.length}.`,
+      `Windows outside of any fault: ${calm.length}. Stalls of the probes' own thread: ${run.stalls.length}.`,
     faultTable(run, windows),
   ];
   return writeReport(folder, "Real processes under real faults", paragraphs, [
@@ -71,7 +71,7 @@ function chart(run: Recording, windows: readonly Span[]): string {
     durationMs: run.durationMs,
     curves: {
       "acknowledged writes a second (probes and crowd)": throughput(
-        run.acknowledgedAtMs,
+        [...run.acknowledgedAtMs, ...run.crowdAcknowledgedAtMs],
         run.durationMs,
         run.options.beatMs,
       ),
@@ -98,5 +98,5 @@ function windowTable({ faults, stalls }: Recording, windows: readonly Span[]): s
     faults.find((fault) => overlap(fault, window))?.name ?? "no fault",
     seconds(total(stalls.filter((stall) => overlap(stall, window)))),
   ]);
-  return table(["start", "without service", "during", "the clients' process stalled"], rows);
+  return table(["start", "without service", "during", "the probes' thread stalled"], rows);
 }
