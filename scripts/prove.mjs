@@ -52,8 +52,8 @@ async function proveAll(isFull) {
     ["damaged entries", () => node("scripts/sim.mjs", "--matrix")],
     ["simulation", () => node("scripts/sim.mjs", "--seeds", isFull ? "100000" : "200")],
     [
-      "simulation with a dataLogDir",
-      () => node("scripts/sim.mjs", "--log-dir", "--seeds", isFull ? "10000" : "50"),
+      "simulation with a dataLogDir and rests between snapshots",
+      () => node("scripts/sim.mjs", "--log-dir", "--rest", "--seeds", isFull ? "10000" : "50"),
     ],
     [
       "change feed, backups and planted bugs",

@@ -45,6 +45,8 @@ export interface EnsembleRunOptions {
   readonly isForeign?: boolean;
   /** Gives every server a `dataLogDir` apart from its `dataDir`. */
   readonly hasLogDirectory?: boolean;
+  /** Lets every server put snapshots off with `snapshot.restTime`. */
+  readonly hasSnapshotRest?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */

@@ -19,6 +19,7 @@ export const USAGE = `npm run sim -- [options]
   --mode NAME    instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}
   --foreign      leaders take all learners for servers of Apache
   --log-dir      servers keep their logs in a dataLogDir of their own
+  --rest         servers put snapshots off, as with snapshot.restTime
   --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
   --bug all      each of them at its known seed, or else at the first of --seeds seeds at which a checker fails
   --outcomes     only checkers of what clients and histories show, not of each step that leads there
@@ -66,6 +67,7 @@ export const { values } = parseArgs({
     case: { type: "string" },
     foreign: { type: "boolean", default: false },
     "log-dir": { type: "boolean", default: false },
+    rest: { type: "boolean", default: false },
     outcomes: { type: "boolean", default: false },
     quiet: { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
@@ -124,6 +126,7 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     faultsMs: number("faults") * 1000,
     isForeign: values.foreign,
     hasLogDirectory: values["log-dir"],
+    hasSnapshotRest: values.rest,
     ...(values.outcomes ? { checks: (name: string) => OUTCOMES.has(name) } : {}),
     ...(values.mode === undefined ? {} : { mode: modeNamed(values.mode) }),
     ...(bug === undefined ? {} : { bug: bugOf(bug) }),

@@ -2,6 +2,9 @@ import type { EnsembleRunOptions } from "./ensemble-run.ts";
 import { type Mode, modeOf, modeSettings } from "./modes/mode.ts";
 import { type Shape, shapeOf } from "./shapes/shape.ts";
 
+/** Short enough that some rests end by the clock, and long enough that others end by the size of the log. */
+const SNAPSHOT_REST_MS = 3000;
+
 /** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
 export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; readonly shape: Shape } {
   const { seed, bug, servers = 3, hasLogDirectory = false } = options;
@@ -14,5 +17,6 @@ export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; read
       ? { ...shapeOf(seed, 2, "plain"), operator: "none" }
       : shapeOf(seed, servers, options.shape);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
+  if (options.hasSnapshotRest) settings.push(`snapshot.restTime=${SNAPSHOT_REST_MS}`);
   return { mode, shape: { ...shape, settings, hasLogDirectory } };
 }

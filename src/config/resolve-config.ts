@@ -45,7 +45,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   );
   const clients = resolveClients(reader, serverId, ensemble.membership);
   const requests = reader.section(schema.requests);
-  const storage = reader.section(schema.storage);
+  const storage = resolveStorage(reader);
   const admin = reader.section(schema.admin);
   const config: Config = {
     files: {
@@ -61,13 +61,7 @@ export function resolveConfig(sources: ConfigSources): Config {
       ...requests,
       juteExtraBytes: requests.juteExtraBytes < 0 ? requests.juteMaxBufferBytes : requests.juteExtraBytes,
     },
-    storage: {
-      ...storage,
-      writeQueuePollTimeMaxMs:
-        storage.writeQueuePollTimeMaxMs < 0
-          ? Math.floor(storage.flushDelayMs / 3)
-          : storage.writeQueuePollTimeMaxMs,
-    },
+    storage,
     backup: reader.section(schema.backup),
     tree: reader.section(schema.tree),
     auth: resolveAuth(
@@ -145,6 +139,20 @@ function resolveSessions(reader: OptionReader): SessionsConfig {
     });
   }
   return { ...sessions, timeoutMinMs, timeoutMaxMs };
+}
+
+function resolveStorage(reader: OptionReader): Config["storage"] {
+  const storage = reader.section(schema.storage);
+  const { writeQueuePollTimeMaxMs, flushDelayMs } = storage;
+  const isSet = (field: keyof typeof storage): boolean => reader.find(schema.storage[field]) !== undefined;
+  // An operator who has said how often snapshots are taken gets exactly that.
+  const hasRest = isSet("snapshotRestMs") || !(isSet("snapCount") || isSet("snapSizeLimitBytes"));
+  return {
+    ...storage,
+    writeQueuePollTimeMaxMs:
+      writeQueuePollTimeMaxMs < 0 ? Math.floor(flushDelayMs / 3) : writeQueuePollTimeMaxMs,
+    snapshotRestMs: hasRest ? storage.snapshotRestMs : 0,
+  };
 }
 
 function resolveClients(

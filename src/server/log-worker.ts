@@ -40,8 +40,8 @@ export interface LogWorkerOptions {
   readonly batchRecordsMax: number;
   /** Everything up to this zxid is durable. */
   readonly persisted: (zxid: Zxid) => void;
-  /** A snapshot is due: everything in the log files so far may be forgotten once it is written. */
-  readonly snapshotDue: () => void;
+  /** A snapshot is due. `logBytes` is the size of the txns since the last one was due. */
+  readonly snapshotDue: (logBytes: number) => void;
   /** The log cannot be written any more. Called once. */
   readonly failed: (error: unknown) => void;
   readonly observe: LogObserver;
@@ -69,6 +69,7 @@ export class LogWorker {
   /** The commits that were asked of the log and are not durable yet, oldest first. */
   readonly #commits = new Fifo<Commit>();
   #lastAppended = 0 as Zxid;
+  #bytesSinceRoll = 0;
   #isFailed = false;
   #drainWaiters: (() => void)[] = [];
 
@@ -90,9 +91,11 @@ export class LogWorker {
       for (const entry of entries) {
         log.append(entry.zxid, entry.bytes);
         this.#lastAppended = entry.zxid;
+        this.#bytesSinceRoll += entry.bytes.length;
         if (!policy.appended(1, log.fileBytes)) continue;
         log.roll();
-        this.#options.snapshotDue();
+        this.#options.snapshotDue(this.#bytesSinceRoll);
+        this.#bytesSinceRoll = 0;
       }
     } catch (error) {
       this.#fail(error);

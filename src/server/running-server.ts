@@ -288,6 +288,8 @@ export class ServerRun implements RunningServer {
   }
 
   async #giveBack(): Promise<void> {
+    // This comes first, because the tree of a failed server must not be written.
+    this.#parts.snapshots.cancelDue();
     await Promise.all([
       this.#clientPort.stop(),
       this.#securePort.stop(),

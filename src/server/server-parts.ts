@@ -155,11 +155,11 @@ export function clientPerformers(
 
 /** @param served returns the machine whose database is written, or undefined while none is serving */
 export function createSnapshotWorker(
-  { ports, storage, metrics, timeline, failed }: ServerFoundation,
+  { config, ports, storage, metrics, timeline, failed }: ServerFoundation,
   served: () => DatabaseServer | undefined,
 ): SnapshotWorker {
   const { recovered, snapshots } = storage;
-  const { clock, log } = ports;
+  const { clock, timer, log } = ports;
   const isNew = recovered.origin === "new";
   return new SnapshotWorker({
     store: snapshots,
@@ -168,7 +168,9 @@ export function createSnapshotWorker(
       return server === undefined ? undefined : new ServedSnapshot(server, served);
     },
     clock,
+    timer,
     log,
+    restMs: config.storage.snapshotRestMs,
     newest: isNew
       ? { zxid: recovered.lastZxid, timestampS: Math.floor(clock.now().wallMs / 1000) }
       : undefined,
@@ -200,7 +202,7 @@ export function createLogWorker(
     idleFlushMs: writeQueuePollTimeMaxMs,
     batchRecordsMax: batchTxnsMax,
     persisted,
-    snapshotDue: () => snapshots.start(),
+    snapshotDue: (logBytes) => snapshots.due(logBytes),
     failed: (error) => failed(ExitCode.unexpected, "the transaction log cannot be written", error),
     observe: metrics.log,
   });

@@ -1,8 +1,9 @@
-import type { Clock, Log } from "../base/ports.ts";
+import type { Clock, Log, Timer } from "../base/ports.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { SnapshotSource } from "../storage/snapshot/snapshot-port.ts";
 import type { SnapshotFile } from "../storage/snapshot/snapshot-store.ts";
 import { SnapshotAbandoned } from "./served-snapshot.ts";
+import { SnapshotRest } from "./snapshot-rest.ts";
 
 /** Where snapshots go (`storage/snapshot/snapshot-store.ts`). */
 export interface SnapshotTarget {
@@ -14,7 +15,10 @@ export interface SnapshotWorkerOptions {
   /** Returns a source that starts at the tree's current state, or undefined while no tree is served. */
   readonly source: () => SnapshotSource | undefined;
   readonly clock: Clock;
+  readonly timer: Timer;
   readonly log: Log;
+  /** `snapshot.restTime`. */
+  readonly restMs: number;
   /** The newest snapshot on disk when the server starts; undefined if there is none. */
   readonly newest: LastSnapshot | undefined;
   /** A snapshot could not be written. */
@@ -34,17 +38,30 @@ export interface LastSnapshot {
  */
 export class SnapshotWorker {
   readonly #options: SnapshotWorkerOptions;
+  readonly #rest: SnapshotRest;
   #running: Promise<void> | undefined;
   #last: LastSnapshot | undefined;
 
   constructor(options: SnapshotWorkerOptions) {
     this.#options = options;
     this.#last = options.newest;
+    const { restMs, clock, timer } = options;
+    this.#rest = new SnapshotRest({ restMs, clock, timer, start: () => this.start() });
   }
 
   /** The newest snapshot that is known to be good. */
   get last(): LastSnapshot | undefined {
     return this.#last;
+  }
+
+  /** Starts a snapshot now or after the rest. `logBytes` is the size of the txns since the last one was due. */
+  due(logBytes: number): void {
+    this.#rest.due(logBytes);
+  }
+
+  /** Drops a snapshot that is waiting for the end of the rest. */
+  cancelDue(): void {
+    this.#rest.cancel();
   }
 
   /** Starts a snapshot. It is skipped if the previous one is still being written. */
@@ -103,7 +120,9 @@ export class SnapshotWorker {
   async #measured(write: () => Promise<SnapshotFile>): Promise<SnapshotFile> {
     const { clock, log, observe } = this.#options;
     const startedMs = clock.now().elapsedMs;
+    this.#rest.began();
     const file = await write();
+    this.#rest.wrote(file.bytes);
     const elapsedMs = clock.now().elapsedMs - startedMs;
     this.written(file.zxid);
     observe(elapsedMs, file);

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
@@ -6,6 +6,7 @@ import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../src/proto
 import { freePort } from "../support/checkout.ts";
 import { removeServerProgram, ServerProcess } from "../support/server-process.ts";
 import { temporaryDirectory } from "../support/test-server.ts";
+import { until } from "../support/until.ts";
 import { WireClient } from "../support/wire-client.ts";
 
 const CLIENTS = 8;
@@ -121,6 +122,26 @@ describe("every acknowledged write is there after a restart", () => {
       await expectAcknowledged(written);
       written.push(...(await writeAndEnd(250, () => server.kill("SIGKILL"), `/round-${round}`)));
     }
+    await start({ flags });
+    await expectAcknowledged(written);
+  });
+
+  it.each([
+    ["SIGKILL", "SIGKILL"],
+    ["SIGTERM", 0],
+  ] as const)("when %s came while a snapshot was put off", async (signal, code) => {
+    const flags = ["-Dzookeeper.snapCount=20", "-Dzookeeper.snapshot.restTime=3600000"];
+    const first = await start({ flags });
+    const client = await WireClient.connect(port);
+    await client.create("/large", Buffer.alloc(900_000));
+    for (let i = 0; i < 20; i++) await client.create(`/small-${i}`, Buffer.alloc(0));
+    client.destroy();
+    await until("the first snapshot is written", () => first.output.includes("snapshot written"), 30_000);
+    const written = await writeAndEnd(600, async () => expect(await first.kill(signal)).toBe(code));
+    const names = readdirSync(`${dataDir}/version-2`);
+    expect(names.filter((name) => name.startsWith("log.")).length).toBeGreaterThan(20);
+    // One of the empty tree, and the first that was due.
+    expect(names.filter((name) => name.startsWith("snapshot."))).toHaveLength(2);
     await start({ flags });
     await expectAcknowledged(written);
   });

@@ -23,6 +23,18 @@ describe("an ensemble of production servers under faults, and without them", { t
     expect(modeCounts.get("holes mended")).toBeGreaterThan(0);
   });
 
+  it("servers that put snapshots off write fewer of them", async () => {
+    const snapshotsWith = async (hasSnapshotRest: boolean): Promise<number> => {
+      let count = 0;
+      const write = (line: string): void => void (count += Number(line.includes("snapshot written")));
+      await expectQuiet({ seed: 6, mode: "plain", hasSnapshotRest, write });
+      return count;
+    };
+    const [eager, resting] = [await snapshotsWith(false), await snapshotsWith(true)];
+    expect(resting).toBeGreaterThan(5);
+    expect(resting).toBeLessThan(eager * 0.75);
+  });
+
   it("leaders that take all learners for servers of Apache", async () => {
     let snapshots = 0;
     for (const seed of [4, 7]) {

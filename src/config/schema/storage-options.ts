@@ -22,6 +22,15 @@ export const storageOptions = {
     importance: "should",
     since: "3.6",
   }),
+  /** A snapshot that is due waits until the last one is this old, unless the log since then has grown to its size. */
+  snapshotRestMs: passThrough({
+    key: "snapshot.restTime",
+    type: integer("ms", { min: 0 }),
+    default: 60_000,
+    defaultText: "60000, or 0 if snapCount or snapSizeLimitInKb is set",
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
   /** Start a new log file (without a snapshot) when one has grown to this size. */
   logSizeLimitBytes: passThrough({
     key: "txnLogSizeLimitInKb",

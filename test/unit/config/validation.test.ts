@@ -623,6 +623,17 @@ test("values that depend on others", () => {
   expect([files.dataDir, files.dataLogDir]).toEqual(["/data", "/data"]);
 });
 
+test.each([
+  ["", [], 60_000],
+  ["snapCount=100000", [], 0],
+  ["snapSizeLimitInKb=1000", [], 0],
+  ["", ["-Dzookeeper.snapCount=500"], 0],
+  ["snapCount=500\nsnapshot.restTime=2000", [], 2000],
+  ["snapshot.restTime=0", [], 0],
+])("snapshots rest by default only if nobody has said how often to take them: %j %j", (lines, flags, ms) => {
+  expect(resolve(`dataDir=/data\nclientPort=1\n${lines}\n`, {}, flags).storage.snapshotRestMs).toBe(ms);
+});
+
 /** A wrong value is no missing one, and what the default in its place would lead to is no fault of the operator's. */
 test.each([
   ["dataDir=/data\nclientPort=x\nclientPortAddress=127.0.0.1\n"],

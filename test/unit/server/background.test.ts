@@ -10,7 +10,7 @@ import { RecordedLog } from "../../support/test-server.ts";
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("SnapshotWorker", () => {
-  function create() {
+  function create(restMs = 0) {
     const log = new RecordedLog();
     const clock = new VirtualClock({ elapsedMs: 5_000 });
     const failures: unknown[] = [];
@@ -28,7 +28,9 @@ describe("SnapshotWorker", () => {
       },
       source: () => ({}) as SnapshotSource,
       clock,
+      timer: clock,
       log,
+      restMs,
       newest: undefined,
       failed: (error) => failures.push(error),
       observe: (elapsedMs) => times.push(elapsedMs),
@@ -62,6 +64,61 @@ describe("SnapshotWorker", () => {
     await worker.idle();
     expect(failures).toEqual([failure]);
     expect(worker.last).toBeUndefined();
+  });
+
+  /** Returns a worker that began its first snapshot, of 10 bytes, 100 ms ago. */
+  async function afterOne(restMs: number) {
+    const made = create(restMs);
+    made.worker.due(1);
+    await made.clock.advance(100);
+    made.writes[0]!.resolve(1);
+    await made.worker.idle();
+    return made;
+  }
+
+  it("puts snapshots off during the rest, and takes one when it ends", async () => {
+    const { clock, log, writes, worker } = await afterOne(1000);
+    worker.due(4);
+    worker.due(5);
+    await clock.advance(899);
+    expect(writes).toHaveLength(1);
+    await clock.advance(1);
+    expect(writes).toHaveLength(2);
+    writes[1]!.resolve(2);
+    await clock.advance(5000);
+    expect(writes).toHaveLength(2);
+    expect(log.messages("warn")).toEqual([]);
+  });
+
+  it("ends the rest when the log has the size of the last snapshot, and then counts anew", async () => {
+    const { clock, writes, worker } = await afterOne(1000);
+    worker.due(4);
+    worker.due(6);
+    expect(writes).toHaveLength(2);
+    writes[1]!.resolve(2);
+    await worker.idle();
+    worker.due(9);
+    await clock.advance(999);
+    expect(writes).toHaveLength(2);
+    await clock.advance(1);
+    expect(writes).toHaveLength(3);
+  });
+
+  it.each([0, 100])("takes a snapshot at once if a rest of %i ms is over", async (restMs) => {
+    const { writes, worker } = await afterOne(restMs);
+    worker.due(1);
+    expect(writes).toHaveLength(2);
+  });
+
+  it("drops a waiting snapshot when an operator takes one, and when the server ends", async () => {
+    const { clock, writes, worker } = await afterOne(1000);
+    worker.due(1);
+    await worker.onRequest(async () => ({ path: "snapshot.2", zxid: 2 as Zxid, bytes: 10 }));
+    await clock.advance(950);
+    worker.due(1);
+    worker.cancelDue();
+    await clock.advance(5000);
+    expect(writes).toHaveLength(1);
   });
 });
 

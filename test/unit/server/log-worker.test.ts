@@ -72,6 +72,16 @@ const entries = (...zxids: number[]) =>
   zxids.map((zxid) => ({ zxid: zxid as Zxid, bytes: new Uint8Array(10) }));
 
 describe("LogWorker", () => {
+  it("tells how many bytes were logged since the last snapshot was due", () => {
+    const sizes: number[] = [];
+    let records = 0;
+    const policy = { appended: () => [3, 5].includes(++records) };
+    const { worker } = create({ policy, snapshotDue: (logBytes) => sizes.push(logBytes) });
+    worker.append(entries(1, 2));
+    worker.append(entries(3, 4, 5, 6));
+    expect(sizes).toEqual([30, 20]);
+  });
+
   it("asks for one commit per turn and reports each durable zxid once", async () => {
     const { log, persisted, worker } = create();
     worker.append(entries(1, 2));
