@@ -29,6 +29,8 @@ export interface DurableState {
   readonly configVersion: Zxid;
   /** The sorted lines of the dynamic configuration file; empty if there is no such file. */
   readonly configLines: readonly string[];
+  /** The zxids of the snapshots, newest first. */
+  readonly snapshots?: readonly Zxid[];
   /** Whether `currentEpoch` keeps other versions from starting. */
   readonly isFenced?: boolean;
   /** Whether the data is damaged, or its repair is not complete. */
@@ -175,7 +177,6 @@ export class DurableView implements DurableState {
     return undefined;
   }
 
-  /** The zxids of the durable snapshots, newest first. */
   get snapshots(): readonly Zxid[] {
     return this.#snapshots;
   }

@@ -2,7 +2,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { findMutants, type Mutant } from "./mutants.ts";
 
-const GUARDS_OF_DATA = /^src\/(core\/|storage\/|server\/(ensemble\/|replica|log-worker|snapshot-worker))/;
+const GUARDS_OF_DATA =
+  /^src\/(core\/|storage\/|server\/(ensemble\/|replica|log-worker|snapshot-(worker|rest)))/;
 
 /** The test files, from near to far. Only the survivors of one circle meet the next. All are part of `npm test`. */
 export const CIRCLES = [

@@ -1,7 +1,7 @@
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { decodeTxn } from "../../src/protocol/txn.ts";
-import { counterOf } from "../../src/protocol/zxid.ts";
+import { counterOf, type Zxid } from "../../src/protocol/zxid.ts";
 import type { Greeting, SeenReply } from "../client-exchange.ts";
 import type { Checker, Facts, Observation } from "../observation.ts";
 import { show } from "../txn-history.ts";
@@ -24,8 +24,8 @@ const WRITES: ReadonlySet<number> = new Set([
 
 /**
  * S24, quorum-protocol 4.8: a read-only server serves only clients that allow it, shows exactly the state in its log,
- * accepts no write and changes nothing on disk. Its sessions end with read-only mode: they are never resumed and never
- * appear in a txn.
+ * accepts no write, and stores no epoch, txn or uncommitted snapshot. Its sessions end with read-only mode: they are
+ * never resumed and never appear in a txn.
  */
 export class ReadOnly implements Checker {
   readonly name = "read-only";
@@ -40,8 +40,8 @@ export class ReadOnly implements Checker {
     "replied",
     "committed",
   ] as const;
-  /** The servers that most recently served in read-only mode, each with its stored epochs. */
-  readonly #serving = new Map<number, string>();
+  /** The servers that most recently served in read-only mode, each with what its disk had then. */
+  readonly #serving = new Map<number, Stored>();
   /** The sessions created in read-only mode, each with its server. */
   readonly #sessions = new Map<string, number>();
 
@@ -67,8 +67,7 @@ export class ReadOnly implements Checker {
         return `server ${seen.server} is read-only and logs ${show(seen.zxid)}`;
       case "durable":
         if (!this.#isReadOnly(seen.server, facts)) return undefined;
-        if (this.#serving.get(seen.server) === epochsOf(seen.server, facts)) return undefined;
-        return `server ${seen.server} is read-only and changes its epochs`;
+        return changeOnDisk(seen.server, this.#serving.get(seen.server)!, facts);
       case "committed":
         if (this.#sessions.size === 0) return undefined;
         for (const { zxid, bytes } of seen.txns) {
@@ -101,7 +100,7 @@ export class ReadOnly implements Checker {
     if (facts.expected.sessions.has(session))
       return `server ${server} is read-only and continues session ${session} of the ensemble`;
     this.#sessions.set(session, server);
-    this.#serving.set(server, epochsOf(server, facts));
+    this.#serving.set(server, storedBy(server, facts));
     return undefined;
   }
 }
@@ -120,7 +119,21 @@ function replied(server: number, { op, err, zxid, mzxid }: SeenReply, facts: Fac
   return `server ${server} is read-only and shows what ${show(mzxid)} did, which is not on its disk`;
 }
 
-function epochsOf(server: number, facts: Facts): string {
-  const { accepted, current } = facts.durable(server);
-  return `${accepted} ${current}`;
+interface Stored {
+  readonly epochs: string;
+  readonly snapshot: Zxid | undefined;
+}
+
+function storedBy(server: number, facts: Facts): Stored {
+  const { accepted, current, snapshots } = facts.durable(server);
+  return { epochs: `${accepted} ${current}`, snapshot: snapshots?.[0] };
+}
+
+function changeOnDisk(server: number, before: Stored, facts: Facts): string | undefined {
+  const { epochs, snapshot } = storedBy(server, facts);
+  if (epochs !== before.epochs) return `server ${server} is read-only and changes its epochs`;
+  if (snapshot === undefined || snapshot === before.snapshot) return undefined;
+  // A snapshot of the previous role may still be on its way to the disk.
+  if (counterOf(snapshot) === 0 || facts.history.isCommitted(snapshot)) return undefined;
+  return `server ${server} is read-only and writes a snapshot of ${show(snapshot)}, which is not committed`;
 }

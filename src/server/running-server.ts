@@ -226,7 +226,8 @@ export class ServerRun implements RunningServer {
       return;
     }
     this.#state = "stopping";
-    const { gateway, replica, worker, audit, ensemble } = this.#parts;
+    const { gateway, replica, worker, snapshots, audit, ensemble } = this.#parts;
+    snapshots.stopWaiting();
     if (this.#config.audit.isEnabled) audit.server("serverStop", "invoked");
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
     gateway.pauseAll();
@@ -289,7 +290,7 @@ export class ServerRun implements RunningServer {
 
   async #giveBack(): Promise<void> {
     // This comes first, because the tree of a failed server must not be written.
-    this.#parts.snapshots.cancelDue();
+    this.#parts.snapshots.stopWaiting();
     await Promise.all([
       this.#clientPort.stop(),
       this.#securePort.stop(),

@@ -1,12 +1,15 @@
 import type { Clock, Timer } from "../base/ports.ts";
 
+/** How soon a snapshot that has waited is tried again, if it could not begin. */
+const RETRY_MS = 1000;
+
 export interface SnapshotRestOptions {
   /** `snapshot.restTime`. With 0, no snapshot is put off. */
   readonly restMs: number;
   readonly clock: Clock;
   readonly timer: Timer;
-  /** Starts a snapshot. */
-  readonly start: () => void;
+  /** Starts the snapshot that has waited. Returns false if that is not possible now, as during an election. */
+  readonly tryStart: () => boolean;
 }
 
 /**
@@ -21,28 +24,30 @@ export class SnapshotRest {
   #snapshotBytes = 0;
   /** The size of the txns that were logged since the last snapshot began. */
   #logBytes = 0;
+  /** Set while a snapshot waits. */
   #cancelTimer: (() => void) | undefined;
+  #isStopped = false;
 
   constructor(options: SnapshotRestOptions) {
     this.#options = options;
   }
 
-  /** A snapshot is due. `logBytes` is the size of the txns since the last one was due. */
-  due(logBytes: number): void {
-    const { clock, timer, start } = this.#options;
-    const startNow = (): void => {
-      this.cancel();
-      start();
-    };
+  /**
+   * Returns true if the snapshot that is due now has to wait.
+   *
+   * @param logBytes the size of the txns since the last one was due
+   */
+  putsOff(logBytes: number): boolean {
     this.#logBytes += logBytes;
-    const leftMs = this.#endsAtMs - clock.now().elapsedMs;
-    if (leftMs <= 0 || this.#logBytes >= this.#snapshotBytes) startNow();
-    else this.#cancelTimer ??= timer.after(leftMs, startNow);
+    const leftMs = this.#endsAtMs - this.#options.clock.now().elapsedMs;
+    if (leftMs <= 0 || this.#logBytes >= this.#snapshotBytes) return false;
+    if (this.#cancelTimer === undefined && !this.#isStopped) this.#wait(leftMs);
+    return true;
   }
 
-  /** A snapshot has begun, for whatever reason. */
+  /** A snapshot has begun, for whatever reason. It stands for the one that was waiting. */
   began(): void {
-    this.cancel();
+    this.#cancel();
     this.#logBytes = 0;
     this.#endsAtMs = this.#options.clock.now().elapsedMs + this.#options.restMs;
   }
@@ -52,8 +57,20 @@ export class SnapshotRest {
     this.#snapshotBytes = bytes;
   }
 
-  /** Drops the snapshot that is waiting, if there is one. */
-  cancel(): void {
+  /** Drops the snapshot that is waiting, and any that is put off later. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  #wait(ms: number): void {
+    this.#cancelTimer = this.#options.timer.after(ms, () => {
+      this.#cancelTimer = undefined;
+      if (!this.#options.tryStart()) this.#wait(RETRY_MS);
+    });
+  }
+
+  #cancel(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
   }

@@ -46,7 +46,7 @@ export class SnapshotWorker {
     this.#options = options;
     this.#last = options.newest;
     const { restMs, clock, timer } = options;
-    this.#rest = new SnapshotRest({ restMs, clock, timer, start: () => this.start() });
+    this.#rest = new SnapshotRest({ restMs, clock, timer, tryStart: () => this.#tryStart() });
   }
 
   /** The newest snapshot that is known to be good. */
@@ -56,25 +56,27 @@ export class SnapshotWorker {
 
   /** Starts a snapshot now or after the rest. `logBytes` is the size of the txns since the last one was due. */
   due(logBytes: number): void {
-    this.#rest.due(logBytes);
+    if (!this.#rest.putsOff(logBytes)) this.start();
   }
 
-  /** Drops a snapshot that is waiting for the end of the rest. */
-  cancelDue(): void {
-    this.#rest.cancel();
+  /** From now on, no snapshot that was put off begins. */
+  stopWaiting(): void {
+    this.#rest.stop();
   }
 
   /** Starts a snapshot. It is skipped if the previous one is still being written. */
   start(): void {
-    if (this.#running !== undefined) {
-      this.#options.log.warn({}, "a snapshot is due, but the one before is still being written: skipped");
-      return;
-    }
-    const source = this.#options.source();
-    if (source === undefined) return;
+    if (this.#running === undefined) this.#tryStart();
+    else this.#options.log.warn({}, "a snapshot is due, but the one before is still being written: skipped");
+  }
+
+  #tryStart(): boolean {
+    const source = this.#running === undefined ? this.#options.source() : undefined;
+    if (source === undefined) return false;
     this.#running = this.#write(source).finally(() => {
       this.#running = undefined;
     });
+    return true;
   }
 
   /** Waits for the current snapshot, and keeps new ones from starting until `work` is done. */

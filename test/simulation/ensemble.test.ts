@@ -35,6 +35,10 @@ describe("an ensemble of production servers under faults, and without them", { t
     expect(resting).toBeLessThan(eager * 0.75);
   });
 
+  it("a snapshot whose rest ends on a read-only server is not written", async () => {
+    await expectQuiet({ seed: 43, mode: "read-only", faultsMs: 10_000, hasSnapshotRest: true });
+  });
+
   it("leaders that take all learners for servers of Apache", async () => {
     let snapshots = 0;
     for (const seed of [4, 7]) {

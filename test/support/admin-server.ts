@@ -32,6 +32,7 @@ export async function startWithAdmin(
   entries: Record<string, string> = {},
   ports: ServerPorts = {},
   sid?: number,
+  flags: readonly string[] = [],
 ) {
   const visits: { host: DashboardHost; caller: HttpCaller }[] = [];
   const plugin: DashboardPlugin = async (app, { host }) => {
@@ -41,7 +42,7 @@ export async function startWithAdmin(
   const plain = "secureClientPort" in entries ? {} : { clientPort: "0", clientPortAddress: "127.0.0.1" };
   const myid = (path: string) =>
     sid !== undefined && path.endsWith("myid") ? Buffer.from(`${sid}`) : undefined;
-  const config = configFromEntries({ ...ENTRIES, ...plain, ...entries }, [], (path) =>
+  const config = configFromEntries({ ...ENTRIES, ...plain, ...entries }, flags, (path) =>
     path === entries["java.security.auth.login.config"] ? readFileSync(path) : myid(path),
   );
   const server = await startServer(config, {

@@ -8,7 +8,7 @@ import {
   type TakenSnapshot,
 } from "../../admin/backups.ts";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
-import { NOT_SERVING } from "../../admin/not-serving.ts";
+import { NO_QUORUM, NOT_SERVING } from "../../admin/not-serving.ts";
 import type { Disk } from "../../base/ports.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
@@ -50,6 +50,7 @@ export class BackupService implements Backups {
       await this.#requireSpace(parts.machine().database.tree.approximateDataBytes);
       const { path, zxid, bytes } = await parts.snapshots.onRequest(async () => {
         if (!parts.view.isServing()) throw new BackupError(503, NOT_SERVING);
+        if (parts.view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
         const { copy } = await copyExactly(parts.machine, storage.kit, ports);
         return storage.snapshots.write(copy.snapshotSource());
       });

@@ -1,4 +1,5 @@
 import { type BackupAnswer, BackupError, type BackupQuestion } from "../../admin/backups.ts";
+import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { checkpointOf } from "../../backup/checkpoint.ts";
 import type { Chunks } from "../../backup/format/byte-stream.ts";
 import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
@@ -8,8 +9,6 @@ import type { Timer } from "../../base/ports.ts";
 import { type HistoryFoundation, timeMachineOf } from "../history/time-machine-of.ts";
 import { SnapshotAbandoned } from "../served-snapshot.ts";
 import { copyExactly } from "./exact-snapshot.ts";
-
-const NO_QUORUM = "This server has no quorum, so it cannot tell which txns are committed: try again later";
 
 /** The committed data of this server, as the source of a backup. */
 export function serverSource(server: HistoryFoundation): Source {

@@ -3,6 +3,7 @@ import type { DurableSend, LinkId, PeerInput } from "../../core/zab/peer-face.ts
 import type { Zxid } from "../../protocol/zxid.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
 import { ExitCode } from "../exit-code.ts";
+import type { DatabaseServer } from "../served-snapshot.ts";
 import { createLogWorker, createSnapshotWorker, type ServerFoundation } from "../server-parts.ts";
 import type { SnapshotWorker } from "../snapshot-worker.ts";
 import { DurableQueue } from "./durable-queue.ts";
@@ -39,7 +40,8 @@ export function connectMemberStorage(
 ): MemberStorage {
   const { storage, ports } = foundation;
   const { machine, step } = options;
-  const snapshots = createSnapshotWorker(foundation, () => machine.server ?? undefined);
+  const { observersPersist } = foundation.config.ensemble;
+  const snapshots = createSnapshotWorker(foundation, () => serverToSave(machine, observersPersist));
   const persisted = (zxid: Zxid): void => {
     // The acknowledgements leave first, because other servers are waiting for them.
     durable.persisted(zxid);
@@ -63,6 +65,15 @@ export function connectMemberStorage(
     askOracle: () =>
       void oracle?.isGranted().then((isGranted) => step({ kind: "oracleAnswered", isGranted })),
   };
+}
+
+/**
+ * Returns the server whose tree may be written as a snapshot now. A read-only server shows txns that may never be
+ * committed. A snapshot is fuzzy, so an observer without a log could not complete it.
+ */
+function serverToSave({ server }: Peer, observersPersist: boolean): DatabaseServer | undefined {
+  if (server === null || server.role === "read-only") return undefined;
+  return server.role === "observer" && !observersPersist ? undefined : server;
 }
 
 function createDurableQueue(

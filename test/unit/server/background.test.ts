@@ -16,6 +16,7 @@ describe("SnapshotWorker", () => {
     const failures: unknown[] = [];
     const times: number[] = [];
     const writes: { resolve: (zxid: number) => void; reject: (error: Error) => void }[] = [];
+    const tree = { isServed: true };
     const worker = new SnapshotWorker({
       store: {
         write: () =>
@@ -26,7 +27,7 @@ describe("SnapshotWorker", () => {
             });
           }),
       },
-      source: () => ({}) as SnapshotSource,
+      source: () => (tree.isServed ? ({} as SnapshotSource) : undefined),
       clock,
       timer: clock,
       log,
@@ -35,7 +36,7 @@ describe("SnapshotWorker", () => {
       failed: (error) => failures.push(error),
       observe: (elapsedMs) => times.push(elapsedMs),
     });
-    return { log, clock, failures, times, writes, worker };
+    return { log, clock, failures, times, writes, tree, worker };
   }
 
   it("writes one at a time and remembers the newest", async () => {
@@ -110,13 +111,30 @@ describe("SnapshotWorker", () => {
     expect(writes).toHaveLength(2);
   });
 
+  it("keeps a waiting snapshot through an election and a backup", async () => {
+    const { clock, log, writes, tree, worker } = await afterOne(1000);
+    worker.due(1);
+    tree.isServed = false;
+    await clock.advance(5000);
+    let endBackup = (): void => {};
+    void worker.exclusively(() => new Promise<void>((resolve) => (endBackup = resolve)));
+    tree.isServed = true;
+    await clock.advance(5000);
+    expect(writes).toHaveLength(1);
+    endBackup();
+    await clock.advance(1000);
+    expect(writes).toHaveLength(2);
+    expect(log.messages("warn")).toEqual([]);
+  });
+
   it("drops a waiting snapshot when an operator takes one, and when the server ends", async () => {
     const { clock, writes, worker } = await afterOne(1000);
     worker.due(1);
     await worker.onRequest(async () => ({ path: "snapshot.2", zxid: 2 as Zxid, bytes: 10 }));
     await clock.advance(950);
     worker.due(1);
-    worker.cancelDue();
+    worker.stopWaiting();
+    worker.due(1);
     await clock.advance(5000);
     expect(writes).toHaveLength(1);
   });

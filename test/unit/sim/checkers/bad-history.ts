@@ -15,6 +15,7 @@ class FakeDisk implements DurableState {
   configVersion = 0 as Zxid;
   configLines: readonly string[] = [];
   isDamaged = false;
+  snapshots: readonly Zxid[] = [];
   readonly zxids: Zxid[] = [];
   get lastZxid(): Zxid {
     return this.zxids.at(-1) ?? (0 as Zxid);

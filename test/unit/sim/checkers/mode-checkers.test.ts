@@ -79,6 +79,21 @@ describe("read-only", () => {
     expect(checker.see(logged(1, 1, txn(z(1, 1))), facts)).toBeUndefined();
   });
 
+  it("rings for a new snapshot, unless it is of a committed txn", () => {
+    const facts = new FakeFacts();
+    const checker = new ReadOnly();
+    facts.log(z(1, 1), z(0, 0));
+    facts.log(z(1, 2), z(1, 1), [1]);
+    facts.commit(z(1, 1));
+    checker.see(readOnly(), facts);
+    facts.durable(1).snapshots = [z(1, 1)];
+    expect(checker.see({ kind: "durable", server: 1 }, facts)).toBeUndefined();
+    facts.durable(1).snapshots = [z(1, 2), z(1, 1)];
+    expect(checker.see({ kind: "durable", server: 1 }, facts)).toMatch(
+      /snapshot of 1:2, which is not committed/,
+    );
+  });
+
   it("rings when a session goes on that began without a quorum, or a txn is of it", () => {
     const facts = new FakeFacts();
     const checker = new ReadOnly();
