@@ -48,13 +48,17 @@ async function prove(name, words) {
 
 async function proveAll(isFull) {
   if ((await node("scripts/build.mjs")) || (await node("scripts/interop.mjs", "--install-only"))) return 1;
+  const simulate = (quickSeeds, fullSeeds, ...options) => [
+    ["simulation", ...options].join(" "),
+    () => node("scripts/sim.mjs", "--seeds", String(isFull ? fullSeeds : quickSeeds), ...options),
+  ];
+  if (isFull) Object.assign(process.env, { FEED_SEEDS: "1-1000", BACKUP_SEEDS: "1000" });
   const steps = [
     ["damaged entries", () => node("scripts/sim.mjs", "--matrix")],
-    ["simulation", () => node("scripts/sim.mjs", "--seeds", isFull ? "100000" : "200")],
-    [
-      "simulation with a dataLogDir and rests between snapshots",
-      () => node("scripts/sim.mjs", "--log-dir", "--rest", "--seeds", isFull ? "10000" : "50"),
-    ],
+    simulate(200, 100_000),
+    simulate(50, 10_000, "--log-dir", "--rest"),
+    simulate(20, 5000, "--servers", "5"),
+    simulate(20, 5000, "--foreign"),
     [
       "change feed, backups and planted bugs",
       () => node("node_modules/vitest/vitest.mjs", "run", "test/simulation"),

@@ -2,16 +2,11 @@ import { once } from "node:events";
 import { parentPort, Worker, workerData } from "node:worker_threads";
 import { Crowd } from "./crowd.ts";
 
+type Step = "join" | "write" | "stop" | "leave";
+
 interface CrowdOrder {
   readonly servers: string;
   readonly clients: number;
-}
-
-/** What the crowd has seen. */
-export interface CrowdResult {
-  /** When each write was acknowledged, in ms since the writing began. */
-  readonly acknowledgedAtMs: number[];
-  readonly findings: string[];
 }
 
 /**
@@ -38,12 +33,17 @@ export class CrowdThread {
     this.#worker.postMessage("write");
   }
 
-  /** Ends the writes and the sessions. */
-  leave(): Promise<CrowdResult> {
+  /** Returns when each write was acknowledged, in ms since the writing began. */
+  stopWriting(): Promise<number[]> {
+    return this.#ask("stop");
+  }
+
+  /** Closes the sessions, and returns the findings. */
+  leave(): Promise<string[]> {
     return this.#ask("leave");
   }
 
-  async #ask<T>(step: string): Promise<T> {
+  async #ask<T>(step: Step): Promise<T> {
     this.#worker.postMessage(step);
     const [answer] = await Promise.race([this.#failed, once(this.#worker, "message")]);
     return answer;
@@ -59,15 +59,21 @@ export function serveCrowd(): void {
   const acknowledgedAtMs: number[] = [];
   // Each failed connection makes an error, and mapping thousands of stacks would stall the clients.
   process.setSourceMapsEnabled(false);
-  parent.on("message", async (step: string) => {
-    if (step === "join") parent.postMessage(await crowd.join(servers, clients));
-    else if (step === "write") {
-      const startMs = performance.now();
-      await crowd.write(ending.signal, () => acknowledgedAtMs.push(Math.round(performance.now() - startMs)));
-    } else {
-      ending.abort();
-      const findings = await crowd.leave();
-      parent.postMessage({ acknowledgedAtMs, findings } satisfies CrowdResult);
+  parent.on("message", async (step: Step) => {
+    switch (step) {
+      case "join":
+        return parent.postMessage(await crowd.join(servers, clients));
+      case "write": {
+        const startMs = performance.now();
+        return await crowd.write(ending.signal, () =>
+          acknowledgedAtMs.push(Math.round(performance.now() - startMs)),
+        );
+      }
+      case "stop":
+        ending.abort();
+        return parent.postMessage(acknowledgedAtMs);
+      case "leave":
+        return parent.postMessage(await crowd.leave());
     }
   });
 }

@@ -92,6 +92,7 @@ export class FaultRun {
       this.#recording.durationMs = this.#now();
       this.#ending.abort();
       await Promise.all([load, workload.stop()]);
+      this.#recording.crowdAcknowledgedAtMs = await this.#crowd.stopWriting();
       saveJson(this.#folder, "history", workload.history);
       this.#recording.writes = workload.history.totals;
     }
@@ -160,9 +161,7 @@ export class FaultRun {
     // An empty history would pass every check of it.
     if (workload.history.totals.acknowledged === 0)
       findings.recovery!.push("no write of the mixed load succeeded");
-    const crowd = await this.#crowd.leave();
-    findings.crowd = crowd.findings;
-    this.#recording.crowdAcknowledgedAtMs = crowd.acknowledgedAtMs;
+    findings.crowd = await this.#crowd.leave();
     const { evidence, complaints } = await gatherEvidence(this.#testbed.ensemble, workload);
     saveJson(
       this.#folder,
