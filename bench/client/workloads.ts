@@ -50,7 +50,8 @@ async function warm(
     if (inFlight === 1 && (isJava || server === subjects.at(-1)))
       await client.measure(port, operation, LOCKS, NO_LIMIT_MS, WARM_CALLS);
     const load = (ms: number) => client.measure(port, operation, inFlight, ms);
-    if (!(await warmUp(isJava ? [client.pid, ...pids] : [], warmup, load))) isWarm = false;
+    // The libraries use different opcodes, so Apache's server may have to compile again for each.
+    if (!(await warmUp(isJava ? [client.pid, ...pids] : pids, warmup, load))) isWarm = false;
   }
   return isWarm;
 }

@@ -18,7 +18,7 @@ const MIB = 1024 * 1024;
 /** Keys of zoo.cfg. */
 export type Settings = Readonly<Record<string, string | number | boolean>>;
 
-/** What both products are given. Everything else is their default: fsync is on, snapCount is 100,000. */
+/** What both products are given. Everything else is their default, also fsync and the pace of snapshots. */
 const COMMON: Settings = {
   initLimit: 30,
   syncLimit: 5,

@@ -1,3 +1,5 @@
+import { setTimeout as wait } from "node:timers/promises";
+import { storageOptions } from "../../src/config/schema/storage-options.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
 import { counted } from "../report.ts";
@@ -57,7 +59,13 @@ async function fill(stage: Stage): Promise<Measured> {
     await stage.load.run({ kind: "populate", port: cluster.port, znodes });
     await stage.load.run({ kind: "verifyTree", port: cluster.port, znodes });
     await cluster.settle();
-    return [cluster.residentMib, cluster.peakMib, cluster.diskMib];
+    const memory = [cluster.residentMib, cluster.peakMib];
+    // A snapshot that was put off belongs to the directory too.
+    if (name === "menagerie" && cluster.countFiles("log") > cluster.countFiles("snapshot")) {
+      await wait(storageOptions.snapshotRestMs.default);
+      await cluster.settle();
+    }
+    return [...memory, cluster.diskMib];
   });
   const metrics = [RESIDENT, PEAK, cost("data directory", "MiB")];
   return { title: `clients create ${counted(znodes)} znodes of 100 B`, metrics, figures };
