@@ -21,7 +21,7 @@ export interface Recording {
   readonly faults: (Span & Pick<Fault, "kind" | "name">)[];
   /** When each write of the probes was acknowledged. */
   readonly acknowledgedAtMs: number[];
-  /** The same for the crowd. These times are late if its thread was stalled, so they do not show when there was service. */
+  /** The same for the crowd. A stall of its thread delays these times, so they do not show when there was service. */
   crowdAcknowledgedAtMs: number[];
   /** When the thread of the probes did not run, because the machine was busy. */
   readonly stalls: Span[];

@@ -116,6 +116,12 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/simulation.md",
+    command: "npm run sim -- --seeds 500 --rest --faults 10",
+    why: FOR_HOURS,
+    instead: "npm run sim -- --seeds 2 --rest --faults 10",
+  },
+  {
+    page: "docs/simulation.md",
     command: "npm run sim -- --matrix",
     why: "takes minutes; test/simulation runs a sample",
   },
