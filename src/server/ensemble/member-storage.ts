@@ -71,7 +71,10 @@ export function connectMemberStorage(
  * Returns the server whose tree may be written as a snapshot now. A read-only server shows txns that may never be
  * committed. A snapshot is fuzzy, so an observer without a log could not complete it.
  */
-function serverToSave({ server }: Peer, observersPersist: boolean): DatabaseServer | undefined {
+export function serverToSave(
+  { server }: Pick<Peer, "server">,
+  observersPersist: boolean,
+): DatabaseServer | undefined {
   if (server === null || server.role === "read-only") return undefined;
   return server.role === "observer" && !observersPersist ? undefined : server;
 }
