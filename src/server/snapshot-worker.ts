@@ -106,11 +106,17 @@ export class SnapshotWorker {
 
   /** Writes a snapshot that an operator has asked for. If that fails, the promise rejects but the server goes on. */
   onRequest(write: () => Promise<SnapshotFile>): Promise<SnapshotFile> {
-    return this.exclusively(() => this.#measured(write));
+    return this.exclusively(async () => {
+      const file = await this.#measured(write);
+      // A request that is refused or fails must not replace the snapshot that is waiting.
+      this.#rest.began();
+      return file;
+    });
   }
 
   async #write(source: SnapshotSource): Promise<void> {
     const { store, log, failed } = this.#options;
+    this.#rest.began();
     try {
       await this.#measured(() => store.write(source));
     } catch (error) {
@@ -122,7 +128,6 @@ export class SnapshotWorker {
   async #measured(write: () => Promise<SnapshotFile>): Promise<SnapshotFile> {
     const { clock, log, observe } = this.#options;
     const startedMs = clock.now().elapsedMs;
-    this.#rest.began();
     const file = await write();
     this.#rest.wrote(file.bytes);
     const elapsedMs = clock.now().elapsedMs - startedMs;

@@ -127,6 +127,14 @@ describe("SnapshotWorker", () => {
     expect(log.messages("warn")).toEqual([]);
   });
 
+  it("keeps a waiting snapshot when an operator's request fails", async () => {
+    const { clock, writes, worker } = await afterOne(1000);
+    worker.due(1);
+    await expect(worker.onRequest(() => Promise.reject(new Error("no quorum")))).rejects.toThrow("no quorum");
+    await clock.advance(900);
+    expect(writes).toHaveLength(2);
+  });
+
   it("drops a waiting snapshot when an operator takes one, and when the server ends", async () => {
     const { clock, writes, worker } = await afterOne(1000);
     worker.due(1);
