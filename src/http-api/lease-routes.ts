@@ -1,8 +1,8 @@
-import { integer, options } from "../base/arguments/index.ts";
+import { integer, strictOptions } from "../base/arguments/index.ts";
 import type { ApiCall } from "./api-call.ts";
 import { type Lease, leaseOf } from "./leases.ts";
 
-const GRANT = options({ ttlMs: integer({ from: 1, to: 0x7fff_ffff, unit: "ms" }).default(30_000) });
+const GRANT = strictOptions({ ttlMs: integer({ from: 1, to: 0x7fff_ffff, unit: "ms" }).default(30_000) });
 
 /** `POST /v1/leases` */
 export function grantLease({ request, reply, leases, caller }: ApiCall): Promise<Lease> {
@@ -12,7 +12,7 @@ export function grantLease({ request, reply, leases, caller }: ApiCall): Promise
 
 /** `PUT /v1/leases/{lease}` */
 export function renewLease(call: ApiCall): Promise<Lease> {
-  options({}).given(call.request.body, "The body");
+  strictOptions({}).given(call.request.body, "The body");
   return call.withClient(async (client) => leaseOf(client), nameOf(call));
 }
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { OpenFeed } from "../admin/api-host.ts";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
-import { options, string } from "../base/arguments/index.ts";
+import { strictOptions, string } from "../base/arguments/index.ts";
 import { znodePath } from "../protocol/argument-kinds.ts";
 import {
   type ChangeEvent,
@@ -17,7 +17,7 @@ import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { apiErrorOf, badRequest } from "./api-error.ts";
 import { dataToJson, statToJson } from "./json-forms.ts";
 
-const QUERY = options({ path: znodePath.required(), recursive: flag, from: string.default("now") });
+const QUERY = strictOptions({ path: znodePath.required(), recursive: flag, from: string.default("now") });
 
 /** How long an EventSource waits before it connects again. */
 const RETRY_MS = 1_000;

@@ -1,4 +1,12 @@
-import { boolean, listOf, type OptionsOf, oneOf, options, parts, string } from "../base/arguments/index.ts";
+import {
+  boolean,
+  listOf,
+  type OptionsOf,
+  oneOf,
+  parts,
+  strictOptions,
+  string,
+} from "../base/arguments/index.ts";
 import { ZNODE } from "../client/call-options.ts";
 import { type Client, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
 import { version, znodePath } from "../protocol/argument-kinds.ts";
@@ -8,23 +16,23 @@ import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
 
 const data = string.orNull();
 const encoding = oneOf("utf8", "base64");
-const NEW_ZNODE = options({
+const NEW_ZNODE = strictOptions({
   data,
   encoding,
   acl: string,
   mode: ZNODE.fields.mode,
   ttlMs: ZNODE.fields.ttlMs,
 });
-const READ = options({ children: flag, sync: flag });
-const VERSION_QUERY = options({ version: string });
-const PUT = options({ data: data.required(), encoding, version, parents: boolean });
-const CREATE = options({ ...NEW_ZNODE.fields, lease: string, parents: boolean });
+const READ = strictOptions({ children: flag, sync: flag });
+const VERSION_QUERY = strictOptions({ version: string });
+const PUT = strictOptions({ data: data.required(), encoding, version, parents: boolean });
+const CREATE = strictOptions({ ...NEW_ZNODE.fields, lease: string, parents: boolean });
 
 const OPERATION = { op: oneOf("create", "set", "delete", "check").required(), path: string.required() };
-const MULTI = options({ operations: listOf(parts(OPERATION), "operations").required(), lease: string });
-const CREATE_OPERATION = options({ ...OPERATION, ...NEW_ZNODE.fields });
-const SET_OPERATION = options({ ...OPERATION, data: data.required(), encoding, version });
-const VERSION_OPERATION = options({ ...OPERATION, version });
+const MULTI = strictOptions({ operations: listOf(parts(OPERATION), "operations").required(), lease: string });
+const CREATE_OPERATION = strictOptions({ ...OPERATION, ...NEW_ZNODE.fields });
+const SET_OPERATION = strictOptions({ ...OPERATION, data: data.required(), encoding, version });
+const VERSION_OPERATION = strictOptions({ ...OPERATION, version });
 
 /** `GET /v1/znodes/{path}` */
 export function getZnode(call: ApiCall) {
@@ -68,7 +76,7 @@ export function createZnode(call: ApiCall) {
 
 /** `DELETE /v1/znodes/{path}` */
 export async function deleteZnode(call: ApiCall): Promise<void> {
-  const expected = versionOf(call, options({ version }).given(call.request.body, "The body").version);
+  const expected = versionOf(call, strictOptions({ version }).given(call.request.body, "The body").version);
   await call.withClient((client) => client.delete(pathOf(call), { version: expected }));
   call.reply.code(204);
 }

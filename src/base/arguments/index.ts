@@ -24,4 +24,5 @@ export {
   type OptionsOf,
   options,
   parts,
+  strictOptions,
 } from "./options.ts";

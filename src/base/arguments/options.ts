@@ -90,6 +90,11 @@ export function options<const F extends Fields>(fields: F): Options<F> {
   return new Options(fields, false);
 }
 
+/** Describes the fields of an HTTP request. Every unknown name is rejected. */
+export function strictOptions<const F extends Fields>(fields: F): Options<F> {
+  return new Options(fields, false);
+}
+
 /** Like {@link options}, but allows extra properties. Meant for values passed around, like a session or ACL entry. */
 export function parts<const F extends Fields>(fields: F): Options<F> {
   return new Options(fields, true);
