@@ -5,7 +5,7 @@ import {
   mustBe,
   nonEmptyString,
   oneOf,
-  options,
+  strictOptions,
   string,
 } from "../base/arguments/index.ts";
 import { znodePath } from "../protocol/argument-kinds.ts";
@@ -43,44 +43,56 @@ function shortListOf<T>(item: Kind<T>, what: string): Kind<readonly T[]> {
 
 /** The JSON bodies of the calls. */
 export const ARGUMENTS = {
-  path: options({ path }),
-  paths: options({ paths: shortListOf(string, "paths").required() }),
-  signIn: options({
+  path: strictOptions({ path }),
+  paths: strictOptions({ paths: shortListOf(string, "paths").required() }),
+  signIn: strictOptions({
     scheme: oneOf("digest", "sasl", "certificate").required(),
     user: string.default(""),
     password: string.secret().default(""),
     path: znodePath.default("/"),
   }),
-  metrics: options({ after: integer({ from: 0 }).default(0) }),
-  sessions: options({ filter: searchText(string).default("") }),
-  session: options({ id: string.required() }),
-  addresses: options({ ids: shortListOf(string, "session ids").required() }),
-  changes: options({ after: integer({ from: 0 }), path: znodePath }),
-  history: options({ path, to: searchText(string).default("now") }),
-  past: options({ path, at: searchText(string).required(), after: searchText(string) }),
-  search: options({
+  metrics: strictOptions({ after: integer({ from: 0 }).default(0) }),
+  sessions: strictOptions({ filter: searchText(string).default("") }),
+  session: strictOptions({ id: string.required() }),
+  addresses: strictOptions({ ids: shortListOf(string, "session ids").required() }),
+  changes: strictOptions({ after: integer({ from: 0 }), path: znodePath }),
+  history: strictOptions({ path, to: searchText(string).default("now") }),
+  past: strictOptions({ path, at: searchText(string).required(), after: searchText(string) }),
+  search: strictOptions({
     text: searchText(nonEmptyString).required(),
     scope: oneOf("names", "data").default("names"),
   }),
-  create: options({
+  create: strictOptions({
     path,
     data: base64,
     acl: acl.required(),
     mode: oneOf("persistent", "persistent-sequential", "container").default("persistent"),
   }),
-  set: options({ ...seen, data: base64.orNull().required() }),
-  setAcl: options({ ...seen, acl: acl.required() }),
-  delete: options({ ...seen, scope: oneOf("znode", "subtree").default("znode") }),
-  setQuota: options({
+  set: strictOptions({ ...seen, data: base64.orNull().required() }),
+  setAcl: strictOptions({ ...seen, acl: acl.required() }),
+  delete: strictOptions({ ...seen, scope: oneOf("znode", "subtree").default("znode") }),
+  setQuota: strictOptions({
     path,
     count: countLimit,
     bytes: byteLimit,
     countHardLimit: countLimit,
     byteHardLimit: byteLimit,
   }),
-  import: options({
+  importWrites: strictOptions({
     znodes: shortListOf(
-      options({ path, data: string.orNull(), dataBase64: string, acl }),
+      strictOptions({
+        path,
+        data: string.orNull(),
+        dataBase64: string,
+        acl,
+        version: integer({ from: -INT_MAX - 1, to: INT_MAX }),
+      }),
+      "znodes",
+    ).required(),
+  }),
+  import: strictOptions({
+    znodes: shortListOf(
+      strictOptions({ path, data: string.orNull(), dataBase64: string, acl }),
       "znodes",
     ).required(),
     existing: oneOf("keep", "overwrite").default("keep"),

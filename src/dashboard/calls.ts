@@ -1,6 +1,7 @@
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
+import { clientTarget } from "../subtree/client-target.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
@@ -123,6 +124,14 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: Call) => Promise<
     return null;
   },
   import: async ({ client, given }) => importBatch(await client(), given(ARGUMENTS.import)),
+  importInspect: async ({ client, given }) =>
+    clientTarget(await client()).inspect(given(ARGUMENTS.importWrites).znodes),
+  importTrial: async ({ client, given }) =>
+    clientTarget(await client()).trial(given(ARGUMENTS.importWrites).znodes),
+  async importWrite({ client, given }) {
+    await clientTarget(await client()).write(given(ARGUMENTS.importWrites).znodes);
+    return null;
+  },
 };
 
 /** The calls whose answer is sent in pieces. */

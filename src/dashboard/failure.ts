@@ -1,5 +1,6 @@
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { HistoryError } from "../protocol/history.ts";
+import { ImportError } from "../subtree/export-format.ts";
 import type { Failure } from "./shared/api.ts";
 
 /**
@@ -31,6 +32,7 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
 export function failureOf(error: unknown): Failure | undefined {
   if (error instanceof Refusal || error instanceof HistoryError)
     return { code: error.code, message: error.message };
+  if (error instanceof ImportError) return { code: error.code ?? "BADARGUMENTS", message: error.message };
   if (error instanceof AuthFailedError)
     return { code: "AUTHFAILED", message: "The server only serves authenticated clients. Sign in first." };
   if (error instanceof MisuseError) return { code: "BADARGUMENTS", message: error.message };

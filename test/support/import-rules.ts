@@ -29,8 +29,9 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   "http-api": ["base", "protocol", "admin", "client", "dashboard"],
   server: [...BELOW_SERVER, "http-api"],
   tools: [...BELOW_SERVER, "server", "client", "recipes"],
-  dashboard: ["base", "protocol", "core", "transport", "admin", "client"],
+  dashboard: ["base", "protocol", "core", "transport", "admin", "client", "subtree"],
   client: ["base", "protocol", "transport"],
+  subtree: ["base", "protocol", "client"],
   recipes: ["base", "protocol", "client"],
   testing: [
     "base",
@@ -44,7 +45,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "server",
     "client",
   ],
-  cli: [...BELOW_SERVER, "server", "client", "recipes", "testing", "tools"],
+  cli: [...BELOW_SERVER, "server", "client", "recipes", "subtree", "testing", "tools"],
   sim: [
     "base",
     "protocol",
@@ -69,7 +70,7 @@ const MAY_IMPORT_IN_STORAGE: Record<string, readonly string[]> = {
   repair: ["directory", "log", "recovery"],
 };
 
-const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes"]);
+const NO_THIRD_PARTY = new Set(["base", "protocol", "core", "client", "recipes", "subtree"]);
 
 /** Which files may use a Node module that the others may not. */
 const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: RegExp }[] = [
@@ -157,8 +158,12 @@ function breachOf(
     if (other === undefined) out.push(`${path}: imports ${target}, which is outside src/`);
     else if (other !== room && !allowed.includes(other))
       out.push(`${path}: ${room} must not import ${other} (${target})`);
-    if (room === "recipes" && other === "client" && target !== "src/client/index.ts") {
-      out.push(`${path}: recipes use the public client only, not ${target}`);
+    if (
+      (room === "recipes" || room === "subtree") &&
+      other === "client" &&
+      target !== "src/client/index.ts"
+    ) {
+      out.push(`${path}: recipes and subtree use the public client only, not ${target}`);
     }
     const [folder, otherFolder] = [storageFolderOf(path), storageFolderOf(target)];
     if (folder !== undefined && otherFolder !== undefined && folder !== otherFolder) {

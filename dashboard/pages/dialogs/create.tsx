@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { isMasked } from "../../../src/dashboard/shared/masked-acl.ts";
+import { isMasked } from "../../../src/subtree/acl-entry.ts";
 import { Choice, Field } from "../../parts/controls.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { call } from "../../state/api.ts";

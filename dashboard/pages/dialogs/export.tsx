@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
-import type { ExportedZnode } from "../../../src/dashboard/shared/api.ts";
-import { isMasked } from "../../../src/dashboard/shared/masked-acl.ts";
+import { isMasked } from "../../../src/subtree/acl-entry.ts";
+import type { ExportedZnode } from "../../../src/subtree/export-format.ts";
 import { download } from "../../parts/controls.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Notice } from "../../parts/states.tsx";
@@ -19,7 +19,7 @@ export function ExportDialog({ path, onClose }: ZnodeDialogProps) {
       total.value = znodes.push(...step.found);
       denied.value = step.denied;
     }
-    download(`${nameOf(path) || "root"}.json`, exportLines({ root: path, znodes }));
+    download(`${nameOf(path) || "root"}.json`, exportLines({ root: path, unreadable: denied.value, znodes }));
     hasMasks.value = znodes.some(({ acl }) => acl?.some(isMasked));
     isDone.value = true;
     return "stay" as const;
@@ -43,7 +43,7 @@ export function ExportDialog({ path, onClose }: ZnodeDialogProps) {
         total.value > 0 && <p class="hint">{plural(total.value, "znode")} so far</p>
       )}
       {denied.value > 0 && (
-        <Notice tone="warn">{`The file lacks ${plural(denied.value, "subtree")} that you may not read.`}</Notice>
+        <Notice tone="warn">{`The file lacks ${plural(denied.value, "subtree")} that you may not read. It is marked as incomplete.`}</Notice>
       )}
       {hasMasks.value && (
         <Notice tone="warn">

@@ -1,38 +1,26 @@
 import { useSignal } from "@preact/signals";
-import type { ImportCounts } from "../../../src/dashboard/shared/api.ts";
+import { ImportError } from "../../../src/subtree/export-format.ts";
+import { applyImport, type ImportCounts, planImport } from "../../../src/subtree/import-plan.ts";
+import type { ImportTarget } from "../../../src/subtree/import-target.ts";
 import { Check, Field } from "../../parts/controls.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Facts } from "../../parts/layout.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { call } from "../../state/api.ts";
-import { type ExportFile, importBatches, parseExport } from "../../values/export-file.ts";
+import { readExport } from "../../values/export-file.ts";
 import { count } from "../../values/format.ts";
-import { ancestorsOf, validatePath } from "../../values/paths.ts";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Sends the batches of an import, and yields the counts so far. Missing ancestors are created, as the shell does. */
-async function* runImport(
-  file: ExportFile,
-  target: string,
-  how: object,
-  closed: AbortSignal,
-): AsyncIterable<ImportCounts> {
-  const fault = validatePath(target);
-  if (fault !== undefined) throw new Error(`The target is not a path: ${fault}`);
-  const ancestors = ancestorsOf(target);
-  const stats = await call("stats", { paths: ancestors });
-  const missing = ancestors
-    .filter((_, index) => stats[index] === "NONODE")
-    .map((path) => [{ path, data: null }]);
-  const totals = { created: 0, updated: 0, unchanged: 0, kept: 0 };
-  for (const znodes of [...missing, ...importBatches(file, target)]) {
-    closed.throwIfAborted();
-    const counts = await call("import", { ...how, znodes });
-    for (const key of Object.keys(totals) as (keyof ImportCounts)[]) totals[key] += counts[key];
-    yield { ...totals };
-  }
+const SERVER: ImportTarget = {
+  inspect: (znodes) => call("importInspect", { znodes }),
+  trial: (znodes) => call("importTrial", { znodes }),
+  write: (znodes) => call("importWrite", { znodes }),
+};
+
+function explain(error: unknown): never {
+  throw error instanceof ImportError ? new Error(`Nothing was imported: ${error.message}.`) : error;
 }
 
 /** Imports an export. A preview comes first, which checks the whole file and changes nothing. */
@@ -45,17 +33,27 @@ export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
   const [counts, isGuessed] = [useSignal<ImportCounts | undefined>(undefined), useSignal(false)];
   const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
   const [isRunning, origin] = [useSignal(false), useSignal("")];
+  const [warnings, progress] = [useSignal<readonly string[]>([]), useSignal("")];
   const run = async (closed: AbortSignal) => {
     const chosen = file.value!;
     if (chosen.size > FILE_BYTES_MAX)
       throw new Error(`${chosen.name} is larger than 256 MiB. Import it with the shell.`);
-    const parsed = parseExport(new Uint8Array(await chosen.arrayBuffer()), chosen.name);
+    const parsed = readExport(new Uint8Array(await chosen.arrayBuffer()), chosen.name);
     isGuessed.value = parsed.isGuessed;
     origin.value = parsed.root;
     const isPreview = step.value === "choose";
-    if (!isPreview) [step.value, counts.value] = ["writing", undefined];
-    const how = { existing: overwrites.value ? "overwrite" : "keep", run: isPreview ? "preview" : "write" };
-    for await (const totals of runImport(parsed, target.value, how, closed)) counts.value = totals;
+    const existing = overwrites.value ? "overwrite" : "keep";
+    counts.value = undefined;
+    const plan = await planImport(SERVER, parsed, { root: target.value, existing, signal: closed }).catch(
+      explain,
+    );
+    warnings.value = plan.warnings;
+    if (!isPreview) {
+      [step.value, progress.value] = ["writing", ""];
+      for await (const done of applyImport(SERVER, plan, closed))
+        progress.value = `${count(done)} of ${count(plan.writes.length)} written`;
+    }
+    counts.value = plan.counts;
     step.value = isPreview ? "previewed" : "done";
     return "stay" as const;
   };
@@ -96,6 +94,8 @@ export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
           }}
         />
       )}
+      {counts.value && warnings.value.map((text) => <Notice key={text} tone="warn">{`${text}.`}</Notice>)}
+      {step.value === "writing" && <p class="hint">{progress.value}</p>}
       {step.value === "previewed" && origin.value !== target.value && (
         <Notice tone="warn">{`This file was exported from ${origin.value}, but its children will go directly below ${target.value}. To put them back where they were, enter ${origin.value} as the path.`}</Notice>
       )}

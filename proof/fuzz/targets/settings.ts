@@ -1,8 +1,5 @@
 // The text files of operators.
 import { decodeText } from "../../../src/base/decode-text.ts";
-import { CommandError } from "../../../src/cli/shell/command-error.ts";
-import { aclOf, dataOf, parseExport } from "../../../src/cli/shell/znode-export.ts";
-import { MisuseError } from "../../../src/client/index.ts";
 import { ConfigError } from "../../../src/config/config-error.ts";
 import { JaasSyntaxError, parseJaas } from "../../../src/config/jaas.ts";
 import { defaultRealmIn } from "../../../src/config/kerberos-realm.ts";
@@ -11,6 +8,8 @@ import { PropertiesSyntaxError, parseProperties } from "../../../src/config/prop
 import { resolveConfig } from "../../../src/config/resolve-config.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../../src/config/settings.ts";
+import { ImportError, parseExport } from "../../../src/subtree/export-format.ts";
+import { aclFromEntries, dataOf } from "../../../src/subtree/znode-values.ts";
 import { isAccepted, joinRecords, splitRecords, type Target, texts } from "../target.ts";
 import { MEMBERSHIP } from "./recorded.ts";
 
@@ -126,8 +125,11 @@ export function znodeExports(): Target {
   ];
   return {
     seeds: texts(JSON.stringify({ format: "menagerie-znodes/1", root: "/r", znodes }, null, 1)),
-    refusals: [CommandError, MisuseError],
+    refusals: [ImportError],
     read: (input) =>
-      parseExport(decodeText(input), "file").znodes.map((znode) => [aclOf(znode), dataOf(znode)]),
+      parseExport(decodeText(input), "file").znodes.map((znode) => [
+        aclFromEntries(znode.acl ?? []),
+        dataOf(znode),
+      ]),
   };
 }

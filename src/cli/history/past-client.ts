@@ -1,4 +1,3 @@
-import { parsePerms } from "../../client/acl.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { HistoryQuestion, PastStatJson, PastZnodeJson } from "../../protocol/history.ts";
@@ -6,6 +5,7 @@ import { Int64 } from "../../protocol/int64.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import type { ACL, Stat } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { aclFromEntries } from "../../subtree/znode-values.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { dataFromJson } from "../shell/data-text.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
@@ -54,15 +54,9 @@ export async function pastClient(
   };
 }
 
-/** The ACL of a past znode. Each entry is parsed alone, because the name in a certificate may contain commas. */
+/** The ACL of a past znode. */
 export function aclOf({ acl }: PastZnodeJson): ACL[] {
-  return acl.map((entry) => {
-    const [first, last] = [entry.indexOf(":"), entry.lastIndexOf(":")];
-    return {
-      perms: parsePerms(entry.slice(last + 1)),
-      id: { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) },
-    };
-  });
+  return aclFromEntries(acl);
 }
 
 function statOf(json: PastStatJson): Stat {

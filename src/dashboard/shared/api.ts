@@ -5,6 +5,10 @@
 import type { HistorySample } from "../../admin/insights.ts";
 import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
 
+import type { ExportedZnode } from "../../subtree/export-format.ts";
+import type { ImportCounts } from "../../subtree/import-plan.ts";
+import type { Existing, Rejection } from "../../subtree/import-target.ts";
+
 /** Every call carries this header, which a page of another site cannot send. Its value is the sign-in token or `-`. */
 export const TOKEN_HEADER = "x-menagerie-dashboard";
 
@@ -226,17 +230,6 @@ export interface Changes {
   readonly hasGap: boolean;
 }
 
-/** A znode in the format `menagerie-znodes/1`, which the shell also reads and writes. */
-export interface ExportedZnode {
-  readonly path: string;
-  readonly data?: string | null | undefined;
-  readonly dataBase64?: string | undefined;
-  readonly acl?: readonly string[] | undefined;
-}
-
-/** What an import did with its znodes. */
-export type ImportCounts = Record<"created" | "updated" | "unchanged" | "kept", number>;
-
 /** One step of a walk through a subtree. The counts are totals so far. */
 export interface WalkStep<T> {
   readonly found: readonly T[];
@@ -276,6 +269,9 @@ export interface Answers {
   setAcl: ZnodeStat;
   setQuota: null;
   import: ImportCounts;
+  importInspect: readonly Existing[];
+  importTrial: Rejection | null;
+  importWrite: null;
 }
 
 /** The calls whose answer arrives in pieces, one line of JSON each. */

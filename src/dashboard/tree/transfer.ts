@@ -1,10 +1,12 @@
-import { isUtf8 } from "node:buffer";
-import { type Client, formatAcl, OPEN_ACL } from "../../client/index.ts";
-import { absence } from "../failure.ts";
-import type { ExportedZnode, ImportCounts, WalkStep } from "../shared/api.ts";
-import { bufferOf, withData } from "./reads.ts";
+import type { Client } from "../../client/index.ts";
+import { clientTarget } from "../../subtree/client-target.ts";
+import { type ExportedZnode, relativePath } from "../../subtree/export-format.ts";
+import { decide, type ImportCounts } from "../../subtree/import-plan.ts";
+import { exportedZnode } from "../../subtree/znode-values.ts";
+import type { WalkStep } from "../shared/api.ts";
+import { withData } from "./reads.ts";
 import { walk } from "./walk.ts";
-import { aclOf, bytesOf, isServerPath } from "./writes.ts";
+import { isServerPath } from "./writes.ts";
 
 /** A subtree as the shell exports it: without ephemerals, and without /zookeeper if the root is exported. */
 export async function* exportSubtree(client: Client, root: string): AsyncIterable<WalkStep<ExportedZnode>> {
@@ -13,28 +15,19 @@ export async function* exportSubtree(client: Client, root: string): AsyncIterabl
     const kept = step.found.filter(
       ({ path, stat }) => stat.ephemeralOwner.isZero() && !(root === "/" && isServerPath(path)),
     );
-    const acls = new Map(kept.map(({ path, acl }) => [path, acl.map((entry) => formatAcl([entry]))]));
+    const acls = new Map(kept.map(({ path, acl }) => [path, acl]));
     // The admin permission shows a znode's ACL but not its data. The walk only notices that if there are children.
     const countLeaf = (forbidden: string): void => {
       if (kept.some(({ path, stat }) => path === forbidden && stat.numChildren === 0)) deniedLeaves++;
     };
     if (kept.length === 0) yield { ...step, found: [], denied: step.denied + deniedLeaves };
     for await (const batch of withData(client, kept, countLeaf)) {
-      const found = batch.map(({ path, data }) => ({
-        path: path === root ? "" : path.slice(root === "/" ? 0 : root.length),
-        ...dataFields(data),
-        acl: acls.get(path),
-      }));
+      const found = batch.map(({ path, data }) =>
+        exportedZnode(relativePath(root, path), data, acls.get(path)!),
+      );
       yield { ...step, found, denied: step.denied + deniedLeaves };
     }
   }
-}
-
-function dataFields(data: Uint8Array | null): Pick<ExportedZnode, "data" | "dataBase64"> {
-  if (data === null) return { data };
-  return isUtf8(data)
-    ? { data: bufferOf(data).toString() }
-    : { dataBase64: bufferOf(data).toString("base64") };
 }
 
 /** One batch of an import. The paths are absolute, and their parents exist. */
@@ -44,37 +37,17 @@ export interface ImportBatch {
   readonly run: "preview" | "write";
 }
 
-/** Writes a batch, or only counts what writing it would do. */
-export async function importBatch(client: Client, batch: ImportBatch): Promise<ImportCounts> {
-  const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
-  for (const outcome of await Promise.all(batch.znodes.map((znode) => put(client, znode, batch))))
-    counts[outcome]++;
-  return counts;
-}
-
-async function put(
+/** Writes a batch, or only counts what writing it would do. The pages use `planImport`, which checks a whole file. */
+export async function importBatch(
   client: Client,
-  znode: ExportedZnode,
-  { existing, run }: ImportBatch,
-): Promise<keyof ImportCounts> {
-  const { path, data: text = null, dataBase64 } = znode;
-  const data =
-    dataBase64 !== undefined ? bytesOf(dataBase64, path) : text === null ? null : Buffer.from(text);
-  const stat = await client.exists(path);
-  if (stat === null) {
-    const acl = znode.acl === undefined ? OPEN_ACL : aclOf(znode.acl, path);
-    if (run === "write") await client.create(path, { data, acl });
-    return "created";
-  }
-  if (stat.dataLength === (data?.length ?? 0)) {
-    const present = await client.get(path).catch(absence);
-    if (typeof present !== "string" && isSame(present.data, data)) return "unchanged";
-  }
-  if (existing === "keep") return "kept";
-  if (run === "write") await client.set(path, data, { version: stat.version });
-  return "updated";
-}
-
-function isSame(a: Uint8Array | null, b: Uint8Array | null): boolean {
-  return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
+  { znodes, existing, run }: ImportBatch,
+): Promise<ImportCounts> {
+  const target = clientTarget(client);
+  const decisions = (await target.inspect(znodes)).map((found, index) =>
+    decide(znodes[index]!, found, existing),
+  );
+  if (run === "write") await target.write(decisions.flatMap(({ write }) => write ?? []));
+  const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
+  for (const { outcome } of decisions) counts[outcome]++;
+  return counts;
 }

@@ -1,8 +1,9 @@
-import { type ACL, type Client, KeeperError, parsePerms } from "../../client/index.ts";
+import { type ACL, type Client, KeeperError } from "../../client/index.ts";
 import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import { isMasked, splitAclEntry } from "../../subtree/acl-entry.ts";
+import { aclFromEntries } from "../../subtree/znode-values.ts";
 import { Refusal } from "../failure.ts";
-import { isMasked } from "../shared/masked-acl.ts";
 import { walk } from "./walk.ts";
 
 /** The znode that the operator was looking at when they decided on a change. */
@@ -28,17 +29,19 @@ export function bytesOf(base64: string, path: string): Buffer {
 /** Parses entries of the form `scheme:id:perms`. An id may contain commas, as X.509 names do. */
 export function aclOf(entries: readonly string[], path: string): ACL[] {
   if (entries.length === 0) throw new Refusal("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
-  return entries.map((entry) => {
-    const parts = /^([^:]+):(.*):([^:]*)$/.exec(entry);
-    if (parts === null)
-      throw new Refusal("INVALIDACL", `"${entry}" in the ACL for ${path} is not scheme:id:permissions.`);
+  for (const entry of entries) {
+    if (splitAclEntry(entry) === undefined)
+      throw new Refusal(
+        "INVALIDACL",
+        `"${entry}" in the ACL for ${path} is not scheme:id:permissions, with permissions from cdrwa.`,
+      );
     if (isMasked(entry))
       throw new Refusal(
         "INVALIDACL",
         `"${entry}" in the ACL for ${path} lacks its password hash and would lock that user out. Only users with the admin permission see and export hashes.`,
       );
-    return { id: { scheme: parts[1]!, id: parts[2]! }, perms: parsePerms(parts[3]!) };
-  });
+  }
+  return aclFromEntries(entries);
 }
 
 /** A znode that was deleted and created again starts at version 0, so the version check alone would not notice. */

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { fromBase64, fromHex, toBase64 } from "../../../dashboard/values/bytes.ts";
 import { decompress } from "../../../dashboard/values/decompress.ts";
 import { bytesOfDraft, draftOf } from "../../../dashboard/values/draft.ts";
-import { exportLines, importBatches, parseExport } from "../../../dashboard/values/export-file.ts";
+import { exportLines, readExport } from "../../../dashboard/values/export-file.ts";
 import { indentJson, indentXml } from "../../../dashboard/values/indent.ts";
 import { javaStrings } from "../../../dashboard/values/java-strings.ts";
 import { timeSlots, valuesIn } from "../../../dashboard/values/series.ts";
@@ -69,12 +69,12 @@ test("an export is read as editors save it, and imported parents first", () => {
       Buffer.from(marked, "utf16le"),
       Buffer.from(marked, "utf16le").swap16(),
     ])
-      expect(parseExport(bytes, "f")).toEqual({ ...file, isGuessed: false });
-  expect(parseExport(Buffer.from(text, "latin1"), "f")).toEqual({ ...file, isGuessed: true });
-  expect(() => parseExport(Buffer.from(text.replace("/grün", "/../b")), "f")).toThrow("f, znode 2:");
-  expect(() => parseExport(Buffer.from(text.slice(0, -5)), "f")).toThrow("f is not JSON");
-  const batches = importBatches({ ...file, znodes: file.znodes.toReversed() }, "/");
-  expect(batches.map((batch) => batch.map(({ path }) => path))).toEqual([["/"], ["/grün"]]);
+      expect(readExport(bytes, "f")).toEqual({ ...file, isGuessed: false });
+  expect(readExport(Buffer.from(text, "latin1"), "f")).toEqual({ ...file, isGuessed: true });
+  expect(() => readExport(Buffer.from(text.replace("/grün", "/../b")), "f")).toThrow("f, znode 2 ");
+  expect(() => readExport(Buffer.from(text.slice(0, -5)), "f")).toThrow("f is not JSON");
+  const partial = exportLines({ ...file, unreadable: 2 }).join("");
+  expect(readExport(Buffer.from(partial), "f").unreadable).toBe(2);
 });
 
 test("a line passes over a late sample, and breaks at an outage", () => {

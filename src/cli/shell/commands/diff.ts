@@ -1,19 +1,13 @@
 import { existsSync } from "node:fs";
+import { absolutePath, type ExportedZnode, type SubtreeExport } from "../../../subtree/export-format.ts";
+import { dataOf, isSameData } from "../../../subtree/znode-values.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import { dataText } from "../data-text.ts";
 import { checkPath } from "../path-check.ts";
 import { byCodeUnit } from "../walk.ts";
-import {
-  absolute,
-  dataOf,
-  type ExportedZnode,
-  isSameData,
-  parseExport,
-  readSubtree,
-  type ZnodeExport,
-} from "../znode-export.ts";
-import { readText } from "./import.ts";
+import { readSubtree } from "../znode-export.ts";
+import { readExport } from "./import.ts";
 
 interface Difference {
   readonly path: string;
@@ -48,8 +42,8 @@ export const diff: ShellCommand = {
   },
 };
 
-async function readOther(other: string, path: string, context: CommandContext): Promise<ZnodeExport> {
-  if (existsSync(other)) return parseExport(await readText(other), other);
+async function readOther(other: string, path: string, context: CommandContext): Promise<SubtreeExport> {
+  if (existsSync(other)) return readExport(other);
   if (!/^[^/\s]+:\d+/.test(other))
     throw new CommandError(
       `"${other}" is neither a file nor host:port: export a subtree first, or name a server`,
@@ -62,7 +56,7 @@ async function readOther(other: string, path: string, context: CommandContext): 
   }
 }
 
-function* compare(here: ZnodeExport, there: ZnodeExport): Iterable<Difference> {
+function* compare(here: SubtreeExport, there: SubtreeExport): Iterable<Difference> {
   const left = new Map(here.znodes.map((znode) => [znode.path, znode]));
   const right = new Map(there.znodes.map((znode) => [znode.path, znode]));
   const paths = [...new Set([...left.keys(), ...right.keys()])].sort(byCodeUnit);
@@ -90,7 +84,7 @@ function print(
 ): void {
   const { red, green, yellow } = context.paint;
   const paint = sign === "-" ? red : sign === "+" ? green : yellow;
-  context.out(paint(`${sign} ${absolute(root, path)}`));
+  context.out(paint(`${sign} ${absolutePath(root, path)}`));
   if (here === undefined || !withData) return;
   context.out(red(`  < ${here}`));
   context.out(green(`  > ${there}`));

@@ -1,4 +1,6 @@
 import { writeFile } from "node:fs/promises";
+import { isMasked } from "../../../subtree/acl-entry.ts";
+import { EXPORT_FORMAT } from "../../../subtree/export-format.ts";
 import type { ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import { checkPath } from "../path-check.ts";
@@ -13,9 +15,15 @@ export const exportTree: ShellCommand = {
   async run(words, context) {
     const [path = "", file] = words.words;
     const bar = await progressBar("export", context.isJson);
-    const exported = await readSubtree(context.client, checkPath(path), bar.update, context.signal).finally(
+    const subtree = await readSubtree(context.client, checkPath(path), bar.update, context.signal).finally(
       () => bar.end(),
     );
+    const exported = { format: EXPORT_FORMAT, ...subtree };
+    const masked = subtree.znodes.filter(({ acl }) => acl?.some(isMasked)).length;
+    if (masked > 0)
+      context.err(
+        `The server hides the password hashes in ${masked} of the ACLs, so import cannot create those znodes. Log in as a user with the admin permission and export again`,
+      );
     const text = `${JSON.stringify(exported, null, 2)}\n`;
     if (file === undefined) {
       context.out(text.trimEnd());

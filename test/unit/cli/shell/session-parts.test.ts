@@ -10,10 +10,10 @@ import { HistoryFile } from "../../../../src/cli/shell/history-file.ts";
 import { readArguments, takeJson } from "../../../../src/cli/shell/program-arguments.ts";
 import { levelOrder, type Met, walk } from "../../../../src/cli/shell/walk.ts";
 import { WatchLedger } from "../../../../src/cli/shell/watch-ledger.ts";
-import { parseExport } from "../../../../src/cli/shell/znode-export.ts";
 import { KeeperError } from "../../../../src/client/errors.ts";
 import type { Stat } from "../../../../src/protocol/records/data.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
+import { parseExport } from "../../../../src/subtree/export-format.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -232,9 +232,9 @@ describe("an export that is none", () => {
     ['{"root": "/a",\n"format": "', /^f is not JSON, line 2: /],
     ["[]", /^f is not an export/],
     [JSON.stringify({ ...good, format: "x" }), /^f is not an export/],
-    [JSON.stringify({ ...good, znodes: [{ path: 1, data: "" }] }), /^f, znode 0: path/],
-    [JSON.stringify({ ...good, znodes: [{ path: "/a/../b", data: "" }] }), /relative paths/],
-    [JSON.stringify({ ...good, znodes: [null] }), /^f, znode 0: path/],
+    [JSON.stringify({ ...good, znodes: [{ path: 1, data: "" }] }), /^f, znode 1: path/],
+    [JSON.stringify({ ...good, znodes: [{ path: "/a/../b", data: "" }] }), /relative path segment/],
+    [JSON.stringify({ ...good, znodes: [null] }), /^f, znode 1: path/],
     [JSON.stringify({ ...good, znodes: [{ path: "/a", data: 5 }] }), /data must be a string or null/],
     [JSON.stringify({ ...good, znodes: [{ path: "/a", data: "", acl: ["x"] }] }), /acl must be a list/],
   ])("%s", (text, message) => {

@@ -1,0 +1,30 @@
+import type { ExportedZnode } from "./export-format.ts";
+
+/** A write of an import, with an absolute path: a create, or with `version` an overwrite of that version's data. */
+export interface ImportWrite extends ExportedZnode {
+  readonly version?: number | undefined;
+}
+
+/** What the target has at the path of a znode. */
+export type Existing =
+  | "missing"
+  | "unreadable"
+  | { readonly version: number; readonly hasSameData: boolean; readonly acl: readonly string[] };
+
+/** The first write of a trial that the server would reject. */
+export interface Rejection {
+  readonly index: number;
+  readonly code: string;
+}
+
+/** The most znodes in one call of an {@link ImportTarget}. */
+export const IMPORT_BATCH_MAX = 200;
+
+/** The server side of an import. The shell implements it with its client, the dashboard's pages with HTTP calls. */
+export interface ImportTarget {
+  inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
+  /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */
+  trial(writes: readonly ImportWrite[]): Promise<Rejection | null>;
+  /** Applies writes that do not depend on each other. */
+  write(writes: readonly ImportWrite[]): Promise<unknown>;
+}
