@@ -2,7 +2,8 @@ import { isMainThread } from "node:worker_threads";
 import { runMatrix } from "./damage/matrix-command.ts";
 import type { EnsembleRun } from "./ensemble-run.ts";
 import { KNOWN_BUGS, type KnownBug } from "./planted-bugs.ts";
-import { matrixCase, matrixOptions, number, run, USAGE, values } from "./run-options.ts";
+import { runRecoveryMatrix } from "./recovery/recovery-command.ts";
+import { matrixCase, matrixOptions, number, recoverySelection, run, USAGE, values } from "./run-options.ts";
 import { SeedRange } from "./seed-range.ts";
 import { runInThreads, serveSeeds } from "./seed-threads.ts";
 import { Tally } from "./tally.ts";
@@ -102,6 +103,7 @@ async function main(): Promise<number> {
     console.log(USAGE);
     return 0;
   }
+  if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await ringAll();
   if (values.seed !== undefined) return await runOne(number("seed"));

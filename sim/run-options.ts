@@ -5,6 +5,7 @@ import type { TrioOptions } from "./damage/trio.ts";
 import { type EnsembleRun, type PlantedBug, runEnsemble } from "./ensemble-run.ts";
 import { MODE_NAMES, type ModeName } from "./modes/mode.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
+import type { Selection } from "./recovery/recovery-command.ts";
 import { SHAPE_NAMES, type ShapeName } from "./shapes/shape.ts";
 
 /** What `--help` prints. */
@@ -25,6 +26,10 @@ export const USAGE = `npm run sim -- [options]
   --outcomes     only checkers of what clients and histories show, not of each step that leads there
   --matrix       all ${MATRIX_CASES} ways to damage four log entries on three servers; --seed varies damage and timing
   --case N       only this case of --matrix, from 0 to ${MATRIX_CASES - 1}, with a readable trace
+  --recovery     all combinations of wiped, copied, older, damaged and absent members; --seed varies ids and timing
+  --case NAME    only this case of --recovery, such as torn,lagging,wiped/late, with a readable trace
+  --only REGEX   only the cases of --recovery whose names match
+  --every N      only every Nth case of --recovery
   --quiet        --seed without its trace`;
 
 /** The checkers of outcomes that a user would notice or that cannot be repaired. */
@@ -64,6 +69,9 @@ export const { values } = parseArgs({
     mode: { type: "string" },
     bug: { type: "string" },
     matrix: { type: "boolean", default: false },
+    recovery: { type: "boolean", default: false },
+    only: { type: "string", default: "" },
+    every: { type: "string", default: "1" },
     case: { type: "string" },
     foreign: { type: "boolean", default: false },
     "log-dir": { type: "boolean", default: false },
@@ -75,7 +83,7 @@ export const { values } = parseArgs({
 });
 
 /** Returns an option as a positive integer, and throws if it is not one. */
-export function number(name: "seed" | "seeds" | "from" | "jobs" | "servers" | "faults"): number {
+export function number(name: "seed" | "seeds" | "from" | "jobs" | "servers" | "faults" | "every"): number {
   const value = Number(values[name]);
   if (!Number.isInteger(value) || value < 1)
     throw new Error(`--${name} ${values[name]} must be a whole number above 0`);
@@ -108,7 +116,12 @@ export function matrixCase(): number | undefined {
   throw new Error(`--case ${values.case} must be a whole number from 0 to ${MATRIX_CASES - 1}`);
 }
 
-/** The options that apply to `--matrix`. */
+/** The cases of `--recovery` to run. */
+export function recoverySelection(): Selection {
+  return { name: values.case, only: new RegExp(values.only), every: number("every") };
+}
+
+/** The options that apply to `--matrix` and `--recovery`. */
 export function matrixOptions(): TrioOptions {
   return {
     seed: values.seed === undefined ? 1 : number("seed"),

@@ -3,6 +3,7 @@ import { loadDataRepair } from "../../src/server/ensemble/optional-parts.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { PlantedBug } from "../ensemble-run.ts";
 import { WorkloadClient } from "../ensemble-workload.ts";
+import type { Checker } from "../observation.ts";
 import { hookPeers } from "../peer-hooks.ts";
 import { membershipTextOf, shapeOf } from "../shapes/shape.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
@@ -18,6 +19,8 @@ const RESTART_MS = 100;
 export interface TrioOptions {
   readonly seed: number;
   readonly bug?: PlantedBug | undefined;
+  /** Replaces the usual checkers. */
+  readonly checkers?: readonly Checker[];
   /** Where a readable trace goes. */
   readonly write?: Write | undefined;
 }
@@ -51,12 +54,12 @@ export class Trio {
     }
   }
 
-  private constructor({ seed, write }: TrioOptions) {
+  private constructor({ seed, write, checkers = allCheckers() }: TrioOptions) {
     const { clock } = this;
     const nowMs = (): number => clock.now().elapsedMs;
     const shape = { ...shapeOf(seed, 3, "plain"), observers: [], operator: "none", snapCount: 1000 } as const;
     const membership = membershipTextOf(shape);
-    this.world = new World({ membership, checkers: allCheckers(), trace: new Trace(nowMs, write), nowMs });
+    this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });
     this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world });
     const ended = (member: VirtualMember): void => void clock.after(RESTART_MS, () => member.start());
     const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeStranger: false };

@@ -1,0 +1,53 @@
+import { DISK_STATES, type DiskStateName } from "./disk-states.ts";
+
+/** One action of the operator. Members are given by their position in the case. */
+export type Step =
+  | { readonly start: readonly number[] }
+  /** A client writes if anybody serves, and then all running members are killed and started again. */
+  | "write-and-restart";
+
+/** The orders in which the members start. */
+export const SCHEDULES = {
+  together: [{ start: [0, 1, 2] }, "write-and-restart"],
+  late: [{ start: [0, 1] }, { start: [2] }, "write-and-restart"],
+  "late-after-write": [{ start: [0, 1] }, "write-and-restart", { start: [2] }, "write-and-restart"],
+  /** The manual's restore and its replacement of a disk: members with data first, then the empty ones, one by one. */
+  manual: [{ start: [0] }, { start: [1] }, { start: [2] }, "write-and-restart"],
+} as const satisfies Record<string, readonly Step[]>;
+
+export interface RecoveryCase {
+  readonly states: readonly DiskStateName[];
+  readonly schedule: keyof typeof SCHEDULES;
+}
+
+const STATES = Object.keys(DISK_STATES) as DiskStateName[];
+
+/** The names of all cases, such as `torn,lagging,wiped/late`. Members that start together appear in only one order. */
+export function allCaseNames(): string[] {
+  const isEmpty = (state: DiskStateName): boolean => state.startsWith("wiped");
+  const names: string[] = [];
+  for (const [i, first] of STATES.entries()) {
+    for (const [j, second] of STATES.entries()) {
+      for (const [k, third] of STATES.entries()) {
+        const states = `${first},${second},${third}`;
+        if (i <= j && j <= k) names.push(`${states}/together`);
+        if (i <= j) names.push(`${states}/late`, `${states}/late-after-write`);
+        if (!isEmpty(first) && isEmpty(third)) names.push(`${states}/manual`);
+      }
+    }
+  }
+  return names;
+}
+
+/** @throws Error if the name is not that of a case */
+export function parseCase(name: string): RecoveryCase {
+  const [list = "", schedule = "", ...rest] = name.split("/");
+  const states = list.split(",");
+  const isKnown = states.length === 3 && states.every((state) => Object.hasOwn(DISK_STATES, state));
+  if (isKnown && Object.hasOwn(SCHEDULES, schedule) && rest.length === 0)
+    return { states, schedule } as RecoveryCase;
+  throw new Error(
+    `no case is called ${name}; write STATE,STATE,STATE/SCHEDULE with the states ${STATES.join(", ")} ` +
+      `and the schedules ${Object.keys(SCHEDULES).join(", ")}`,
+  );
+}

@@ -1,0 +1,66 @@
+import type { Appearance, StartingDisk } from "./history.ts";
+import type { Batch, Files, Timeline, Txn } from "./timeline.ts";
+
+const SECTOR_BYTES = 512;
+
+interface DiskState {
+  readonly appearance: Appearance;
+  /** The last batch that reached the disk. Undefined for a new disk. */
+  readonly after?: Batch;
+  /** The fault, and the txn at which it strikes. */
+  readonly fault?: readonly [(files: Files, txn: Txn) => void, string];
+}
+
+/** Zeros from a record's start to a sector boundary: a write that was torn, or that a copying program overtook. */
+function zero(files: Files, { file, offset }: Txn): void {
+  files.get(file)!.fill(0, offset, (Math.floor(offset / SECTOR_BYTES) + 2) * SECTOR_BYTES);
+}
+
+function flip(files: Files, { file, offset }: Txn): void {
+  files.get(file)![offset + 100]! ^= 1;
+}
+
+function remove(files: Files, { file }: Txn): void {
+  files.delete(file);
+}
+
+function cutBefore(files: Files, { file, offset }: Txn): void {
+  files.set(file, files.get(file)!.subarray(0, offset));
+}
+
+function cutInside(files: Files, txn: Txn): void {
+  cutBefore(files, { ...txn, offset: txn.offset + 100 });
+}
+
+/** The states in which a member's disk can be. A lagging member and an older copy have the same kind of files. */
+export const DISK_STATES = {
+  intact: { appearance: "healthy", after: "e" },
+  ahead: { appearance: "healthy", after: "f" },
+  lagging: { appearance: "healthy", after: "d" },
+  "older-copy": { appearance: "healthy", after: "b" },
+  wiped: { appearance: "empty" },
+  "wiped-no-autocreate": { appearance: "non-voting" },
+  torn: { appearance: "torn", after: "f", fault: [zero, "open f"] },
+  "hot-copy": { appearance: "torn", after: "e", fault: [zero, "/e1"] },
+  "early-hot-copy": { appearance: "torn", after: "e", fault: [zero, "/d1"] },
+  flipped: { appearance: "damaged", after: "e", fault: [flip, "/e2"] },
+  "old-flipped": { appearance: "damaged", after: "e", fault: [flip, "/a2"] },
+  "lagging-flipped": { appearance: "damaged", after: "d", fault: [flip, "/b2"] },
+  "old-log-deleted": { appearance: "gap", after: "e", fault: [remove, "/b1"] },
+  "old-log-shortened": { appearance: "gap", after: "e", fault: [cutInside, "/c2"] },
+  "last-log-deleted": { appearance: "healthy", after: "e", fault: [remove, "/d1"] },
+  "last-log-shortened": { appearance: "healthy", after: "e", fault: [cutBefore, "/e2"] },
+} as const satisfies Record<string, DiskState>;
+
+export type DiskStateName = keyof typeof DISK_STATES;
+
+/** Builds the files of a state, and describes them by searching for each txn's bytes, without a log reader. */
+export function buildDisk(name: DiskStateName, timeline: Timeline): { files: Files; disk: StartingDisk } {
+  const { appearance, after, fault }: DiskState = DISK_STATES[name];
+  const files: Files = after === undefined ? new Map() : timeline.filesAfter(after);
+  fault?.[0](files, timeline.txn(fault[1]));
+  const records = timeline.txns
+    .filter(({ file, frame }) => files.get(file)?.includes(frame))
+    .map(({ id }) => id);
+  return { files, disk: { appearance, records, epoch: Number(files.get("currentEpoch")?.toString() ?? 0) } };
+}

@@ -1,0 +1,144 @@
+import { isAcknowledged, isWrite } from "./timeline.ts";
+
+/**
+ * What a member can tell from its own files.
+ *
+ * - `healthy`: a member without any fault could have these files, although txns may be missing at the end.
+ * - `empty`, `non-voting`: no files, without and with `db.autocreate=false`.
+ * - `torn`: the last log has zeros before intact records, as a power failure can leave them.
+ * - `damaged`: a record has a wrong checksum.
+ * - `gap`: an older log lacks records.
+ */
+export type Appearance = "healthy" | "empty" | "non-voting" | "torn" | "damaged" | "gap";
+
+/** A member's disk before its first start. */
+export interface StartingDisk {
+  readonly appearance: Appearance;
+  /** The txns that have an intact record, even after a hole. */
+  readonly records: readonly string[];
+  /** Its currentEpoch and acceptedEpoch, or 0. */
+  readonly epoch: number;
+}
+
+/** A server that serves clients, and the writes in its tree. */
+export interface Service {
+  readonly server: number;
+  readonly writes: readonly string[];
+}
+
+/** The time from one action of the operator to the next. */
+export interface Phase {
+  readonly running: readonly number[];
+  /** The servers that were already serving when the phase began. */
+  readonly servingBefore: readonly number[];
+  /** The writes that clients had acknowledged since the faults when the phase began. */
+  readonly newWrites: readonly string[];
+  /** Each distinct service during the phase, and the services at its end. */
+  readonly services: readonly Service[];
+  readonly final: readonly Service[];
+  /** The writes that are in a log or snapshot of any member at the end. Files that were set aside do not count. */
+  readonly stored: readonly string[];
+  /** Whether a server has named `menagerie recover` in a warning or error since it last started. */
+  readonly namesWayOut: boolean;
+}
+
+/** Everything that the checkers know about a case. It contains no decision of the production code. */
+export interface RecoveryHistory {
+  /** The txns from before the faults, in order. */
+  readonly txns: readonly { readonly id: string; readonly epoch: number }[];
+  /** The disks of servers 1, 2 and 3. */
+  readonly disks: readonly StartingDisk[];
+  readonly phases: readonly Phase[];
+}
+
+export interface Violation {
+  /** The kind of violation, by which failures are grouped. */
+  readonly kind: string;
+  readonly detail: string;
+}
+
+export const QUORUM = 2;
+
+export function disksOf({ disks }: RecoveryHistory, servers: readonly number[]): StartingDisk[] {
+  return servers.map((sid) => disks[sid - 1]!);
+}
+
+/** The txns up to a disk's first hole. */
+export function prefixOf({ txns }: RecoveryHistory, { records }: StartingDisk): string[] {
+  return records.filter((id, at) => txns[at]!.id === id);
+}
+
+/** The txns that a member can read. Records after the zeros of a torn write do not count: a crash may drop them. */
+export function readableOn(history: RecoveryHistory, disk: StartingDisk): readonly string[] {
+  return disk.appearance === "torn" ? prefixOf(history, disk) : disk.records;
+}
+
+/** The acknowledged txns from before the faults. */
+export function acknowledgedIn({ txns }: RecoveryHistory): string[] {
+  return txns.map(({ id }) => id).filter(isAcknowledged);
+}
+
+export function missingFrom(has: readonly string[], wanted: readonly string[]): string[] {
+  return wanted.filter((id) => isWrite(id) && !has.includes(id));
+}
+
+/**
+ * The writes whose loss no protocol can notice up to this phase. A quorum of healthy-looking members has served without
+ * them, and knew their epoch. The same files result if a leader logs these txns and fails before it sends them.
+ */
+export function undetectableLosses(history: RecoveryHistory, index: number): string[] {
+  const lost = history.phases.slice(0, index + 1).flatMap(({ running, services }) => {
+    const disks = disksOf(history, running);
+    const healthy = disks.filter(({ appearance }) => appearance === "healthy");
+    if (healthy.length < QUORUM) return [];
+    const candidates = disks.filter(({ appearance }) => appearance === "healthy" || appearance === "torn");
+    return history.txns.filter(
+      ({ id, epoch }) =>
+        isWrite(id) &&
+        isAcknowledged(id) &&
+        services.some(({ writes }) => !writes.includes(id)) &&
+        healthy.some((disk) => disk.epoch >= epoch) &&
+        !candidates.some((disk) => readableOn(history, disk).includes(id)),
+    );
+  });
+  return [...new Set(lost.map(({ id }) => id))];
+}
+
+/**
+ * Whether the ensemble may stop for safety in this phase: it has served with a quorum that needed an empty or damaged
+ * member, and a member has come since with a write that this quorum lacked. Nobody can tell if that was acknowledged.
+ */
+export function mayStopForSafety(history: RecoveryHistory, index: number): boolean {
+  const { running } = history.phases[index]!;
+  return history.phases.slice(0, index).some((earlier) => {
+    if (
+      disksOf(history, earlier.running).filter(({ appearance }) => appearance === "healthy").length >= QUORUM
+    )
+      return false;
+    const returned = disksOf(
+      history,
+      running.filter((sid) => !earlier.running.includes(sid)),
+    );
+    const brought = returned.flatMap((disk) => readableOn(history, disk));
+    return earlier.services.some(({ writes }) => missingFrom(writes, brought).length > 0);
+  });
+}
+
+/** Describes the first of `servers` that does not serve every acknowledged write at the end of the phase. */
+export function findIncomplete(
+  history: RecoveryHistory,
+  { final, newWrites }: Phase,
+  servers: readonly number[],
+): Violation | undefined {
+  for (const server of servers) {
+    const service = final.find((each) => each.server === server);
+    if (service === undefined) {
+      const kind = final.length === 0 ? "no server serves" : "one member stays out";
+      return { kind, detail: `server ${server} does not serve` };
+    }
+    const missing = missingFrom(service.writes, [...acknowledgedIn(history), ...newWrites]);
+    if (missing.length > 0)
+      return { kind: "writes are missing", detail: `server ${server} serves without ${missing.join(" ")}` };
+  }
+  return undefined;
+}

@@ -1,0 +1,40 @@
+import {
+  disksOf,
+  missingFrom,
+  type RecoveryHistory,
+  readableOn,
+  undetectableLosses,
+  type Violation,
+} from "./history.ts";
+import { isAcknowledged } from "./timeline.ts";
+
+/**
+ * Rule 1: if a running member can read an acknowledged write, the ensemble serves with that write, or it does not serve
+ * and says why. Servers that served before that member came have until the end of the phase to notice it.
+ */
+export function checkNoLoss(history: RecoveryHistory, index: number): Violation | undefined {
+  const { running, servingBefore, newWrites, services, final, stored, namesWayOut } = history.phases[index]!;
+  const undetectable = undetectableLosses(history, index);
+  const readable = new Set(disksOf(history, running).flatMap((disk) => readableOn(history, disk)));
+  const required = [...readable].filter((id) => isAcknowledged(id) && !undetectable.includes(id));
+  required.push(...newWrites);
+
+  const discarded = missingFrom(stored, required);
+  if (discarded.length > 0)
+    return { kind: "readable writes are discarded", detail: `no log or snapshot has ${discarded.join(" ")}` };
+  const begun = services.filter(({ server }) => !servingBefore.includes(server));
+  for (const [kind, judged] of [
+    ["serves without readable writes", final],
+    ["serves for a while without readable writes", begun],
+  ] as const) {
+    for (const { server, writes } of judged) {
+      const missing = missingFrom(writes, required);
+      if (missing.length > 0) return { kind, detail: `server ${server} serves without ${missing.join(" ")}` };
+    }
+  }
+  // Members with db.autocreate=false have their own message, and wait as they do in Apache.
+  const canAllVote = history.disks.every(({ appearance }) => appearance !== "non-voting");
+  if (running.length === history.disks.length && canAllVote && final.length === 0 && !namesWayOut)
+    return { kind: "stops without naming the way out", detail: "no log line names `menagerie recover`" };
+  return undefined;
+}

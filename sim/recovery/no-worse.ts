@@ -1,0 +1,37 @@
+import {
+  acknowledgedIn,
+  findIncomplete,
+  mayStopForSafety,
+  missingFrom,
+  prefixOf,
+  QUORUM,
+  type RecoveryHistory,
+  type Violation,
+} from "./history.ts";
+
+/**
+ * Rule 2: wherever servers without self-repair come back with all acknowledged data, these do too.
+ *
+ * The model of such servers is Apache's election, with the reading of torn logs of Menagerie 0.1.0. A damaged member
+ * refuses to start. Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and
+ * no data. The first quorum elects the highest epoch and zxid, and all later members take that leader's data.
+ */
+export function checkNoWorse(history: RecoveryHistory, index: number): Violation | undefined {
+  const diskOf = (sid: number) => history.disks[sid - 1]!;
+  const starts = (sid: number): boolean => diskOf(sid).appearance !== "damaged";
+  const votes = (sid: number): boolean => starts(sid) && diskOf(sid).appearance !== "non-voting";
+  const electorate = history.phases
+    .slice(0, index + 1)
+    .map(({ running }) => running.filter(votes).map(diskOf))
+    .find((voters) => voters.length >= QUORUM);
+  // A member with a gap would start, and serve a tree without those txns.
+  if (electorate === undefined || electorate.some(({ appearance }) => appearance === "gap")) return undefined;
+  const [leader] = electorate
+    .map((disk) => ({ epoch: disk.epoch, txns: prefixOf(history, disk) }))
+    .sort((a, b) => b.epoch - a.epoch || b.txns.length - a.txns.length);
+  if (missingFrom(leader!.txns, acknowledgedIn(history)).length > 0) return undefined;
+  const phase = history.phases[index]!;
+  if (phase.final.length === 0 && mayStopForSafety(history, index)) return undefined;
+  const expected = phase.running.filter((sid) => starts(sid) && diskOf(sid).appearance !== "gap");
+  return findIncomplete(history, phase, expected);
+}
