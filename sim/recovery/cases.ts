@@ -2,7 +2,7 @@ import { DISK_STATES, type DiskStateName } from "./disk-states.ts";
 
 /** One action of the operator. Members are given by their position in the case. */
 export type Step =
-  | { readonly start: readonly number[] }
+  | { readonly start: readonly number[]; readonly stop?: number }
   /** A client writes if anybody serves, and then all running members are killed and started again. */
   | "write-and-restart";
 
@@ -11,6 +11,14 @@ export const SCHEDULES = {
   together: [{ start: [0, 1, 2] }, "write-and-restart"],
   late: [{ start: [0, 1] }, { start: [2] }, "write-and-restart"],
   "late-after-write": [{ start: [0, 1] }, "write-and-restart", { start: [2] }, "write-and-restart"],
+  /** The late member first meets only one of the members that have served without it. */
+  swap: [
+    { start: [0, 1] },
+    "write-and-restart",
+    { stop: 0, start: [2] },
+    { start: [0] },
+    "write-and-restart",
+  ],
   /** The manual's restore and its replacement of a disk: members with data first, then the empty ones, one by one. */
   manual: [{ start: [0] }, { start: [1] }, { start: [2] }, "write-and-restart"],
 } as const satisfies Record<string, readonly Step[]>;
@@ -21,6 +29,7 @@ export interface RecoveryCase {
 }
 
 const STATES = Object.keys(DISK_STATES) as DiskStateName[];
+const SWAPPED_IN: readonly DiskStateName[] = ["intact", "torn", "old-flipped"];
 
 /** The names of all cases, such as `torn,lagging,wiped/late`. Members that start together appear in only one order. */
 export function allCaseNames(): string[] {
@@ -32,6 +41,7 @@ export function allCaseNames(): string[] {
         const states = `${first},${second},${third}`;
         if (i <= j && j <= k) names.push(`${states}/together`);
         if (i <= j) names.push(`${states}/late`, `${states}/late-after-write`);
+        if (SWAPPED_IN.includes(third)) names.push(`${states}/swap`);
         if (!isEmpty(first) && isEmpty(third)) names.push(`${states}/manual`);
       }
     }

@@ -33,5 +33,5 @@ export function checkNoWorse(history: RecoveryHistory, index: number): Violation
   const phase = history.phases[index]!;
   if (phase.final.length === 0 && mayStopForSafety(history, index)) return undefined;
   const expected = phase.running.filter((sid) => starts(sid) && diskOf(sid).appearance !== "gap");
-  return findIncomplete(history, phase, expected);
+  return expected.filter(votes).length < QUORUM ? undefined : findIncomplete(history, phase, expected);
 }

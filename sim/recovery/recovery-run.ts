@@ -84,7 +84,7 @@ class Operator {
   readonly #messages: Messages;
   readonly #oldWrites: readonly string[];
   readonly #newWrites: string[] = [];
-  readonly #running: VirtualMember[] = [];
+  #running: VirtualMember[] = [];
   #attempts = 0;
 
   constructor(
@@ -103,7 +103,12 @@ class Operator {
     if (step === "write-and-restart") {
       await this.#write();
       for (const member of this.#running) member.kill();
-    } else this.#running.push(...step.start.map((at) => this.#members[at]!));
+    } else {
+      const stopped = step.stop === undefined ? undefined : this.#members[step.stop];
+      stopped?.kill();
+      const staying = this.#running.filter((member) => member !== stopped);
+      this.#running = [...staying, ...step.start.map((at) => this.#members[at]!)];
+    }
     const servingBefore = this.#services().map(({ server }) => server);
     for (const member of this.#running) if (!member.isOn) member.start();
     const services = await this.#watch();
