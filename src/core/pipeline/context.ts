@@ -12,6 +12,7 @@ import { WatchEvents } from "./answers/watch-events.ts";
 import { BackPressure } from "./connections/back-pressure.ts";
 import type { Connection } from "./connections/connection.ts";
 import { Connections } from "./connections/connections.ts";
+import { type Confirm, SessionLeases } from "./connections/session-leases.ts";
 import { SessionQueues } from "./connections/session-queues.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import type { ServerOptions } from "./server-options.ts";
@@ -40,6 +41,8 @@ export class Context {
   readonly sessions: SessionTracker;
   readonly queues = new SessionQueues();
   readonly connections: Connections;
+  /** Defined only on a member that serves as part of a quorum. */
+  readonly leases: SessionLeases | undefined;
   /** Counts the requests in process, and pauses reading from connections when there are too many. */
   readonly pressure: BackPressure;
 
@@ -91,6 +94,8 @@ export class Context {
       stats,
       turn,
     });
+    const confirm = confirmOf(given);
+    this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn);
     this.answerCounts = new AnswerCounts(database, stats, turn);
     this.connectAnswers = new ConnectAnswers({
       replies: this.replies,
@@ -110,4 +115,10 @@ export class Context {
     const connection = this.connections.byId.get(session.connection);
     if (connection !== undefined) this.connections.close(connection);
   }
+}
+
+function confirmOf({ leader, quorum }: MachineOptions): Confirm | undefined {
+  if (leader !== undefined) return (_activeMs, confirmed) => leader.confirmSessions(confirmed);
+  if (quorum !== undefined) return (activeMs, confirmed) => quorum.whenHeardSince(activeMs, confirmed);
+  return undefined;
 }

@@ -41,6 +41,8 @@ export interface MachineOptions {
   readonly epochs?: EpochGuard;
   /** Leader only: handles reconfig requests. */
   readonly reconfigDesk?: ReconfigDesk;
+  /** Leader only: tells whether a quorum still follows. */
+  readonly quorum?: QuorumAccess;
   /** Followers and observers only: the channel to the leader. */
   readonly leader?: LeaderAccess;
 }
@@ -51,10 +53,20 @@ export interface EpochGuard {
   mustWait(last: Zxid): boolean;
 }
 
+/** How a leader's server learns that no other leader can have replaced it. */
+export interface QuorumAccess {
+  /** Whether a quorum has been heard from at or after `sinceMs`. */
+  hasHeardSince(sinceMs: number): boolean;
+  /** Calls `heard` as soon as that is true, possibly at once. Callbacks run in the order of the calls. */
+  whenHeardSince(sinceMs: number, heard: () => void): void;
+}
+
 /** How a learner's server reaches its leader. */
 export interface LeaderAccess {
   /** Sends a write or a sync to the leader. The request must own its frame (see `Request.keep`). */
   forward(request: Request): void;
   /** Asks the leader whether a session may be resumed here. The reply is delivered to `ServerMachine.revalidated`. */
   askAbout(session: SessionId, timeoutMs: number): void;
+  /** Reports the active sessions to the leader, and calls `confirmed` when the leader has received the report. */
+  confirmSessions(confirmed: () => void): void;
 }

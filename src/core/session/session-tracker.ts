@@ -32,6 +32,12 @@ export class TrackedSession implements Expiring {
   /** The session's connection to this server, or 0 if it has none. */
   connection: ConnectionId = 0;
   expiresAtMs = 0;
+  /** On an ensemble member: when the session's client last sent a request to this server. */
+  activeMs = 0;
+  /** On an ensemble member: no leader expires the session until one timeout after this time. */
+  confirmedMs = Number.NEGATIVE_INFINITY;
+  /** Whether the session is in the next batch that `SessionLeases` will ask the leader to confirm. */
+  isAwaitingBatch = false;
 
   constructor(id: SessionId, timeoutMs: number, isLocal: boolean) {
     this.id = id;
@@ -105,6 +111,7 @@ export class SessionTracker {
     while (this.#sessions.has(id.key)) id = this.#ids.next();
     const session = this.#add(id, timeoutMs, isLocal, nowMs);
     session.owner = OWNER_THIS_SERVER;
+    session.confirmedMs = nowMs;
     return session;
   }
 

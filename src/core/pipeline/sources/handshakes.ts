@@ -12,8 +12,8 @@ import { negotiateTimeout, type TimeoutBounds, timeoutBounds } from "../../sessi
 import { OWNER_THIS_SERVER, type TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { ConnectionThrottle } from "../connections/connection-throttle.ts";
+import { RESUME_CONTACT } from "../connections/session-leases.ts";
 import type { Context } from "../context.ts";
-import type { LeaderAccess } from "../machine-options.ts";
 import type { Stage } from "../stage.ts";
 import { ownRequest } from "./own-request.ts";
 
@@ -21,6 +21,7 @@ import { ownRequest } from "./own-request.ts";
 interface Revalidation {
   readonly connection: Connection;
   readonly timeoutMs: number;
+  readonly askedMs: number;
 }
 
 /** Handles ConnectRequests by creating a session, resuming one, or refusing the client (client-protocol 2.2). */
@@ -121,7 +122,7 @@ export class Handshakes {
   }
 
   #renew(connection: Connection, request: ConnectRequest, timeoutMs: number): void {
-    const { database, sessions, stats } = this.#context;
+    const { database, sessions, stats, turn } = this.#context;
     stats.counters.connection_revalidate_count++;
     const { sessionId } = request;
     // Check the password first. Apache closes the session's current connection before this check, which lets anyone who
@@ -135,9 +136,10 @@ export class Handshakes {
       this.#refuseConnection(connection, "its session can be continued only by a server with a quorum");
       return;
     }
-    const { leader } = this.#context.given;
+    const { leader, quorum } = this.#context.given;
     if (leader !== undefined && session?.isLocal !== true) {
-      this.#revalidate(connection, sessionId, timeoutMs, leader);
+      this.#awaitRevalidation(connection, sessionId, timeoutMs);
+      leader.askAbout(sessionId, timeoutMs);
       return;
     }
     if (session === undefined) {
@@ -151,16 +153,23 @@ export class Handshakes {
       );
       return;
     }
-    this.#continue(connection, session, timeoutMs);
+    // A leader that has lost contact with its quorum may have been replaced by one that has expired the session.
+    const sinceMs = turn.elapsedMs - timeoutMs * RESUME_CONTACT;
+    if (quorum !== undefined && !session.isLocal && !quorum.hasHeardSince(sinceMs)) {
+      this.#awaitRevalidation(connection, sessionId, timeoutMs);
+      quorum.whenHeardSince(sinceMs, () => this.revalidated(sessionId, !session.isClosing));
+      return;
+    }
+    this.#continue(connection, session, timeoutMs, turn.elapsedMs);
   }
 
-  /** Asks the leader whether the session is valid. The connection's frames are buffered until the reply arrives. */
-  #revalidate(connection: Connection, session: SessionId, timeoutMs: number, leader: LeaderAccess): void {
+  /** Buffers the connection's frames until {@link revalidated} is called for its session. */
+  #awaitRevalidation(connection: Connection, session: SessionId, timeoutMs: number): void {
+    const revalidation = { connection, timeoutMs, askedMs: this.#context.turn.elapsedMs };
     connection.phase = "connecting";
     const waiting = this.#revalidations.get(session.key);
-    if (waiting === undefined) this.#revalidations.set(session.key, [{ connection, timeoutMs }]);
-    else waiting.push({ connection, timeoutMs });
-    leader.askAbout(session, timeoutMs);
+    if (waiting === undefined) this.#revalidations.set(session.key, [revalidation]);
+    else waiting.push(revalidation);
   }
 
   /** Handles the leader's reply by finishing the handshake of the oldest connection waiting for that session. */
@@ -169,19 +178,19 @@ export class Handshakes {
     const next = waiting?.shift();
     if (waiting?.length === 0) this.#revalidations.delete(id.key);
     if (next === undefined || next.connection.phase !== "connecting") return;
-    const { connection, timeoutMs } = next;
+    const { connection, timeoutMs, askedMs } = next;
     if (!isValid) {
       this.#refuseSession(connection, id, "the leader says that the session is expired or unknown");
       return;
     }
     const { sessions, turn } = this.#context;
     // The session may not be tracked here yet, if it was created through another server a moment ago.
-    this.#continue(connection, sessions.trackGlobal(id, timeoutMs, turn.elapsedMs), timeoutMs);
+    this.#continue(connection, sessions.trackGlobal(id, timeoutMs, turn.elapsedMs), timeoutMs, askedMs);
   }
 
   /** Moves an existing session to `connection` and closes the session's previous connection. */
-  #continue(connection: Connection, session: TrackedSession, timeoutMs: number): void {
-    const { sessions, connections, connectAnswers, queues, turn } = this.#context;
+  #continue(connection: Connection, session: TrackedSession, timeoutMs: number, askedMs: number): void {
+    const { sessions, connections, connectAnswers, leases, queues, turn } = this.#context;
     const previous = connections.byId.get(session.connection);
     if (previous !== undefined) connections.close(previous);
     if (session.isClosing) {
@@ -191,6 +200,7 @@ export class Handshakes {
     session.timeoutMs = timeoutMs;
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
+    leases?.resumed(session, askedMs);
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
     connectAnswers.opened(connection, session, "sessionRenewed");

@@ -37,18 +37,20 @@ export class Housekeeping {
 
   /** When {@link tick} has something to do next, on the monotonic clock; Infinity = never. */
   get nextDeadline(): number {
-    const { sessions, connections } = this.#context;
+    const { sessions, connections, leases } = this.#context;
     return Math.min(
       sessions.nextDeadline,
       connections.silent.nextDeadline,
+      leases?.nextDeadline ?? NEVER,
       this.#reaper?.nextDeadline ?? NEVER,
     );
   }
 
   tick(): void {
-    const { sessions, connections, turn } = this.#context;
+    const { sessions, connections, leases, turn } = this.#context;
     for (const session of sessions.takeExpired(turn.elapsedMs)) this.#expire(session);
     connections.closeSilent();
+    leases?.tick();
     const reaper = this.#reaper;
     if (reaper === undefined || turn.elapsedMs < reaper.nextDeadline) return;
     for (const path of reaper.step(turn)) {

@@ -77,10 +77,11 @@ export class AwaitTurn implements Stage {
    * the socket was paused and the client's pings could not be read.
    */
   outputTaken(connection: Connection): void {
-    const { sessions, connections, pressure, turn } = this.#context;
+    const { sessions, connections, leases, pressure, turn } = this.#context;
     pressure.outputTaken(connection);
     connections.touch(connection);
-    if (connection.session !== null) sessions.touch(connection.session, turn.elapsedMs);
+    const { session } = connection;
+    if (session !== null && sessions.touch(session, turn.elapsedMs)) leases?.active(session);
     this.#runReady(connection.queue);
     pressure.recheck(connection);
   }

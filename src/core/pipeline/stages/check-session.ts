@@ -16,9 +16,10 @@ export class CheckSession implements Stage {
   }
 
   take(request: Request): void {
-    const { sessions, turn } = this.#context;
+    const { leases, sessions, turn } = this.#context;
     const { session } = request;
     if (!request.isOfServer && (session === null || !sessions.touch(session, turn.elapsedMs))) return;
+    if (session !== null && request.connection !== null) leases?.active(session);
     this.#next.take(request);
   }
 }

@@ -3,7 +3,6 @@ import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
-import { containsAllQuorums } from "../../quorum/quorum-view.ts";
 import type { LogEntry } from "../../ready.ts";
 import { PacketType, requireData } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -17,6 +16,7 @@ import { Leadership } from "./leadership.ts";
 import { LearnerAdmission } from "./learner-admission.ts";
 import { LearnerRequests } from "./learner-requests.ts";
 import { type Activation, Proposals } from "./proposals.ts";
+import { QuorumContact } from "./quorum-contact.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 
 /**
@@ -32,6 +32,7 @@ export class Leader implements Role {
   readonly #roll: EpochRoll;
   readonly #epochChoice: EpochChoice;
   readonly #admission: LearnerAdmission;
+  readonly #contact: QuorumContact;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
   readonly #startedMs: number;
@@ -68,7 +69,8 @@ export class Leader implements Role {
       roll: this.#roll,
       epochAgreed: (learner) => this.#admission.start(learner),
     });
-    this.#requests = new LearnerRequests(context, leadership);
+    this.#contact = new QuorumContact(context, learners, () => learners.ping(this.lastProposed));
+    this.#requests = new LearnerRequests(context, leadership, learners, this.#contact);
     this.#reconfiguration = new Reconfiguration(context, learners);
     context.out.listen({ quorum: true, observerMaster: false });
     this.#epochChoice.begin();
@@ -171,6 +173,7 @@ export class Leader implements Role {
       if (!(error instanceof JuteError)) throw error;
       this.#learners.close(learner, error.message);
     }
+    this.#releaseWaiters();
   }
 
   #packet(learner: ServedLearner, packet: QuorumPacket): void {
@@ -260,6 +263,7 @@ export class Leader implements Role {
   /** Whatever is waiting for a quorum may have one now. */
   oracleAnswered(): void {
     const { oracle } = this.#context;
+    this.#releaseWaiters();
     const wasAlone = this.#isAlone;
     this.#isAlone = oracle?.isStandingIn === true;
     if (!this.#isAlone) return;
@@ -317,6 +321,7 @@ export class Leader implements Role {
     context.startServer("leader", {
       broadcast: proposals,
       epochs: this.#roll,
+      quorum: this.#contact,
       completeBeforeEpoch: epoch,
       reconfigDesk: this.#reconfiguration,
     });
@@ -361,13 +366,13 @@ export class Leader implements Role {
   }
 
   #hasQuorum(): boolean {
-    const alive = new Set([this.#context.sid]);
-    // Only followers count. An observer that a reconfig is turning into a voter does not acknowledge proposals yet.
-    for (const { isForwarding, isObserver, sid } of this.#learners) {
-      if (isForwarding && !isObserver) alive.add(sid);
-    }
-    const { view, oracle } = this.#context;
-    return containsAllQuorums(view, alive) || oracle?.willComplete(alive) === true;
+    // Followers that have been silent for too long are already disconnected.
+    return this.#contact.hasHeardSince(Number.NEGATIVE_INFINITY);
+  }
+
+  #releaseWaiters(): void {
+    // A resumed session may have buffered requests, which the server runs when it is next called.
+    if (this.#contact.release()) this.#context.server?.commitsAdvanced();
   }
 
   /** A voter is looking for a leader. Steps down if no epoch was agreed within `leader.maxTimeToWaitForEpoch`. */

@@ -1,18 +1,27 @@
 import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
+import type { SessionId } from "../../../protocol/session-id.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
+import { RESUME_CONTACT } from "../../pipeline/connections/session-leases.ts";
+import type { QuorumAccess } from "../../pipeline/machine-options.ts";
 import { encodeWithData, PacketType, SYNC_PACKET } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import type { ServedLearners } from "../serving-learners/served-learners.ts";
+import { encodeProbeAnswer } from "../session-probe.ts";
 import type { Leadership } from "./leadership.ts";
 
 /** Handles the requests that learners forward for their clients (quorum-protocol 3.12, 3.15). */
 export class LearnerRequests {
   readonly #context: PeerContext;
   readonly #leadership: Leadership;
+  readonly #learners: ServedLearners;
+  readonly #quorum: QuorumAccess;
 
-  constructor(context: PeerContext, leadership: Leadership) {
+  constructor(context: PeerContext, leadership: Leadership, learners: ServedLearners, quorum: QuorumAccess) {
+    this.#learners = learners;
+    this.#quorum = quorum;
     this.#context = context;
     this.#leadership = leadership;
   }
@@ -36,18 +45,41 @@ export class LearnerRequests {
   }
 
   /**
-   * Tells a learner whether a session is alive, and makes the learner its owner. The answer waits for all earlier
-   * proposals. A learner matches txns to requests by session and cxid, and a program that resumes a session counts its
-   * cxids from the start, so an old txn could be taken for a new one.
+   * Handles a REVALIDATE, which is a probe (`session-probe.ts`) or asks about a session. Both wait for contact with a
+   * quorum, because a leader that has been replaced cannot vouch for any session.
    *
    * @throws JuteError if the data is too short
    */
   revalidate(learner: ServedLearner, data: Uint8Array): void {
-    const { peerStats, server } = this.#context;
-    peerStats.counters.revalidate_count++;
     const reader = new JuteReader(data);
     const session = reader.readInt64();
-    const timeoutMs = reader.readInt();
+    const timeoutOrSid = reader.readInt();
+    const { nowMs } = this.#context;
+    const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
+    this.#quorum.whenHeardSince(sinceMs, () => {
+      if (this.#learners.get(learner.link) !== learner) return;
+      if (session.isZero()) this.#answerProbe(learner, timeoutOrSid);
+      else this.#answerRevalidation(learner, session, timeoutOrSid);
+    });
+  }
+
+  /**
+   * A learner's own probe does not wait for commits, so that a slow disk disconnects no client. A probe that an observer
+   * master has forwarded keeps its place, because that master matches answers to requests by their order.
+   */
+  #answerProbe(learner: ServedLearner, senderSid: number): void {
+    if (senderSid === (learner.sid | 0)) this.#context.out.send(learner.link, encodeProbeAnswer());
+    else this.#leadership.proposals?.answer(learner, encodeProbeAnswer());
+  }
+
+  /**
+   * Tells a learner whether a session is alive, and makes the learner its owner. The answer waits for all earlier
+   * proposals. A learner matches txns to requests by session and cxid, and a program that resumes a session counts its
+   * cxids from the start, so an old txn could be taken for a new one.
+   */
+  #answerRevalidation(learner: ServedLearner, session: SessionId, timeoutMs: number): void {
+    const { peerStats, server } = this.#context;
+    peerStats.counters.revalidate_count++;
     const isValid = server?.learnerClients.revalidate(learner.link, session, timeoutMs) ?? false;
     const answer = new JuteWriter(9);
     answer.writeInt64(session);

@@ -3,13 +3,14 @@ import { JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
-import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
+import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { Request } from "../../pipeline/connections/connection.ts";
 import type { LeaderAccess } from "../../pipeline/machine-options.ts";
 import { encodeClientRequest, encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { ObserverMaster } from "../serving-learners/observer-master.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import { encodeProbe, isProbe } from "../session-probe.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { ReceivedProposals } from "./received-proposals.ts";
 
@@ -27,6 +28,9 @@ export class ClientRelay implements LeaderAccess {
   /** The origin of each unanswered request, oldest first: an observer, or null for a local client. */
   readonly #syncAskers = new Fifo<ServedLearner | null>();
   readonly #revalidationAskers = new Fifo<ServedLearner | null>();
+  /** The callback of each unanswered probe, oldest first. Their answers may overtake those of revalidations. */
+  readonly #probes = new Fifo<() => void>();
+  #pingedZxid: Zxid = ZXID_ZERO;
   #master: ObserverMaster | undefined;
 
   constructor(context: PeerContext, link: LeaderLink, proposals: ReceivedProposals) {
@@ -53,6 +57,7 @@ export class ClientRelay implements LeaderAccess {
       send: (bytes) => this.#link.send(bytes),
       syncAsked: (asker) => this.#syncAskers.push(asker),
       revalidationAsked: (asker) => this.#revalidationAskers.push(asker),
+      confirmSessions: (confirmed) => this.confirmSessions(confirmed),
     });
   }
 
@@ -80,7 +85,17 @@ export class ClientRelay implements LeaderAccess {
     this.#link.send(encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes()));
   }
 
+  confirmSessions(confirmed: () => void): void {
+    this.ping(this.#pingedZxid);
+    this.#probes.push(confirmed);
+    this.#link.send(encodeProbe(this.#context.sid));
+  }
+
   revalidated(zxid: Zxid, data: Uint8Array): void {
+    if (isProbe(data)) {
+      this.#probes.shift()?.();
+      return;
+    }
     const asker = this.#revalidationAskers.shift();
     if (asker !== null) {
       if (asker !== undefined) this.#master?.revalidated(asker, zxid, data);
@@ -95,6 +110,7 @@ export class ClientRelay implements LeaderAccess {
    * Answers a PING with the sessions that were active since the last one. A long list is split into several packets.
    */
   ping(zxid: Zxid): void {
+    this.#pingedZxid = zxid;
     const body = new JuteWriter(64);
     const touched = this.#context.server?.sessions.takeTouched() ?? [];
     for (const { id, timeoutMs, isClosing } of touched) {

@@ -20,6 +20,7 @@ import {
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkAccepted, LinkId, LogSurveyed } from "../peer-face.ts";
+import { encodeProbeAnswer, isProbe } from "../session-probe.ts";
 import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";
 import { ServedLearners } from "./served-learners.ts";
@@ -31,6 +32,8 @@ export interface Upstream {
   /** Records that a sync or a revalidation of `asker` went to the leader, which answers in the same order. */
   syncAsked(asker: ServedLearner): void;
   revalidationAsked(asker: ServedLearner): void;
+  /** Reports the active sessions, the observers' included, and calls `confirmed` when the leader has them. */
+  confirmSessions(confirmed: () => void): void;
 }
 
 /** A follower that feeds observers, so that the leader need not (quorum-protocol 3.16). */
@@ -188,14 +191,26 @@ export class ObserverMaster {
         this.#upstream.send(encodeRequest(data, authinfo));
         return;
       case PacketType.REVALIDATE:
-        this.#context.peerStats.counters.revalidate_count++;
         if (data === null) throw new JuteError("a REVALIDATE without a session");
-        this.#upstream.revalidationAsked(learner);
-        this.#upstream.send(encodeWithData(PacketType.REVALIDATE, zxid, data));
+        this.#revalidate(learner, zxid, data);
         return;
       default:
         this.#learners.close(learner, `packet of type ${type}, which no observer sends`);
     }
+  }
+
+  #revalidate(learner: ServedLearner, zxid: Zxid, data: Uint8Array): void {
+    if (isProbe(data)) {
+      // The observer's sessions have only reached this follower. Forwarding the probe would overtake them.
+      this.#upstream.confirmSessions(() => {
+        if (this.#learners.get(learner.link) !== learner) return;
+        this.#context.out.send(learner.link, encodeProbeAnswer());
+      });
+      return;
+    }
+    this.#context.peerStats.counters.revalidate_count++;
+    this.#upstream.revalidationAsked(learner);
+    this.#upstream.send(encodeWithData(PacketType.REVALIDATE, zxid, data));
   }
 
   #newLeaderAcknowledged(learner: ServedLearner): void {

@@ -159,7 +159,11 @@ it("a request that waits in the throttler goes on when the leader has answered t
   const harness = new CoreHarness({
     machine: {
       role: "follower",
-      leader: { forward: (request) => void forwarded.push(request), askAbout: () => {} },
+      leader: {
+        forward: (request) => void forwarded.push(request),
+        askAbout: () => {},
+        confirmSessions: (confirmed) => confirmed(),
+      },
     },
     server: { hasLocalSessions: true, limits: { throttleMax: 1 } },
   });

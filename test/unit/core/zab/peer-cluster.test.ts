@@ -129,7 +129,11 @@ describe("an ensemble", () => {
     // For 7 s, less than syncLimit, the leader hears and says nothing, while the client pings its follower.
     cluster.stall(3, 7_000, () => client.request(OpCode.ping, undefined, -2));
     cluster.advance(3_000);
-    expect(client.isClosed).toBe(false);
+    // The follower could not tell the stall from a partition, so the client has to reconnect.
+    expect(client.isClosed).toBe(true);
+    const again = cluster.open(1);
+    again.connect(client.timeoutMs, client.sessionId, client.password);
+    expect(again.sessionId).toEqual(client.sessionId);
     expect(cluster.peer(3).database.tree.ephemeralCount).toBe(1);
     cluster.advance(20_000);
     expect(cluster.peer(3).database.tree.ephemeralCount).toBe(0);

@@ -1,0 +1,28 @@
+// A probe is a REVALIDATE of session 0, which never exists. Every leader answers it, Apache's too, and only after it
+// has read the session activity that was sent before it. In place of a timeout it carries the id of its sender.
+import { JuteReader } from "../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../protocol/jute-writer.ts";
+import { ZXID_NONE } from "../../protocol/zxid.ts";
+import { encodeWithData, PacketType } from "./packets.ts";
+import type { Packet } from "./peer-face.ts";
+
+/** Encodes the probe of server `sid`. */
+export function encodeProbe(sid: number): Packet {
+  const body = new JuteWriter(12);
+  body.writeRaw(new Uint8Array(8));
+  body.writeInt(sid | 0);
+  return encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes());
+}
+
+/** Encodes the answer to a probe: session 0 is not valid. */
+export function encodeProbeAnswer(): Packet {
+  return encodeWithData(PacketType.REVALIDATE, ZXID_NONE, new Uint8Array(9));
+}
+
+/**
+ * Whether the data of a REVALIDATE belongs to a probe or to its answer.
+ * @throws JuteError if the data is too short
+ */
+export function isProbe(data: Uint8Array): boolean {
+  return new JuteReader(data).readInt64().isZero();
+}

@@ -1,0 +1,202 @@
+import { describe, expect, test } from "vitest";
+import { PacketType } from "../../../../src/core/zab/packets.ts";
+import { encodeProbe } from "../../../../src/core/zab/session-probe.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
+import { zk } from "../../../support/core-client.ts";
+import { type Client, connectPayload } from "../../../support/core-harness.ts";
+import { hasNode, notices } from "../../../support/peers/findings.ts";
+import { joinAs } from "../../../support/peers/foreign-words.ts";
+import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
+import { servingCluster } from "../../../support/peers/scenes.ts";
+
+/** With a tick of 2 s: far below the leader's ping interval, the default minimum, syncLimit, and the default maximum. */
+const TIMEOUTS_MS = [300, 4000, 10_000, 40_000];
+const STEPS_PER_TIMEOUT = 30;
+
+interface Layout {
+  readonly voters: number;
+  readonly observers?: number;
+  readonly hasMasters?: boolean;
+  readonly hasLocalSessions?: boolean;
+}
+
+/** The last voter leads, and the observers have the ids after it. */
+function clusterOf({
+  voters,
+  observers = 0,
+  hasMasters = false,
+  hasLocalSessions = false,
+}: Layout): PeerCluster {
+  return servingCluster(voters, observers, {
+    server: { timeoutMinMs: 100, hasLocalSessions, upgradesLocalSessions: hasLocalSessions },
+    ensemble: { observerMasterPort: hasMasters ? 2191 : 0 },
+  });
+}
+
+function holderAt(cluster: PeerCluster, sid: number, timeoutMs: number): Client {
+  const client = cluster.connect(sid, timeoutMs);
+  expect(client.timeoutMs).toBe(timeoutMs);
+  expect(zk.create(client, `/lock-${sid}`, { flags: 1 })).toBe(0);
+  return client;
+}
+
+/** Advances by `steps` thirtieths of the timeout. The clients ping at every `pingEvery`th step. */
+function run(
+  cluster: PeerCluster,
+  clients: readonly Client[],
+  steps: number,
+  pingEvery: number,
+  each = (_step: number): void => {},
+): void {
+  for (let step = 1; step <= steps; step++) {
+    cluster.advance(clients[0]!.timeoutMs / STEPS_PER_TIMEOUT);
+    for (const client of clients) if (step % pingEvery === 0 && !client.isClosed) client.request(OpCode.ping);
+    each(step);
+  }
+}
+
+function isolate(cluster: PeerCluster, ...sids: readonly number[]): void {
+  for (const other of cluster.nodes.keys()) {
+    if (sids.includes(other)) continue;
+    cluster.hold(other, ...sids);
+    for (const sid of sids) cluster.hold(sid, other);
+  }
+}
+
+const OBSERVED = { voters: 3, observers: 1 };
+const RELAYED = { ...OBSERVED, hasMasters: true };
+const PARTITIONS: readonly [
+  name: string,
+  layout: Layout,
+  sid: number,
+  cut: (cluster: PeerCluster) => void,
+][] = [
+  ["a follower is cut off", { voters: 3 }, 1, (cluster) => cluster.mute(1)],
+  ["a follower cannot send", { voters: 3 }, 1, (cluster) => cluster.hold(1, 3)],
+  ["a follower cannot receive", { voters: 3 }, 1, (cluster) => cluster.hold(3, 1)],
+  [
+    "a follower with an upgraded session is cut off",
+    { voters: 3, hasLocalSessions: true },
+    1,
+    (cluster) => cluster.mute(1),
+  ],
+  ["an observer cannot send", OBSERVED, 4, (cluster) => cluster.hold(4, 3)],
+  ["an observer cannot send to its master", RELAYED, 4, (cluster) => cluster.hold(4, 1, 2)],
+  [
+    "an observer's master cannot send",
+    RELAYED,
+    4,
+    (cluster) => [1, 2].forEach((sid) => void cluster.hold(sid, 3)),
+  ],
+  ["the leader is cut off", { voters: 3 }, 3, (cluster) => cluster.mute(3)],
+  ["the leader cannot send", { voters: 3 }, 3, (cluster) => cluster.hold(3, 1, 2)],
+  ["a follower is in a minority with the leader", { voters: 5 }, 1, (cluster) => isolate(cluster, 1, 5)],
+  ["an observer is cut off together with the leader", OBSERVED, 4, (cluster) => isolate(cluster, 3, 4)],
+];
+
+describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
+  test.each(PARTITIONS)(
+    "the connection closes before the session can expire when %s",
+    (_name, layout, sid, cut) => {
+      // A busy client, and an idle one that is cut off just after and just before a ping.
+      for (const [pingEvery, stepsAfterPing] of [
+        [1, 0],
+        [10, 0],
+        [10, 9],
+      ] as const) {
+        const cluster = clusterOf(layout);
+        const client = holderAt(cluster, sid, timeoutMs);
+        run(cluster, [client], 40 + stepsAfterPing, pingEvery);
+        expect(client.isClosed).toBe(false);
+        cut(cluster);
+        for (let step = stepsAfterPing + 1; step <= 26 && !client.isClosed; step++) {
+          cluster.advance(timeoutMs / STEPS_PER_TIMEOUT);
+          if (step % pingEvery === 0 && !client.isClosed) client.request(OpCode.ping);
+        }
+        expect(client.isClosed).toBe(true);
+        // The client has this long to notice.
+        cluster.advance(timeoutMs / 8);
+        for (const other of cluster.nodes.keys()) expect(hasNode(cluster, other, `/lock-${sid}`)).toBe(true);
+      }
+    },
+  );
+
+  test.each([{ voters: 1, observers: 1 }, { voters: 5, observers: 1 }, RELAYED])(
+    "no connection closes in a healthy ensemble: %o",
+    (layout) => {
+      for (const pingEvery of [1, 10, 29]) {
+        const cluster = clusterOf(layout);
+        const clients = [...cluster.nodes.keys()].map((sid) => holderAt(cluster, sid, timeoutMs));
+        run(cluster, clients, 120, pingEvery);
+        expect(clients.filter((client) => client.isClosed)).toEqual([]);
+      }
+    },
+  );
+});
+
+test("interruptions of a third of the timeout close no connection", () => {
+  const cluster = clusterOf(RELAYED);
+  const clients = [1, 2, 3, 4].map((sid) => holderAt(cluster, sid, 4000));
+  run(cluster, clients, 330, 10, (step) => {
+    if (step % 33 === 1) isolate(cluster, 3);
+    if (step % 33 === 11) cluster.release();
+  });
+  expect(clients.filter((client) => client.isClosed)).toEqual([]);
+});
+
+test("a write that waits for slow disks closes no connection", () => {
+  const cluster = clusterOf(RELAYED);
+  const clients = [1, 3, 4].map((sid) => holderAt(cluster, sid, 4000));
+  const writer = cluster.connect(2);
+  for (const sid of [1, 2, 3]) cluster.slowDisks.add(sid);
+  writer.request(OpCode.create, zk.createBody("/slow"));
+  run(cluster, clients, 60, 10);
+  expect(writer.frames).toEqual([]);
+  expect(clients.filter((client) => client.isClosed)).toEqual([]);
+});
+
+test("a partition spares the sessions that have time left, and the event says why the others are closed", () => {
+  const cluster = clusterOf({ voters: 3 });
+  const [short, long] = [cluster.connect(1, 4000), cluster.connect(1, 30_000)];
+  cluster.mute(1);
+  run(cluster, [short, long], 45, 10);
+  expect([short.isClosed, long.isClosed]).toEqual([true, false]);
+  expect(
+    cluster.events.flatMap(({ event }) => (event.kind === "connectionExpired" ? [event.reason] : [])),
+  ).toEqual(["no leader with a quorum has confirmed its session for 3333 ms, and its timeout is 4000 ms"]);
+});
+
+test.each([1, 5])(
+  "server %i of a minority with the leader resumes a session only once the quorum is back",
+  (sid) => {
+    const cluster = clusterOf({ voters: 5 });
+    const client = holderAt(cluster, sid, 4000);
+    isolate(cluster, 1, 5);
+    run(cluster, [client], 26, 10);
+    const again = cluster.open(sid);
+    again.send(connectPayload({ timeoutMs: 4000, session: client.sessionId, password: client.password }));
+    again.request(OpCode.ping);
+    cluster.advance(100);
+    expect(again.frames).toEqual([]);
+    cluster.release();
+    expect([again.frames.length, again.isClosed]).toEqual([2, false]);
+  },
+);
+
+test("a probe that an older observer master forwards is answered in order, and a follower's own at once", () => {
+  const cluster = servingCluster(3);
+  cluster.kill(1);
+  const follower = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(1, 0));
+  const writer = cluster.connect(3);
+  cluster.slowDisks.add(2);
+  writer.request(OpCode.create, zk.createBody("/slow"));
+  const answers = (): number => follower.types.filter((type) => type === PacketType.REVALIDATE).length;
+  follower.say(PacketType.REVALIDATE, -1, QuorumPacket.decode(encodeProbe(4)).data);
+  expect(answers(), notices(cluster, 3)).toBe(0);
+  follower.say(PacketType.REVALIDATE, -1, QuorumPacket.decode(encodeProbe(1)).data);
+  expect(answers()).toBe(1);
+  cluster.persist(2);
+  expect(answers()).toBe(2);
+});
