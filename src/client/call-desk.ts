@@ -42,9 +42,10 @@ export class CallDesk {
     // Fast path: almost every path is valid, so `znodePath` is consulted only to build the error message.
     if (typeof path !== "string" || validatePath(path) !== undefined)
       return Promise.reject(misuse(what.call, "path", znodePath.faultOf(path)!));
+    let given: WatchableOptions | undefined;
     if (options !== undefined) {
       try {
-        what.takes.given(options, what.call);
+        given = what.takes.given(options, what.call) as WatchableOptions;
       } catch (error) {
         return Promise.reject(error);
       }
@@ -53,12 +54,8 @@ export class CallDesk {
     call.number = number;
     call.data = data;
     call.acl = acl;
-    if (what.table !== null) {
-      // JavaScript callers may pass null for the options.
-      const watch = (options as WatchableOptions | null | undefined)?.watch;
-      if (watch !== undefined) call.watch(watch as Watcher, what.table);
-    }
-    return this.submit<T>(call, options);
+    if (what.table !== null && given?.watch !== undefined) call.watch(given.watch as Watcher, what.table);
+    return this.submit<T>(call, given);
   }
 
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */

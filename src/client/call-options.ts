@@ -3,6 +3,8 @@ import {
   callable,
   duration,
   integer,
+  isIntegerText,
+  type Kind,
   listOf,
   type OptionsOf,
   oneOf,
@@ -78,9 +80,12 @@ export const ENSURE = options({
 /** Options for `ensurePath`. */
 export interface EnsureOptions extends OptionsOf<typeof ENSURE> {}
 
+/** The version that a conditional write expects. */
+export const expectedVersion: Kind<number> = version.tolerating(isIntegerText).defaultText("any");
+
 export const VERSION = options({
   /** The version that the znode must have. Default: any. */
-  version: version.defaultText("any"),
+  version: expectedVersion,
   ...CALL.fields,
 });
 /** Options for writes that can be made conditional on the znode's version. */
@@ -88,7 +93,7 @@ export interface VersionOptions extends OptionsOf<typeof VERSION> {}
 
 export const ACL_VERSION = options({
   /** The ACL version (`stat.aversion`) that the znode must have. Default: any. */
-  aversion: version.defaultText("any"),
+  aversion: expectedVersion,
   ...CALL.fields,
 });
 /** Options for `setAcl`, which can be made conditional on the ACL's version. */

@@ -226,7 +226,9 @@ export class Client implements AsyncDisposable {
    */
   async deleteAll(path: string, options?: CallOptions): Promise<void> {
     znodePath.check(path, "deleteAll", "path");
-    return deleteAll(this, path, CALL.given(options, "deleteAll"), this.#options.pendingCallsMax);
+    CALL.given(options, "deleteAll");
+    // Passed on whole: a `version` in them limits every delete, and dropping it would delete more than 0.1.0 did.
+    return deleteAll(this, path, options ?? {}, this.#options.pendingCallsMax);
   }
 
   /**
@@ -451,8 +453,9 @@ export class Client implements AsyncDisposable {
    * /zookeeper/config, and `reconfigEnabled` on the servers.
    */
   async reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
-    const extra = reconfigRequest(RECONFIG.given(options, "reconfig"));
-    return configOf(await this.#desk.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), options));
+    const given = RECONFIG.given(options, "reconfig");
+    const extra = reconfigRequest(given);
+    return configOf(await this.#desk.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given));
   }
 
   /**

@@ -10,8 +10,8 @@ import {
   options,
   string,
 } from "../base/arguments/index.ts";
-import { type Data, version, znodeData, znodePath } from "../protocol/argument-kinds.ts";
-import { ZNODE } from "./call-options.ts";
+import { type Data, znodeData, znodePath } from "../protocol/argument-kinds.ts";
+import { expectedVersion, ZNODE } from "./call-options.ts";
 import { creationFault } from "./create-flags.ts";
 
 const CREATE_OPTIONS = options({
@@ -27,7 +27,7 @@ export interface CreateOpOptions extends OptionsOf<typeof CREATE_OPTIONS> {}
 
 const VERSION_OPTIONS = options({
   /** The version that the znode must have. Default: any. */
-  version: version.defaultText("any"),
+  version: expectedVersion,
 });
 /** Options for `op.set`, `op.delete` and `op.check`. */
 export interface VersionOpOptions extends OptionsOf<typeof VERSION_OPTIONS> {}
@@ -102,24 +102,24 @@ export const op = {
   create: (path: string, options: CreateOpOptions = {}): CreateOp => ({
     type: "create",
     path,
-    ...CREATE_OPTIONS.given(options, "op.create"),
+    ...CREATE_OPTIONS.pick(options, "op.create"),
   }),
   set: (path: string, data: Data, options: VersionOpOptions = {}): SetOp => ({
     type: "set",
     path,
     data,
-    ...VERSION_OPTIONS.given(options, "op.set"),
+    ...VERSION_OPTIONS.pick(options, "op.set"),
   }),
   delete: (path: string, options: VersionOpOptions = {}): DeleteOp => ({
     type: "delete",
     path,
-    ...VERSION_OPTIONS.given(options, "op.delete"),
+    ...VERSION_OPTIONS.pick(options, "op.delete"),
   }),
   /** Fails the multi unless the znode exists and, where one is given, has this version. */
   check: (path: string, options: VersionOpOptions = {}): CheckOp => ({
     type: "check",
     path,
-    ...VERSION_OPTIONS.given(options, "op.check"),
+    ...VERSION_OPTIONS.pick(options, "op.check"),
   }),
   get: (path: string): GetOp => ({ type: "get", path }),
   children: (path: string): ChildrenOp => ({ type: "children", path }),

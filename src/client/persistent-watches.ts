@@ -25,7 +25,8 @@ export class PersistentWatches {
 
   async add(path: string, options: WatchOptions): Promise<Watch> {
     znodePath.check(path, "watch", "path");
-    const isRecursive = WATCH.given(options, "watch").mode === "persistent-recursive";
+    const given = WATCH.given(options, "watch");
+    const isRecursive = given.mode === "persistent-recursive";
     const table = isRecursive ? "recursive" : "persistent";
     const watch = new Watch(path);
     const watcher = (event: Parameters<Watch["deliver"]>[0]): void => watch.deliver(event);
@@ -35,13 +36,13 @@ export class PersistentWatches {
         const call = new Call(OpCode.addWatch, withChroot(this.#desk.chroot, path));
         call.number = isRecursive ? 1 : 0;
         call.watch(watcher as Watcher, table);
-        await this.#desk.submit(call, options);
+        await this.#desk.submit(call, given);
         break;
       } catch (error) {
         if (!(error instanceof ConnectionError && error.kind === "lost")) throw error;
       }
     }
-    this.#keep(watch, table, watcher as Watcher, options.signal);
+    this.#keep(watch, table, watcher as Watcher, given.signal);
     return watch;
   }
 

@@ -2,6 +2,7 @@ import {
   type Fault,
   integer,
   isBytes,
+  isNullish,
   isText,
   Kind,
   listOf,
@@ -38,9 +39,9 @@ export type Data = Uint8Array | string | null;
 
 const DATA = "a Buffer, a Uint8Array or a string";
 
-/** Data of a znode. */
+/** Data of a znode. Undefined is stored as no bytes. */
 export const znodeData: Kind<Data> = new Kind<Data>(DATA, (value) =>
-  isText(value) || value === null || isBytes(value) ? undefined : mustBe(DATA, value),
+  isText(value) || isNullish(value) || isBytes(value) ? undefined : mustBe(DATA, value),
 );
 
 /** An expected version, where -1 matches any. Other negative values are valid: versions wrap after 2^31 changes. */

@@ -4,12 +4,13 @@ import { type Data, znodePath } from "../protocol/argument-kinds.ts";
 import { validatePath } from "../protocol/path.ts";
 
 /**
- * Recognises a client by its methods. `instanceof` would fail in a program that loads both the ESM and the CommonJS
- * build.
+ * Accepts any ordinary object: tests pass stubs, and a program may load both the ESM and the CommonJS build. It still
+ * rejects the usual mistakes, a connect string and a promise that was not awaited.
  */
 export const aClient: Kind<Client> = new Kind("a client returned by connect", (value) => {
-  const client = value as Partial<Client> | null | undefined;
-  const isClient = typeof client?.createAll === "function" && typeof client.when === "function";
+  const isClient =
+    Object.prototype.toString.call(value) === "[object Object]" ||
+    typeof (value as Partial<Client> | null | undefined)?.createAll === "function";
   return isClient ? undefined : mustBe("a client returned by connect", value);
 });
 
@@ -62,9 +63,8 @@ export function ownData<D extends Data>(data: D): D {
 const NONE = options({});
 
 /**
- * Rejects options passed to a recipe that has none, rather than silently ignoring them. `rest` holds the arguments
- * after the path.
- * @throws MisuseError if any option is given
+ * Checks the arguments after the path of a recipe that has no options. An options object is ignored.
+ * @throws MisuseError if there is anything else
  */
 export function checkNoOptions(call: string, rest: readonly unknown[]): void {
   NONE.given(rest[0], call);

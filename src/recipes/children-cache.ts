@@ -1,6 +1,7 @@
+import { string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { aFunction, checkNoOptions, znodeName } from "./argument-kinds.ts";
+import { aFunction, checkNoOptions } from "./argument-kinds.ts";
 import { CacheView } from "./cache-view.ts";
 import type { CachedNode, CacheEvent } from "./tree-cache.ts";
 
@@ -20,7 +21,7 @@ export class ChildrenCache extends CacheView {
 
   /** Returns the child with this name, or undefined if there is none. */
   get(name: string): CachedNode | undefined {
-    znodeName.check(name, "ChildrenCache.get", "name");
+    string.check(name, "ChildrenCache.get", "name");
     return this.cache.get(childOf(this.path, name));
   }
 

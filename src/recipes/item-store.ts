@@ -1,4 +1,13 @@
-import { isBytes, isText, Kind, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import {
+  isBytes,
+  isNullish,
+  isText,
+  Kind,
+  mustBe,
+  type OptionsOf,
+  oneOf,
+  options,
+} from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { ownData } from "./argument-kinds.ts";
@@ -35,7 +44,7 @@ const ITEM = "a Buffer, a Uint8Array or a string";
 
 /** Validates the data of a queue item. */
 export const itemData: Kind<Uint8Array | string> = new Kind(ITEM, (value) =>
-  isText(value) || isBytes(value) ? undefined : mustBe(ITEM, value),
+  isText(value) || isBytes(value) || isNullish(value) ? undefined : mustBe(ITEM, value),
 );
 
 /** Stores items as persistent sequential znodes. The queue recipes are built on it. */
@@ -56,7 +65,7 @@ export class ItemStore {
   async put(data: Uint8Array | string, priority: number, options: PutOptions): Promise<string> {
     const patience = new Patience(`putting into ${this.path}`, options);
     const path = childOf(this.path, this.#layout.prefixOf(priority));
-    const bytes = this.#layout.encode(itemBytes(ownData(data)));
+    const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
     for (;;) {
       try {
         const create = { data: bytes, mode: "persistent-sequential", ...patience.call } as const;

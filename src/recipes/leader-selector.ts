@@ -1,4 +1,4 @@
-import { Kind, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { isNumber, Kind, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { aFunction, checkPlace, layout } from "./argument-kinds.ts";
 import { Campaign } from "./campaign.ts";
@@ -17,8 +17,9 @@ export const LEADER_SELECTOR = options({
 export interface LeaderSelectorOptions extends OptionsOf<typeof LEADER_SELECTOR> {}
 
 const TERMS = "a whole number, 1 …, or Infinity";
+/** A run has at least one term, so smaller numbers mean 1. Fractions are rounded up. */
 const termCount: Kind<number> = new Kind(TERMS, (value) =>
-  typeof value === "number" && value >= 1 && Math.floor(value) === value ? undefined : mustBe(TERMS, value),
+  isNumber(value) ? undefined : mustBe(TERMS, value),
 );
 
 export const LEADER_SELECTOR_RUN = options({

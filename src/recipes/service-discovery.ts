@@ -2,6 +2,8 @@ import {
   anything,
   boolean,
   integer,
+  isIntegerText,
+  isNullish,
   type Kind,
   listOf,
   type OptionsOf,
@@ -11,7 +13,7 @@ import {
   string,
 } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { childOf } from "../protocol/path.ts";
+import { childOf, validatePath } from "../protocol/path.ts";
 import { checkPlace, znodeName } from "./argument-kinds.ts";
 import { WAIT, type WaitOptions } from "./patience.ts";
 import { PersistentNode } from "./persistent-node.ts";
@@ -61,11 +63,19 @@ const uriSpec: Kind<UriSpec> = parts({
     "parts { value, variable }",
   ).required(),
 });
-const port = integer({ from: 0, to: 65_535 });
+// Other programs read these fields, and some use -1 for "no port".
+const port = integer({ from: 0, to: 65_535 }).tolerating(
+  (value) => Number.isInteger(value) || isIntegerText(value),
+);
+const address = string.tolerating(isNullish);
+/** A name with slashes is stored in deeper znodes, where {@link ServiceDiscovery.instances} does not look. */
+const storedName = znodeName.tolerating(
+  (value) => typeof value === "string" && value !== "" && validatePath(`/${value}`) === undefined,
+);
 
 const CHANGES = options({
   /** Host name or IP address. */
-  address: string,
+  address,
   /** The plaintext port, or null if there is none. Default: null. */
   port: port.orNull().default(null, "null"),
   /** The TLS port, or null if there is none. Default: null. */
@@ -73,7 +83,7 @@ const CHANGES = options({
   /** Any JSON value. Java programs expect an object with its class name in `@class`. Default: null. */
   payload: anything.default(null, "null"),
   /** The time of registration, in milliseconds since 1970. Default: now. */
-  registrationTimeUTC: integer().defaultText("now"),
+  registrationTimeUTC: integer().tolerating(Number.isFinite).defaultText("now"),
   /** A template for building the instance's URI, or null if there is none. Default: null. */
   uriSpec: uriSpec.orNull().default(null, "null"),
   /** False if the instance is registered but should not be used. Default: true. */
@@ -84,19 +94,19 @@ export interface ServiceChanges extends OptionsOf<typeof CHANGES> {}
 
 export const SERVICE = options({
   /** The name of the service. */
-  name: znodeName.required(),
+  name: storedName.required(),
   /** The instance's id, unique within the service. Default: a random UUID. */
-  id: znodeName.defaultText("a random UUID"),
+  id: storedName.defaultText("a random UUID"),
   ...CHANGES.fields,
   /** Host name or IP address. */
-  address: string.required(),
+  address: address.required(),
   /** A DYNAMIC instance disappears with its process. STATIC and PERMANENT instances outlive it. Default: "DYNAMIC". */
   serviceType: oneOf("DYNAMIC", "STATIC", "PERMANENT", "DYNAMIC_SEQUENTIAL").default("DYNAMIC"),
 });
 /** Describes an instance to register. Only `name` and `address` are required. */
 export interface ServiceDescription extends OptionsOf<typeof SERVICE> {}
 
-const INSTANCE = options({ ...SERVICE.fields, id: znodeName.required() });
+const INSTANCE = options({ ...SERVICE.fields, id: storedName.required() });
 
 /**
  * Serialises an instance as Curator's JsonInstanceSerializer does, with the same field order. Older Curator versions
@@ -217,7 +227,7 @@ export class ServiceDiscovery implements AsyncDisposable {
 
   /** Returns the current instances of a service, including disabled ones. Znodes with invalid JSON are skipped. */
   instances(name: string): ServiceInstance[] {
-    znodeName.check(name, "ServiceDiscovery.instances", "name");
+    string.check(name, "ServiceDiscovery.instances", "name");
     const service = childOf(this.path, name);
     return this.#cache.children(service).flatMap((id) => {
       try {

@@ -1,6 +1,7 @@
 import {
   type Complete,
   callable,
+  isNumber,
   Kind,
   listOf,
   mustBe,
@@ -32,9 +33,7 @@ export type PartitionRule = (
 const strings: Kind<readonly string[]> = listOf(string, "strings");
 
 const DELAY = "a number of ms, 0 …";
-const delay: Kind<number> = new Kind(DELAY, (value) =>
-  typeof value === "number" && Number.isFinite(value) && value >= 0 ? undefined : mustBe(DELAY, value),
-);
+const delay: Kind<number> = new Kind(DELAY, (value) => (isNumber(value) ? undefined : mustBe(DELAY, value)));
 
 export const SET_PARTITIONER = options({
   /** The items to divide, as names without "/". All members must pass the same items. */

@@ -1,4 +1,4 @@
-import { bytes, callable, type Kind, parts } from "../base/arguments/index.ts";
+import { bytes, callable, isText, type Kind, parts } from "../base/arguments/index.ts";
 import { queueMicrotask } from "../base/real-time.ts";
 import {
   type Client,
@@ -32,6 +32,9 @@ export interface ValueCodec<T> {
 }
 
 const aCodec: Kind<object> = parts({ encode: callable().required(), decode: callable().required() });
+
+/** A codec may return text, such as that of `JSON.stringify`. Undefined is rejected, because it would erase the value. */
+const encoded: Kind<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
 export type Change<T> = (value: T) => T;
@@ -186,7 +189,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   #encoded(value: T): Data {
     const data: Data = this.#codec.encode(value);
     if ((this.#codec as unknown) === RAW) znodeData.check(data, `SharedValue ${this.path}`, "the value");
-    else bytes.check(data, `SharedValue ${this.path}`, "what codec.encode returns");
+    else encoded.check(data, `SharedValue ${this.path}`, "what codec.encode returns");
     return data;
   }
 

@@ -1,4 +1,4 @@
-import { Kind, mustBe, type OptionsOf, options } from "../base/arguments/index.ts";
+import { isNumber, Kind, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
 import {
   type Client,
   type GapEvent,
@@ -7,7 +7,6 @@ import {
   type Watch,
   type WatchEvent,
 } from "../client/index.ts";
-import { znodePath } from "../protocol/argument-kinds.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace } from "./argument-kinds.ts";
 import { Emitter } from "./emitter.ts";
@@ -42,9 +41,10 @@ export const TREE_CACHE = options({
   /**
    * How many levels below the root to cache: 0 for only the root, 1 to include its children, and so on. Default: all.
    */
-  depth: new Kind<number>(levels, (value) =>
-    typeof value === "number" && value >= 0 ? undefined : mustBe(levels, value),
-  ).default(Number.POSITIVE_INFINITY, "all"),
+  depth: new Kind<number>(levels, (value) => (isNumber(value) ? undefined : mustBe(levels, value))).default(
+    Number.POSITIVE_INFINITY,
+    "all",
+  ),
 });
 /** Options for {@link TreeCache}. */
 export interface TreeCacheOptions extends OptionsOf<typeof TREE_CACHE> {}
@@ -105,13 +105,13 @@ export class TreeCache implements AsyncDisposable {
 
   /** Returns the cached znode at `path` (by default the root), or undefined if there is none. */
   get(path: string = this.path): CachedNode | undefined {
-    znodePath.check(path, "TreeCache.get", "path");
+    string.check(path, "TreeCache.get", "path");
     return this.#nodes.get(path);
   }
 
   /** Names of the cached children, sorted. */
   children(path: string = this.path): string[] {
-    znodePath.check(path, "TreeCache.children", "path");
+    string.check(path, "TreeCache.children", "path");
     const prefix = childOf(path, "");
     const names: string[] = [];
     for (const at of this.#nodes.keys()) {

@@ -80,7 +80,7 @@ export class UniqueIds {
 
 export const WORKER_IDS = options({
   /** The number of available ids, starting at 0. For example, 1024 ids fit into 10 bits. Default: 1024. */
-  count: count.default(1024),
+  count: count.tolerating((value) => typeof value === "number" && value > 0).default(1024),
   ...HOLD.fields,
 });
 /** Options for {@link WorkerIds}. */

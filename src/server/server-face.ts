@@ -19,6 +19,8 @@ export interface RunningServer {
   readonly metricsPort: number | null;
   /** The bound HTTPS port of the Prometheus exporter, or null if there is none. */
   readonly secureMetricsPort: number | null;
+  /** @deprecated `startServer` has already called this. It stays for code that was typed against version 0.1.0. */
+  listen(): Promise<void>;
   /** Resolves when the parts that start after the client port, such as the AdminServer, are running. */
   ready(): Promise<void>;
   /**

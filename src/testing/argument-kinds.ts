@@ -1,22 +1,34 @@
-import { integer, isBytes, Kind, mustBe, oneOf, parts } from "../base/arguments/index.ts";
+import { integer, isBytes, isIntegerText, Kind, mustBe, oneOf, parts } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import type { Int64 } from "../protocol/int64.ts";
 
 export const storage: Kind<"memory" | "disk", "defaulted"> = oneOf("memory", "disk").default("memory");
 
 /** A port to listen on at 127.0.0.1. */
-export const port: Kind<number, "defaulted"> = integer({ from: 0, to: 65_535 }).default(
-  0,
-  "the system chooses",
-);
+export const port: Kind<number, "defaulted"> = integer({ from: 0, to: 65_535 })
+  .tolerating(isIntegerText)
+  .default(0, "the system chooses");
 
-export const aLog: Kind<Log> = new Kind("a logger with debug, info, warn, error and fatal", (value) => {
+const LOG = "a logger with debug, info, warn, error and fatal";
+const LEVELS = ["debug", "info", "warn", "error", "fatal"] as const;
+
+/** Some levels may be missing: `console` has no `fatal`. Use it through {@link withAllLevels}. */
+export const aLog: Kind<Log> = new Kind(LOG, (value) => {
   const log = value as Partial<Log> | null | undefined;
-  const isLog = (["debug", "info", "warn", "error", "fatal"] as const).every(
-    (level) => typeof log?.[level] === "function",
-  );
-  return isLog ? undefined : mustBe("a logger with debug, info, warn, error and fatal", value);
+  return LEVELS.some((level) => typeof log?.[level] === "function") ? undefined : mustBe(LOG, value);
 });
+
+/** Returns a logger that drops the levels that `log` lacks, except that `fatal` falls back to `error`. */
+export function withAllLevels(log: Partial<Log>): Log {
+  if (LEVELS.every((level) => typeof log[level] === "function")) return log as Log;
+  return {
+    debug: (fields, message) => log.debug?.(fields, message),
+    info: (fields, message) => log.info?.(fields, message),
+    warn: (fields, message) => log.warn?.(fields, message),
+    error: (fields, message) => log.error?.(fields, message),
+    fatal: (fields, message) => (log.fatal ?? log.error)?.call(log, fields, message),
+  };
+}
 
 /** Keys and values as in zoo.cfg. */
 export type Settings = Readonly<Record<string, string | number | boolean>>;

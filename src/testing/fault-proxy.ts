@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { Kind, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import { isNullish, Kind, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { cannotListen } from "../transport/listen.ts";
 import { port } from "./argument-kinds.ts";
 import { type Duration, durationMs } from "./duration.ts";
@@ -10,7 +10,7 @@ import { Lifetime } from "./lifetime.ts";
 /** The direction of the traffic that a fault applies to. */
 export type Direction = "toServer" | "toClient" | "both";
 
-const direction: Kind<Direction> = oneOf("toServer", "toClient", "both");
+const direction: Kind<Direction> = oneOf("toServer", "toClient", "both").tolerating(isNullish);
 
 const HOST = "127.0.0.1";
 const TARGET = 'a text such as "127.0.0.1:2181"';
@@ -72,9 +72,10 @@ export class FaultProxy implements AsyncDisposable {
 
   /** @internal */
   async listen(port: number): Promise<void> {
-    this.#life.check("listen");
-    this.#server.listen(port, HOST);
-    await once(this.#server, "listening");
+    await this.#life.begin(async () => {
+      this.#server.listen(port, HOST);
+      await once(this.#server, "listening");
+    });
     this.#port = (this.#server.address() as { port: number }).port;
   }
 
@@ -100,13 +101,11 @@ export class FaultProxy implements AsyncDisposable {
 
   /** Breaks all connections on both sides and discards data in transit. New connections are still accepted. */
   cut(): void {
-    this.#life.check("cut");
     this.#cut();
   }
 
   /** Resets every new connection immediately, until {@link heal}. */
   refuse(): void {
-    this.#life.check("refuse");
     this.#isRefusing = true;
   }
 
@@ -137,7 +136,6 @@ export class FaultProxy implements AsyncDisposable {
    * after {@link drop}.
    */
   heal(): void {
-    this.#life.check("heal");
     this.#isRefusing = false;
     Object.assign(this.#faults.toServer, faultless());
     Object.assign(this.#faults.toClient, faultless());
@@ -147,7 +145,7 @@ export class FaultProxy implements AsyncDisposable {
     }
   }
 
-  /** Breaks all connections and stops listening. Afterwards every method except `close` throws a MisuseError. */
+  /** Breaks all connections and stops listening. Faults that are set afterwards have nothing to act on. */
   close(): Promise<void> {
     return this.#life.end(async () => {
       this.#cut();
@@ -167,7 +165,6 @@ export class FaultProxy implements AsyncDisposable {
   }
 
   #each(call: string, way: Direction, change: (fault: Fault) => void): void {
-    this.#life.check(call);
     direction.check(way, call, "direction");
     if (way !== "toClient") change(this.#faults.toServer);
     if (way !== "toServer") change(this.#faults.toClient);

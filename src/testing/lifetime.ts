@@ -1,10 +1,10 @@
 import { MisuseError } from "../base/misuse-error.ts";
 
-/** Tracks whether a test server, ensemble or proxy has been closed, so that later calls fail with a clear error. */
+/** Tracks whether a test server, ensemble or proxy has been closed, so that calls that need it running fail clearly. */
 export class Lifetime {
   readonly #what: string;
   readonly #starter: string;
-  readonly #over = new AbortController();
+  #over = new AbortController();
   #end: Promise<void> = Promise.resolve();
 
   /**
@@ -25,6 +25,20 @@ export class Lifetime {
   check(call: string): void {
     if (this.signal.aborted)
       throw new MisuseError(`${call}: this ${this.#what} is closed; ${this.#starter} starts another one`);
+  }
+
+  /** Whether {@link end} has been called. */
+  get isOver(): boolean {
+    return this.signal.aborted;
+  }
+
+  /** Runs `start`. After {@link end} it first waits for the cleanup, and then `end` has to be called again. */
+  async begin(start: () => Promise<void>): Promise<void> {
+    if (this.isOver) {
+      await this.#end;
+      if (this.isOver) this.#over = new AbortController();
+    }
+    await start();
   }
 
   /** Runs the cleanup `work` on the first call. Later calls return the same promise. */

@@ -57,7 +57,5 @@ export function ensembleEntriesOf(
     defaults: DEFAULTS,
     settings,
     fixed: { ...Object.fromEntries(lines), dataDir },
-    refusalOf: (key) =>
-      key.startsWith("server.") ? "size and observers say which servers there are" : undefined,
   };
 }

@@ -129,7 +129,6 @@ export class TestEnsemble implements AsyncDisposable {
    * @throws MisuseError if a server id is unknown or appears twice
    */
   partition(...groups: readonly (readonly number[])[]): void {
-    this.#life.check("partition");
     allGroups.check(groups, "partition", "groups");
     for (const [at, sid] of groups.flat().entries()) {
       this.#member(sid, "partition");
@@ -142,20 +141,17 @@ export class TestEnsemble implements AsyncDisposable {
 
   /** Removes the partition, so that all servers can reach each other again. */
   heal(): void {
-    this.#life.check("heal");
     this.#groups = [];
     this.#network.heal();
   }
 
   /** Simulates a crash of server `sid`. Its connections break, and anything not yet written to its disk is lost. */
   async kill(sid: number): Promise<void> {
-    this.#life.check("kill");
     await this.#member(sid, "kill").kill();
   }
 
   /** Stops server `sid` gracefully, after it has finished the requests that it accepted. */
   async stop(sid: number): Promise<void> {
-    this.#life.check("stop");
     await this.#member(sid, "stop").stop();
   }
 
@@ -164,7 +160,6 @@ export class TestEnsemble implements AsyncDisposable {
    * wait until it has rejoined.
    */
   async restart(sid: number): Promise<void> {
-    this.#life.check("restart");
     await this.#member(sid, "restart").restart();
   }
 
@@ -180,7 +175,7 @@ export class TestEnsemble implements AsyncDisposable {
    */
   async advanceClock(duration: Duration): Promise<void> {
     const ms = durationMs(duration, "advanceClock");
-    this.#life.check("advanceClock");
+    if (this.#life.isOver) return;
     await this.#advances.take(() => this.#advance(ms));
   }
 
@@ -198,8 +193,8 @@ export class TestEnsemble implements AsyncDisposable {
   }
 
   /**
-   * Closes the clients created by {@link connect}, stops the servers and deletes their data. Later operations fail with
-   * a MisuseError, except `close`, which waits for the same shutdown.
+   * Closes the clients created by {@link connect}, stops the servers and deletes their data. Afterwards the calls that
+   * need a server fail with a MisuseError, until `start` or `restart` starts servers again.
    */
   close(): Promise<void> {
     return this.#life.end(async () => {
@@ -216,7 +211,6 @@ export class TestEnsemble implements AsyncDisposable {
 
   /** @internal */
   async start(): Promise<void> {
-    this.#life.check("start");
     await Promise.all([...this.#members.values()].map((member) => member.start()));
     // There are no sessions yet that could expire, so fast-forward through the first election.
     for (let step = 0; step < 1000 && (await this.#leader()) === undefined; step++) {

@@ -7,7 +7,7 @@ import { OracleFile } from "../server/ensemble/oracle-file.ts";
 import type { RunningServer } from "../server/server-face.ts";
 import { SILENT_LOG, startServer } from "../server/start-server.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
-import { aLog } from "./argument-kinds.ts";
+import { aLog, withAllLevels } from "./argument-kinds.ts";
 import { ClientSide } from "./client-side.ts";
 import type { Lifetime } from "./lifetime.ts";
 import { MemoryDisk } from "./memory-disk.ts";
@@ -98,7 +98,6 @@ export class TestMember {
 
   /** Drops all client connections. Clients keep their sessions if they reconnect in time, to any server. */
   async dropConnections(): Promise<void> {
-    this.#surroundings.life.check("dropConnections");
     await this.#side.dropAll();
   }
 
@@ -117,7 +116,7 @@ export class TestMember {
 
   /** @internal Starts the server with the data on its disk. */
   start(): Promise<void> {
-    return this.#turns.take(() => this.#start());
+    return this.#surroundings.life.begin(() => this.#turns.take(() => this.#start()));
   }
 
   /** @internal Stops the server gracefully. */
@@ -127,10 +126,12 @@ export class TestMember {
 
   /** @internal Stops the server gracefully if it is running, then starts it. */
   restart(): Promise<void> {
-    return this.#turns.take(async () => {
-      await this.#stop();
-      await this.#start();
-    });
+    return this.#surroundings.life.begin(() =>
+      this.#turns.take(async () => {
+        await this.#stop();
+        await this.#start();
+      }),
+    );
   }
 
   /** @internal Simulates a crash: the server stops answering clients and peers at once. Data on its disk is kept. */
@@ -154,7 +155,7 @@ export class TestMember {
       timer: time,
       network: network.at(hostOf(this.sid)),
       listen: this.#side.listen,
-      ...(log === undefined ? {} : { log }),
+      ...(log === undefined ? {} : { log: withAllLevels(log) }),
     });
   }
 

@@ -1,6 +1,5 @@
 import { nonEmptyString, type OptionsOf, options } from "../base/arguments/index.ts";
 import { MisuseError } from "../base/misuse-error.ts";
-import { isEnsembleKey } from "../config/option-reader.ts";
 import { aLog, port, settings, storage } from "./argument-kinds.ts";
 import type { TestEntries } from "./test-settings.ts";
 
@@ -42,7 +41,5 @@ export function entriesOf({ settings }: TestServerOptions, dataDir: string, clie
     defaults: { tickTime: "500" },
     settings,
     fixed: { dataDir, clientPort: String(clientPort), clientPortAddress: "127.0.0.1" },
-    refusalOf: (key) =>
-      isEnsembleKey(key) ? "this is a single server; startTestEnsemble starts several" : undefined,
   };
 }

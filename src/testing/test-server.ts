@@ -3,7 +3,7 @@ import { nodeClock } from "../server/node-ports.ts";
 import type { RunningServer } from "../server/server-face.ts";
 import { startServer } from "../server/start-server.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
-import type { SessionId } from "./argument-kinds.ts";
+import { type SessionId, withAllLevels } from "./argument-kinds.ts";
 import { ClientSide } from "./client-side.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";
@@ -50,7 +50,7 @@ export class TestServer implements AsyncDisposable {
   constructor(options: TestServerOptions, storage: TestStorage) {
     this.#options = options;
     this.#storage = storage;
-    this.#port = options.port ?? 0;
+    this.#port = Number(options.port ?? 0);
   }
 
   /** The port on 127.0.0.1; the same through all restarts. */
@@ -99,7 +99,6 @@ export class TestServer implements AsyncDisposable {
 
   /** Drops all client connections. Clients keep their sessions if they reconnect in time. */
   async dropConnections(): Promise<void> {
-    this.#life.check("dropConnections");
     await this.#side.dropAll();
   }
 
@@ -108,38 +107,36 @@ export class TestServer implements AsyncDisposable {
    * answered until {@link resume}. The clock keeps running.
    */
   pause(): void {
-    this.#life.check("pause");
+    if (this.#life.isOver) return;
     this.#time.stop();
     this.#side.stop();
   }
 
   /** Ends a {@link pause}. Queued requests are answered, and sessions that timed out in the meantime expire. */
   resume(): void {
-    this.#life.check("resume");
     this.#go();
   }
 
   /** Stops the server gracefully: it finishes the accepted requests and closes its port. The data is kept. */
   async stop(): Promise<void> {
-    this.#life.check("stop");
     this.#go();
     await this.#turns.take(() => this.#stop());
   }
 
   /** Starts the server again after {@link stop}, with the same data and port. Does nothing if it is running. */
   async start(): Promise<void> {
-    this.#life.check("start");
-    await this.#turns.take(() => this.#start());
+    await this.#life.begin(() => this.#turns.take(() => this.#start()));
   }
 
   /** Stops and starts the server. Connections are dropped, but sessions, znodes and the clock are kept. */
   async restart(): Promise<void> {
-    this.#life.check("restart");
     this.#go();
-    await this.#turns.take(async () => {
-      await this.#stop();
-      await this.#start();
-    });
+    await this.#life.begin(() =>
+      this.#turns.take(async () => {
+        await this.#stop();
+        await this.#start();
+      }),
+    );
   }
 
   /**
@@ -149,14 +146,13 @@ export class TestServer implements AsyncDisposable {
    * @param duration milliseconds, or a string such as `"30s"` or `"5m"`
    */
   async advanceClock(duration: Duration): Promise<void> {
-    this.#life.check("advanceClock");
     this.#time.advance(durationMs(duration, "advanceClock"));
     if (!this.#time.isStopped) await settle(this.#time, [this.#storage.disk], ROUNDS_MAX);
   }
 
   /**
    * Closes the clients created by {@link connect}, stops the server and deletes its data, unless `dataDir` was given.
-   * Later operations fail with a MisuseError, except `close`, which waits for the same shutdown.
+   * Afterwards `connect` and `expireSession` fail with a MisuseError, until `start` or `restart` starts it again.
    */
   close(): Promise<void> {
     return this.#life.end(async () => {
@@ -191,7 +187,7 @@ export class TestServer implements AsyncDisposable {
       clock: this.#time,
       timer: this.#time,
       listen: this.#side.listen,
-      ...(log === undefined ? {} : { log }),
+      ...(log === undefined ? {} : { log: withAllLevels(log) }),
     });
     this.#port = this.#server.clientPort!;
   }

@@ -26,28 +26,24 @@ export interface TestEntries {
   readonly defaults: Readonly<Record<string, string>>;
   readonly settings: Settings | undefined;
   readonly fixed: Readonly<Record<string, string>>;
-  /** Returns the reason why `key` is not allowed in `settings`, or undefined if it is allowed. */
-  readonly refusalOf: (key: string) => string | undefined;
 }
 
 /**
- * Builds a test server's configuration. Its log is rarely read, so an unknown key is an error here, whereas a real
- * server only logs it.
- * @throws MisuseError if a setting would have no effect
+ * Builds a test server's configuration. Its log is rarely read, so a misspelt key is an error here, whereas a real
+ * server only logs it. Other unknown keys have no effect.
+ * @throws MisuseError if a key looks like a misspelling
  */
 export function testConfig(
-  { defaults, settings = {}, fixed, refusalOf }: TestEntries,
+  { defaults, settings = {}, fixed }: TestEntries,
   readFile?: (path: string) => Uint8Array | undefined,
 ): Config {
   const texts = Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, String(value)]));
-  for (const key of Object.keys(texts)) {
-    const refusal = refusalOf(key) ?? (key in fixed ? "it is set through the other options" : undefined);
-    if (refusal !== undefined) throw new MisuseError(`settings.${key} has no effect: ${refusal}`);
-  }
   const config = configFromEntries({ ...TEST_SETTINGS, ...defaults, ...texts, ...fixed }, [], readFile);
-  const unknown = config.notices.find(
-    ({ key, message }) => key !== undefined && key in texts && message.startsWith(`${key} is not an option`),
+  // The notice about an unknown key is a warning if a known key resembles it.
+  const misspelt = config.notices.find(
+    ({ level, key, message }) =>
+      level === "warn" && key !== undefined && key in texts && message.startsWith(`${key} is not an option`),
   );
-  if (unknown !== undefined) throw new MisuseError(`settings.${unknown.message}`);
+  if (misspelt !== undefined) throw new MisuseError(`settings.${misspelt.message}`);
   return config;
 }

@@ -38,7 +38,7 @@ export interface Argument {
 export const one = (name: string, right: unknown, ...takes: Sample[]): Argument => ({ name, right, takes });
 /** Options, and what each one takes. */
 export function given(fields: Argument["fields"] = {}, right: object = {}): Argument {
-  return { name: "", right, takes: ["undefined", "null"], fields };
+  return { name: "", right, takes: ["undefined", "null", "object"], fields };
 }
 export type Call = (...args: unknown[]) => unknown;
 
@@ -74,7 +74,9 @@ export async function refuses(
     if (fields === undefined) continue;
     const base = right[i] as object;
     for (const [field, fits] of Object.entries(fields)) {
-      for (const sample of ALL.filter((s) => s !== "undefined" && !fits.includes(s))) {
+      // An optional field that is null counts as omitted.
+      const omitted = field in base ? ["undefined"] : ["undefined", "null"];
+      for (const sample of ALL.filter((s) => !omitted.includes(s) && !fits.includes(s))) {
         const error = await refusalOf(() => call(...withArgument({ ...base, [field]: VALUES[sample] })));
         expectRefusal(error, field, `${field}: ${sample}`);
       }

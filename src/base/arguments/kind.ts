@@ -80,6 +80,12 @@ export class Kind<T, P extends Presence = "optional"> {
     return new Kind<T | null>(this.expected, (value) => (value === null ? undefined : this.faultOf(value)));
   }
 
+  /** Also accepts the values that pass `test`, without advertising them. For values that version 0.1.0 accepted. */
+  tolerating(test: (value: unknown) => boolean): Kind<T, P> {
+    const faultOf = (value: unknown): Fault | undefined => (test(value) ? undefined : this.faultOf(value));
+    return new Kind(this.expected, faultOf, this.presence, this.fallback, this.fallbackText);
+  }
+
   /** Keeps the value out of error messages, which then show only its type. */
   secret(): Kind<T, P> {
     const faultOf = (value: unknown): Fault | undefined => {

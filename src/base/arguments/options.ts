@@ -1,5 +1,6 @@
 import { type Fault, Kind, misuse, mustBe, type Presence } from "./kind.ts";
 import { isBytes } from "./kinds.ts";
+import { intendedOption } from "./misspelling.ts";
 import { literal, nearest } from "./wording.ts";
 
 /** Maps option names to their kinds. Each option's doc comment is shown in the manual and in editors. */
@@ -29,32 +30,65 @@ export interface OptionRow {
   readonly fallback: string;
 }
 
+/** Which unknown property names a description rejects. */
+type Rejected = "misspellings" | "all" | "none";
+
 /** Describes an options object. It is itself a {@link Kind}, so options can be nested. */
 export class Options<F extends Fields> extends Kind<Given<F>> {
   readonly fields: F;
   readonly #names: readonly string[];
   readonly #isRequired: boolean;
+  readonly #rejected: Rejected;
 
-  constructor(fields: F, isOpen: boolean) {
+  constructor(fields: F, rejected: Rejected) {
     const names = Object.keys(fields);
     const shown = `${names.slice(0, 4).join(", ")}${names.length > 4 ? ", …" : ""}`;
     const expected = names.length === 0 ? "left out" : `an object with ${shown}`;
-    super(expected, faultFinder(fields, names, expected, isOpen));
+    super(expected, faultFinder(fields, names, expected, rejected));
+    this.#rejected = rejected;
     this.fields = fields;
     this.#names = names;
     this.#isRequired = names.some((name) => fields[name]!.presence === "required");
   }
 
   /**
-   * Validates the options passed to `call` and returns them without copying. Omitted options give a shared `{}`.
+   * Validates the options passed to `call`. A valid plain object is returned without copying, and omitted options give a
+   * shared `{}`. Use the result, not the argument.
    * @throws MisuseError for example `create has no option "dat": did you mean "data"?`
    */
   given(options: unknown, call: string): Given<F> {
     if (options === undefined && !this.#isRequired) return NOTHING as Given<F>;
     const value = options ?? NOTHING;
+    const isLenient = this.#rejected === "misspellings";
     const fault = this.faultOf(value);
-    if (fault === undefined) return value as Given<F>;
+    if (fault === undefined && (!isLenient || Object.getPrototypeOf(value) === Object.prototype))
+      return value as Given<F>;
+    if (isLenient || fault === undefined) return this.pick(value, call);
     throw misuse(call, canHoldOptions(value) ? "" : "options", fault);
+  }
+
+  /**
+   * Validates the options and copies the known ones into a plain object. It reads getters, such as the `signal` of an
+   * AbortController. A null option counts as omitted, and so does the `false` of `condition && { … }`.
+   */
+  pick(options: unknown, call: string): Given<F> {
+    const value = options === false ? NOTHING : (options ?? NOTHING);
+    const hasOption = typeof value === "object" && this.#names.some((name) => name in value);
+    if (!canHoldOptions(value) && !hasOption) throw misuse(call, "options", mustBe(this.expected, value));
+    for (const name of Object.keys(value)) {
+      const fault = name in this.fields ? undefined : unknownNameFault(name, this.#names, this.#rejected);
+      if (fault !== undefined && Reflect.get(value, name) !== undefined) throw misuse(call, "", fault);
+    }
+    const picked: Record<string, unknown> = {};
+    for (const name of this.#names) {
+      const part: unknown = Reflect.get(value, name);
+      const kind = this.fields[name]!;
+      const isOmitted = part === null && kind.presence !== "required" && kind.faultOf(null) !== undefined;
+      if (part !== undefined && !isOmitted) picked[name] = part;
+    }
+    const fault = this.faultOf(picked);
+    if (fault !== undefined) throw misuse(call, "", fault);
+    return picked as Given<F>;
   }
 
   /**
@@ -85,19 +119,22 @@ export class Options<F extends Fields> extends Kind<Given<F>> {
 
 const NOTHING = Object.freeze({});
 
-/** Describes an options object. Fields are optional unless marked `required()`, and unknown names are rejected. */
+/**
+ * Describes an options object. Fields are optional unless marked `required()`. An unknown name is ignored unless it
+ * looks like a misspelling, because programs pass a Stat, a Hold or one object for several calls.
+ */
 export function options<const F extends Fields>(fields: F): Options<F> {
-  return new Options(fields, false);
+  return new Options(fields, "misspellings");
 }
 
 /** Describes the fields of an HTTP request. Every unknown name is rejected. */
 export function strictOptions<const F extends Fields>(fields: F): Options<F> {
-  return new Options(fields, false);
+  return new Options(fields, "all");
 }
 
 /** Like {@link options}, but allows extra properties. Meant for values passed around, like a session or ACL entry. */
 export function parts<const F extends Fields>(fields: F): Options<F> {
-  return new Options(fields, true);
+  return new Options(fields, "none");
 }
 
 /** Whether the value is an ordinary object rather than a built-in such as an array, Date, Map, Promise or Buffer. */
@@ -113,7 +150,7 @@ function faultFinder(
   fields: Fields,
   names: readonly string[],
   expected: string,
-  isOpen: boolean,
+  rejected: Rejected,
 ): (value: unknown) => Fault | undefined {
   const kinds = new Map(Object.entries(fields));
   const required = names.filter((name) => fields[name]!.presence === "required");
@@ -126,8 +163,9 @@ function faultFinder(
       if (part === undefined) continue;
       const kind = kinds.get(name);
       if (kind === undefined) {
-        if (isOpen || name in Object.prototype) continue;
-        return { at: "", problem: unknownName(name, names) };
+        const fault = unknownNameFault(name, names, rejected);
+        if (fault === undefined) continue;
+        return fault;
       }
       const fault = kind.faultOf(part);
       if (fault !== undefined) return { at: `.${name}${fault.at}`, problem: fault.problem };
@@ -135,14 +173,16 @@ function faultFinder(
     }
     if (missing === 0) return undefined;
     for (const name of required)
-      if (value[name] === undefined)
+      if (value[name] === undefined && fields[name]!.faultOf(undefined) !== undefined)
         return { at: `.${name}`, problem: mustBe(fields[name]!.expected, undefined).problem };
     return undefined;
   };
 }
 
-function unknownName(name: string, names: readonly string[]): string {
-  const near = nearest(name, names);
+function unknownNameFault(name: string, names: readonly string[], rejected: Rejected): Fault | undefined {
+  if (rejected === "none" || name in Object.prototype) return undefined;
+  const near = rejected === "all" ? nearest(name, names) : intendedOption(name, names);
+  if (near === undefined && rejected !== "all") return undefined;
   const hint = near === undefined ? `it has ${names.join(", ") || "none"}` : `did you mean "${near}"?`;
-  return `has no option ${literal(name)}: ${hint}`;
+  return { at: "", problem: `has no option ${literal(name)}: ${hint}` };
 }

@@ -12,6 +12,7 @@ import {
   oneOf,
   options,
   parts,
+  strictOptions,
   string,
 } from "../../../src/base/arguments/index.ts";
 import { MisuseError } from "../../../src/base/misuse-error.ts";
@@ -112,7 +113,6 @@ describe("options", () => {
   it.each<[unknown, string]>([
     [{ size: 1, mod: "fast" }, 'call has no option "mod": did you mean "mode"?'],
     [{ size: 1, wait: 5 }, 'call has no option "wait": did you mean "waitMs"?'],
-    [{ size: 1, colour: 5 }, 'call has no option "colour": it has size, mode, waitMs, isLoud, tls'],
     [
       { size: 1, tls: { minVersoin: "x" } },
       'call: tls has no option "minVersoin": did you mean "minVersion"?',
@@ -124,6 +124,15 @@ describe("options", () => {
     [[], "call: options must be an object with size, mode, waitMs, isLoud, …, not an array"],
   ])("%j: %s", (given, message) => {
     expect(() => OPTIONS.given(given, "call")).toThrow(new MisuseError(message));
+  });
+
+  it("ignore an unknown name and a null, unless they are strict", () => {
+    const strict = strictOptions(OPTIONS.fields);
+    expect(OPTIONS.pick({ size: 1, colour: 5, mode: null }, "call")).toEqual({ size: 1 });
+    expect(() => strict.given({ size: 1, colour: 5 }, "call")).toThrow(
+      'call has no option "colour": it has size, mode, waitMs, isLoud, tls',
+    );
+    expect(() => strict.given({ size: 1, mode: null }, "call")).toThrow("call: mode must be");
   });
 
   it("are returned as they are, or with defaults filled in", () => {

@@ -74,7 +74,7 @@ const CREATE = {
 } as const;
 
 function optionsOf(fields: Argument["fields"] = CALL, right: unknown = {}): Argument {
-  const takes: Sample[] = ["undefined", "null", "bare"];
+  const takes: Sample[] = ["undefined", "null", "bare", "object"];
   return { name: "options", right, takes, fields };
 }
 
@@ -92,7 +92,7 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
   deleteAll: [PATH, optionsOf()],
   exists: [PATH, WATCHABLE],
   get: [PATH, WATCHABLE],
-  set: [PATH, argument("data", "", "null", "text", "empty", "bytes"), VERSIONED],
+  set: [PATH, argument("data", "", "undefined", "null", "text", "empty", "bytes"), VERSIONED],
   children: [PATH, WATCHABLE],
   getAcl: [PATH, optionsOf()],
   setAcl: [PATH, argument("acl", OPEN_ACL), optionsOf({ ...CALL, aversion: VERSION })],
@@ -170,14 +170,13 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
         if (arg.takes.includes(sample as Sample)) continue;
         const said = await refusal(name, right.with(at, value));
         expect(said, sample).toMatch(
-          new RegExp(
-            `^${name}(: ${arg.name}\\b| has no option "nonsense"|: ${Object.keys(arg.fields ?? {}).at(-1)} )`,
-          ),
+          new RegExp(`^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} )`),
         );
       }
       for (const [field, takes] of Object.entries(arg.fields ?? {})) {
         for (const [sample, value] of Object.entries(VALUES)) {
-          if (takes.includes(sample as Sample)) continue;
+          const isOmitted = value === null && takes.includes("undefined");
+          if (isOmitted || takes.includes(sample as Sample)) continue;
           const options = { ...(arg.right as object), [field]: value };
           expect(await refusal(name, right.with(at, options)), sample).toMatch(
             new RegExp(`^${name}: ${field}\\b`),

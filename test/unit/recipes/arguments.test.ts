@@ -11,7 +11,7 @@ import {
   refuses,
 } from "../../support/wrong-arguments.ts";
 
-const DATA = ["null", "text", "path", "empty", "bytes"] as const;
+const DATA = ["undefined", "null", "text", "path", "empty", "bytes"] as const;
 const NUMBER = ["zero", "number"] as const;
 const WAIT = { signal: [], deadlineMs: ["zero", "number", "negative"] } as const;
 const HOLD = { onSuspended: [] } as const;
@@ -19,6 +19,8 @@ const ERRORS = { onError: ["function"] } as const;
 const LOCK = { layout: [], data: DATA, ...HOLD } as const;
 const ONE_ON = ["number"] as const;
 const NAME = ["text"] as const;
+const TEXT = ["text", "path", "empty"] as const;
+const ANY_NUMBER = [...NUMBER, "negative"] as const;
 
 const WAITS = [given(WAIT)];
 const PATH = one("path", "/r", "path");
@@ -37,15 +39,15 @@ const QUEUE = {
   poll: [given({ ...WAIT, onLoss: [] })],
   size: WAITS,
 };
-const ITEM = one("data", "x", "text", "path", "empty", "bytes");
+const ITEM = one("data", "x", ...DATA);
 const PUT = { ...WAIT, onLoss: [] } as const;
 const BIG = (name: string): Argument => one(name, 1n, "bigint");
 const SERVICE = {
-  address: ["text", "path", "empty"],
+  address: ["null", ...TEXT],
   port: ["null", ...NUMBER],
   sslPort: ["null", ...NUMBER],
   payload: ALL,
-  registrationTimeUTC: NUMBER,
+  registrationTimeUTC: ANY_NUMBER,
   uriSpec: ["null"],
   enabled: ["true"],
 } as const;
@@ -70,7 +72,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   },
   ChildrenCache: {
     constructor: [PATH, given()],
-    methods: { ...CACHE, names: [], get: [one("name", "a", "text")], nodes: [] },
+    methods: { ...CACHE, names: [], get: [one("name", "a", ...TEXT)], nodes: [] },
   },
   Counter: {
     constructor: [PATH, given({ initial: [...NUMBER, "negative"], layout: [] })],
@@ -122,7 +124,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   LeaderSelector: {
     constructor: [PATH, given({ id: ["text", "path", "empty"], layout: [], ...HOLD })],
     methods: {
-      run: [one("lead", async () => {}, "function"), given({ terms: ONE_ON })],
+      run: [one("lead", async () => {}, "function"), given({ terms: ANY_NUMBER })],
       participants: [],
       close: [],
     },
@@ -200,8 +202,8 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       start: WAITS,
       register: [{ ...given(INSTANCE, { name: "web", address: "10.0.0.1" }), takes: [] }, ...WAITS],
       names: [],
-      instances: [one("name", "web", "text")],
-      pick: [one("name", "web", "text")],
+      instances: [one("name", "web", ...TEXT)],
+      pick: [one("name", "web", ...TEXT)],
       on: [LISTENER],
       settled: [],
       close: [],
@@ -211,7 +213,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     constructor: [
       PATH,
       given(
-        { items: ["array"], identifier: NAME, settleMs: NUMBER, partition: ["function"], ...ERRORS },
+        { items: ["array"], identifier: NAME, settleMs: ANY_NUMBER, partition: ["function"], ...ERRORS },
         { items: [] },
       ),
     ],
@@ -229,18 +231,18 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     },
   },
   TreeCache: {
-    constructor: [PATH, given({ depth: NUMBER })],
+    constructor: [PATH, given({ depth: ANY_NUMBER })],
     methods: {
       ...CACHE,
-      get: [one("path", "/r", "path", "undefined")],
-      children: [one("path", "/r", "path", "undefined")],
+      get: [one("path", "/r", ...TEXT, "undefined")],
+      children: [one("path", "/r", ...TEXT, "undefined")],
       nodes: [],
     },
   },
   TwoPhaseCommit: {
     constructor: [PATH, given()],
     methods: {
-      begin: [one("sites", ["a"], "array"), one("data", "x", ...DATA, "undefined"), ...WAITS],
+      begin: [one("sites", ["a"], "array"), one("data", "x", ...DATA), ...WAITS],
       proposal: WAITS,
       vote: [one("site", "a", "text"), one("vote", "commit"), ...WAITS],
       decide: WAITS,
@@ -263,7 +265,7 @@ const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
     one("members", ["a"], "array"),
     one("items", ["a"], "array"),
   ],
-  uniqueName: [one("client", undefined), PATH, one("prefix", "p", "text", "empty"), ...WAITS],
+  uniqueName: [one("client", undefined, "object"), PATH, one("prefix", "p", "text", "empty"), ...WAITS],
 };
 
 /** A client that remembers what it was asked for and does none of it. */
@@ -302,7 +304,7 @@ describe.each(Object.entries(CLASSES))(
 
     it("new", async () => {
       const { client, asked } = silentClient();
-      const args = [one("client", client), ...subject.constructor];
+      const args = [one("client", client, "object"), ...subject.constructor];
       await refuses(args, (...given) => new Recipe(...given), asked);
     });
 

@@ -7,12 +7,12 @@ const { FaultProxy, startFaultProxy, startTestEnsemble, startTestServer, TestEns
 const DURATION = one("duration", "1s", "zero", "number");
 const ID = one("id", 1n, "bigint");
 const SID = one("server", 1);
-const DIRECTION = one("direction", "both");
+const DIRECTION = one("direction", "both", "undefined", "null");
 /** What the client checks, which is another test's. */
 const CLIENT: readonly Argument[] = [];
 
 const TEST_SERVER = {
-  storage: [],
+  storage: ["null"],
   dataDir: ["text", "path"],
   port: ["zero", "number"],
   settings: ["object"],
@@ -82,7 +82,7 @@ describe("a wrong argument is refused", () => {
       refuse: [],
       drop: [DIRECTION],
       hold: [DIRECTION],
-      delay: [DURATION, one("direction", "both", "undefined")],
+      delay: [DURATION, DIRECTION],
       heal: [],
       close: [],
     },

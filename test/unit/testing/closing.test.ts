@@ -13,7 +13,7 @@ async function isFree(port: number): Promise<boolean> {
   return proxy.port === port;
 }
 
-/** Every call after `close` is refused, in words, and does nothing. */
+/** Expects each call to be rejected because its object is closed. */
 async function refusesAll(what: string, calls: Readonly<Record<string, () => unknown>>): Promise<void> {
   const names = Object.keys(calls);
   const outcomes = await Promise.allSettled(Object.values(calls).map(async (call) => call()));
@@ -57,24 +57,32 @@ describe("a test server", () => {
     expect(await isFree(zk.port)).toBe(true);
   });
 
-  it("refuses everything after close, but another close", async () => {
+  it("after close, rejects the calls that need a server and ignores the others", async () => {
     await using zk = await startTestServer();
     const { port } = zk;
     await Promise.all([zk.close(), zk.close()]);
     await refusesAll("test server", {
-      start: () => zk.start(),
-      stop: () => zk.stop(),
-      restart: () => zk.restart(),
       connect: () => zk.connect(),
-      pause: () => zk.pause(),
-      resume: () => zk.resume(),
-      advanceClock: () => zk.advanceClock("1s"),
       expireSession: () => zk.expireSession(1n),
-      dropConnections: () => zk.dropConnections(),
     });
+    zk.pause();
+    zk.resume();
+    await Promise.all([zk.stop(), zk.advanceClock("1s"), zk.dropConnections()]);
     expect(zk.port).toBe(port);
     expect(await isFree(port)).toBe(true);
   });
+
+  it.each(["start", "restart"] as const)(
+    "runs again after close and %s, until the next close",
+    async (call) => {
+      await using zk = await startTestServer({ storage: "disk" });
+      await Promise.all([zk.close(), zk[call]()]);
+      const client = await zk.connect();
+      await zk.close();
+      expect(client.state).toBe("closed");
+      expect(await isFree(zk.port)).toBe(true);
+    },
+  );
 
   it("ends clients that are still connecting when it is closed", async () => {
     const zk = await startTestServer();
@@ -109,27 +117,29 @@ describe("a test ensemble", () => {
     expect(zk.sids.map((sid) => zk.server(sid).isRunning)).toEqual([true, true, true]);
   });
 
-  it("refuses everything after close, but another close", async () => {
+  it("after close, rejects the calls that need a server and ignores the others", async () => {
     await using zk = await startTestEnsemble({ size: 1 });
     await Promise.all([zk.close(), zk.close()]);
     await refusesAll("test ensemble", {
-      start: () => zk.start(),
-      stop: () => zk.stop(1),
-      kill: () => zk.kill(1),
-      restart: () => zk.restart(1),
       connect: () => zk.connect(),
       leader: () => zk.leader(),
       ready: () => zk.ready(),
-      partition: () => zk.partition([1]),
-      heal: () => zk.heal(),
-      advanceClock: () => zk.advanceClock("1s"),
       expireSession: () => zk.expireSession(1n),
     });
-    await refusesAll("test ensemble", {
-      connect: () => zk.server(1).connect(),
-      dropConnections: () => zk.server(1).dropConnections(),
-    });
+    await refusesAll("test ensemble", { connect: () => zk.server(1).connect() });
+    zk.partition([1]);
+    zk.heal();
+    await Promise.all([zk.stop(1), zk.kill(1), zk.advanceClock("1s"), zk.server(1).dropConnections()]);
     expect(zk.server(1).role).toBeNull();
+  });
+
+  it("runs again after close and start, until the next close", async () => {
+    await using zk = await startTestEnsemble();
+    await zk.close();
+    await zk.start();
+    await (await zk.connect()).create("/a");
+    await zk.close();
+    for (const sid of zk.sids) expect(await isFree(zk.server(sid).port)).toBe(true);
   });
 
   it("ends what waits for it when it is closed", async () => {
@@ -151,18 +161,16 @@ describe("a test ensemble", () => {
 });
 
 describe("a fault proxy", () => {
-  it("refuses everything after close, but another close", async () => {
+  it("ignores faults after close", async () => {
     await using proxy = await startFaultProxy({ target: "127.0.0.1:1" });
     const { connectString } = proxy;
     await Promise.all([proxy.close(), proxy.close()]);
-    await refusesAll("fault proxy", {
-      cut: () => proxy.cut(),
-      refuse: () => proxy.refuse(),
-      drop: () => proxy.drop("both"),
-      hold: () => proxy.hold("both"),
-      delay: () => proxy.delay("1s"),
-      heal: () => proxy.heal(),
-    });
+    proxy.cut();
+    proxy.refuse();
+    proxy.drop("both");
+    proxy.hold("both");
+    proxy.delay("1s");
+    proxy.heal();
     expect(proxy.connectString).toBe(connectString);
   });
 

@@ -152,10 +152,6 @@ describe("a test ensemble", () => {
     expect(() => zk.server(3)).toThrow("there is no server 3; there are 1, 2");
     expect(() => zk.partition([1], [3])).toThrow("there is no server 3");
     await expect(zk.kill("1" as never)).rejects.toThrow('kill: sid must be a server id, not a string ("1")');
-    for (const key of ["server.1", "server.9"])
-      await expect(startTestEnsemble({ settings: { [key]: "zk9:2888:3888" } })).rejects.toThrow(
-        `settings.${key} has no effect: size and observers say which servers there are`,
-      );
     await expect(startTestEnsemble({ sizes: 3 } as never)).rejects.toThrow('did you mean "size"?');
     await expect(startTestEnsemble({ size: 0 })).rejects.toThrow("size must be a whole number, 1 … 9, not 0");
   });

@@ -211,20 +211,13 @@ describe("a test server", () => {
   });
 
   it("refuses what it does not know", async () => {
-    await expect(startTestServer({ store: "memory" } as TestServerOptions)).rejects.toThrow(
-      'startTestServer has no option "store": it has storage, dataDir, port, settings, log',
+    await expect(startTestServer({ storge: "memory" } as TestServerOptions)).rejects.toThrow(
+      'startTestServer has no option "storge": did you mean "storage"?',
     );
     await expect(startTestServer({ dataDir: "/x" })).rejects.toThrow(/dataDir needs storage "disk"/);
     await expect(startTestServer({ storage: "tape" as "disk" })).rejects.toThrow(/"memory" or "disk"/);
     await expect(startTestServer({ settings: { maxClientCnxn: 1 } })).rejects.toThrow(
       "settings.maxClientCnxn is not an option of this server; did you mean maxClientCnxns?",
     );
-    await expect(startTestServer({ settings: { clientPort: 2181 } })).rejects.toThrow(
-      /clientPort has no effect/,
-    );
-    for (const key of ["server.1", "group.1", "weight.1"])
-      await expect(startTestServer({ settings: { [key]: "1" } })).rejects.toThrow(
-        `settings.${key} has no effect: this is a single server; startTestEnsemble starts several`,
-      );
   });
 });
