@@ -6,7 +6,7 @@ import type { Log } from "../base/ports.ts";
 
 /** The sender of an HTTP request. */
 export interface HttpCaller {
-  /** The TCP peer, or the first address of `X-Forwarded-For` if the configuration trusts that header. */
+  /** The TCP peer, or the last address of `X-Forwarded-For` if the configuration trusts that header. */
   readonly address: string;
   readonly port: number;
   /** The address of this machine at which the request arrived. */

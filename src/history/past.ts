@@ -1,4 +1,4 @@
-import type { AncestorAcl } from "../core/feed/past-acls.ts";
+import type { AncestorAcl } from "../core/access/past-acls.ts";
 import type { Int64 } from "../protocol/int64.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";

@@ -102,7 +102,8 @@ const SHARED_CHARS_MAX = 4 * 1024 * 1024;
 let shared = { chars: 0, fields: new WeakMap<object, string>() };
 
 function sharedFields({ kind, path, zxid, time, data, stat, reason }: ChangeEvent): string {
-  const known = stat && shared.fields.get(stat);
+  // A redacted change has the same Stat as before, but no data.
+  const known = data && stat && shared.fields.get(stat);
   if (known) return known;
   const json = {
     kind,
@@ -114,7 +115,7 @@ function sharedFields({ kind, path, zxid, time, data, stat, reason }: ChangeEven
     reason,
   };
   const fields = JSON.stringify(json).slice(1, -1);
-  if (stat === null) return fields;
+  if (stat === null || data === null) return fields;
   if (shared.chars > SHARED_CHARS_MAX) shared = { chars: 0, fields: new WeakMap() };
   shared.chars += fields.length;
   shared.fields.set(stat, fields);

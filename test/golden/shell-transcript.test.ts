@@ -173,6 +173,7 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
       "find",
       "help",
       "import",
+      "redact",
       "tree",
       "undo",
       "watch",

@@ -139,10 +139,13 @@ describe("authorisation", () => {
     const { host, caller } = await closed.visit();
     expect(() => host.connect(caller)).toThrow("only accepts clients with a certificate");
     expect((await closed.http(SNAPSHOT, { headers: AS_ROOT })).status).toBe(403);
-    for (const opening of [{ "admin.admitAllCallers": "true" }, { "ssl.clientAuth": "want" }]) {
-      const open = await start({ ...TLS_ONLY, ...opening });
-      expect(await (await localClient(await open.visit())).exists("/")).not.toBeNull();
-    }
+    const open = await start({ ...TLS_ONLY, "admin.admitAllCallers": "true" });
+    expect(await (await localClient(await open.visit())).exists("/")).not.toBeNull();
+    const optional = await start({ ...TLS_ONLY, "ssl.clientAuth": "want", "admin.portUnification": "true" });
+    const plain = await optional.visit();
+    expect(() => plain.host.connect(plain.caller)).toThrow("only accepts clients over TLS");
+    await optional.https("/");
+    expect(await (await localClient(optional.visits.at(-1)!)).exists("/")).not.toBeNull();
   });
 
   test("with enforce.auth, another scheme counts only if the root's ACL names the caller", async () => {

@@ -28,7 +28,7 @@ export interface AdminAppOptions extends AdminServices {
   readonly commandUrl: string;
   /** `admin.idleTimeout`: a connection that moves no byte for so long is closed. */
   readonly idleTimeoutMs: number;
-  /** `IPAuthenticationProvider.usexforwardedfor`: the caller's address is the first one of X-Forwarded-For. */
+  /** `IPAuthenticationProvider.usexforwardedfor`: the caller's address is the last one of X-Forwarded-For. */
   readonly trustsForwardedFor: boolean;
   /** Resolves one event-loop turn later, so that a long answer does not keep requests waiting. */
   readonly nextTurn: () => Promise<void>;

@@ -7,9 +7,11 @@ export const ENCRYPTION_OF = new WeakMap<object, HttpCaller["encryption"]>();
 
 /** Finds out who sent a request. */
 export function callerOf({ socket, headers }: IncomingMessage, trustsForwardedFor: boolean): HttpCaller {
-  const [first = ""] = trustsForwardedFor ? String(headers["x-forwarded-for"] ?? "").split(",") : [];
+  const forwarded = trustsForwardedFor ? String(headers["x-forwarded-for"] ?? "") : "";
+  // The proxy appends the address that it saw. Everything before that is the caller's own claim (ZOOKEEPER-5042).
+  const last = forwarded.slice(forwarded.lastIndexOf(",") + 1).trim();
   return {
-    address: first.trim() === "" ? unmapped(socket.remoteAddress) : forwardedAddress(first.trim()),
+    address: forwarded === "" ? unmapped(socket.remoteAddress) : forwardedAddress(last),
     port: socket.remotePort ?? 0,
     localAddress: unmapped(socket.localAddress),
     encryption: ENCRYPTION_OF.get(socket),

@@ -97,6 +97,7 @@ export const COMMANDS: readonly CommandRow[] = [
   ),
   { ...ours("help", "[command]", async () => (await import("./commands/help.ts")).help), kind: "control" },
   ours("import", "file [path] [-f] [-n]", async () => (await import("./commands/import.ts")).importTree),
+  ours("redact", "path", async () => (await import("./commands/redact.ts")).redact),
   ours("tree", "[-L levels] [-s] path", async () => (await import("./commands/tree.ts")).tree),
   pastRow("undo"),
   ours("watch", "[-1] [-d] [-n count] path", async () => (await import("./commands/watch.ts")).watch),

@@ -1,8 +1,8 @@
 import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL } from "../../protocol/records/data.ts";
+import { ancestorAclsOf } from "../access/past-acls.ts";
 import type { Database, TxnObserver } from "../tree/database.ts";
 import { ChangeSpan, imageOf, type RecordedChange, type RecordedTxn } from "./change-span.ts";
-import { ancestorAclsOf } from "./past-acls.ts";
 
 /** Keeps the newest changes of a database in memory, once for all readers. */
 export class ChangeRecorder {

@@ -2,9 +2,9 @@ import { Fifo } from "../../base/fifo.ts";
 import type { ACL, Stat } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
+import { type AclChange, type AncestorAcl, LastAcls } from "../access/past-acls.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
-import { type AclChange, type AncestorAcl, LastAcls } from "./past-acls.ts";
 
 /** A copy of a znode, which later txns do not affect. */
 export interface ZnodeImage {

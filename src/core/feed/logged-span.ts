@@ -1,7 +1,7 @@
 import { parentOf } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import type { AclChange } from "../access/past-acls.ts";
 import { aclChangeOf, ChangeSpan, type RecordedTxn } from "./change-span.ts";
-import type { AclChange } from "./past-acls.ts";
 
 /** Changes that were read from the logs. It also follows the ACLs that were set later, because they can hide them. */
 export class LoggedSpan extends ChangeSpan {

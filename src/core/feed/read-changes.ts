@@ -41,7 +41,8 @@ export function readChanges(
         formerAcl === undefined || access.allowsResult(parts[at]!, zxid, lastAcls) ? after : undefined;
       const position = more ? { zxid, part: at + 1 } : { zxid };
       const id = feedStartText(position);
-      events.push({ kind, id, path, zxid, time, data: shown?.data ?? null, stat: shown?.stat ?? null, more });
+      const data = shown === undefined ? null : access.dataOf(path, shown);
+      events.push({ kind, id, path, zxid, time, data, stat: shown?.stat ?? null, more });
       bytes += imageBytes(path, shown);
       if (bytes >= bytesMax) return { events, position };
     }

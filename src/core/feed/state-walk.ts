@@ -54,9 +54,9 @@ export class StateWalk {
       const path = this.#next;
       const image = this.#saved.has(path) ? this.#saved.get(path) : imageOf(this.#database.tree, path);
       bytes += imageBytes(path, image);
-      if (!access.allowsImage(path, image)) continue;
-      events.push(this.#event("znode", path, image));
-      if (this.#scope.isRecursive && image!.stat.numChildren > 0) this.#descend(path);
+      if (image === undefined || !access.policy.allowsThenAndNow(path, image.acl)) continue;
+      events.push(this.#event("znode", path, { ...image, data: access.dataOf(path, image) }));
+      if (this.#scope.isRecursive && image.stat.numChildren > 0) this.#descend(path);
     }
     if (this.#next === undefined)
       events.push({ ...this.#event("ready", top), id: zxidText(this.zxid), more: false });

@@ -6,6 +6,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import { vector } from "../../protocol/record.ts";
 import { ACL } from "../../protocol/records/data.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
+import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import { hasSlashAndNoNul, sequenceSuffix, validatePath } from "../tree/path.ts";
@@ -64,6 +65,11 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   if (validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
   if (context.changes.exists(path)) return ErrorCode.NODEEXISTS;
   if (parent.isEphemeral) return ErrorCode.NOCHILDRENFOREPHEMERALS;
+  if (isRedactionPath(path)) {
+    const isPersistent = flags === 0 && (create.type === OpCode.create || create.type === OpCode.create2);
+    const markerErr = checkMarkerWrite(context, path, create.data, isPersistent);
+    if (markerErr !== ErrorCode.OK) return markerErr;
+  }
   if (context.exceedsQuota(path, 1, create.data === null ? 0 : create.data.length))
     return ErrorCode.QUOTAEXCEEDED;
   const body = createTxn(create, path, fixed.acl, (parent.sequence + 1) | 0);

@@ -1,6 +1,7 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
+import { isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import { hasSlashAndNoNul, isSystemPath, parentOf } from "../tree/path.ts";
@@ -17,7 +18,7 @@ export function prepareDelete(
   const sessionErr = context.checkSession();
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (path === null) return ErrorCode.MARSHALLINGERROR;
-  if (!isDeletablePath(path)) return ErrorCode.BADARGUMENTS;
+  if (!isDeletablePath(path) || isRedactionPath(path)) return ErrorCode.BADARGUMENTS;
   const parent = context.changes.find(parentOf(path)!);
   if (parent === undefined) return ErrorCode.NONODE;
   if (!context.authority.allows(parent.acl, Perms.DELETE, context.ids)) return ErrorCode.NOAUTH;

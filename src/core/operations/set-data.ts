@@ -1,6 +1,7 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
+import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
 import { validatePath } from "../tree/path.ts";
 import { writeOperation } from "./define.ts";
@@ -21,6 +22,10 @@ export function prepareSetData(
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
   if (!context.authority.allows(node.acl, Perms.WRITE, context.ids)) return ErrorCode.NOAUTH;
+  if (isRedactionPath(path)) {
+    const markerErr = checkMarkerWrite(context, path, data, true);
+    if (markerErr !== ErrorCode.OK) return markerErr;
+  }
   const dataLength = data === null ? 0 : data.length;
   const bytesDelta = dataLength - node.dataLength;
   if (bytesDelta !== 0 && context.exceedsQuota(path, 0, bytesDelta)) return ErrorCode.QUOTAEXCEEDED;

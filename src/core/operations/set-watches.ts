@@ -1,6 +1,8 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteError, type JuteReader } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { Perms } from "../auth/perms.ts";
+import { NO_NODE } from "../tree/tree-types.ts";
 import { restoreWatches } from "../watch/set-watches.ts";
 import { readOperation } from "./define.ts";
 import type { PendingWatchEvent, ReadOperation } from "./operation.ts";
@@ -35,7 +37,9 @@ function setWatchesOperation(name: "setWatches" | "setWatches2", hasPersistent: 
     };
     const events: PendingWatchEvent[] = [];
     restoreWatches(context.tree, context.watches, context.connection, relativeZxid, paths, (type, path) => {
-      events.push({ type, path });
+      // As with a live event, the watch is used up even if the client may not read the znode.
+      const node = context.tree.lookup(path);
+      if (node === NO_NODE || context.allows(node, Perms.READ)) events.push({ type, path });
     });
     context.notifyFirst(events);
     return ErrorCode.OK;

@@ -16,7 +16,7 @@ export interface WatchPaths {
 /**
  * Restores the watches that a client had before it reconnected (client-protocol 5.8). If a znode changed after
  * `relativeZxid`, the last zxid the client saw, its watch fires immediately through `emit` instead. These events come
- * in the order data, exist, child. They carry zxid -1, and READ is not checked. Persistent watches never fire here.
+ * in the order data, exist, child. They carry zxid -1, and `emit` must check READ. Persistent watches never fire here.
  */
 export function restoreWatches(
   tree: DataTree,

@@ -19,6 +19,7 @@ export class ChangeList {
   /** The zxid after which the list begins. */
   #start: Zxid | undefined;
   #hasHidden = false;
+  #hasRedacted = false;
 
   constructor(inquiry: Inquiry, findActor: FindActor, to: Zxid) {
     this.#inquiry = inquiry;
@@ -33,6 +34,8 @@ export class ChangeList {
     yield* last === undefined ? this.#all(from) : this.#newest(from, last);
     if (this.#hasHidden)
       yield { type: "note", text: "Some changes are left out, because the ACLs do not let you read them" };
+    if (this.#hasRedacted)
+      yield { type: "note", text: "Some changes are left out, because their values have been redacted" };
     yield await this.#range();
   }
 
@@ -115,7 +118,11 @@ export class ChangeList {
       return false;
     });
     this.#hasHidden ||= visible.length < changes.length;
-    return visible;
+    const shown = visible.filter(
+      ({ path, before, after }) => !access.isRedacted(path, before) && !access.isRedacted(path, after),
+    );
+    this.#hasRedacted ||= shown.length < visible.length;
+    return shown;
   }
 
   async #lineOf({

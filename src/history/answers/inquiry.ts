@@ -27,6 +27,11 @@ export function notAllowed(): HistoryError {
   );
 }
 
+/** The error for a question that needs a redacted value. */
+export function redactedError(path: string): HistoryError {
+  return new HistoryError("NOAUTH", `The value that ${path} had then has been redacted`);
+}
+
 /** A znode as the viewer may see it, without the fields of its Stat that are about children. */
 export function znodeJson(
   { access, dataBytesMax }: Inquiry,
@@ -34,6 +39,8 @@ export function znodeJson(
   znode: PastZnode | undefined,
 ): PastZnodeJson | null {
   if (znode === undefined) return null;
+  // Callers leave such znodes out. This check also covers a redaction that arrives during an answer.
+  if (access.isRedacted(path, znode)) throw redactedError(path);
   const { data, acl, stat, ...kind } = znode;
   return {
     ...(data === null ? { data } : cutData(data, dataBytesMax)),

@@ -1,25 +1,19 @@
+import { LastAcls } from "../../core/access/past-acls.ts";
+import type { ReadPolicy } from "../../core/access/read-policy.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { isInScope, type Scope } from "../past.ts";
+import { isInScope, type PastZnode, type Scope } from "../past.ts";
 import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
 
 /** Somebody who asks a running server. */
-export interface Viewer {
-  allows(acl: readonly ACL[] | null, perms: number): boolean;
-  /** The ACL that the znode has now, or null if it does not exist. */
-  presentAcl(path: string): readonly ACL[] | null;
-}
+export type Viewer = ReadPolicy;
 
-/**
- * Decides what a viewer may see of the past. Three ACLs must allow reading: the one of that moment, the present one,
- * and the last one that was set before a deletion. So locking a znode hides what it was, even after it is deleted.
- */
+/** Applies a viewer's {@link ReadPolicy} to one question, with the ACLs that the logs have for its scope. */
 export class PastAccess {
   readonly #viewer: Viewer | undefined;
-  /** For each path, the last txn that took the right to read away for good. */
-  readonly #lockedAt = new Map<string, Zxid>();
+  readonly #later = new LastAcls();
 
   private constructor(viewer: Viewer | undefined) {
     this.#viewer = viewer;
@@ -33,37 +27,27 @@ export class PastAccess {
     from: Zxid,
   ): Promise<PastAccess> {
     const access = new PastAccess(viewer);
-    if (viewer !== undefined) await access.#findLocks(viewer, archive, scope, from);
+    if (viewer === undefined) return access;
+    for await (const change of aclChangesAfter(archive, from)) {
+      // An ACL that allows reading matters only after one that does not. Leaving it out saves memory.
+      if (isInScope(scope, change.path) && (access.#later.has(change.path) || !viewer.allows(change.acl)))
+        access.#later.add(change);
+    }
     return access;
   }
 
-  /** Whether the viewer may read a znode that had this ACL at `zxid`. */
+  /** Whether the ACLs let the viewer read a znode that had this ACL at `zxid`. */
   mayRead(path: string, acl: readonly ACL[] | null, zxid: Zxid): boolean {
-    return (this.#lockedAt.get(path) ?? -1) < zxid && this.#allows(path, acl, Perms.READ);
+    return this.#viewer?.mayRead(path, acl, zxid, this.#later) ?? true;
   }
 
   /** Whether the viewer may see the password hashes in this ACL. */
   mayAdminister(path: string, acl: readonly ACL[]): boolean {
-    return this.#allows(path, acl, Perms.ADMIN);
+    return this.#viewer?.allowsThenAndNow(path, acl, Perms.ADMIN) ?? true;
   }
 
-  #allows(path: string, acl: readonly ACL[] | null, perms: number): boolean {
-    const viewer = this.#viewer;
-    return (
-      viewer === undefined || (viewer.allows(acl, perms) && viewer.allows(viewer.presentAcl(path), perms))
-    );
-  }
-
-  async #findLocks(viewer: Viewer, archive: Archive, scope: Scope, from: Zxid): Promise<void> {
-    const locks = new Map<string, { zxid: Zxid; version: number }>();
-    for await (const { path, zxid, version, acl } of aclChangesAfter(archive, from)) {
-      if (!isInScope(scope, path)) continue;
-      const lock = locks.get(path);
-      // If the versions start again, this is a new znode, and it cannot unlock the past of the old one.
-      if (lock !== undefined && version !== lock.version + 1) this.#lockedAt.set(path, lock.zxid);
-      if (viewer.allows(acl, Perms.READ)) locks.delete(path);
-      else locks.set(path, { zxid, version });
-    }
-    for (const [path, { zxid }] of locks) this.#lockedAt.set(path, zxid);
+  /** Whether the data of this znode has been redacted. */
+  isRedacted(path: string, znode: PastZnode | undefined): boolean {
+    return znode !== undefined && this.#viewer?.isRedacted(path, znode.stat.mzxid) === true;
   }
 }

@@ -7,7 +7,7 @@ import type { PastZnode } from "../past.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
 import { heldFor } from "../replay/replay.ts";
-import { type Inquiry, notAllowed, znodeJson } from "./inquiry.ts";
+import { type Inquiry, notAllowed, redactedError, znodeJson } from "./inquiry.ts";
 
 const ZNODES_PER_TURN = 500;
 
@@ -32,8 +32,11 @@ export async function* walkMoments(inquiry: Inquiry, moments: readonly Zxid[]): 
   for (let count = 1; pending.length > 0; count++) {
     const { path, depth } = pending.pop()!;
     const znodes = trees.map((tree) => tree.znode(path));
-    const isHidden = znodes.some((znode, at) => znode && !access.mayRead(path, znode.acl, moments[at]!));
-    if (isHidden && path === scope.path) throw notAllowed();
+    const isDenied = znodes.some((znode, at) => znode && !access.mayRead(path, znode.acl, moments[at]!));
+    // The undo of one txn only passes through the ancestors, and does not load their data.
+    const hasData = held.keepsData?.(path) !== false;
+    const isHidden = isDenied || (hasData && znodes.some((znode) => access.isRedacted(path, znode)));
+    if (isHidden && path === scope.path) throw isDenied ? notAllowed() : redactedError(path);
     yield { path, znodes, isHidden };
     const names = isHidden || depth === 0 ? [] : [...new Set(trees.flatMap((tree) => tree.childNames(path)))];
     const wanted = focus ? names.filter((name) => focus.paths.has(childOf(path, name))) : names;

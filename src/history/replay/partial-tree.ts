@@ -1,4 +1,4 @@
-import { ancestorAclsOf } from "../../core/feed/past-acls.ts";
+import { ancestorAclsOf } from "../../core/access/past-acls.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import { DataTree } from "../../core/tree/data-tree.ts";
 import { ZERO_STAT } from "../../core/tree/system-znodes.ts";

@@ -2,7 +2,6 @@ import type { ApiAccess } from "../../admin/api-host.ts";
 import { FeedEnd } from "../../protocol/feed.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 import type { AdminFoundation } from "./admin-foundation.ts";
-import { admissionRefusal, plainTextRefusal } from "./client-admission.ts";
 import { localSessions } from "./local-sessions.ts";
 
 /** Gives the HTTP API the access to the data that its caller would have as a client. */
@@ -11,13 +10,9 @@ export function apiAccess(
   hub: FeedHub,
   memberHosts: () => readonly string[],
 ): ApiAccess {
-  const { config, parts, entrances, isRunning } = foundation;
+  const { config, parts, isRunning } = foundation;
   const { httpApiMode, httpApiOrigins, dashboardMode, dashboardHosts } = config.admin;
-  const { idsOf, ...sessions } = localSessions(
-    foundation,
-    (caller) =>
-      admissionRefusal(caller, entrances(), config) ?? plainTextRefusal(caller, entrances(), config),
-  );
+  const { idsOf, ...sessions } = localSessions(foundation);
   return {
     ...sessions,
     // Somebody who has restricted the dashboard does not expect an upgrade to open the same port again.

@@ -20,7 +20,7 @@ export class RecentChanges {
     this.#hub = hub;
   }
 
-  /** The changes from the cursor `after` on, of the znodes that `ids` could read then and can still read. */
+  /** The changes from the cursor `after` on, as far as a feed of the whole tree would give them to `ids`. */
   read(ids: readonly AuthId[], after?: number): ChangePage {
     const sources = this.#hub.committed();
     if (sources === undefined) return { changes: [], cursor: after ?? 0, hasGap: false };
@@ -31,11 +31,14 @@ export class RecentChanges {
     const access = new ReadAccess(machine, ids, "/");
     const changes: CommittedChange[] = [];
     let [at, pathChars] = [this.#cursor, 0];
-    for (const [{ zxid, time, session }, { kind, path, after: image, formerAcl }] of newestFirst(recorder)) {
+    for (const [{ zxid, time, session }, change] of newestFirst(recorder)) {
+      const { kind, path, after: image, formerAcl = null } = change;
       if (at === after || this.#cursor - at === CHANGES_MAX || pathChars > PATH_CHARS_MAX) break;
       at--;
       pathChars += path.length;
-      if (access.allowsImage(path, image ?? { acl: formerAcl! }))
+      // The feed also tells its readers that they have lost a znode. A list of changes has no copy to correct.
+      const isReadable = access.policy.allowsThenAndNow(path, image === undefined ? formerAcl : image.acl);
+      if (isReadable && access.allowsChange(change, zxid, recorder.span.lastAcls))
         changes.push({ zxid: zxidText(zxid), time, kind, path, session: String(session) });
     }
     return { changes: changes.reverse(), cursor: this.#cursor, hasGap: after !== undefined && at !== after };

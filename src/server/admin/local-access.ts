@@ -1,15 +1,12 @@
 import type { LocalAccess } from "../../admin/dashboard-host.ts";
 import type { AdminFoundation } from "./admin-foundation.ts";
 import type { RecentChanges } from "./change-feed.ts";
-import { admissionRefusal } from "./client-admission.ts";
 import { localSessions } from "./local-sessions.ts";
 
 /** Gives the dashboard the access to the data that its caller would have as a client. */
 export function localAccess(foundation: AdminFoundation, feed: RecentChanges): LocalAccess {
-  const { config, entrances } = foundation;
-  const { idsOf, ...sessions } = localSessions(foundation, (caller) =>
-    admissionRefusal(caller, entrances(), config),
-  );
+  const { config } = foundation;
+  const { idsOf, ...sessions } = localSessions(foundation);
   return {
     ...sessions,
     isReadOnly: config.admin.dashboardMode === "readOnly",

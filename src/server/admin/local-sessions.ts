@@ -1,15 +1,14 @@
 import type { Duplex } from "node:stream";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
+import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { LocalConnections } from "../../transport/local-connections.ts";
 import type { AdminFoundation } from "./admin-foundation.ts";
+import { portRules } from "./client-admission.ts";
 
-/** Client connections inside the process for the callers of the AdminServer, if `refusal` has nothing against them. */
-export function localSessions(
-  { config, ports, parts, isRunning }: AdminFoundation,
-  refusal: (caller: HttpCaller) => string | undefined,
-) {
-  const { requiredSchemes } = config.auth;
+/** Client connections inside the process for those callers of the AdminServer that a client port would admit. */
+export function localSessions({ config, ports, parts, entrances, isRunning }: AdminFoundation) {
+  const refusal = (caller: HttpCaller) => whyNotAdmitted(caller, portRules(config, entrances()));
   const connections = new LocalConnections({
     perAddressMax: config.clients.cnxnsPerAddressMax,
     totalMax: config.clients.cnxnsMax,
@@ -35,8 +34,7 @@ export function localSessions(
         .map((id) => parts.machine().connections.get(id))
         .find((each) => each?.phase === "open" && String(each.sessionId) === session);
       if (connection === undefined || !isRunning()) return undefined;
-      if (requiredSchemes.length > 0 && !connection.hasIdOfScheme(requiredSchemes)) return undefined;
-      return connection.ids;
+      return hasRequiredLogin(config.auth.requiredSchemes, connection.ids) ? connection.ids : undefined;
     },
   };
 }

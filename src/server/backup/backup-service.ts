@@ -10,6 +10,7 @@ import {
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { NO_QUORUM, NOT_SERVING } from "../../admin/not-serving.ts";
 import type { Disk } from "../../base/ports.ts";
+import { hasRequiredLogin } from "../../core/access/admission-policy.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
 import { isNamedAdministrator } from "../authorize-caller.ts";
@@ -37,7 +38,7 @@ export class BackupService implements Backups {
     const { config, parts } = this.#server;
     if (isNamedAdministrator(credential, parts.machine())) return undefined;
     const { requiredSchemes } = config.auth;
-    if (requiredSchemes.length > 0 && !requiredSchemes.includes(credential.scheme)) {
+    if (!hasRequiredLogin(requiredSchemes, [credential])) {
       return `Clients must authenticate by ${requiredSchemes.join(" or ")}. Call as a super user, or as a user named in the ACL of /`;
     }
     if (config.admin.admitsAllCallers) return undefined;

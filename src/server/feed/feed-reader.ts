@@ -102,7 +102,7 @@ export class FeedReader {
     // Getting the sources ends the reader if the server has a new database.
     if (sources === undefined || this.#end !== undefined) throw this.#end;
     const access = new ReadAccess(sources.machine, ids() ?? [], scope.path);
-    if (!access.allowsNow(scope.path))
+    if (!access.policy.allowsNow(scope.path))
       throw new FeedEnd(
         "NOAUTH",
         `The ACL of ${scope.path} does not permit reading it. Use an identity that has the permission.`,

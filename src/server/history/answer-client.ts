@@ -1,8 +1,7 @@
 import { DiskError } from "../../base/ports.ts";
+import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
-import { NO_NODE } from "../../core/tree/tree-types.ts";
 import { answer } from "../../history/answers/answer.ts";
-import type { Viewer } from "../../history/answers/past-access.ts";
 import {
   type ClosingLine,
   HistoryError,
@@ -74,21 +73,10 @@ async function* linesFor(
   await upkeep.saveWriters().catch(() => undefined);
   yield* answer(question, {
     machine: timeMachineOf(server),
-    viewer: viewerOf(server, ids),
+    viewer: new ReadPolicy(() => server.parts.machine(), ids),
     findActor: await upkeep.journal.finder(),
     bytesMax: QUESTION_BYTES_MAX,
     nowMs: clock.now().wallMs,
     nextTurn: () => new Promise((resolve) => timer.soon(resolve)),
   });
-}
-
-function viewerOf({ parts }: HistoryFoundation, ids: readonly AuthId[]): Viewer {
-  return {
-    allows: (acl, perms) => parts.machine().authority.allows(acl, perms, ids),
-    presentAcl(path) {
-      const { tree } = parts.machine().database;
-      const node = tree.lookup(path);
-      return node === NO_NODE ? null : tree.acl(node);
-    },
-  };
 }

@@ -159,7 +159,7 @@ describe("paths and methods", () => {
     for (const trustsForwardedFor of [false, true]) {
       const app = await makeApp({ trustsForwardedFor });
       await app.inject({ method: "POST", url: "/commands/shed", headers });
-      expect(view.caller?.remoteHost).toBe(trustsForwardedFor ? "10.1.2.3" : "127.0.0.1");
+      expect(view.caller?.remoteHost).toBe(trustsForwardedFor ? "10.9.9.9" : "127.0.0.1");
     }
   });
 });

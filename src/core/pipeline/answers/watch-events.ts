@@ -74,10 +74,7 @@ export class WatchEvents implements ChangeSink {
     if (this.#fired > 0) this.#countFired(this.#stats.summaries.node_children_watch_count);
   }
 
-  /**
-   * Sends one connection an event that it missed while disconnected (setWatches). The event has no zxid, and READ
-   * permission is not checked.
-   */
+  /** Sends an event that a connection missed while disconnected. It has no zxid, and setWatches has checked READ. */
   sendMissed(connection: Connection, type: WatchEventType, path: string): void {
     this.#encode(type, path, ZXID_NONE);
     this.#encodedType = 0;

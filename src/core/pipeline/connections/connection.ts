@@ -87,10 +87,6 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   get sessionTimeoutMs(): number {
     return this.session === null ? 0 : this.session.timeoutMs;
   }
-
-  hasIdOfScheme(schemes: readonly string[]): boolean {
-    return this.ids.some((id) => schemes.includes(id.scheme));
-  }
 }
 
 /** Bytes of xid and type in front of a request's record. */

@@ -5,6 +5,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { FEED_OPCODE } from "../../../protocol/feed.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
+import { hasRequiredLogin } from "../../access/admission-policy.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
 import { operationOf } from "../../operations/index.ts";
 import type { ConnectionOperation, ConnectionOutcome } from "../../operations/operation.ts";
@@ -105,7 +106,7 @@ export class Admission {
       this.#onConnection(connection, xid, operation);
       return;
     }
-    if (this.#requiredSchemes.length > 0 && !connection.hasIdOfScheme(this.#requiredSchemes)) {
+    if (!hasRequiredLogin(this.#requiredSchemes, connection.ids)) {
       this.#refuseUnauthenticated(connection, xid);
       return;
     }

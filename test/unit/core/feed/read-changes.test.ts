@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
+import { LastAcls } from "../../../../src/core/access/past-acls.ts";
 import { Perms } from "../../../../src/core/auth/perms.ts";
 import { ChangeRecorder } from "../../../../src/core/feed/change-recorder.ts";
 import { LoggedSpan } from "../../../../src/core/feed/logged-span.ts";
-import { LastAcls } from "../../../../src/core/feed/past-acls.ts";
 import { ReadAccess } from "../../../../src/core/feed/read-access.ts";
 import { readChanges } from "../../../../src/core/feed/read-changes.ts";
 import type { FeedPosition } from "../../../../src/protocol/feed.ts";

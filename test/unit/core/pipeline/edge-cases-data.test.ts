@@ -571,6 +571,32 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect([watcher.event().path, watcher.event().path]).toEqual(["/a", "/b"]);
   });
 
+  it.each([OpCode.setWatches, OpCode.setWatches2])(
+    "missed events need READ, except a delete (%i)",
+    (type) => {
+      const { client: owner, harness } = setup();
+      digestAuth(owner, "owner:pw");
+      for (const path of ["/closed", "/closed/kid"]) {
+        zk.created(owner, path);
+        zk.setAcl(owner, path, acl(31, "auth", ""));
+      }
+      const restore = (client: Client) => {
+        const lists = [paths, ["/closed", "/gone"], paths, ["/closed/kid"], paths, ["/closed"]] as const;
+        const persistent = type === OpCode.setWatches2 ? [encode(paths, [], paths, [])] : [];
+        client.request(type, Buffer.concat([encode(long, 0, ...lists), ...persistent]), -8);
+        const events = Array.from({ length: client.frames.length - 1 }, () => client.event());
+        expect(client.reply()).toMatchObject({ xid: -8, err: 0 });
+        return events.map((event) => `${event.type} ${event.path}`);
+      };
+      const stranger = harness.connect();
+      expect(restore(stranger)).toEqual(["2 /gone"]);
+      expect(restore(owner)).toEqual(["3 /closed", "2 /gone", "1 /closed/kid", "4 /closed"]);
+      zk.setAcl(owner, "/closed", OPEN_ACL);
+      zk.setData(owner, "/closed", bytes("x"));
+      expect(stranger.frames, "the watch is used up").toEqual([]);
+    },
+  );
+
   it("43: removeWatches by type", () => {
     const { client } = setup();
     zk.created(client, "/a");

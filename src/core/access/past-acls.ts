@@ -55,6 +55,11 @@ export class LastAcls {
     this.#byPath.set(change.path, changes);
   }
 
+  /** Whether a change of this path has been added. */
+  has(path: string): boolean {
+    return this.#byPath.has(path);
+  }
+
   /** Forgets the oldest change of a path, unless a later one has replaced it already. */
   forget({ path, zxid }: AclChange): void {
     const changes = this.#byPath.get(path);
