@@ -12,6 +12,7 @@ import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import { hasSlashAndNoNul, sequenceSuffix, validatePath } from "../tree/path.ts";
 import { checkCreateFlags, isEphemeralFlags, isSequentialFlags } from "./create-flags.ts";
 import { writeOperation } from "./define.ts";
+import { nextSequence } from "./next-sequence.ts";
 import type { PrepareContext, WriteOperation } from "./operation.ts";
 import { writeStat } from "./stat-writer.ts";
 
@@ -72,7 +73,7 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   }
   if (context.exceedsQuota(path, 1, create.data === null ? 0 : create.data.length))
     return ErrorCode.QUOTAEXCEEDED;
-  const body = createTxn(create, path, fixed.acl, (parent.sequence + 1) | 0);
+  const body = createTxn(create, path, fixed.acl, nextSequence(context, parent, path));
   recordCreate(context, parent, create, path, fixed.acl);
   return body;
 }
@@ -109,7 +110,7 @@ function recordCreate(
 ): void {
   const { changes, zxid, timeMs } = context;
   changes.change(parent);
-  parent.sequence = (parent.sequence + 1) | 0;
+  parent.sequence = nextSequence(context, parent, path);
   parent.numChildren++;
   // Mirror how the txn is applied: cversion only increases, so a wrapped counter changes nothing (client-protocol 4.6).
   if (parent.sequence > parent.cversion) {
