@@ -179,11 +179,16 @@ const INTERVAL_UNITS_MS: Readonly<Record<string, number>> = {
 /** No timer can wait longer than this; Apache's own arithmetic overflows at the same point and switches purging off. */
 const INTERVAL_MAX_MS = 0x7fff_ffff;
 
-/** `autopurge.purgeInterval`: hours, or a number with one of the suffixes ms s m h d (configuration 1.3). */
-export function hoursOrInterval(): ValueType<number> {
+/**
+ * `autopurge.purgeInterval`: hours, or a number with one of the suffixes ms s m h d (configuration 1.3).
+ *
+ * @param maxMs can be raised for an interval that no timer waits for
+ */
+export function hoursOrInterval(maxMs = INTERVAL_MAX_MS): ValueType<number> {
+  const maxDays = maxMs / (24 * HOUR_MS);
   return {
     name: "interval",
-    range: "hours, or with a suffix: 90s 30m 12h 2d; 0 = off; at most 24 days",
+    range: `hours, or with a suffix: 90s 30m 12h 2d; 0 = off; at most ${Math.floor(maxDays)} days`,
     isSecret: false,
     parse(value) {
       const match = /^([+-]?\d+)([a-zA-Z]*)$/.exec(value);
@@ -195,8 +200,9 @@ export function hoursOrInterval(): ValueType<number> {
         };
       }
       const intervalMs = Number(match[1]) * unit;
-      if (intervalMs > INTERVAL_MAX_MS) {
-        return { ok: true, value: INTERVAL_MAX_MS, correction: "is too long, 24.8 days are taken" };
+      if (intervalMs > maxMs) {
+        const correction = `is too long, ${Math.floor(maxDays * 10) / 10} days are taken`;
+        return { ok: true, value: maxMs, correction };
       }
       return accept(Math.max(0, intervalMs) + 0);
     },

@@ -3,6 +3,7 @@ import { hoursOrInterval, orNull, text } from "../text-type.ts";
 import { integer } from "../value-type.ts";
 
 const HOUR_MS = 3_600_000;
+const FULL_INTERVAL_MAX_MS = 3650 * 24 * HOUR_MS;
 const OURS = { importance: "should", since: "Menagerie 0.2" } as const;
 
 /** The backups that a server takes by itself. */
@@ -20,7 +21,7 @@ export const backupOptions = {
   /** The time between two full backups. The others hold only the new txns. */
   fullIntervalMs: passThrough({
     key: "backup.fullInterval",
-    type: hoursOrInterval(),
+    type: hoursOrInterval(FULL_INTERVAL_MAX_MS),
     default: 24 * HOUR_MS,
     defaultText: "1d",
     ...OURS,

@@ -6,6 +6,11 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { checkStart } from "../../../src/server/check-start.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 
+it("backup.fullInterval may be longer than a timer can wait", () => {
+  const config = configFromEntries({ dataDir: "/data", clientPort: "2181", "backup.fullInterval": "30d" });
+  expect(config.backup.fullIntervalMs).toBe(30 * 24 * 3_600_000);
+});
+
 it.each<[Record<string, string>, string[]]>([
   [{}, []],
   [{ "backup.to": "gs://bucket" }, ["is not a file, a directory or s3://"]],
