@@ -24,9 +24,14 @@ export function isReadable(entry: Part | DamagedPart): entry is Part {
   return !("problem" in entry);
 }
 
-/** Whether an error says that a stored part is unusable, rather than that it could not be reached. */
+/** Whether a part is a backup of damaged data. Such a part is a series of its own, and is never continued. */
+export function isPartial(entry: Part | DamagedPart): boolean {
+  return isReadable(entry) && entry.to.damage !== undefined;
+}
+
+/** Whether an error says that one stored part is unusable, rather than that the store could not be reached. */
 export function isDamage(error: unknown): error is BackupRefused {
-  return isRefusal(error, "broken", "cut", "foreign", "missing");
+  return isRefusal(error, "broken", "cut", "foreign", "missing", "archived");
 }
 
 /** The backups in one location. It has no shared index that a crash could damage: each part describes itself. */
@@ -96,10 +101,19 @@ export class BackupArchive {
     try {
       await check(part);
     } catch (error) {
-      if (isDamage(error)) await this.store.remove([header.name]);
+      if (isDamage(error) && error.kind !== "archived") await this.#withdraw(header.name, error);
       throw error;
     }
     return part;
+  }
+
+  async #withdraw(name: string, reason: BackupRefused): Promise<void> {
+    try {
+      await this.store.remove([name]);
+    } catch (error) {
+      if (!isRefusal(error, "denied")) throw error;
+      throw new BackupRefused(reason.kind, `${reason.message}. ${error.message}`);
+    }
   }
 
   async #header(name: string, bytes: number): Promise<PartHeader> {

@@ -5,6 +5,9 @@ export type RefusalKind =
   | "foreign"
   | "diverged"
   | "missing"
+  | "archived"
+  | "denied"
+  | "partial"
   | "newer-format"
   | "password"
   | "out-of-range"
@@ -31,6 +34,15 @@ export function isRefusal(error: unknown, ...kinds: readonly RefusalKind[]): err
 /** The refusal of a stored file that is not as it was written. */
 export function damaged(kind: "broken" | "cut" | "missing", where: string, detail: string): BackupRefused {
   return new BackupRefused(kind, `${where} is ${kind}: ${detail}`);
+}
+
+/** The refusal to back up data that is known to be incomplete. `finding` consists of whole sentences. */
+export function damagedSource(name: string, finding: string): BackupRefused {
+  return new BackupRefused(
+    "broken",
+    `The data of ${name} is damaged, so no backup was taken: ${finding} Back up another member, or run ` +
+      '"menagerie backup --allow-partial" to save what is readable',
+  );
 }
 
 /** The refusal of a file that some other program wrote. */

@@ -27,6 +27,8 @@ export interface Checkpoint extends Position {
   readonly oldest: Birth | null;
   /** The approximate size of a snapshot. */
   readonly snapshotBytes: number;
+  /** Why the data may lack acknowledged writes, in whole sentences. A backup of such data is partial. */
+  readonly damage?: string;
 }
 
 /** Describes a database as it is at `timeMs`. */

@@ -1,17 +1,16 @@
+import { Buffer } from "node:buffer";
 import type { Clock, Disk } from "../base/ports.ts";
-import type { Database } from "../core/tree/database.ts";
 import { TimeMachine } from "../history/time-machine.ts";
-import { nextZxid, zxidText } from "../protocol/zxid.ts";
-import { EpochFiles } from "../storage/directory/epoch-files.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../storage/directory/file-names.ts";
-import { filesFrom } from "../storage/log/log-reader.ts";
-import { replayLog } from "../storage/recovery/log-replay.ts";
-import { loadNewestSnapshot } from "../storage/recovery/snapshot-load.ts";
-import { BackupRefused, damaged } from "./backup-refused.ts";
+import { BackupRefused } from "./backup-refused.ts";
 import { checkpointOf } from "./checkpoint.ts";
-import { emptyDatabase, encodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
+import { loadDirectory, markedDamage } from "./load-directory.ts";
+import { encodeSnapshot } from "./snapshot-stream.ts";
 import { loggedTxns, type Source } from "./source.ts";
 import { namesIn } from "./stores/disk-streams.ts";
+
+/** The header of a part has a size limit, and a finding can list any number of files. */
+const DAMAGE_BYTES_MAX = 2000;
 
 /** The directories of a server, as in zoo.cfg. */
 export interface ServerDirectories {
@@ -21,6 +20,7 @@ export interface ServerDirectories {
 
 /**
  * Loads a data directory of Menagerie or of Apache ZooKeeper as a server would, but without locking or changing it.
+ * Damage is reported in the checkpoint.
  *
  * @param warn is told why the data may differ from what the clients have seen
  * @throws BackupRefused, StartRefused, DiskError
@@ -36,15 +36,9 @@ export async function directorySource(
   if (installNames(names).length > 0)
     throw refuse("is being replaced by a snapshot: let its server finish that");
   if (snapshotNames(names).length === 0) throw refuse("has no snapshot: name the dataDir of a server");
-  if (await new EpochFiles(disk, snapDir).isFenced()) {
-    throw damaged(
-      "broken",
-      snapDir,
-      "its server has found damage and not repaired it yet. Back up another member",
-    );
-  }
-  // A backup of the snapshot alone would silently lack all recent writes.
-  if (dataLogDir === undefined && logNames(names).length === 0) {
+  // A backup of the snapshot alone would silently lack all recent writes. Known damage is reported instead.
+  const lacksLog = dataLogDir === undefined && logNames(names).length === 0;
+  if (lacksLog && (await markedDamage(disk, snapDir)) === undefined) {
     throw refuse(
       "has no txn log: add --data-log-dir. If the server has not written yet, name this dataDir there",
     );
@@ -63,8 +57,11 @@ export async function directorySource(
     );
   }
   const timeMs = clock.now().wallMs;
-  const database = await load(disk, snapDir, logDir);
-  const checkpoint = checkpointOf(database, timeMs);
+  const { database, damage } = await loadDirectory(disk, { snapDir, logDir }, warn);
+  const checkpoint = {
+    ...checkpointOf(database, timeMs),
+    ...(damage !== undefined && { damage: shortened(damage) }),
+  };
   const past = new TimeMachine({ disk, directory: { snapDir, logDir } });
   return {
     name: dataDir,
@@ -74,30 +71,7 @@ export async function directorySource(
   };
 }
 
-async function load(disk: Disk, snapDir: string, logDir: string): Promise<Database> {
-  const options = { disk, fieldBytesMax: FIELD_BYTES_MAX, recordBytesMax: FIELD_BYTES_MAX };
-  const { loaded, skipped } = await loadNewestSnapshot({
-    ...options,
-    directory: snapDir,
-    createTarget: emptyDatabase,
-  });
-  if (loaded === undefined)
-    throw damaged("broken", skipped[0]?.file ?? snapDir, skipped[0]?.reason ?? "it is empty");
-  const { target, zxid, file } = loaded;
-  const files = filesFrom(logNames(await disk.list(logDir)), nextZxid(zxid));
-  await replayLog({
-    ...options,
-    directory: logDir,
-    files,
-    target,
-    base: zxid,
-    context: { snapshot: file, skipped },
-  });
-  // A snapshot can hold parts of later txns. Only the log makes it the data of one moment.
-  const needed = [target.tree.digests.fuzzyUntil, skipped[0]?.zxid].find(
-    (at = zxid) => at > target.lastProcessedZxid,
-  );
-  if (needed === undefined) return target;
-  const detail = `it ends at ${zxidText(target.lastProcessedZxid)}, but a snapshot has reached ${zxidText(needed)}`;
-  throw damaged("cut", `The log in ${logDir}`, detail);
+function shortened(text: string): string {
+  if (Buffer.byteLength(JSON.stringify(text)) <= DAMAGE_BYTES_MAX) return text;
+  return shortened(`${text.slice(0, Math.floor(text.length * 0.9))}...`);
 }

@@ -10,6 +10,7 @@ import {
   type Catalog,
   type DamagedPart,
   isDamage,
+  isPartial,
   isReadable,
   type Part,
 } from "./backup-archive.ts";
@@ -25,17 +26,25 @@ export interface RestoredData {
   readonly position: Position;
   /** The highest zxid of any backup in the location. */
   readonly zxidMax: Zxid;
+  /** Set if the backup is partial: what was wrong with its source. */
+  readonly damage: string | undefined;
 }
 
 /** Restores the data as it was at a moment, by default that of the newest backup. @throws BackupRefused */
-export async function restoreBackup(archive: BackupArchive, at?: Moment): Promise<RestoredData> {
+export async function restoreBackup(
+  archive: BackupArchive,
+  at?: Moment,
+  { allowsPartial = false }: { readonly allowsPartial?: boolean | undefined } = {},
+): Promise<RestoredData> {
   const catalog = await archive.filledCatalog();
   const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, archive.store.location);
   const zxidMax = catalog.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
   const chain = archive.chainTo(last, catalog);
+  const { damage } = chain[0]!.to;
+  if (damage !== undefined && !allowsPartial) throw partial(archive.store.where(last.name), damage, catalog);
   let state = await restoreChain(archive, chain, at);
   if (at !== undefined && "zxid" in at) requireTxn(at.zxid, state.position);
-  if (at === undefined || "zxid" in at) return { ...state, zxidMax };
+  if (at === undefined || "zxid" in at) return { ...state, zxidMax, damage };
   // A txn is stamped before it is committed, so the next part can begin with txns from before its own start.
   let end = chain.at(-1)!.to;
   for (const part of catalog.slice(catalog.indexOf(last) + 1).filter(isReadable)) {
@@ -44,7 +53,16 @@ export async function restoreBackup(archive: BackupArchive, at?: Moment): Promis
     state = await restorePart(archive, part, state, at);
     end = part.to;
   }
-  return { ...state, zxidMax };
+  return { ...state, zxidMax, damage };
+}
+
+function partial(where: string, damage: string, catalog: Catalog): BackupRefused {
+  const complete = catalog.filter(isReadable).findLast((part) => !isPartial(part));
+  const other = complete ? `, or --at ${zxidText(complete.to.zxid)} for the newest complete backup` : "";
+  return new BackupRefused(
+    "partial",
+    `${where} is partial, because its source was damaged: ${damage} Add --allow-partial to restore it${other}`,
+  );
 }
 
 /**
@@ -136,11 +154,17 @@ function compare({ zxid, timeMs }: Position, at: Moment): number {
 
 function partAt(at: Moment, catalog: Catalog, location: string): Part {
   const parts = catalog.filter(isReadable);
-  const holding = parts.filter(({ from, to }) => compare(from, at) <= 0 && compare(to, at) >= 0);
+  const holds = ({ from, to }: Part) => compare(from, at) <= 0 && compare(to, at) >= 0;
+  const holding = parts.filter((part) => holds(part) && !isPartial(part));
   // A moment between two parts needs only the earlier one. That matters when the later one is damaged.
-  const found = holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent));
+  const found =
+    holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent)) ?? parts.findLast(holds);
   if (found !== undefined) return found;
-  const unreadable = catalog.findLast((entry): entry is DamagedPart => !isReadable(entry));
+  // Only an unreadable part after the last one that ends too early can hold the moment.
+  const before = catalog.findLastIndex(
+    (entry) => isReadable(entry) && !isPartial(entry) && compare(entry.to, at) < 0,
+  );
+  const unreadable = catalog.slice(before + 1).find((entry): entry is DamagedPart => !isReadable(entry));
   if (unreadable !== undefined) throw unreadable.problem;
   const wanted = "zxid" in at ? zxidText(at.zxid) : new Date(at.timeMs).toISOString();
   const problem = `No backup in ${location} holds ${wanted}. These moments can be restored:`;
@@ -158,7 +182,8 @@ function rangesOf(parts: readonly Part[]): Iterable<string> {
     const start = parent === null ? from : starts.get(parent);
     if (start === undefined) continue;
     starts.set(name, start);
-    ranges.set(seriesOf(name), `${positionText(start)} to ${positionText(to)}`);
+    const mark = to.damage === undefined ? "" : ", partial";
+    ranges.set(seriesOf(name), `${positionText(start)} to ${positionText(to)}${mark}`);
   }
   return ranges.values();
 }

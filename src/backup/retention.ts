@@ -1,51 +1,78 @@
-import { type BackupArchive, type Catalog, isDamage, isReadable, type Part } from "./backup-archive.ts";
-import { seriesOf } from "./format/part-name.ts";
-
-/** Bounds the space that young series take, as a multiple of the number to keep. */
-const YOUNG_FACTOR_MAX = 2;
+import {
+  type BackupArchive,
+  type Catalog,
+  isDamage,
+  isPartial,
+  isReadable,
+  type Part,
+} from "./backup-archive.ts";
+import { type BackupRefused, isRefusal } from "./backup-refused.ts";
+import { isOfEarlierSeries, seriesOf } from "./format/part-name.ts";
 
 /** Which series stay. */
 export interface Retention {
   readonly keepCount: number;
-  /**
-   * A series that began after this time stays beyond `keepCount`. A restore or a purge forces an early full backup,
-   * which would otherwise push out the series that an operator is just restoring from.
-   */
-  readonly youngAfterMs: number;
+  /** The usual length of a series, or 0 if only the count matters. */
+  readonly fullIntervalMs: number;
+  readonly nowMs: number;
 }
 
 /**
- * Removes the old series of a catalog, and returns the names of the removed parts. A series whose full backup is
- * damaged restores nothing, so it does not count as one of those to keep.
+ * Removes the old series of a catalog, and returns the names of the removed parts.
+ *
+ * A restore or a purge forces early full backups, which must not shorten the period that `keepCount` series of the usual
+ * length cover. So a series is removed only if it is that old, `keepCount` later ones stay, and one of them began at
+ * least `keepCount - 1` intervals ago. A full backup that is partial or cannot be read does not count.
  */
 export async function prune(
   archive: BackupArchive,
   catalog: Catalog,
-  { keepCount, youngAfterMs }: Retention,
+  { keepCount, fullIntervalMs, nowMs }: Retention,
   warn: (text: string) => void,
 ): Promise<string[]> {
-  const fulls = catalog
-    .filter(isReadable)
-    .filter(({ parent }) => parent === null)
-    .reverse();
-  const youngCount = fulls.filter(({ to }) => to.timeMs > youngAfterMs).length;
-  let wanted = Math.max(keepCount, Math.min(youngCount, YOUNG_FACTOR_MAX * keepCount));
-  // The newest parts go first, so that whatever an interruption leaves can still be restored.
-  const names = catalog
-    .map(({ name }) => name)
-    .sort()
-    .reverse();
-  const olderThan = (full: Part | undefined) =>
-    full === undefined ? [] : names.filter((name) => seriesOf(name) < seriesOf(full.name));
-  for (const [index, full] of fulls.entries()) {
-    if (index === wanted || olderThan(fulls[wanted - 1]).length === 0) break;
-    const damage = await damageOf(archive, full);
+  const hasAge = ({ to }: Part, intervals: number) =>
+    fullIntervalMs === 0 || nowMs - to.timeMs >= intervals * fullIntervalMs;
+  const allFulls = catalog.filter(isReadable).filter(({ parent }) => parent === null);
+  const young = new Set(
+    allFulls.filter((full) => !hasAge(full, keepCount)).map(({ name }) => seriesOf(name)),
+  );
+  const expired = catalog.map(({ name }) => name).filter((name) => !young.has(seriesOf(name)));
+  const replacedBy = (full: Part) => expired.filter((name) => isOfEarlierSeries(name, full.name));
+  const checked = new Set<Part>();
+  for (let fulls = allFulls.filter((full) => !isPartial(full)).reverse(); ; ) {
+    const oldestKept = fulls.slice(keepCount - 1).find((full) => hasAge(full, keepCount - 1));
+    if (oldestKept === undefined || replacedBy(oldestKept).length === 0) return [];
+    const next = [...fulls.slice(0, keepCount), oldestKept].find((full) => !checked.has(full));
+    if (next === undefined) return removeSeries(archive, replacedBy(oldestKept), warn);
+    checked.add(next);
+    const damage = await damageOf(archive, next);
     if (damage === undefined) continue;
     warn(`An older series is kept, because ${damage}`);
-    wanted++;
+    fulls = fulls.filter((full) => full !== next);
   }
-  const removed = olderThan(fulls[wanted - 1]);
-  if (removed.length > 0) await archive.store.remove(removed);
+}
+
+/** A store may protect young objects, so a denial spares only its own series, and the next backup tries again. */
+async function removeSeries(
+  { store }: BackupArchive,
+  names: readonly string[],
+  warn: (text: string) => void,
+): Promise<string[]> {
+  // The newest parts go first, so that whatever an interruption leaves can still be restored.
+  const ordered = names.toSorted().reverse();
+  let denial: BackupRefused | undefined;
+  for (const series of new Set(ordered.map(seriesOf))) {
+    try {
+      await store.remove(ordered.filter((name) => seriesOf(name) === series));
+    } catch (error) {
+      if (!isRefusal(error, "denied")) throw error;
+      denial = error;
+    }
+  }
+  if (denial === undefined) return ordered;
+  const stored = new Set((await store.list()).map(({ name }) => name));
+  const removed = ordered.filter((name) => !stored.has(name));
+  warn(`Old backups that stay for now: ${ordered.length - removed.length}. ${denial.message}`);
   return removed;
 }
 

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { randomInt } from "node:crypto";
-import { Database } from "../core/tree/database.ts";
+import { Database, type DatabaseOptions } from "../core/tree/database.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { SnapshotDecoder } from "../storage/snapshot/snapshot-decoder.ts";
@@ -14,17 +14,22 @@ const SLICE_BYTES = 64 * 1024;
 const ZNODE_BYTES = 76;
 
 /**
- * Creates a database that can hold the data of any server. It needs no extended types: nothing expires here, and the
- * owner of a TTL znode is stored as it is.
+ * The options of a database that can hold the data of any server. It needs no extended types: nothing expires here, and
+ * the owner of a TTL znode is stored as it is.
  */
-export function emptyDatabase(): Database {
-  return new Database({
+export function databaseOptions(): DatabaseOptions {
+  return {
     hasDigest: true,
     hasExtendedTypes: false,
     emulate353TTLNodes: false,
     hashSeed: randomInt(2 ** 31),
     fieldBytesMax: FIELD_BYTES_MAX,
-  });
+  };
+}
+
+/** Creates a database that can hold the data of any server. */
+export function emptyDatabase(): Database {
+  return new Database(databaseOptions());
 }
 
 /** The approximate size of a database's snapshot, for progress bars. */

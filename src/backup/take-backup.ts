@@ -1,8 +1,15 @@
 import type { Rng } from "../base/ports.ts";
 import type { Database } from "../core/tree/database.ts";
 import { epochOf, type Zxid, zxidText } from "../protocol/zxid.ts";
-import { type BackupArchive, type Catalog, isDamage, isReadable, type Part } from "./backup-archive.ts";
-import { BackupRefused, isRefusal } from "./backup-refused.ts";
+import {
+  type BackupArchive,
+  type Catalog,
+  isDamage,
+  isPartial,
+  isReadable,
+  type Part,
+} from "./backup-archive.ts";
+import { BackupRefused, damagedSource, isRefusal } from "./backup-refused.ts";
 import { type Birth, type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
@@ -22,6 +29,8 @@ export interface BackupPolicy {
   readonly fullIntervalMs?: number;
   /** How many full backups are kept with their incremental ones. By default all are. */
   readonly keepCount?: number | undefined;
+  /** Stores damaged data as a partial backup instead of refusing it. */
+  readonly allowsPartial?: boolean | undefined;
 }
 
 /** What one backup has done. */
@@ -36,7 +45,8 @@ export interface BackupResult {
 
 /**
  * Adds the source's new txns to the archive, or a full backup where that is due or necessary. It succeeds only if the
- * stored backup has been restored in memory and equals the source. Only then are old backups removed.
+ * stored backup has been restored in memory and equals the source. Only then are old backups removed. A partial backup,
+ * which the result's `checkpoint.damage` shows, never removes or continues another.
  *
  * @throws BackupRefused, DiskError
  */
@@ -65,6 +75,8 @@ class BackupRun {
   readonly #archive: BackupArchive;
   readonly #rng: Rng;
   readonly #catalog: Catalog;
+  /** The catalog without partial backups, which say nothing about the data that a source should have. */
+  readonly #complete: Catalog;
   #hasDiverged = false;
 
   constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog) {
@@ -72,15 +84,21 @@ class BackupRun {
     this.#archive = archive;
     this.#rng = rng;
     this.#catalog = catalog;
+    this.#complete = catalog.filter((entry) => !isPartial(entry));
   }
 
-  async take({ isFull, keepCount, fullIntervalMs = 0 }: BackupPolicy): Promise<Checkpoint> {
+  async take({ isFull, keepCount, fullIntervalMs = 0, allowsPartial }: BackupPolicy): Promise<Checkpoint> {
     const series = await this.#restoreNewest();
+    const now = await this.#source.checkpoint();
+    if (now.damage !== undefined) {
+      if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
+      return this.#addFull(true);
+    }
     // A nightly "--full --keep" must not replace the good backups with those of a server that has lost its data.
-    if (!isFull || keepCount !== undefined) await this.#requireRelated(series);
+    if (!isFull || keepCount !== undefined) this.#requireRelated(series, now);
     if (series === undefined) return this.#addFull();
-    if (!isFull) {
-      const now = await this.#source.checkpoint();
+    // After a partial backup, only a new series can become the newest one.
+    if (!isFull && this.#complete.at(-1) === this.#catalog.at(-1)) {
       if (!(await this.#catchUp(series, now))) return this.#addFull();
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
     }
@@ -97,15 +115,14 @@ class BackupRun {
   }
 
   async prune({ keepCount, fullIntervalMs = 0 }: BackupPolicy, now: Checkpoint): Promise<string[]> {
-    if (keepCount === undefined || this.#hasDiverged) return [];
-    const youngAfterMs =
-      fullIntervalMs === 0 ? Number.POSITIVE_INFINITY : now.timeMs - keepCount * fullIntervalMs;
+    if (keepCount === undefined || this.#hasDiverged || now.damage !== undefined) return [];
+    const retention = { keepCount, fullIntervalMs, nowMs: now.timeMs };
     const warn = (text: string) => void this.warnings.push(text);
-    return prune(this.#archive, [...this.#catalog, ...this.added], { keepCount, youngAfterMs }, warn);
+    return prune(this.#archive, [...this.#catalog, ...this.added], retention, warn);
   }
 
   async #restoreNewest(): Promise<Series | undefined> {
-    const newest = this.#catalog.at(-1);
+    const newest = this.#complete.at(-1);
     if (newest === undefined) return undefined;
     try {
       const chain = this.#archive.chainTo(newest, this.#catalog);
@@ -131,10 +148,12 @@ class BackupRun {
     }
   }
 
-  async #addFull(): Promise<Checkpoint> {
+  async #addFull(allowsPartial = false): Promise<Checkpoint> {
     const archive = this.#archive;
     archive.progress("Copying the tree");
     const { checkpoint: to, chunks } = await this.#source.snapshot();
+    // A running server can find damage at any time.
+    if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
     const name = nextFullName(this.#catalog.at(-1)?.name, this.#rng);
     const header = { name, parent: null, from: { zxid: to.zxid, timeMs: to.timeMs }, to };
     const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
@@ -165,10 +184,18 @@ class BackupRun {
   async *#checkedTxns(database: Database, to: Checkpoint): Txns {
     const after = database.lastProcessedZxid;
     const total = epochOf(after) === epochOf(to.zxid) ? to.zxid - after : undefined;
-    let count = 0;
+    let [count, hasAgreed] = [0, false];
     for await (const txn of this.#source.txns(after, to.zxid)) {
       database.replay(txn);
-      if (count === 0 && database.judgeLastTxn() === "differs") {
+      const verdict = database.judgeLastTxn();
+      hasAgreed ||= verdict === "agrees";
+      // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
+      if (hasAgreed && verdict === "differs")
+        throw new BackupRefused(
+          "log-gone",
+          `Txns before ${zxidText(database.lastProcessedZxid)} are missing`,
+        );
+      if (count === 0 && verdict === "differs") {
         throw this.#diverged(
           `its txn ${zxidText(database.lastProcessedZxid)} was made for other data than theirs`,
         );
@@ -181,10 +208,9 @@ class BackupRun {
   }
 
   /** Refuses a source that is foreign to the backups or behind them. Of a damaged series, the headers are used. */
-  async #requireRelated(series: Series | undefined): Promise<void> {
-    const last = this.#catalog.findLast(isReadable);
+  #requireRelated(series: Series | undefined, now: Checkpoint): void {
+    const last = this.#complete.findLast(isReadable);
     if (last === undefined) return;
-    const now = await this.#source.checkpoint();
     if (now.oldest !== null && now.oldest.czxid <= last.to.zxid) this.#requireKnown(now.oldest, series);
     this.#requireReached(last.to.zxid, now);
   }
@@ -198,7 +224,7 @@ class BackupRun {
   #requireKnown(oldest: Birth, series: Series | undefined): void {
     const known = [
       ...(series ? topBirths(series.database) : []),
-      ...this.#catalog.filter(isReadable).map(({ to }) => to.oldest),
+      ...this.#complete.filter(isReadable).map(({ to }) => to.oldest),
     ];
     if (known.some((birth) => birth?.czxid === oldest.czxid && birth.ctime === oldest.ctime)) return;
     const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;

@@ -31,7 +31,8 @@ export function addBackup(program: Command, exit: (code: number) => never): void
     add(program, "backup", "back up a server: everything at first, then only what is new"),
   )
     .option("--full", "take a full backup, even if the older ones could be continued")
-    .option("--keep <count>", "keep only so many full backups, each with its incremental ones", count);
+    .option("--keep <count>", "keep only so many full backups, each with its incremental ones", count)
+    .option("--allow-partial", "if the source is damaged, save what is readable and exit with 3");
   add(backup, "list", "list the backups and the moments that they hold");
   add(backup, "verify", "restore every backup in memory, and compare it with what was backed up");
   withServer(add(program, "restore", "restore a backup into a running ensemble or a new data directory"))
@@ -39,6 +40,7 @@ export function addBackup(program: Command, exit: (code: number) => never): void
       "--at <moment>",
       'a zxid or a time, such as 0x1a, 04:00 or "10m ago" (default: the newest backup)',
     )
+    .option("--allow-partial", "restore a backup even if its source was damaged, and exit with 3")
     .option("--dry-run", "list every change, but make none")
     .option("-y, --yes", "replace the data of a running ensemble without asking");
 }

@@ -1,33 +1,17 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { createPrng } from "../../src/base/prng.ts";
 import type { BackupFlags } from "../../src/cli/backup/backup-context.ts";
-import { type BackupVerb, runBackupCommand } from "../../src/cli/backup/run-backup-command.ts";
+import type { BackupVerb } from "../../src/cli/backup/run-backup-command.ts";
 import { type Client, connect, READ_ACL } from "../../src/client/index.ts";
 import { nodeClock, nodeTimer } from "../../src/server/node-ports.ts";
 import { startWithAdmin } from "../support/admin-server.ts";
+import { commandsOf } from "../support/backup-commands.ts";
+import { LoggedHistory } from "../support/logged-history.ts";
 import { newDisk } from "../support/storage.ts";
 import { TestEnsemble } from "../support/test-ensemble.ts";
 import { RecordedLog } from "../support/test-server.ts";
 import { until } from "../support/until.ts";
 
 const names = async (zk: Client) => [...(await zk.children("/")).children].sort().join(" ");
-
-function commandsOf(disk: ReturnType<typeof newDisk>, admin: string) {
-  const rng = createPrng(1);
-  return async (verb: BackupVerb, flags: Partial<BackupFlags> = {}, answer?: string) => {
-    const printed: string[] = [];
-    const write = (text: string) => void printed.push(text);
-    const system = {
-      disk,
-      rng,
-      clock: nodeClock,
-      ask: answer === undefined ? undefined : async () => answer,
-    };
-    const all = { location: "/backups", admin, auth: "super:super-s3cr3t", ...flags };
-    const code = await runBackupCommand(verb, all, { out: write, err: write }, system);
-    return `exit ${code}\n${printed.join("")}`;
-  };
-}
 
 async function serverWith(entries: Record<string, string> = {}) {
   const disk = newDisk();
@@ -89,6 +73,28 @@ describe("menagerie backup and restore", () => {
     expect(await run("backup", { dataDir: "/member", dataLogDir: "/empty", json: true })).toMatch(
       /"warnings":.*has no txn log.*never committed/,
     );
+  });
+
+  test("refuse a server whose tree differs from its log, and prefer a sound one", async () => {
+    const disk = newDisk();
+    new LoggedHistory().epoch(1, 5).epoch(2, 5).epoch(3, 5).store(disk);
+    await disk.remove("/data/version-2/log.200000001");
+    const log = new RecordedLog();
+    const { server, client } = await startWithAdmin({ "backup.to": "/scheduled" }, { disk, log });
+    const failure = () => log.messages("error").find((text) => text.includes("scheduled backup failed"));
+    expect(await until("the scheduled backup has failed", failure, 20_000)).toContain(
+      "this server is damaged",
+    );
+    await (await client()).create("/later");
+    const admin = `127.0.0.1:${server.adminPort}`;
+    const run = commandsOf(disk, admin);
+    for (const full of [false, true]) expect(await run("backup", { full })).toMatch(/^exit 1.*is damaged/s);
+    expect(disk.paths().filter((path) => !path.startsWith("/data"))).toEqual([]);
+    expect(await run("backup", { allowPartial: true })).toMatch(/^exit 3.*PARTIAL/s);
+    const sound = `127.0.0.1:${(await serverWith()).server.adminPort}`;
+    expect(await run("backup", { admin: `${admin},${sound}` })).toMatch(/^exit 0.*is damaged.*Checked/s);
+    expect(await run("restore", { yes: true })).toMatch(/^exit 0.*create \/a/s);
+    expect(await run("backup")).toMatch(/^exit 0/);
   });
 
   test("name the next step of a restore", async () => {

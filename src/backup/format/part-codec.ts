@@ -4,7 +4,7 @@ import { deflateRaw, inflateRaw } from "node:zlib";
 import { damaged } from "../backup-refused.ts";
 import { ByteStream, type Chunks, inPieces } from "./byte-stream.ts";
 import { type BackupPassword, FrameSeal, PREAMBLE_BYTES, TAG_BYTES } from "./frame-seal.ts";
-import { type PartHeader, parseHeader } from "./part-header.ts";
+import { formatHeader, type PartHeader, parseHeader } from "./part-header.ts";
 
 /** A server restores one frame per turn of its event loop, so this size bounds the delay for its clients. */
 const CONTENT_BYTES = 64 * 1024;
@@ -17,7 +17,7 @@ export type { PartHeader };
 /** Yields the bytes of a part. */
 export async function* encodePart(header: PartHeader, content: Chunks, password?: BackupPassword): Chunks {
   const seal = await FrameSeal.create(password);
-  yield Buffer.concat([seal.preamble, seal.seal(Buffer.from(JSON.stringify(header)))]);
+  yield Buffer.concat([seal.preamble, seal.seal(Buffer.from(formatHeader(header)))]);
   for await (const piece of inPieces(content, CONTENT_BYTES))
     yield seal.seal(await compress(piece, { level: 1 }));
   // Without this empty frame, a part that is cut between two frames would look complete.

@@ -13,6 +13,14 @@ export interface PartHeader {
 }
 
 /**
+ * Encodes a header. A partial backup has `partial` in place of `to`, so that a release that does not know the mark
+ * rejects this one part instead of restoring it as complete.
+ */
+export function formatHeader({ name, parent, from, to }: PartHeader): string {
+  return JSON.stringify({ name, parent, from, [to.damage === undefined ? "to" : "partial"]: to });
+}
+
+/**
  * Parses a header. A correct checksum does not prove that the writer was sound, and one bad header must not make the
  * other backups of a location unreadable.
  *
@@ -20,8 +28,11 @@ export interface PartHeader {
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {
-    const header: PartHeader = JSON.parse(text);
-    if (isValid(header)) return header;
+    const { name, parent, from, to, partial } = JSON.parse(text);
+    const header: PartHeader = { name, parent, from, to: partial ?? to };
+    const isMarkValid =
+      partial === undefined ? to.damage === undefined : typeof partial.damage === "string" && parent === null;
+    if (isMarkValid && isValid(header)) return header;
   } catch {
     // The text is not JSON, or one of the header's objects is missing.
   }

@@ -17,6 +17,11 @@ export function seriesOf(name: string): string {
   return name.split("-", 2).join("-");
 }
 
+/** Whether a part belongs to an earlier series than the part `other`. */
+export function isOfEarlierSeries(name: string, other: string): boolean {
+  return seriesOf(name) < seriesOf(other);
+}
+
 /** Names the full backup that follows the part `newest`. */
 export function nextFullName(newest: string | undefined, rng: Rng): string {
   return `${numbered(Number(newest?.split("-")[0] ?? 0) + 1, rng)}-${numbered(0, rng)}.zkbackup`;

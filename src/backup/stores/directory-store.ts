@@ -1,6 +1,7 @@
-import type { Disk } from "../../base/ports.ts";
+import { type Disk, DiskError } from "../../base/ports.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn, TEMPORARY_SUFFIX } from "../../storage/directory/file-names.ts";
+import { damaged } from "../backup-refused.ts";
 import { isPartName } from "../format/part-name.ts";
 import {
   BACKUP_MODE,
@@ -23,7 +24,9 @@ export function directoryStore(disk: Disk, directory: string): Store {
       return Promise.all(names.map(async (name) => ({ name, bytes: (await disk.size(where(name))) ?? 0 })));
     },
     async *read(name, bytesMax = Number.POSITIVE_INFINITY) {
-      const reader = await disk.openRead(where(name));
+      const reader = await disk.openRead(where(name)).catch((error) => {
+        throw isGone(error) ? damaged("missing", where(name), "another process has removed it") : error;
+      });
       try {
         yield* readRange(reader, 0, bytesMax);
       } finally {
@@ -37,10 +40,18 @@ export function directoryStore(disk: Disk, directory: string): Store {
       await removeLeftovers(disk, directory, (other) => isUnfinished(other) && other < name);
     },
     async remove(names) {
-      for (const name of names) await disk.remove(where(name));
+      for (const name of names) {
+        await disk.remove(where(name)).catch((error) => {
+          if (!isGone(error)) throw error;
+        });
+      }
       await disk.syncDirectory(directory);
     },
   };
+}
+
+function isGone(error: unknown): boolean {
+  return error instanceof DiskError && error.code === "ENOENT";
 }
 
 function isUnfinished(name: string): boolean {

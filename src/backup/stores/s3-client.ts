@@ -15,7 +15,7 @@ export interface S3Answers {
     IsTruncated?: boolean;
     NextContinuationToken?: string;
   };
-  getObject: { Body: Readable };
+  getObject: { Body: Readable; ETag?: string; ContentLength?: number; ContentRange?: string };
   putObject: unknown;
   deleteObject: unknown;
   createMultipartUpload: { UploadId: string };
@@ -43,7 +43,7 @@ export function createS3Client(endpoint: string | undefined): S3Client {
   const { S3 } = loadPackage();
   return new S3({
     ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
-    // Many compatible stores reject Amazon's newer checksums. Every part is read back and verified anyway.
+    // Many compatible stores reject Amazon's newer checksums, so uploads carry Content-MD5 instead.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: IDLE_TIMEOUT_MS },

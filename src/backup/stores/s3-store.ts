@@ -1,12 +1,16 @@
-import { addAbortSignal } from "node:stream";
+import { createHash, getFips } from "node:crypto";
 import { BackupRefused } from "../backup-refused.ts";
 import { ByteStream, type Chunks } from "../format/byte-stream.ts";
 import { isPartName } from "../format/part-name.ts";
-import { createS3Client, IDLE_TIMEOUT_MS, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";
+import { createS3Client, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";
+import { download } from "./s3-download.ts";
+import { s3Failure } from "./s3-errors.ts";
 import type { Store, StoredPart } from "./store.ts";
 
 /** S3 takes 10,000 pieces for one object, so a part can have 78 GiB. */
 const PIECE_BYTES = 8 * 1024 * 1024;
+
+type CallInput = { readonly Key?: string; readonly [field: string]: unknown };
 
 /** Keeps each part as an object. S3 shows an object only when its upload is complete. */
 export class S3Store implements Store {
@@ -57,30 +61,15 @@ export class S3Store implements Store {
 
   async *read(name: string, bytesMax?: number): Chunks {
     if (bytesMax === 0) return;
-    const range = bytesMax === undefined ? {} : { Range: `bytes=0-${bytesMax - 1}` };
-    const { Body } = await this.#call("getObject", { Key: this.#prefix + name, ...range });
-    // The client's own timeout ends with the headers, and a download that hangs would stop a schedule for good.
-    const idle = setTimeout(
-      () => Body.destroy(new Error(`no data for ${IDLE_TIMEOUT_MS} ms`)),
-      IDLE_TIMEOUT_MS,
-    );
-    try {
-      for await (const chunk of addAbortSignal(this.#closed.signal, Body)) {
-        idle.refresh();
-        yield chunk;
-      }
-    } catch (error) {
-      throw this.#failure(`the download of ${name}`, error);
-    } finally {
-      clearTimeout(idle);
-    }
+    const get = (input: object) => this.#call("getObject", { Key: this.#prefix + name, ...input });
+    yield* download({ where: this.where(name), get, signal: this.#closed.signal }, bytesMax);
   }
 
   async write(name: string, chunks: Chunks): Promise<void> {
     const [key, stream] = [this.#prefix + name, new ByteStream(chunks)];
     try {
       const first = await stream.take(PIECE_BYTES);
-      if (first.length < PIECE_BYTES) await this.#call("putObject", { Key: key, Body: first });
+      if (first.length < PIECE_BYTES) await this.#call("putObject", { Key: key, ...bodyOf(first) });
       else await this.#writeInPieces(key, first, stream);
     } finally {
       await stream.close();
@@ -113,7 +102,7 @@ export class S3Store implements Store {
     try {
       for (let piece = first; piece.length > 0; piece = await rest.take(PIECE_BYTES)) {
         const number = pieces.length + 1;
-        const { ETag } = await this.#call("uploadPart", { ...upload, PartNumber: number, Body: piece });
+        const { ETag } = await this.#call("uploadPart", { ...upload, PartNumber: number, ...bodyOf(piece) });
         pieces.push({ ETag, PartNumber: number });
       }
       await this.#call("completeMultipartUpload", { ...upload, MultipartUpload: { Parts: pieces } });
@@ -123,12 +112,12 @@ export class S3Store implements Store {
     }
   }
 
-  async #call<Call extends keyof S3Answers>(call: Call, input: object): Promise<S3Answers[Call]> {
+  async #call<Call extends keyof S3Answers>(call: Call, input: CallInput): Promise<S3Answers[Call]> {
     const calls: S3Calls = this.#client;
     try {
       return await calls[call]({ Bucket: this.#bucket, ...input }, { abortSignal: this.#closed.signal });
     } catch (error) {
-      throw this.#failure(call, error);
+      throw s3Failure(input.Key ? `s3://${this.#bucket}/${input.Key}` : this.location, call, error);
     }
   }
 
@@ -136,13 +125,9 @@ export class S3Store implements Store {
     const advice = "Check the endpoint, and that the store supports ListObjectsV2";
     return new BackupRefused("unreachable", `${this.location}: the listing ${detail}. ${advice}`);
   }
+}
 
-  #failure(what: string, error: unknown): BackupRefused {
-    const { name, message, code } = error as NodeJS.ErrnoException;
-    const advice = "Check the bucket, the endpoint, AWS_REGION and the credentials";
-    return new BackupRefused(
-      "unreachable",
-      `${this.location}: ${what} failed (${name}: ${message || code}). ${advice}`,
-    );
-  }
+/** A bucket with Object Lock rejects uploads without a checksum. Every store knows MD5, but FIPS mode has none. */
+function bodyOf(bytes: Uint8Array): { Body: Uint8Array; ContentMD5?: string } {
+  return { Body: bytes, ...(!getFips() && { ContentMD5: createHash("md5").update(bytes).digest("base64") }) };
 }

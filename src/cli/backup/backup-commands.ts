@@ -1,11 +1,18 @@
-import { type Catalog, isReadable, type Part } from "../../backup/backup-archive.ts";
+import {
+  type Catalog,
+  type DamagedPart,
+  isPartial,
+  isReadable,
+  type Part,
+} from "../../backup/backup-archive.ts";
 import { positionText } from "../../backup/checkpoint.ts";
 import { directorySource } from "../../backup/directory-source.ts";
+import { isOfEarlierSeries } from "../../backup/format/part-name.ts";
 import { verifyBackups } from "../../backup/restore-backup.ts";
 import { takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { byteCount } from "../shell/byte-count.ts";
-import type { BackupContext } from "./backup-context.ts";
+import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findServer } from "./find-server.ts";
 
 /** `menagerie backup`. */
@@ -17,7 +24,7 @@ export async function backup(context: BackupContext): Promise<number> {
   const source = await (dataDir === undefined
     ? findServer(context)
     : directorySource(context, { dataDir, dataLogDir }, (text) => doubts.push(text)));
-  const policy = { isFull: flags.full, keepCount: flags.keep };
+  const policy = { isFull: flags.full, keepCount: flags.keep, allowsPartial: flags.allowPartial };
   const result = await takeBackup(source, archive, rng, policy);
   const { checkpoint, added, removed } = result;
   const warnings = [...doubts, ...result.warnings];
@@ -26,38 +33,61 @@ export async function backup(context: BackupContext): Promise<number> {
   if (added.length === 0) print("Nothing is new since the last backup.");
   for (const { kind, name, bytes } of parts) print(`Wrote the ${kind} backup ${name} (${byteCount(bytes)}).`);
   if (removed.length > 0) print(`Old backups removed: ${removed.length}.`);
-  const { zxid, znodes } = checkpoint;
-  const text = `Checked by restoring: ${archive.store.location} holds ${znodes} znodes at ${positionText(checkpoint)}.`;
-  print(text, { zxid: zxidText(zxid), znodes, added: parts, removed, warnings });
-  return 0;
+  const { zxid, znodes, damage } = checkpoint;
+  const holding = `${archive.store.location} holds ${znodes} znodes at ${positionText(checkpoint)}.`;
+  const json = { zxid: zxidText(zxid), znodes, added: parts, removed, warnings };
+  if (damage === undefined) {
+    print(`Checked by restoring: ${holding}`, json);
+    return 0;
+  }
+  warn(`The source is damaged: ${damage}`);
+  print(`PARTIAL: ${holding} Acknowledged writes may be missing.`, { ...json, partial: true, damage });
+  return EXIT_PARTIAL;
 }
 
 /** `menagerie backup list`. */
 export async function list(context: BackupContext): Promise<number> {
-  return printCatalog(await context.archive.filledCatalog(), context);
+  const catalog = await context.archive.filledCatalog();
+  printCatalog(catalog, context);
+  // Lifecycle rules and retention take old series away as a matter of course.
+  const isRetired = (entry: Part | DamagedPart) =>
+    !isReadable(entry) &&
+    ["archived", "missing"].includes(entry.problem.kind) &&
+    isOfEarlierSeries(entry.name, catalog.at(-1)!.name);
+  return exitCodeOf(catalog.filter((entry) => !isRetired(entry)));
 }
 
 /** `menagerie backup verify`. */
 export async function verify(context: BackupContext): Promise<number> {
   const catalog = await verifyBackups(context.archive);
-  const code = printCatalog(catalog, context);
-  context.print(`${catalog.filter(isReadable).length} of ${catalog.length} backups can be restored.`);
-  return code;
+  printCatalog(catalog, context);
+  const partialCount = catalog.filter(isPartial).length;
+  const completeCount = catalog.filter(isReadable).length - partialCount;
+  const partial = partialCount > 0 ? ` Partial backups: ${partialCount}.` : "";
+  context.print(`${completeCount} of ${catalog.length} backups can be restored.${partial}`);
+  return exitCodeOf(catalog);
 }
 
-function printCatalog(catalog: Catalog, { print }: BackupContext): number {
+function exitCodeOf(catalog: Catalog): number {
+  if (!catalog.every(isReadable)) return 1;
+  return catalog.some(isPartial) ? EXIT_PARTIAL : 0;
+}
+
+function printCatalog(catalog: Catalog, { print }: BackupContext): void {
   print(row("KIND", "UP TO ZXID", "UP TO TIME", "ZNODES", "SIZE", "NAME"));
   for (const entry of catalog) {
     const [name, size] = [entry.name, byteCount(entry.bytes)];
     if (isReadable(entry)) {
       const json = partJson(entry);
-      print(row(json.kind, json.zxid, json.time, String(json.znodes), size, name), json);
+      const cells = [json.zxid, json.time, String(json.znodes), size, name];
+      if (json.damage === undefined) print(row(json.kind, ...cells), json);
+      else print(`${row("PARTIAL", ...cells)}\n  Its source was damaged: ${json.damage}`, json);
     } else {
       const { kind, message } = entry.problem;
-      print(`${row("UNUSABLE", "", "", "", size, name)}\n  ${message}`, { name, error: kind, message });
+      const label = kind === "archived" ? "ARCHIVED" : "UNUSABLE";
+      print(`${row(label, "", "", "", size, name)}\n  ${message}`, { name, error: kind, message });
     }
   }
-  return catalog.every(isReadable) ? 0 : 1;
 }
 
 const COLUMN_CHARS = [11, 12, 24, 8, 8];
@@ -76,5 +106,6 @@ function partJson({ name, parent, bytes, from, to }: Part) {
     time: new Date(to.timeMs).toISOString(),
     znodes: to.znodes,
     bytes,
+    ...(to.damage !== undefined && { kind: "partial", partial: true, damage: to.damage }),
   };
 }

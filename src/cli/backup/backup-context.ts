@@ -2,6 +2,9 @@ import type { BackupArchive } from "../../backup/backup-archive.ts";
 import type { ArchiveSettings } from "../../backup/open-archive.ts";
 import type { Clock, Disk, Rng } from "../../base/ports.ts";
 
+/** The exit code of a command that has done its work, but has written, listed or restored a partial backup. */
+export const EXIT_PARTIAL = 3;
+
 /** The arguments and options of the commands. `backup-program.ts` describes them. */
 export interface BackupFlags extends ArchiveSettings {
   readonly json?: boolean;
@@ -14,6 +17,7 @@ export interface BackupFlags extends ArchiveSettings {
   readonly dataLogDir?: string;
   readonly full?: boolean;
   readonly keep?: number;
+  readonly allowPartial?: boolean;
   readonly at?: string;
   readonly dryRun?: boolean;
   readonly yes?: boolean;

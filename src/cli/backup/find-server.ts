@@ -6,14 +6,31 @@ import { RemoteServer } from "./remote-server.ts";
 
 const DEFAULT_PORT = 8080;
 
-/** Returns the first server of `--admin` that serves and admits us. @throws BackupRefused */
-export function findServer(context: BackupContext): Promise<RemoteServer> {
-  return firstThatWorks(context, async (server) => server);
+/** Returns the first server of `--admin` that serves and admits us, but a damaged one last. @throws BackupRefused */
+export async function findServer(context: BackupContext): Promise<RemoteServer> {
+  let damagedServer: RemoteServer | undefined;
+  try {
+    return await firstThatWorks(context, async (server) => {
+      const { damage } = await server.checkpoint();
+      if (damage === undefined) return server;
+      damagedServer ??= server;
+      const problem = `${server.name} is damaged: ${damage}`;
+      context.warn(problem);
+      throw new BackupRefused("unreachable", problem);
+    });
+  } catch (error) {
+    if (damagedServer === undefined || !isRefusal(error, "unreachable")) throw error;
+    return damagedServer;
+  }
 }
 
 /** Returns the leader of the servers of `--admin`, or the standalone server. @throws BackupRefused */
 export function findLeader(context: BackupContext): Promise<RemoteServer> {
-  return firstThatWorks(context, (server) => server.leader());
+  return firstThatWorks(context, async (server) => {
+    const leader = await server.leader();
+    await leader.checkpoint();
+    return leader;
+  });
 }
 
 async function firstThatWorks(
@@ -26,9 +43,7 @@ async function firstThatWorks(
   const problems: string[] = [];
   for (const url of urls) {
     try {
-      const server = await choose(new RemoteServer(url, identity));
-      await server.checkpoint();
-      return server;
+      return await choose(new RemoteServer(url, identity));
     } catch (error) {
       if (!isRefusal(error, "unreachable")) throw error;
       problems.push(error.message);

@@ -10,7 +10,7 @@ import { requireNoData, writeDataDirectory } from "../../backup/write-data-direc
 import type { Database } from "../../core/tree/database.ts";
 import { type Moment, parseMoment } from "../../history/moment.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import type { BackupContext } from "./backup-context.ts";
+import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";
 
 /** How many changes of each kind are listed before the question. */
@@ -37,14 +37,14 @@ async function intoDirectory(
   const { disk, archive, flags, print } = context;
   await requireNoData(disk, target);
   const data = await load(context, at);
-  if (flags.dryRun) return unchanged(context, 0);
+  if (flags.dryRun) return unchanged(context, exitCodeOf(data));
   const zxid = zxidText(await writeDataDirectory(disk, target, data, archive.progress));
   print(`Restored into ${target.dataDir}. A server with this dataDir starts at zxid ${zxid}.`, {
     restored: true,
     zxid,
   });
   print(BEFORE_THE_START);
-  return 0;
+  return exitCodeOf(data);
 }
 
 async function intoEnsemble(context: BackupContext, at: Moment | undefined): Promise<number> {
@@ -52,14 +52,15 @@ async function intoEnsemble(context: BackupContext, at: Moment | undefined): Pro
   const { progress } = archive;
   progress("Connecting");
   const leader = await findLeader(context);
-  const { database } = await load(context, at);
+  const data = await load(context, at);
+  const { database } = data;
   progress("Reading the current data");
   const { checkpoint, chunks } = await leader.snapshot();
   const download = counted(chunks, "Reading the current data", checkpoint.snapshotBytes, progress);
   const current = await decodeSnapshot(download, checkpoint.zxid);
   print(`Compared with ${leader.name} at ${zxidText(checkpoint.zxid)}:`);
   await printChanges(current, database, context);
-  if (flags.dryRun) return unchanged(context, 0);
+  if (flags.dryRun) return unchanged(context, exitCodeOf(data));
   if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);
   const upload = counted(
     encodeSnapshot(database),
@@ -70,15 +71,26 @@ async function intoEnsemble(context: BackupContext, at: Moment | undefined): Pro
   const { zxid, warnings } = await leader.restore(upload);
   for (const warning of warnings) warn(warning);
   print(`Restored. ${leader.name} serves this data from zxid ${zxid} on.`, { restored: true, zxid });
-  return 0;
+  return exitCodeOf(data);
 }
 
-async function load({ archive, print }: BackupContext, at: Moment | undefined): Promise<RestoredData> {
-  const data = await restoreBackup(archive, at);
-  const [{ position }, znodes] = [data, data.database.tree.nodeCount];
-  const json = { backupZxid: zxidText(position.zxid), time: new Date(position.timeMs).toISOString(), znodes };
+async function load(context: BackupContext, at: Moment | undefined): Promise<RestoredData> {
+  const { archive, flags, print, warn } = context;
+  const data = await restoreBackup(archive, at, { allowsPartial: flags.allowPartial });
+  const [{ position, damage }, znodes] = [data, data.database.tree.nodeCount];
+  const json = {
+    backupZxid: zxidText(position.zxid),
+    time: new Date(position.timeMs).toISOString(),
+    znodes,
+    ...(damage !== undefined && { partial: true, damage }),
+  };
   print(`The backup holds ${znodes} znodes at ${positionText(position)}.`, json);
+  if (damage !== undefined) warn(`This backup is PARTIAL, because its source was damaged: ${damage}`);
   return data;
+}
+
+function exitCodeOf({ damage }: RestoredData): number {
+  return damage === undefined ? 0 : EXIT_PARTIAL;
 }
 
 async function printChanges(current: Database, restored: Database, context: BackupContext): Promise<void> {

@@ -1,11 +1,12 @@
 import { type BackupAnswer, BackupError, type BackupQuestion } from "../../admin/backups.ts";
 import { NO_QUORUM } from "../../admin/not-serving.ts";
-import { checkpointOf } from "../../backup/checkpoint.ts";
+import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
 import type { Chunks } from "../../backup/format/byte-stream.ts";
 import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
 import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
+import type { Database } from "../../core/tree/database.ts";
 import { type HistoryFoundation, timeMachineOf } from "../history/time-machine-of.ts";
 import { SnapshotAbandoned } from "../served-snapshot.ts";
 import { copyExactly } from "./exact-snapshot.ts";
@@ -21,17 +22,22 @@ export function serverSource(server: HistoryFoundation): Source {
     requireQuorum();
     return copyExactly(parts.machine, storage.kit, ports);
   };
+  const describe = (database: Database, timeMs: number): Checkpoint => {
+    const { mismatches } = parts.machine().database.tree.digests;
+    const damage = `the server's tree has differed from the digests in its log (mismatches: ${mismatches}).`;
+    return { ...checkpointOf(database, timeMs), ...(mismatches > 0 && { damage }) };
+  };
   return {
     name: "this server",
     async checkpoint() {
       requireQuorum();
-      return checkpointOf(parts.machine().database, ports.clock.now().wallMs);
+      return describe(parts.machine().database, ports.clock.now().wallMs);
     },
     async snapshot() {
       const { copy, timeMs } = await parts.snapshots.exclusively(copyTree).catch((error) => {
         throw error instanceof SnapshotAbandoned ? new BackupError(503, NO_QUORUM) : error;
       });
-      return { checkpoint: checkpointOf(copy, timeMs), chunks: encodeSnapshot(copy) };
+      return { checkpoint: describe(copy, timeMs), chunks: encodeSnapshot(copy) };
     },
     txns: (after, through) => loggedTxns(timeMachineOf(server), after, through),
   };

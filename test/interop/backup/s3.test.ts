@@ -2,6 +2,8 @@ import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
@@ -35,17 +37,46 @@ async function startS3(directory: string): Promise<string> {
   return until("the S3 server listens", async () => /http:\/\/127\.0\.0\.1:\d+(?=\D)/.exec(log)?.[0], 60_000);
 }
 
+/**
+ * Adds Amazon's rules to an S3 server, which has no Object Lock and no storage classes. Each download of more than
+ * 1 MB breaks after about that much.
+ */
+async function startStrictProxy(endpoint: string) {
+  const state = { archived: undefined as string | undefined, isLocked: false, resumed: 0 };
+  const proxy = createServer((incoming, outgoing) => {
+    const { method, url = "", headers } = incoming;
+    const reject = (status: number, code: string) => {
+      incoming.resume();
+      outgoing.writeHead(status).end(`<Error><Code>${code}</Code><Message>rejected</Message></Error>`);
+    };
+    if (method === "PUT" && !headers["content-md5"]) return reject(400, "InvalidRequest");
+    if (method === "DELETE" && state.isLocked) return reject(403, "AccessDenied");
+    if (method === "GET" && state.archived && url.includes(state.archived))
+      return reject(403, "InvalidObjectState");
+    if (headers["if-match"] && /^bytes=[1-9]/.test(headers.range ?? "")) state.resumed++;
+    const forwarded = request(endpoint + url, { method, headers }, async (answer) => {
+      outgoing.writeHead(answer.statusCode!, answer.headers);
+      let sent = 0;
+      for await (const chunk of answer) {
+        if (sent > 1_000_000) return outgoing.destroy();
+        await new Promise((resolve) => outgoing.write(chunk, resolve));
+        sent += chunk.length;
+      }
+      return outgoing.end();
+    });
+    incoming.pipe(forwarded);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  return { state, endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` };
+}
+
 test("encrypted backups go to an S3 server and back", async () => {
   const [root, home] = [scratch(), scratch()];
   mkdirSync(join(root, "bucket"));
   writeFileSync(join(home, "password"), "for S3\n");
-  const store = [
-    "s3://bucket/zk/prod",
-    "--s3-endpoint",
-    await startS3(root),
-    "--password-file",
-    join(home, "password"),
-  ];
+  const { state, endpoint } = await startStrictProxy(await startS3(root));
+  const store = ["s3://bucket/zk/prod", "--s3-endpoint", endpoint, "--password-file", join(home, "password")];
   // With these, the client reads no settings of this machine and asks no other host.
   const env = {
     HOME: home,
@@ -67,6 +98,12 @@ test("encrypted backups go to an S3 server and back", async () => {
   expect(String((await until("the client is back", () => zk.get("/big0"), 60_000)).data)).toBe("wanted");
   // The refusal comes while the upload is still going on.
   await expect(run("restore", "--yes", ...admin)).rejects.toThrow("admin.rateLimiterIntervalInMS");
+  expect(state.resumed).toBeGreaterThan(0);
+  state.archived = readdirSync(join(root, "bucket/zk/prod")).sort()[0];
+  state.isLocked = true;
+  expect(await run("backup", "--keep", "1", ...admin)).toContain("Wrote the full");
+  expect(await run("backup", "list")).toContain(`${state.archived} is archived`);
+  state.isLocked = false;
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Old backups removed: 2");
   expect(readdirSync(join(root, "bucket/zk/prod"))).toHaveLength(1);
   expect(await run("backup", "verify")).toContain("1 of 1");

@@ -152,12 +152,24 @@ describe("retention keeps the good backups", () => {
     for (const gone of [path, ...paths]) expect(disk.paths()).not.toContain(gone);
   });
 
-  test("if a restore forces an early full backup, up to twice the number", async () => {
-    const { source, take } = await threeBackups();
-    for (const removedCount of [0, 3]) {
+  test("for the whole period, even if purges make every backup a full one", async () => {
+    const { source, archive, take } = await threeBackups();
+    const policy = { keepCount: 3, fullIntervalMs: 10_000 };
+    for (let run = 0; run < 20; run++) {
       source.purgedZxid = source.write(2).past.at(-1)!.zxid;
-      expect((await take({ keepCount: 1, fullIntervalMs: 60_000 })).removed).toHaveLength(removedCount);
+      await take(policy);
     }
+    const nowMs = source.past.at(-1)!.timeMs;
+    const ages = (await archive.catalog()).filter(isReadable).map(({ to }) => (nowMs - to.timeMs) / 1000);
+    expect(ages).toEqual([28, 26, 24, 22, 20, 18, 16, 14, 12, 10, 8, 6, 4, 2, 0]);
+  });
+
+  test("if an old series reaches into the period", async () => {
+    const { source, take } = await threeBackups();
+    const policy = { keepCount: 2, fullIntervalMs: 10_000 };
+    await take(policy, source.write(30));
+    expect((await take({ ...policy, isFull: true }, source.write(9))).removed).toEqual([]);
+    expect((await take(policy, source.write(1))).removed).toHaveLength(5);
   });
 });
 

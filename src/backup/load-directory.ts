@@ -1,0 +1,166 @@
+import type { Disk } from "../base/ports.ts";
+import { Database } from "../core/tree/database.ts";
+import { JuteError } from "../protocol/jute-reader.ts";
+import { decodeTxn } from "../protocol/txn.ts";
+import { follows, nextZxid, type Zxid, zxidText } from "../protocol/zxid.ts";
+import { EpochFiles } from "../storage/directory/epoch-files.ts";
+import { type LogName, logNames, pathIn } from "../storage/directory/file-names.ts";
+import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
+import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
+import { findingOf } from "../storage/recovery/recovery-refusals.ts";
+import { loadNewestSnapshot, type SkippedSnapshot } from "../storage/recovery/snapshot-load.ts";
+import { StartRefused } from "../storage/start-refused.ts";
+import { damaged } from "./backup-refused.ts";
+import { databaseOptions, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
+
+const LOG_DAMAGE = ["log-corrupt", "log-gap", "log-order"];
+
+/** What could be read from a data directory. */
+export interface LoadedDirectory {
+  readonly database: Database;
+  /** Why the database may lack acknowledged writes, in whole sentences. Undefined if nothing suggests that. */
+  readonly damage: string | undefined;
+}
+
+/**
+ * Loads the newest readable snapshot and as much of the log as is readable. A server may be writing meanwhile.
+ *
+ * @param warn is told of defects that lose nothing
+ * @throws BackupRefused if no snapshot is readable, StartRefused for a newer format, DiskError
+ */
+export async function loadDirectory(
+  disk: Disk,
+  { snapDir, logDir }: { readonly snapDir: string; readonly logDir: string },
+  warn: (text: string) => void,
+): Promise<LoadedDirectory> {
+  const { loaded, skipped } = await loadNewestSnapshot({
+    disk,
+    directory: snapDir,
+    fieldBytesMax: FIELD_BYTES_MAX,
+    createTarget: () => new CheckedDatabase(databaseOptions()),
+  });
+  if (loaded === undefined)
+    throw damaged("broken", skipped[0]?.file ?? snapDir, skipped[0]?.reason ?? "it is empty");
+  const { target, zxid, file } = loaded;
+  const files = filesFrom(logNames(await disk.list(logDir)), nextZxid(zxid));
+  const context = { snapshot: file, skipped };
+  const replay = { disk, directory: logDir, files, target, base: zxid, context };
+  const damage =
+    (await replayDamage({ ...replay, recordBytesMax: FIELD_BYTES_MAX }, warn)) ??
+    missingEnd(target, logDir, files.at(-1), skipped[0]) ??
+    digestDamage(target, logDir) ??
+    (await markedDamage(disk, snapDir));
+  if (damage !== undefined) return { database: target, damage };
+  for (const { file, reason } of skipped)
+    warn(`${file} cannot be read (${reason}), so an older snapshot and the log were used`);
+  if (target.tree.digests.mismatches > 0)
+    warn(`The tree differs from some digests in ${logDir}, but matches the last one. Run "menagerie doctor"`);
+  return { database: target, damage };
+}
+
+/** Remembers whether the tree has the last digest that the files contain. Some txns have none. */
+class CheckedDatabase extends Database {
+  #explainedMismatches = 0;
+
+  get differsFromDigest(): boolean {
+    return this.tree.digests.mismatches > this.#explainedMismatches;
+  }
+
+  override replay(bytes: Uint8Array): void {
+    const hasDiffered = this.differsFromDigest;
+    super.replay(bytes);
+    // A standalone server deletes the ephemerals of unknown sessions at its start, without a txn.
+    if (!hasDiffered && this.differsFromDigest) this.removeDeadEphemerals();
+    if (this.differsFromDigest && this.judgeLastTxn() === "agrees")
+      this.#explainedMismatches = this.tree.digests.mismatches;
+  }
+}
+
+/** Replays the log, and describes the damage that this reveals. */
+async function replayDamage(
+  options: ReplayOptions,
+  warn: (text: string) => void,
+): Promise<string | undefined> {
+  try {
+    const { zeroed, epochGap, notices, tail } = await replayLog(options);
+    if (zeroed !== undefined && !(await wasBeingWritten(options, zeroed.path, zeroed.offset))) {
+      const place = `the txn log ${zeroed.path} has zeroed sectors at offset ${zeroed.offset}`;
+      return `${place}, and intact records follow. Txns up to ${zxidText(zeroed.after)} are readable.`;
+    }
+    if (epochGap !== undefined) {
+      const gap = `txns are missing between ${zxidText(epochGap.after)} and ${epochGap.path}`;
+      return `${gap}: the tree does not have the logged digest from there on.`;
+    }
+    if (zeroed !== undefined) return undefined;
+    for (const notice of notices) warn(notice);
+    if (tail.torn.length > 0)
+      warn(
+        "That is normal after a crash or beside a running server. Otherwise the end of the log is missing",
+      );
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StartRefused && LOG_DAMAGE.includes(error.reason))) throw error;
+    const isLive =
+      error.reason === "log-corrupt" && (await wasBeingWritten(options, error.file, error.offset));
+    return isLive ? undefined : findingOf(error);
+  }
+}
+
+/**
+ * A running server can overtake the reader, which then sees zeros and later records in the newest file. Unlike damage,
+ * such a hole is filled at the second look. The txns before it include all that were logged when the backup began.
+ */
+async function wasBeingWritten(
+  { disk, directory, files }: ReplayOptions,
+  path: string | undefined,
+  offset = 0,
+): Promise<boolean> {
+  if (path !== pathIn(directory, files.at(-1)!.name)) return false;
+  const file = await LogFileReader.open(disk, path, FIELD_BYTES_MAX);
+  try {
+    do {
+      for (let record = file.next(); record !== undefined; record = file.next()) {
+        if (record.offset < offset) continue;
+        decodeTxn(record.bytes, FIELD_BYTES_MAX);
+        return true;
+      }
+    } while (await file.read());
+    return false;
+  } catch (error) {
+    if (error instanceof JuteError) return false;
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+/** Finds files that prove that the log once went further than it does. */
+function missingEnd(
+  { tree, lastProcessedZxid: last }: Database,
+  logDir: string,
+  newestLog: LogName | undefined,
+  skipped: SkippedSnapshot | undefined,
+): string | undefined {
+  const isLater = (zxid: Zxid | undefined): zxid is Zxid => zxid !== undefined && zxid > last;
+  const end = `the log in ${logDir} ends at ${zxidText(last)}`;
+  if (skipped !== undefined && isLater(skipped.zxid))
+    return `${end}, and the later ${skipped.file} cannot be read (${skipped.reason}).`;
+  // A snapshot can hold parts of later txns. Only the log makes it the data of one moment.
+  const { fuzzyUntil } = tree.digests;
+  if (isLater(fuzzyUntil)) return `${end}, but a snapshot has reached ${zxidText(fuzzyUntil)}.`;
+  if (newestLog !== undefined && isLater(newestLog.zxid) && !follows(last, newestLog.zxid))
+    return `${end}, and the txns from there to ${newestLog.name} are missing.`;
+  return undefined;
+}
+
+function digestDamage(database: CheckedDatabase, logDir: string): string | undefined {
+  if (!database.differsFromDigest) return undefined;
+  const tree = `the tree at ${zxidText(database.lastProcessedZxid)} does not have the digest that its server recorded`;
+  return `${tree}, so txns in ${logDir} or znodes in the snapshot are missing or changed.`;
+}
+
+/** Describes the mark that a server leaves while it has not repaired its data, if there is one. */
+export async function markedDamage(disk: Disk, snapDir: string): Promise<string | undefined> {
+  if (!(await new EpochFiles(disk, snapDir).isFenced())) return undefined;
+  return `${pathIn(snapDir, "currentEpoch")} says that its server has found damage and not repaired it yet.`;
+}

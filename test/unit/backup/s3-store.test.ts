@@ -1,0 +1,210 @@
+import { createHash } from "node:crypto";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { describe, expect, test, vi } from "vitest";
+import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
+import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
+import { restoreBackup } from "../../../src/backup/restore-backup.ts";
+import type { S3Client } from "../../../src/backup/stores/s3-client.ts";
+import { S3Store } from "../../../src/backup/stores/s3-store.ts";
+import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import { list, verify } from "../../../src/cli/backup/backup-commands.ts";
+import type { BackupContext } from "../../../src/cli/backup/backup-context.ts";
+
+interface Input {
+  Key: string;
+  Body: Buffer;
+  ContentMD5?: string;
+  Range?: string;
+  IfMatch?: string;
+}
+
+const md5 = (bytes: Buffer) => createHash("md5").update(bytes).digest("base64");
+const s3Error = (name: string, httpStatusCode: number) =>
+  Object.assign(new Error("rejected"), { name, $metadata: { httpStatusCode } });
+
+/** A bucket with Object Lock, as the official client presents it. */
+class Bucket {
+  readonly objects = new Map<string, Buffer>();
+  readonly getErrors = new Map<string, Error>();
+  readonly locked = new Set<string>();
+  readonly gets: Input[] = [];
+  /** After how many bytes each of the next downloads breaks. */
+  cuts: number[] = [];
+  honoursRange = true;
+  honoursIfMatch = true;
+  #pieces: Buffer[] = [];
+  readonly store = new S3Store("s3://bucket", undefined, () => this as unknown as S3Client);
+
+  async listObjectsV2() {
+    return { Contents: [...this.objects].map(([Key, { length }]) => ({ Key, Size: length })) };
+  }
+
+  async getObject(input: Input) {
+    this.gets.push(input);
+    if (this.getErrors.has(input.Key)) throw this.getErrors.get(input.Key);
+    const object = this.objects.get(input.Key)!;
+    const ETag = md5(object);
+    if (this.honoursIfMatch && (input.IfMatch ?? ETag) !== ETag) throw s3Error("PreconditionFailed", 412);
+    const range = this.honoursRange ? /(\d+)-(\d+)?/.exec(input.Range ?? "") : null;
+    const start = Number(range?.[1] ?? 0);
+    const bytes = object.subarray(start, Number(range?.[2] ?? Infinity) + 1);
+    const cut = this.cuts.shift();
+    async function* body() {
+      yield bytes.subarray(0, cut);
+      if (cut !== undefined) throw new Error("aborted");
+    }
+    return {
+      Body: Readable.from(body(), { highWaterMark: 0 }),
+      ETag,
+      ContentLength: bytes.length,
+      ...(range && { ContentRange: `bytes ${start}-${start + bytes.length - 1}/${object.length}` }),
+    };
+  }
+
+  async putObject(input: Input) {
+    this.objects.set(input.Key, this.#checked(input));
+  }
+
+  async createMultipartUpload() {
+    return { UploadId: "upload" };
+  }
+
+  async uploadPart(input: Input) {
+    return { ETag: String(this.#pieces.push(this.#checked(input))) };
+  }
+
+  async completeMultipartUpload({ Key }: Input) {
+    this.objects.set(Key, Buffer.concat(this.#pieces.splice(0)));
+  }
+
+  async deleteObject({ Key }: Input) {
+    if (this.locked.has(Key)) throw s3Error("AccessDenied", 403);
+    this.objects.delete(Key);
+  }
+
+  #checked({ Body, ContentMD5 }: Input): Buffer {
+    if (ContentMD5 !== md5(Body)) throw s3Error("InvalidRequest", 400);
+    return Body;
+  }
+}
+
+/** Three series. The first two have a full and an incremental backup. */
+async function threeSeries() {
+  const [bucket, rng, source] = [new Bucket(), createPrng(2), new ChangingSource(createPrng(1))];
+  const archive = new BackupArchive(bucket.store);
+  const take = (policy?: BackupPolicy) => takeBackup(source.write(3), archive, rng, policy);
+  for (let count = 0; count < 3; count++) await take({ isFull: true });
+  const run = async (command: typeof list) => {
+    const lines: string[] = [];
+    const print = (text: string) => void lines.push(text);
+    const code = await command({ archive, print } as Partial<BackupContext> as BackupContext);
+    return `exit ${code}\n${lines.join("\n")}`;
+  };
+  return { bucket, source, archive, take, run, names: [...bucket.objects.keys()].sort() };
+}
+
+describe.each([
+  ["archived", s3Error("InvalidObjectState", 403)],
+  ["missing", s3Error("NoSuchKey", 404)],
+])("a part that is %s", (kind, error) => {
+  test("blocks only its own series", async () => {
+    const { bucket, source, archive, take, run, names } = await threeSeries();
+    bucket.getErrors.set(names[0]!, error);
+    const problem = `s3://bucket/${names[0]} is ${kind}`;
+    expect(modelOf((await restoreBackup(archive)).database)).toEqual(source.past.at(-1)!.model);
+    await expect(restoreBackup(archive, { zxid: source.past[3]!.zxid })).rejects.toMatchObject({ kind });
+    await expect(restoreBackup(archive, { timeMs: 4e12 })).rejects.toMatchObject({ kind: "out-of-range" });
+    expect(await run(list)).toMatch(new RegExp(`^exit 0.*${problem}`, "s"));
+    expect(await run(verify)).toMatch(new RegExp(`^exit 1.*${problem}.*3 of 5`, "s"));
+    expect(await take()).toMatchObject({ added: [{ parent: names[4] }], warnings: [] });
+    expect((await take({ keepCount: 2 })).removed).toEqual([names[1], names[0]]);
+  });
+
+  test("in the newest series is never passed over by a restore, and leads to a full backup", async () => {
+    const { bucket, archive, take, run, names } = await threeSeries();
+    bucket.getErrors.set(names[4]!, error);
+    await expect(restoreBackup(archive)).rejects.toThrow(`${names[4]} is ${kind}`);
+    expect(await run(list)).toMatch(/^exit 1/);
+    expect((await take()).added).toMatchObject([{ parent: null }]);
+  });
+});
+
+test("an archived series stays for the period of the retention", async () => {
+  const { bucket, take, names } = await threeSeries();
+  for (const name of names.slice(0, 2)) bucket.getErrors.set(name, s3Error("InvalidObjectState", 403));
+  expect((await take({ keepCount: 2, fullIntervalMs: 60_000 })).removed).toEqual([]);
+});
+
+test("any other failure to read a part ends the command, and names the object", async () => {
+  const { bucket, archive, names } = await threeSeries();
+  bucket.getErrors.set(names[0]!, s3Error("InternalError", 500));
+  await expect(archive.catalog()).rejects.toThrow(`s3://bucket/${names[0]}: getObject failed`);
+});
+
+describe("Object Lock", () => {
+  test("each piece of a large upload has its checksum", async () => {
+    const bucket = new Bucket();
+    await bucket.store.write("large", Readable.from([Buffer.alloc(9_000_000, 1)]));
+    expect(bucket.objects.get("large")?.length).toBe(9_000_000);
+  });
+
+  test("a locked part spares its series, and is removed by a later backup", async () => {
+    const { bucket, archive, take, names } = await threeSeries();
+    bucket.locked.add(names[3]!);
+    expect(await take({ keepCount: 1 })).toMatchObject({
+      removed: [names[1], names[0]],
+      warnings: [expect.stringContaining(`stay for now: 2. s3://bucket/${names[3]} may not be removed`)],
+    });
+    expect((await archive.catalog()).filter(isReadable)).toHaveLength(4);
+    bucket.locked.clear();
+    expect(await take({ keepCount: 1 })).toMatchObject({ removed: [names[3], names[2]], warnings: [] });
+  });
+
+  test("a backup that fails its check and cannot be withdrawn reports both", async () => {
+    const { bucket, source, take } = await threeSeries();
+    vi.spyOn(bucket.locked, "has").mockReturnValue(true);
+    vi.spyOn(source, "checkpoint").mockResolvedValue({ ...(await source.checkpoint()), digest: "1" });
+    await expect(take({ isFull: true })).rejects.toThrow(/is broken.*may not be removed/);
+  });
+});
+
+describe("a broken download", () => {
+  const BYTES = Buffer.from(createPrng(1).bytes(1000));
+  const bucketWith = (settings: Partial<Bucket>) => {
+    const bucket = Object.assign(new Bucket(), settings);
+    bucket.objects.set("part", BYTES);
+    return bucket;
+  };
+
+  test("resumes at the next byte of the same object for as long as it advances", async () => {
+    const bucket = bucketWith({ cuts: [100, 0, 0, 200, 0, 700] });
+    expect(await buffer(bucket.store.read("part"))).toEqual(BYTES);
+    expect(bucket.gets.slice(1).map(({ Range, IfMatch }) => [Range, IfMatch])).toEqual(
+      [100, 100, 100, 300, 300].map((start) => [`bytes=${start}-`, md5(BYTES)]),
+    );
+  });
+
+  test.each([true, false])("yields each byte once (the store honours Range: %s)", async (honoursRange) => {
+    for (const bytesMax of [undefined, 500]) {
+      const { store } = bucketWith({ honoursRange, cuts: [100, 50, 300] });
+      expect(await buffer(store.read("part", bytesMax))).toEqual(BYTES.subarray(0, bytesMax));
+    }
+  });
+
+  test.each([true, false])("fails if the object changes (If-Match works: %s)", async (honoursIfMatch) => {
+    const bucket = bucketWith({ honoursIfMatch, cuts: [100] });
+    const chunks = bucket.store.read("part")[Symbol.asyncIterator]();
+    await chunks.next();
+    bucket.objects.set("part", Buffer.alloc(1000));
+    await expect(chunks.next()).rejects.toThrow("s3://bucket/part was replaced during its download");
+  });
+
+  test("fails after three attempts without a new byte", async () => {
+    const { store } = bucketWith({ cuts: [100, 0, 0, 0] });
+    await expect(buffer(store.read("part"))).rejects.toThrow(
+      "s3://bucket/part: the download broke off at byte 100",
+    );
+  });
+});
