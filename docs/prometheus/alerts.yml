@@ -97,3 +97,10 @@ groups:
         annotations:
           summary: "/{{ $labels.key }} uses more than 90 % of its quota"
           description: Delete znodes that are no longer needed, or raise the quota with setquota.
+
+      - alert: MenagerieSequenceCounterNearEnd
+        expr: menagerie_high_sequence_counter > 2000000000
+        labels: { severity: warning }
+        annotations:
+          summary: "A sequence counter on {{ $labels.instance }} is close to its end, 2147483647"
+          description: Locks and queues below that znode fail at the end. Find it with menagerie doctor, and recreate it.

@@ -188,6 +188,7 @@ export class ServerRun implements RunningServer {
       system: this.#system,
       registry: this.#metrics.registry,
       view: this.view,
+      highSequenceCounter: () => this.#metrics.highSequenceCounter(),
     };
     this.#metrics.observeRequests(await this.#observability.open(observed));
     await ensemble?.begin();

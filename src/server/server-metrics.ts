@@ -16,6 +16,8 @@ export class ServerMetrics {
   /** Slow writes of the log since `srst` (`fsync.warningthresholdms`). */
   readonly slowSyncs = { value: 0 };
   readonly handshakes = new HandshakeCounts();
+  /** Reads the tree's `highSequenceCounter`. It is not in the registry, because only Prometheus shows it. */
+  highSequenceCounter: () => number = () => 0;
   #stats: ServerStats | undefined;
   #digestMismatches = 0;
   #rejectedAtAccept = 0;
@@ -112,6 +114,7 @@ export class ServerMetrics {
     registry.bindCounter("tls_handshake_exceeded", () => this.handshakes.exceeded);
     registry.bindCounter("cnxn_closed_without_zk_server_running", () => this.handshakes.droppedEarly);
     registry.registerGauges(serverGauges(current, stats, sources, this.handshakes));
+    this.highSequenceCounter = () => current().database.tree.highSequenceCounter;
     registry.registerGaugeSets(quotaGauges(() => current().database.tree));
   }
 }

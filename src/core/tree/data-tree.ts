@@ -67,6 +67,11 @@ export class DataTree extends ZnodeReader {
     return this.#changes.pathChars + this.store.dataBytes;
   }
 
+  /** The highest sequence counter of any znode, or 0 while all are below 1,000,000,000. */
+  get highSequenceCounter(): number {
+    return this.store.highSequenceCounter;
+  }
+
   get ephemeralCount(): number {
     return this.#owners.ephemeralCount;
   }

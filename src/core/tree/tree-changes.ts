@@ -165,7 +165,7 @@ export class TreeChanges {
     const current = rows.int(parent, IntField.cversion);
     const cversion = parentCversion === -1 ? (current + 1) | 0 : parentCversion;
     if (cversion <= current) return;
-    rows.setInt(parent, IntField.cversion, cversion);
+    this.#store.setCversion(parent, cversion);
     rows.setDouble(parent, DoubleField.pzxid, zxid);
     this.#updateDigest(parent, path, end);
   }

@@ -87,7 +87,7 @@ export class TreeLoader {
     rows.setDouble(row, DoubleField.ctime, stat.ctime);
     rows.setDouble(row, DoubleField.mtime, stat.mtime);
     rows.setInt(row, IntField.version, stat.version);
-    rows.setInt(row, IntField.cversion, stat.cversion);
+    this.#store.setCversion(row, stat.cversion);
     rows.setInt(row, IntField.aversion, stat.aversion);
     rows.setInt(row, IntField.ownerHi, hi);
     rows.setInt(row, IntField.ownerLo, lo);

@@ -6,6 +6,9 @@ import { PayloadArena } from "./payload-arena.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
 const SLASH = 0x2f;
+/** Sequence counters are tracked from this value on. Few znodes ever get there. */
+const HIGH_COUNTER = 1_000_000_000;
+const COUNTER_END = 2 ** 31 - 1;
 
 /** Is notified before a row is removed, so that a walk in progress can advance past it. */
 export interface RemovalObserver {
@@ -25,6 +28,7 @@ export class ZnodeStore {
   /** The highest czxid that any znode ever had. */
   czxidMax = 0;
   readonly index: ChildIndex;
+  readonly #highCounterRows = new Set<NodeRef>();
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
   readonly #observers = new Set<WeakRef<RemovalObserver>>();
   /**
@@ -49,6 +53,25 @@ export class ZnodeStore {
   setStat(row: NodeRef, stat: RowStat): void {
     this.rows.setStat(row, stat);
     if (stat.czxid > this.czxidMax) this.czxidMax = stat.czxid;
+    this.#trackCounter(row, stat.cversion);
+  }
+
+  setCversion(row: NodeRef, cversion: number): void {
+    this.rows.setInt(row, IntField.cversion, cversion);
+    this.#trackCounter(row, cversion);
+  }
+
+  #trackCounter(row: NodeRef, cversion: number): void {
+    if (counterOf(cversion) >= HIGH_COUNTER) this.#highCounterRows.add(row);
+  }
+
+  /** The highest sequence counter of any znode, or 0 while all are below 1,000,000,000. */
+  get highSequenceCounter(): number {
+    let highest = 0;
+    for (const row of this.#highCounterRows) {
+      highest = Math.max(highest, counterOf(this.rows.int(row, IntField.cversion)));
+    }
+    return highest;
   }
 
   observe(observer: RemovalObserver): void {
@@ -136,6 +159,7 @@ export class ZnodeStore {
     this.#unlink(row);
     if (rows.int(row, IntField.nameLength) > 0) this.arena.free(rows.fixed(row, IntField.nameRef));
     this.setData(row, null);
+    if (this.#highCounterRows.size > 0) this.#highCounterRows.delete(row);
     rows.free(row);
   }
 
@@ -280,3 +304,8 @@ export class ZnodeStore {
 }
 
 const EMPTY = new Uint8Array(0);
+
+/** Data from old Apache servers can hold a counter that has wrapped around. -1 only marks a system znode. */
+function counterOf(cversion: number): number {
+  return cversion < -1 ? COUNTER_END : cversion;
+}

@@ -21,6 +21,8 @@ export interface OwnReadings {
   readonly serverId: number;
   /** The role in which the server answers clients, or null while it does not. */
   readonly role: string | null;
+  /** Null while the server has no current tree. */
+  readonly highSequenceCounter: number | null;
   readonly eventLoopLagMs: Summary;
   readonly fsyncMs: Summary;
   readonly batchTxns: Summary;
@@ -29,7 +31,7 @@ export interface OwnReadings {
 
 /** The metrics that Apache does not have. Unlike summaries, histograms can be added up across servers. */
 export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
-  const { version, serverId, role } = readings;
+  const { version, serverId, role, highSequenceCounter } = readings;
   return [
     {
       name: "menagerie_info",
@@ -42,6 +44,12 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       help: "1 while the server accepts writes, 0 while it has no quorum",
       type: "gauge",
       samples: [{ value: role === null || role === "read-only" ? 0 : 1 }],
+    },
+    {
+      name: "menagerie_high_sequence_counter",
+      help: "the highest sequence counter of any znode, or 0 while all are below 1000000000",
+      type: "gauge",
+      samples: highSequenceCounter === null ? [] : [{ value: highSequenceCounter }],
     },
     histogram("event_loop_lag_seconds", "how late a timer ran", MILLISECONDS, [
       [{}, readings.eventLoopLagMs],

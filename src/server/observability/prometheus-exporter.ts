@@ -33,6 +33,7 @@ export interface ExportedServer {
   readonly system: StoragePorts & Pick<GaugeSources, "fileDescriptors">;
   readonly registry: MetricsRegistry;
   readonly view: Pick<AdminView, "isServing" | "serverState">;
+  readonly highSequenceCounter: () => number;
 }
 
 /** Serves `/metrics` for Prometheus. It also answers while the server has no quorum, when it is needed most. */
@@ -108,6 +109,7 @@ export class PrometheusExporter {
       version: MENAGERIE_VERSION,
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,
+      highSequenceCounter: isServing ? this.#server.highSequenceCounter() : null,
       eventLoopLagMs: this.#eventLoopLagMs,
       fsyncMs: registry.summary("fsynctime"),
       batchTxns: registry.summary("sync_processor_batch_size"),

@@ -10,6 +10,7 @@ import { fourLetterWord } from "../../support/apache.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
 import { EXPORTER, parseScrape, scrape } from "../../support/scrape.ts";
+import { dataDirWithCounters } from "../../support/sequence-counters.ts";
 import { RecordedLog, startTestServer, stopTestServers } from "../../support/test-server.ts";
 import { until } from "../../support/until.ts";
 import { RULES, startPrometheus } from "./prometheus-process.ts";
@@ -160,6 +161,16 @@ it("alerts fire for the faults of one server", async () => {
     writeFileSync(log, readFileSync(log, "latin1").replace("value ccc", "value dad"), "latin1");
     await started.restart();
   });
+});
+
+it("an alert fires for a sequence counter near its end", async () => {
+  const dataDir = await dataDirWithCounters({ "/lock": 2_000_000_000 });
+  const { server, port } = await startTestServer({ ...EXPORTER, dataDir });
+  const { fires, scrapes } = await watchAlerts([server.metricsPort!]);
+  await scrapes();
+  await fires("SequenceCounterNearEnd", async () =>
+    (await client(`127.0.0.1:${port}`)).create("/lock/child"),
+  );
 });
 
 it("every rule has been made to fire", () => {

@@ -7,6 +7,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { metricsPorts } from "../../../src/config/metrics-ports.ts";
 import { fourLetterWord } from "../../support/apache.ts";
 import { EXPORTER, scrape } from "../../support/scrape.ts";
+import { dataDirWithCounters } from "../../support/sequence-counters.ts";
 import { TestAuthority } from "../../support/test-authority.ts";
 import { startTestServer, stopTestServers, temporaryDirectory } from "../../support/test-server.ts";
 
@@ -58,6 +59,21 @@ it("times the stages of requests, and escapes the names of znodes", async () => 
   expect(values.get('menagerie_request_stage_seconds_count{kind="read",stage="reply"}')).toBe(1);
   expect(values.get("menagerie_log_batch_txns_sum")).toBe(3);
   expect(values.get("process_resident_memory_bytes")).toBeGreaterThan(1e6);
+});
+
+it("shows the highest sequence counter, also after a snapshot, until its znode is deleted", async () => {
+  const dataDir = await dataDirWithCounters({ "/a": 999_999_999, "/b": 2_000_000_000, "/c": 2_100_000_000 });
+  const { server, port } = await (await startTestServer({ ...EXPORTER, dataDir })).restart();
+  await using zk = await connect(`127.0.0.1:${port}`);
+  const highest = async () =>
+    (await scrape(server.metricsPort)).values.get("menagerie_high_sequence_counter");
+  expect(await highest()).toBe(2_100_000_000);
+  await zk.delete("/c");
+  expect(await highest()).toBe(2_000_000_000);
+  await zk.delete("/b");
+  expect(await highest()).toBe(0);
+  await zk.create("/a/child");
+  expect(await highest()).toBe(1_000_000_000);
 });
 
 it("serves only GET /metrics, and gives its port back", async () => {
