@@ -5,7 +5,7 @@ import { Hold, type HoldOptions } from "./hold.ts";
 import { inBatches } from "./in-batches.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
 import { Patience } from "./patience.ts";
-import { BUSY_PAUSE_MS, isCode, isConnectionLost, isPassing, isSessionExpired, persist } from "./persist.ts";
+import { BUSY_PAUSE_MS, isCode, isPassing, isSessionExpired, persist } from "./persist.ts";
 import { textOf } from "./znode-path.ts";
 
 export interface CampaignOptions extends HoldOptions {
@@ -53,9 +53,7 @@ export class Campaign {
       while (!this.isStopped) {
         place = await this.#elected(place, patience);
         const hold = new Hold(this.#client, place, this.#options);
-        const unwatch = await this.#watchOwn(hold);
         const verdict = await serve(hold);
-        unwatch();
         if (verdict !== "again" || hold.signal.reason?.reason === "expired") {
           await hold.release();
           place = undefined;
@@ -94,26 +92,6 @@ export class Campaign {
       stat.czxid === place.stat.czxid &&
       this.#client.session?.id.equals(stat.ephemeralOwner) === true
     );
-  }
-
-  /**
-   * Watches the leader's own znode. If an operator deletes it, the next candidate takes over, so the hold must be
-   * marked as lost. Returns a function that stops watching.
-   */
-  async #watchOwn(hold: Hold): Promise<() => void> {
-    let isOver = false;
-    const look = (): void => {
-      if (isOver || !hold.isHeld) return;
-      this.#client.get(hold.path, { watch: look }).catch((error) => {
-        if (isCode(error, "NONODE") && !isOver) hold.lose("deleted");
-        else if (isConnectionLost(error)) look();
-      });
-    };
-    look();
-    return () => {
-      isOver = true;
-      this.#client.unwatch(hold.path, look);
-    };
   }
 
   /** Resolves with the ids of all candidates, the leader first. */

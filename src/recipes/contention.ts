@@ -4,6 +4,7 @@ import type { Layout } from "./argument-kinds.ts";
 import { createOwned, type OwnedZnode } from "./owned-znode.ts";
 import type { Patience } from "./patience.ts";
 import { deleteEphemeral, isCode, isSessionExpired, persist } from "./persist.ts";
+import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hexGuid, sequenceOf } from "./znode-path.ts";
 
@@ -77,13 +78,19 @@ export class Contention {
     return undefined;
   }
 
-  /** Joins the queue by creating our ephemeral sequential znode. */
-  join(patience: Patience): Promise<OwnedZnode> {
+  /**
+   * Joins the queue by creating our ephemeral sequential znode.
+   * @throws MisuseError if the parent's sequence counter has reached its end
+   */
+  async join(patience: Patience): Promise<OwnedZnode> {
     const { layout, marker } = this.#rules;
     const prefix = contenderPrefix(layout, marker);
     const parentMode = layout === "kazoo" ? "persistent" : "container";
     const options = { prefix, mode: "ephemeral-sequential", data: this.#data, parentMode } as const;
-    return createOwned(this.#client, this.#base, options, patience);
+    const place = await createOwned(this.#client, this.#base, options, patience);
+    if (!isEndSuffix(place.name.slice(prefix.length))) return place;
+    await patience.until(this.leave(place));
+    throw sequenceEndError(this.#base);
   }
 
   /**

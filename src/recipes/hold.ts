@@ -1,5 +1,6 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import type { Client, ClientState, Int64, Zxid } from "../client/index.ts";
+import { DeletionWatch } from "./deletion-watch.ts";
 import { lookingSignal } from "./looking-signal.ts";
 import { type LossReason, LostError } from "./lost-error.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
@@ -39,22 +40,29 @@ export class Hold implements AsyncDisposable {
   readonly #owner: Int64;
   readonly #controller = new AbortController();
   #signal: AbortSignal | undefined;
-  #isLost = false;
+  #loss: LossReason | undefined;
   readonly #options: HoldOptions;
-  readonly #stopListening: () => void;
+  readonly #removeListener: () => void;
+  readonly #deletion: DeletionWatch;
   /** @internal Called when the last reentrant holder releases the hold. */
   onReleased: () => void = () => {};
   #depth = 1;
   #released: Promise<void> | undefined;
 
   /** @internal */
-  constructor(client: Client, znode: OwnedZnode, options: HoldOptions = {}) {
+  constructor(
+    client: Client,
+    znode: OwnedZnode,
+    options: HoldOptions = {},
+    fencingToken: Zxid = znode.stat.czxid,
+  ) {
     this.path = znode.path;
-    this.fencingToken = znode.stat.czxid;
+    this.fencingToken = fencingToken;
     this.#client = client;
     this.#owner = znode.stat.ephemeralOwner;
     this.#options = options;
-    this.#stopListening = client.on("state", (state) => this.#stateChanged(state));
+    this.#deletion = new DeletionWatch(client, znode, () => this.#deleted());
+    this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
     this.#look();
   }
 
@@ -63,6 +71,7 @@ export class Hold implements AsyncDisposable {
     // Node.js is slow to create an AbortSignal, and many holders never ask for it. Together with the early list in
     // contention.ts, this saves about a fifth of the CPU time of a lock.
     this.#signal ??= lookingSignal(this.#controller.signal, () => this.#look());
+    this.#deletion.start();
     return this.#signal;
   }
 
@@ -70,7 +79,7 @@ export class Hold implements AsyncDisposable {
   get isHeld(): boolean {
     // State listeners are notified asynchronously, so check the client directly to avoid a stale answer.
     this.#look();
-    return this.#depth > 0 && !this.#isLost;
+    return this.#depth > 0 && this.#loss === undefined;
   }
 
   /**
@@ -79,6 +88,11 @@ export class Hold implements AsyncDisposable {
    */
   get isOurSession(): boolean {
     return isSession(this.#client, this.#owner);
+  }
+
+  /** @internal Whether the znode is known to be deleted. Its name may belong to another client by now. */
+  get isDeleted(): boolean {
+    return this.#loss === "deleted";
   }
 
   /**
@@ -105,6 +119,7 @@ export class Hold implements AsyncDisposable {
     this.#depth = 0;
     this.#stopListening();
     this.onReleased();
+    if (this.isDeleted) return;
     this.#released ??= deleteEphemeral(this.#client, this.path, this.#owner);
     await this.#released;
   }
@@ -120,11 +135,22 @@ export class Hold implements AsyncDisposable {
 
   /** @internal */
   lose(reason: LossReason): void {
-    if (this.#isLost || this.#depth === 0) return;
-    this.#isLost = true;
+    if (this.#loss !== undefined || this.#depth === 0) return;
+    this.#loss = reason;
     // A loss is final. Remove the listener now, or an election loop would leak one per term.
     this.#stopListening();
     this.#controller.abort(new LostError(this.path, reason));
+  }
+
+  #stopListening(): void {
+    this.#removeListener();
+    this.#deletion.stop();
+  }
+
+  #deleted(): void {
+    // The end of the session deletes the znode too, and is the more precise reason.
+    this.#look();
+    this.lose("deleted");
   }
 
   #look(): void {

@@ -13,8 +13,16 @@ import { childOf } from "../protocol/path.ts";
 import { ownData } from "./argument-kinds.ts";
 import { ensurePersistent } from "./owned-znode.ts";
 import { Patience, WAIT } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, outcomeOf, persistAcrossSessions } from "./persist.ts";
+import {
+  deleteOnce,
+  isCode,
+  isConnectionLost,
+  isSessionRenewed,
+  outcomeOf,
+  persistAcrossSessions,
+} from "./persist.ts";
 import { itemBytes, type QueueLayout } from "./queue-layout.ts";
+import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
 
 export const PUT = options({
@@ -61,20 +69,39 @@ export class ItemStore {
     this.#layout = layout;
   }
 
-  /** Resolves with the item's path when it is in the queue. */
+  /**
+   * Resolves with the item's path when it is in the queue.
+   * @throws MisuseError if the queue's sequence counter has reached its end
+   */
   async put(data: Uint8Array | string, priority: number, options: PutOptions): Promise<string> {
     const patience = new Patience(`putting into ${this.path}`, options);
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
+    const created = await this.#create(path, bytes, patience, options);
+    if (!isEndSuffix(created.slice(path.length))) return created;
+    await deleteOnce(this.#client, created, () => patience.call);
+    throw sequenceEndError(this.path);
+  }
+
+  async #create(path: string, bytes: Uint8Array, patience: Patience, options: PutOptions): Promise<string> {
     for (;;) {
       try {
         const create = { data: bytes, mode: "persistent-sequential", ...patience.call } as const;
         return (await this.#client.create(path, create)).path;
       } catch (error) {
         if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, patience);
+        else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(patience)))
+          throw sequenceEndError(this.path);
         else if (!this.#mayAskAgain(error, options)) throw error;
       }
     }
+  }
+
+  async #isAtEnd(patience: Patience): Promise<boolean> {
+    const stat = await persistAcrossSessions(this.#client, () =>
+      this.#client.exists(this.path, patience.call),
+    );
+    return stat !== null && isCounterAtEnd(stat);
   }
 
   /** Whether a failed put may be retried: either it was certainly not applied, or the caller accepts duplicates. */
@@ -104,15 +131,41 @@ export class ItemStore {
     return this.#takeNow(new Patience(`taking from ${this.path}`, options), options);
   }
 
-  /** Lists the names of the items in queue order. With `wakeup`, also watches the list. */
-  async names(patience: Patience, wakeup?: Wakeup): Promise<string[]> {
+  /** Lists the names of the items in queue order. */
+  async names(patience: Patience): Promise<string[]> {
+    return this.#itemsOf(await this.#children(patience));
+  }
+
+  /**
+   * Like {@link names}, for a consumer. With `wakeup`, also watches the list.
+   * @throws MisuseError if only items from after the end of the sequence counter are left
+   */
+  async namesToTake(patience: Patience, wakeup?: Wakeup): Promise<string[]> {
+    const children = await this.#children(patience, wakeup);
+    const names = this.#itemsOf(children);
+    if (names.length === 0 && children.some((name) => this.#isPastEnd(name)))
+      throw sequenceEndError(this.path);
+    return names;
+  }
+
+  /** The last number is used again and again, so a consumer could read one item with it and delete another. */
+  #itemsOf(children: readonly string[]): string[] {
+    return children.filter((name) => this.#layout.isItem(name) && !isEndSuffix(name.slice(-10))).sort();
+  }
+
+  #isPastEnd(name: string): boolean {
+    const { isItem } = this.#layout;
+    return isItem(name) ? isEndSuffix(name.slice(-10)) : isItem(name.replace(/-(\d{10})$/, "$1"));
+  }
+
+  async #children(patience: Patience, wakeup?: Wakeup): Promise<readonly string[]> {
     for (;;) {
       try {
         const options = { ...patience.call, watch: wakeup?.at(this.path) };
         const { children } = await persistAcrossSessions(this.#client, () =>
           this.#client.children(this.path, options),
         );
-        return children.filter(this.#layout.isItem).sort();
+        return children;
       } catch (error) {
         if (!isCode(error, "NONODE")) throw error;
         if (wakeup === undefined) return [];
@@ -125,7 +178,7 @@ export class ItemStore {
     const rest = this.#rest.shift();
     if (rest !== undefined) return rest;
     // Other consumers may take every listed item first. The watch then wakes the caller to list the queue again.
-    for (const name of await this.names(patience, wakeup)) {
+    for (const name of await this.namesToTake(patience, wakeup)) {
       const data = await this.#remove(childOf(this.path, name), patience, options);
       if (data === undefined) continue;
       const [first, ...others] = this.#layout.decode(data);

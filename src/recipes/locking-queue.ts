@@ -68,7 +68,7 @@ export class LockingQueue {
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
-        const names = await this.#items.names(patience, wakeup);
+        const names = await this.#items.namesToTake(patience, wakeup);
         const call = { watch: wakeup.at(this.#taken), ...patience.call };
         const list = () => this.#client.children(this.#taken, call);
         const { children } = await persistAcrossSessions(this.#client, list);
@@ -136,12 +136,16 @@ export class TakenItem implements AsyncDisposable {
 
   /**
    * Marks the item as processed by removing it from the queue, and resolves with true. Resolves with false if the lock
-   * was lost with the session, in which case another consumer may process the item or have done so already.
+   * was deleted or lost with the session, in which case another consumer may process the item or have done so already.
    * @throws ConnectionError with `outcome: "unknown"` if the reply was lost, the session has ended and the item is
    *   gone. Either this call or another consumer removed it.
    */
   async consume(options: WaitOptions = {}): Promise<boolean> {
     const patience = new Patience(`consuming ${this.path}`, WAIT.given(options, "TakenItem.consume"));
+    if (this.#hold.isDeleted) {
+      await this.#hold.release();
+      return false;
+    }
     let unsure: unknown;
     for (;;) {
       // Our lock ended with its session. A lock znode with the same name now belongs to another consumer.

@@ -72,8 +72,7 @@ export class ReadWriteLock {
     const prefix = contenderPrefix(layout, MARKERS[layout].read) + SEQUENCE.exec(write.path)![0];
     const place = await createOwned(this.#client, this.path, { prefix, mode: "ephemeral", data }, patience);
     // It keeps the writer's fencing token too, because the tokens of those who wait must be higher.
-    const stat = { ...place.stat, czxid: write.fencingToken };
-    const read = new Hold(this.#client, { ...place, stat }, { onSuspended });
+    const read = new Hold(this.#client, place, { onSuspended }, write.fencingToken);
     try {
       // If the writer's znode went before the reader's came, the next writer may already have the lock.
       const writer = await persist(() => this.#client.exists(write.path, patience.call));

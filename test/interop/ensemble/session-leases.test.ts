@@ -1,0 +1,30 @@
+import { expect, it } from "vitest";
+import { connect } from "../../../src/client/index.ts";
+import { Lock } from "../../../src/recipes/index.ts";
+import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
+
+/** The minimum with this tick, and far below syncLimit. */
+const SESSION = { sessionTimeoutMs: 4000 };
+const config = { tickTime: 2000, syncLimit: 10 };
+
+it.each([SUBJECT, ...APACHE_KINDS])(
+  "under a leader of kind %s, a follower keeps a lock's holder until it is cut off",
+  async (leader) => {
+    await using ensemble = await EnsembleProcesses.start(
+      { members: [SUBJECT, SUBJECT, leader], config, links: "proxied" },
+      3,
+    );
+    await using holder = await connect(ensemble.member(1).address, SESSION);
+    await using waiter = await connect(ensemble.member(3).address, SESSION);
+    const first = await new Lock(holder, "/lock").acquire();
+    // A connection without confirmations would be closed well before this wait ends.
+    await expect(new Lock(waiter, "/lock").acquire({ deadlineMs: 6000 })).rejects.toThrow(/6000 ms/);
+    expect(first.isHeld).toBe(true);
+
+    ensemble.link(1, 3).silence(1);
+    await using _second = await new Lock(waiter, "/lock").acquire({ deadlineMs: 15_000 });
+    expect(first.signal.reason?.reason).toBe("suspended");
+    await ensemble.heal();
+  },
+);
