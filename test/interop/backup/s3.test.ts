@@ -99,9 +99,9 @@ test("encrypted backups go to an S3 server and back", async () => {
   // The refusal comes while the upload is still going on.
   await expect(run("restore", "--yes", ...admin)).rejects.toThrow("admin.rateLimiterIntervalInMS");
   expect(state.resumed).toBeGreaterThan(0);
-  state.archived = readdirSync(join(root, "bucket/zk/prod")).sort()[0];
   state.isLocked = true;
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Wrote the full");
+  state.archived = readdirSync(join(root, "bucket/zk/prod")).sort()[0];
   expect(await run("backup", "list")).toContain(`${state.archived} is archived`);
   state.isLocked = false;
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Old backups removed: 2");
