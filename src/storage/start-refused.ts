@@ -1,3 +1,5 @@
+import type { Zxid } from "../protocol/zxid.ts";
+
 /**
  * Thrown when the server must not start with the data it found. Nothing on disk has been changed. The message tells the
  * operator what is wrong, where, and what to do. The fields are for tests and tools.
@@ -8,10 +10,17 @@ export class StartRefused extends Error {
   readonly reason: string;
   readonly file: string | undefined;
   readonly offset: number | undefined;
-  constructor(reason: string, message: string, where: { file?: string; offset?: number } = {}) {
+  /** The last txn before a gap in the log. */
+  readonly lastZxid: Zxid | undefined;
+  constructor(
+    reason: string,
+    message: string,
+    where: { file?: string; offset?: number; lastZxid?: Zxid } = {},
+  ) {
     super(message);
     this.reason = reason;
     this.file = where.file;
     this.offset = where.offset;
+    this.lastZxid = where.lastZxid;
   }
 }

@@ -11,6 +11,8 @@ export interface ElectionSelf {
   readonly learnerType: PeerType;
   /** The last zxid on disk, or {@link ZXID_NONE} if this server must not vote. */
   readonly lastZxid: Zxid;
+  /** The last txn that a damaged server has logged, if that is known. It backs only candidates that have this txn. */
+  readonly damagedLastZxid?: Zxid | undefined;
   readonly currentEpoch: number;
   readonly isReconfigEnabled: boolean;
 }
@@ -103,7 +105,12 @@ export class ElectionRound {
   }
 
   #countLooking(from: number, vote: Vote): RoundResult {
-    if (this.#initial.zxid === ZXID_NONE || vote.zxid === ZXID_NONE) return "nothing";
+    if (vote.zxid === ZXID_NONE) return "nothing";
+    if (this.#initial.zxid === ZXID_NONE) {
+      if (!this.#coversDamagedLog(vote)) return "nothing";
+      // The others ignore an abstention, so they have not moved to this server's round.
+      if (this.#proposal.zxid === ZXID_NONE) this.#round = vote.electionEpoch;
+    }
     if (vote.electionEpoch < this.#round) return "nothing";
     const isBetter = this.#beats(vote, this.#proposal);
     // Only a better candidate replaces a proposal that has a quorum. A newcomer with a later round learns the result
@@ -126,6 +133,12 @@ export class ElectionRound {
     this.#votes.set(from, { ...vote, version: 0 });
     this.#isBacked = this.#hasQuorum(this.#votes, this.vote);
     return result;
+  }
+
+  #coversDamagedLog({ leader, zxid, peerEpoch }: Vote): boolean {
+    const { sid, damagedLastZxid, currentEpoch, learnerType } = this.self;
+    if (damagedLastZxid === undefined || leader === sid || learnerType !== "participant") return false;
+    return peerEpoch >= currentEpoch && zxid >= damagedLastZxid;
   }
 
   #countServing(from: number, vote: Vote): RoundResult {
@@ -171,7 +184,7 @@ export class ElectionRound {
   }
 
   #countOwnVote(): void {
-    if (this.#initial.zxid === ZXID_NONE || !this.voters.has(this.#proposal.leader)) return;
+    if (this.#proposal.zxid === ZXID_NONE || !this.voters.has(this.#proposal.leader)) return;
     if (this.voters.has(this.self.sid)) this.#votes.set(this.self.sid, this.vote);
     this.#isBacked = this.#hasQuorum(this.#votes, this.vote);
   }

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { JuteError } from "../../protocol/jute-reader.ts";
-import { ZXID_ZERO } from "../../protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { MembershipRules } from "../quorum/build-membership.ts";
 import { type Membership, MembershipError, sameMembers } from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
@@ -159,6 +159,11 @@ export class FastLeaderElection {
   /** A search is going on, and no quorum backs its proposal. */
   get lacksQuorum(): boolean {
     return this.#search?.isBacked === false;
+  }
+
+  /** The last txn of the candidate that a quorum backs, while the search waits for a better vote. */
+  get backedZxid(): Zxid | undefined {
+    return this.#search?.isBacked ? this.#search.vote.zxid : undefined;
   }
 
   /** The newest history that a voter has reported of itself since this server last served. */

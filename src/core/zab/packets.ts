@@ -6,6 +6,8 @@ import { LearnerInfo, type QuorumPacket } from "../../protocol/records/quorum.ts
 import type { SessionId } from "../../protocol/session-id.ts";
 import { shortLivedBuffer } from "../../protocol/short-lived.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import type { Lineage, LineageOffer } from "./lineage/lineage.ts";
+import { readLineage, writeLineage } from "./lineage/lineage-codec.ts";
 import type { DurablePacket, Packet } from "./peer-face.ts";
 
 /** The types of QuorumPacket (quorum-protocol 3.1). */
@@ -101,10 +103,30 @@ export function encodeAck(zxid: Zxid): DurablePacket {
 }
 
 /** Encodes a LEADERINFO. It may be sent only after the leader has stored `epoch` as its accepted epoch. */
-export function encodeLeaderInfo(epoch: number): DurablePacket {
+export function encodeLeaderInfo(epoch: number, offer?: LineageOffer): DurablePacket {
   const writer = new JuteWriter(4);
   writer.writeInt(PROTOCOL_VERSION_OURS);
+  if (offer !== undefined) {
+    writer.writeZxid(offer.lastProposed);
+    writeLineage(writer, offer);
+  }
   return encodeDurable(PacketType.LEADERINFO, makeZxid(epoch, 0), writer.bytes());
+}
+
+/** Decodes the data of LEADERINFO. Apache and earlier versions send no lineage. @throws JuteError if it is malformed */
+export function decodeLeaderInfo(data: Uint8Array | null): { isOurs: boolean; offer?: LineageOffer } {
+  if (data === null || data.length < 4) return { isOurs: false };
+  const reader = new JuteReader(data);
+  const isOurs = reader.readInt() === PROTOCOL_VERSION_OURS;
+  if (!isOurs || data.length === 4) return { isOurs };
+  return { isOurs, offer: { lastProposed: reader.readZxid(), ...readLineage(reader) } };
+}
+
+/** Encodes a PING that carries the leader's changed lineage. Earlier versions ignore the data. */
+export function encodeLineagePing(zxid: Zxid, lineage: Lineage): Packet {
+  const writer = new JuteWriter(64);
+  writeLineage(writer, lineage);
+  return encode(PacketType.PING, zxid, writer.bytes());
 }
 
 /**

@@ -15,8 +15,10 @@ import type { LogEntry } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
+import type { Holdings } from "./lineage/lineage.ts";
+import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { Oracle } from "./oracle.ts";
-import type { StorageJob } from "./peer-face.ts";
+import type { DamagedExtent, StorageJob } from "./peer-face.ts";
 import type { EnsembleOptions, PeerOptions } from "./peer-options.ts";
 import { PeerOutbox } from "./peer-outbox.ts";
 import { PeerStats } from "./peer-stats.ts";
@@ -49,8 +51,11 @@ export class PeerContext {
   /** The database in memory does not match the disk, and must be recovered before it is used. */
   isDatabaseLost = false;
   mayVote: boolean;
-  /** The disk may have lost acknowledged txns, so this server must not count in any quorum (decision 44). */
+  /** The disk may have lost acknowledged txns, so this server must neither lead nor serve (decision 44). */
   isDamaged: boolean;
+  /** How far the data reaches while it is damaged. */
+  extent: DamagedExtent | undefined;
+  readonly lineage: LineageTracker | undefined;
   acceptedEpoch: number;
   currentEpoch: number;
   view: QuorumView;
@@ -73,6 +78,8 @@ export class PeerContext {
     this.database = options.database;
     this.mayVote = options.mayVote;
     this.isDamaged = options.isDamaged ?? false;
+    this.extent = options.extent;
+    this.lineage = options.lineage && new LineageTracker(options.lineage, options.lastZxid);
     this.acceptedEpoch = options.acceptedEpoch;
     this.currentEpoch = options.currentEpoch;
     // A crash can leave the file of a proposal behind after a newer configuration has been committed.
@@ -110,6 +117,11 @@ export class PeerContext {
   /** The last txn in the tree; with a drained log, the last one on disk. */
   get lastZxid(): Zxid {
     return this.database.lastProcessedZxid;
+  }
+
+  /** What this member holds, for the comparison with a leader's lineage. */
+  get holdings(): Holdings | undefined {
+    return this.lineage?.holdings(this.sid, this.currentEpoch, this.extent?.lastZxid ?? this.lastZxid);
   }
 
   /** Everything up to here is on disk. */
@@ -171,7 +183,14 @@ export class PeerContext {
     invariant(epoch <= this.acceptedEpoch, `currentEpoch ${epoch} above acceptedEpoch ${this.acceptedEpoch}`);
     this.currentEpoch = epoch;
     this.#willStore();
+    if (this.lineage !== undefined) this.out.storeLineage(this.lineage.enter());
     this.out.storeCurrent(epoch);
+  }
+
+  /** Stores a lineage that has changed within an epoch. */
+  storeLineage(): void {
+    this.#willStore();
+    this.out.storeLineage(this.lineage!.lineage);
   }
 
   #willStore(): void {
@@ -199,6 +218,7 @@ export class PeerContext {
   /** The damaged data has been mended or replaced on disk, so this server counts again. */
   repaired(currentEpoch: number): void {
     this.isDamaged = false;
+    this.extent = undefined;
     this.mayVote = true;
     this.currentEpoch = currentEpoch;
   }

@@ -3,6 +3,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { Input, LogEntry, Ready } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
+import type { Lineage } from "./lineage/lineage.ts";
 import type { SnapshotWalk } from "./snapshot-walk.ts";
 
 /**
@@ -85,6 +86,8 @@ export type JobDone =
       readonly lastZxid: Zxid;
       /** Set if the job has repaired the last damage: the stored currentEpoch, which the data may have raised. */
       readonly repairedEpoch?: number | undefined;
+      /** Set if damage remains. */
+      readonly extent?: DamagedExtent | undefined;
     }
   /** The log could not be cut: nothing was changed. */
   | { readonly kind: "truncateRefused"; readonly reason: string };
@@ -150,7 +153,34 @@ export type PeerInput =
   | LogSurveyed
   | RestoreOffered
   | RepairReady
+  | Halt
+  | CandidateRequired
+  | LineageReceived
   | OracleAnswered;
+
+/** How far a damaged member's data reaches. */
+export interface DamagedExtent {
+  /** The last txn of which it has an intact copy. */
+  readonly lastZxid: Zxid;
+  /** Whether it cannot have acknowledged a later txn. It may then vote for a leader that has this one. */
+  readonly isExact: boolean;
+}
+
+/** A damaged voter can read this txn. An election that is about to choose a leader without it must start again. */
+export interface CandidateRequired {
+  readonly kind: "candidateRequired";
+  readonly zxid: Zxid;
+}
+
+/** The lineage that another member has attached to its notification. */
+export interface LineageReceived {
+  readonly kind: "lineageReceived";
+  readonly from: number;
+  readonly lineage: Lineage;
+}
+
+/** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */
+export type Halt = { readonly kind: "halt"; readonly reason: string } | { readonly kind: "resume" };
 
 /** The host can mend the damaged log in the next `reload` job. It repeats this input until that has happened. */
 export interface RepairReady {
@@ -214,8 +244,10 @@ export interface PeerReady extends Ready {
   readonly sendNow: readonly LinkSend[];
   /** Sent once `append`, `epochs` and `memberships` of this Ready are durable. The order holds across Readys. */
   readonly sendAfterPersist: readonly DurableSend[];
-  /** Stored after `append` of this Ready, first accepted and then current. Answered with {@link EpochsStored}. */
-  readonly epochs: { readonly accepted?: number; readonly current?: number } | undefined;
+  /** Stored after `append` of this Ready: accepted, lineage, current. Answered with {@link EpochsStored}. */
+  readonly epochs:
+    | { readonly accepted?: number; readonly lineage?: Lineage; readonly current?: number }
+    | undefined;
   /**
    * The changed configurations (quorum-protocol 5.2). They are stored after `append` and before `epochs`, but the
    * network uses them at once. `lastSeen` is null if no reconfig is pending.

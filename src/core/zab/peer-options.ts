@@ -6,6 +6,8 @@ import type { QuorumView } from "../quorum/quorum-view.ts";
 import type { ReconfigRules } from "../quorum/reconfig.ts";
 import type { SaslLogin } from "../sasl/sasl-login.ts";
 import type { Database } from "../tree/database.ts";
+import type { StoredLineage } from "./lineage/lineage-tracker.ts";
+import type { DamagedExtent } from "./peer-face.ts";
 
 /** The settings of a member of an ensemble. See configuration.md for the defaults. */
 export interface EnsembleOptions {
@@ -61,6 +63,10 @@ export interface PeerOptions {
   readonly mayVote: boolean;
   /** The disk may have lost txns that this server has acknowledged. `database` is empty and `mayVote` is false. */
   readonly isDamaged?: boolean;
+  /** How far the damaged data reaches. */
+  readonly extent?: DamagedExtent | undefined;
+  /** Without it, the member neither records nor compares histories, as Apache's. */
+  readonly lineage?: StoredLineage | undefined;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** The zxid of the last log record or snapshot on disk. */

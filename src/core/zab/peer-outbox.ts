@@ -1,5 +1,6 @@
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { Ready } from "../ready.ts";
+import type { Lineage } from "./lineage/lineage.ts";
 import { encodeAck } from "./packets.ts";
 import type {
   Dial,
@@ -26,7 +27,7 @@ interface Part {
 /** Collects the fields that a PeerReady adds to a Ready. */
 export class PeerOutbox {
   #part: Part = emptyPart();
-  #epochs: { accepted?: number; current?: number } | undefined;
+  #epochs: PeerReady["epochs"];
   #memberships: PeerReady["memberships"];
   #listen: PeerReady["listen"];
   #endElectionLinks: { peer: number; reason: string }[] | undefined;
@@ -68,6 +69,10 @@ export class PeerOutbox {
 
   storeCurrent(epoch: number): void {
     this.#epochs = { ...this.#epochs, current: epoch };
+  }
+
+  storeLineage(lineage: Lineage): void {
+    this.#epochs = { ...this.#epochs, lineage };
   }
 
   storeMemberships(memberships: NonNullable<PeerReady["memberships"]>): void {

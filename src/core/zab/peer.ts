@@ -7,6 +7,8 @@ import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";
 import type { ConnectionOutput } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
+import { compareLineage } from "./learner/history-check.ts";
+import type { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { PeerContext } from "./peer-context.ts";
 import type { PeerInput, PeerReady } from "./peer-face.ts";
 import type { PeerOptions } from "./peer-options.ts";
@@ -88,6 +90,10 @@ export class Peer {
     return this.#context.lastZxid;
   }
 
+  get lineage(): LineageTracker | undefined {
+    return this.#context.lineage;
+  }
+
   get sid(): number {
     return this.#context.sid;
   }
@@ -102,6 +108,8 @@ export class Peer {
   }
 
   takeReady(): PeerReady {
+    const { lineage, lastZxid, durable } = this.#context;
+    if (this.isServing) lineage?.served(Math.min(lastZxid, durable) as Zxid);
     return this.#context.out.take(this.#context.outbox.take());
   }
 
@@ -186,6 +194,18 @@ export class Peer {
       case "repairReady":
         this.#roles.repairReady();
         break;
+      case "lineageReceived":
+        if (role === null) compareLineage(context, input.from, input.lineage);
+        break;
+      case "candidateRequired":
+        this.#roles.requireCandidate(input.zxid);
+        break;
+      case "halt":
+        this.#roles.halt(input.reason);
+        break;
+      case "resume":
+        this.#roles.resume();
+        break;
       case "logSurveyed":
         role?.logSurveyed?.(input);
         break;
@@ -200,6 +220,7 @@ export class Peer {
         break;
       case "recovered":
         context.jobDone(input.lastZxid);
+        context.extent = input.extent;
         if (input.repairedEpoch !== undefined) context.repaired(input.repairedEpoch);
         this.#roles.jobDone(input);
         break;

@@ -1,4 +1,4 @@
-import { ZXID_NONE } from "../../protocol/zxid.ts";
+import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import { type ElectionOutput, FastLeaderElection } from "../election/fast-leader-election.ts";
 import type { PeerState, Vote } from "../election/vote.ts";
 import { type Membership, sameMembers } from "../quorum/membership.ts";
@@ -35,6 +35,7 @@ export class Roles {
   #vote: Vote | undefined;
   #readOnlyAtMs = NEVER;
   #lookingSinceMs: number | undefined;
+  #isHalted = false;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -62,6 +63,7 @@ export class Roles {
   }
 
   get nextDeadline(): number {
+    if (this.#isHalted) return NEVER;
     return Math.min(
       this.#current?.nextDeadline ?? NEVER,
       this.#election.nextDeadline,
@@ -114,6 +116,26 @@ export class Roles {
     this.#between.begin([]);
   }
 
+  /** Ends the current role or search, and starts no other until {@link resume}. */
+  halt(reason: string): void {
+    this.#isHalted = true;
+    this.#readOnlyAtMs = NEVER;
+    this.#next = undefined;
+    this.#context.out.forgetNotifications();
+    this.#election.stop();
+    if (!this.#between.isNow) this.#end(reason, undefined);
+  }
+
+  /** Forgets the votes of the current search if they have elected a candidate without this txn. */
+  requireCandidate(zxid: Zxid): void {
+    const backed = this.#election.backedZxid;
+    if (backed !== undefined && backed < zxid) this.#startElection();
+  }
+
+  resume(): void {
+    this.#isHalted = false;
+  }
+
   /** Processes the election output and role changes caused by the last input, until nothing more changes. */
   settle(): void {
     for (;;) {
@@ -146,7 +168,7 @@ export class Roles {
   /** If the server is between roles, enters the next role or starts an election as soon as the disk is ready. */
   #goOn(): void {
     // This is a loop because the next role may end immediately.
-    while (this.#between.isNow && this.#between.finish()) {
+    while (!this.#isHalted && this.#between.isNow && this.#between.finish()) {
       const next = this.#next;
       this.#next = undefined;
       if (next === undefined) this.#look();
@@ -187,6 +209,7 @@ export class Roles {
         view: context.view,
         learnerType: context.learnerType,
         lastZxid: context.mayVote ? context.lastZxid : ZXID_NONE,
+        damagedLastZxid: context.extent?.isExact ? context.extent.lastZxid : undefined,
         currentEpoch: context.currentEpoch,
         isReconfigEnabled: context.options.server.allowsReconfig,
       },
@@ -298,6 +321,7 @@ export class Roles {
     this.#next = next;
     // `role` is null if it ended inside its constructor. It has nothing to release in that case.
     this.#between.begin(role?.stop() ?? []);
+    this.#context.lineage?.abandon();
     this.#context.stopServer();
     if (next !== undefined) return;
     // Stop reporting the old leader now. With a slow disk, the next election may not start for a long time.

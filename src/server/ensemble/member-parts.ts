@@ -1,6 +1,7 @@
 import type { Instant, Log } from "../../base/ports.ts";
 import { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
+import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
 import { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../core/zab/peer-face.ts";
 import { bindPeerStats } from "../../metrics/peer-metrics.ts";
@@ -23,6 +24,8 @@ import { ensembleOptionsOf, memberServerOptionsOf } from "./member-options.ts";
 import { connectMemberStorage, type MemberStorage } from "./member-storage.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
 import { RepairExchange } from "./repair/repair-exchange.ts";
+import { CommitRecorder } from "./safety/commit-recorder.ts";
+import type { SafetyFiles } from "./safety/safety-files.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
 
 /** A stall of this length is logged, because the other servers may have taken this one for dead in the meantime. */
@@ -31,6 +34,8 @@ const STALL_MS = 1000;
 /** What a member has read from its disk before it is put together. */
 export interface MemberStart {
   readonly epochs: Epochs;
+  readonly lineage: StoredLineage;
+  readonly safetyFiles: SafetyFiles;
   readonly view: QuorumView;
   readonly memberships: MembershipKeeper;
   /** Undefined without TLS and SASL between servers. */
@@ -43,6 +48,7 @@ interface Member {
   readonly storage: MemberStorage;
   readonly network: MemberNetwork;
   readonly exchange: RepairExchange;
+  readonly commits: CommitRecorder;
   readonly clients: ClientSide;
 }
 
@@ -51,7 +57,7 @@ interface Member {
  * passes that to the state machine, and hands the machine's decisions back to the three parts.
  */
 export function connectMember(foundation: ServerFoundation, start: MemberStart): ServerParts {
-  const { clock } = foundation.ports;
+  const { clock, timer, log } = foundation.ports;
   const startedAt = clock.now();
   const step = (input: PeerInput): void => replica.step(input);
 
@@ -59,19 +65,28 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
   const storage: MemberStorage = connectMemberStorage(foundation, {
     machine,
     memberships: start.memberships,
+    safetyFiles: start.safetyFiles,
     send: (sends) => network.links.sendDurable(sends),
     step,
   });
   const network: MemberNetwork = new MemberNetwork(foundation, {
     ...start,
     desk: storage.desk,
-    step: (input) => (input.kind === "notification" ? exchange.received(input) : replica.step(input)),
+    step(input) {
+      if (input.kind === "peerUnreachable") exchange.unreachable(input.peer);
+      if (input.kind === "notification") exchange.received(input);
+      else replica.step(input);
+    },
   });
-  const exchange = new RepairExchange(foundation, {
+  const exchange = new RepairExchange(foundation, machine, {
     view: () => machine.view,
+    others: () => machine.view.committed.servers.map(({ id }) => id).filter((sid) => sid !== machine.sid),
     notify: (to, payload) => network.notify(to, payload),
     step,
   });
+  const commits = new CommitRecorder(start.safetyFiles, timer, start.lineage.committed, (error) =>
+    log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`),
+  );
   const clients = connectMemberClients(foundation, {
     machine,
     startedAt,
@@ -82,7 +97,7 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
   const gauges = memberGauges(machine, () => clock.now().elapsedMs);
   bindPeerStats(foundation.metrics.registry, machine.peerStats, gauges);
 
-  const member = { machine, storage, network, exchange, clients };
+  const member = { machine, storage, network, exchange, commits, clients };
   const replica = createReplica(foundation, member);
   return {
     replica,
@@ -96,7 +111,7 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
 
 function createMachine(
   { config, ports, storage }: ServerFoundation,
-  { epochs, view }: MemberStart,
+  { epochs, lineage, view }: MemberStart,
   startedAt: Instant,
 ): Peer {
   const { kit, recovered, database } = storage;
@@ -107,6 +122,8 @@ function createMachine(
     database,
     mayVote: recovered.origin !== "untrusted-empty",
     isDamaged: storage.repair !== undefined,
+    extent: storage.repair?.extent,
+    lineage,
     acceptedEpoch: epochs.accepted,
     currentEpoch: epochs.current,
     lastZxid: recovered.lastZxid,
@@ -139,7 +156,7 @@ function createReplica(foundation: ServerFoundation, member: Member): Replica<Pe
 /** Carries out the decisions of one turn that a standalone server does not have. */
 function perform(
   foundation: ServerFoundation,
-  { storage, network, exchange }: Member,
+  { machine, storage, network, exchange, commits }: Member,
   ready: PeerReady,
 ): void {
   storage.durable.add(ready);
@@ -151,14 +168,16 @@ function perform(
     network.setView(ready.memberships);
   }
   network.perform(exchange.withRequests(ready));
+  exchange.afterTurn();
+  commits.record(machine.lineage!.committed);
 }
 
-function lifeCycleOf({ storage, network, exchange }: Member): EnsembleSide {
+function lifeCycleOf({ storage, network, exchange, commits }: Member): EnsembleSide {
   return {
     begin: () => network.open(),
     async end() {
       exchange.close();
-      await Promise.all([storage.durable.stop(), network.close()]);
+      await Promise.all([storage.durable.stop(), commits.stop(), network.close()]);
     },
   };
 }

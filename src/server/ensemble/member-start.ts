@@ -8,6 +8,7 @@ import { refuseStranger } from "../start-check.ts";
 import { connectMember } from "./member-parts.ts";
 import { MembershipKeeper } from "./membership-keeper.ts";
 import { loadQuorumSecurity } from "./optional-parts.ts";
+import { SafetyFiles } from "./safety/safety-files.ts";
 
 /**
  * Checks that this server is in the configuration and that its epochs fit its data, and reads its credentials. Returns
@@ -29,6 +30,8 @@ export async function prepareMember(
     directory.snapDir,
     recovered.lastZxid,
   );
+  const safetyFiles = new SafetyFiles(disk, directory.snapDir, log);
+  const lineage = await safetyFiles.read(epochs);
   const memberships = new MembershipKeeper(config, disk, log);
   if (config.ensemble.dynamicConfigFile === null) await memberships.backUp();
   else await memberships.settle();
@@ -36,5 +39,6 @@ export async function prepareMember(
   const { hasTls, isPortUnified, sasl } = config.ensemble;
   const secure = hasTls || isPortUnified || sasl.isEnabled ? await loadQuorumSecurity() : undefined;
   const security = await secure?.QuorumSecurity.open(config, ports, view);
-  return (foundation) => connectMember(foundation, { epochs, view, memberships, security });
+  return (foundation) =>
+    connectMember(foundation, { epochs, lineage, safetyFiles, view, memberships, security });
 }

@@ -9,6 +9,7 @@ import type { SnapshotWorker } from "../snapshot-worker.ts";
 import { DurableQueue } from "./durable-queue.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
 import { OracleFile } from "./oracle-file.ts";
+import type { SafetyFiles } from "./safety/safety-files.ts";
 import { StorageDesk } from "./storage-desk.ts";
 
 /** Everything that a member does with its disk. */
@@ -28,6 +29,7 @@ export interface MemberStorage {
 export interface MemberStorageOptions {
   readonly machine: Peer;
   readonly memberships: MembershipKeeper;
+  readonly safetyFiles: SafetyFiles;
   /** Sends the packets that were waiting for the disk. */
   readonly send: (sends: readonly DurableSend[]) => void;
   readonly step: (input: PeerInput) => void;
@@ -81,15 +83,16 @@ export function serverToSave(
 
 function createDurableQueue(
   { ports, storage, failed }: ServerFoundation,
-  { memberships, send, step }: MemberStorageOptions,
+  { memberships, safetyFiles, send, step }: MemberStorageOptions,
   desk: StorageDesk,
 ): DurableQueue {
   const epochFiles = new EpochFiles(ports.disk, storage.directory.snapDir);
   return new DurableQueue({
     send,
     storeMemberships: (changed) => memberships.store(changed),
-    async storeEpochs({ accepted, current }) {
+    async storeEpochs({ accepted, lineage, current }) {
       if (accepted !== undefined) await epochFiles.writeAccepted(accepted);
+      if (lineage !== undefined) await safetyFiles.writeLineage(lineage);
       if (current !== undefined) await epochFiles.writeCurrent(current);
     },
     perform: (job) => desk.perform(job),

@@ -170,7 +170,8 @@ export class StorageDesk {
   async #reload(): Promise<JobDone> {
     if (this.#repair === undefined) return this.#continueWith(await this.#recover());
     const recovered = await this.#repair.reload();
-    return { ...this.#continueWith(recovered), repairedEpoch: recovered.repairedEpoch };
+    const { repairedEpoch } = recovered;
+    return { ...this.#continueWith(recovered), repairedEpoch, extent: this.#repair?.extent };
   }
 
   /** Damage that has appeared since the start ends the server. Its next start repairs it. */

@@ -108,7 +108,7 @@ export function refuseGap(
           "beside the others, and start again.",
         goOnWithout(context, { file, offset, lastZxid }),
       ),
-    { file, offset },
+    { file, offset, lastZxid },
   );
 }
 

@@ -1,7 +1,10 @@
+import { Buffer } from "node:buffer";
 import type { Disk, DiskFile } from "../../base/ports.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import { writeAtomically } from "../directory/atomic-file.ts";
 import type { DataDirectory } from "../directory/data-directory.ts";
-import { installNames, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
+import { installNames, logName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
+import { LOG_HEADER_BYTES, writeLogHeader } from "../log/log-format.ts";
 import { fileChunks } from "./file-chunks.ts";
 import type { DataFiles, LogHole } from "./log-hole.ts";
 
@@ -29,15 +32,32 @@ export class DamagedFiles {
   /** Fills a hole. It writes a new file, because a hole that a crash left half filled could pass for a torn write. */
   async mend({ file: { name }, offset }: LogHole, bytes: Uint8Array): Promise<void> {
     await this.keepCopy(name);
-    // Apache and older tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
-    const draft = `mended.${name}`;
-    const { logDir } = this.#directory;
-    await writeAtomically(this.#disk, logDir, draft, async (file) => {
+    await this.#replaceLog(name, async (file) => {
       await this.#copyLog(name, file);
       await file.write(bytes, offset);
     });
+  }
+
+  async #replaceLog(name: string, write: (file: DiskFile) => Promise<void>): Promise<void> {
+    // Apache and older tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
+    const draft = `mended.${name}`;
+    const { logDir } = this.#directory;
+    await writeAtomically(this.#disk, logDir, draft, write);
     await this.#disk.rename(pathIn(logDir, draft), pathIn(logDir, name));
     await this.#disk.syncDirectory(logDir);
+  }
+
+  /** Writes the records of a gap as a log file of their own. The remains of a file with that name are kept. */
+  async addLog(firstZxid: Zxid, records: Uint8Array): Promise<void> {
+    const { logDir } = this.#directory;
+    const name = logName(firstZxid);
+    if ((await this.#disk.size(pathIn(logDir, name))) !== undefined) await this.keepCopy(name);
+    const header = Buffer.alloc(LOG_HEADER_BYTES);
+    writeLogHeader(header, 0);
+    await this.#replaceLog(name, async (file) => {
+      await file.write(header, 0);
+      await file.write(records, header.length);
+    });
   }
 
   /** If a leader's snapshot waits to be installed, moves aside the logs and snapshots that it would delete. */

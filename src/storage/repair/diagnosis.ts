@@ -11,8 +11,8 @@ export interface Damage {
   readonly finding: string;
   /** Set if only the tree digest suggests the loss: the last zxid before the txns that seem to be missing. */
   readonly suspectAfter?: Zxid;
-  /** The log file in which, or just before which, records are lost. */
-  readonly log?: { readonly path: string; readonly isGapBefore: boolean };
+  /** The log file in which, or just before which, records are lost. `after` is the last txn before such a gap. */
+  readonly log?: { readonly path: string; readonly isGapBefore: boolean; readonly after?: Zxid | undefined };
   /** Set if a power failure could have left the same bytes. It tells how to drop them. */
   readonly tornTail?: LogTail;
 }
@@ -48,7 +48,7 @@ function damageBehind(refusal: StartRefused): Damage | undefined {
   const finding = findingOf(refusal);
   if (reason === "snapshots-unreadable" || reason === "snapshot-missing") return { finding };
   if (reason !== "log-corrupt" && reason !== "log-gap") return undefined;
-  return { finding, log: { path: file!, isGapBefore: reason === "log-gap" } };
+  return { finding, log: { path: file!, isGapBefore: reason === "log-gap", after: refusal.lastZxid } };
 }
 
 function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {
@@ -58,6 +58,7 @@ function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {
       `txns seem to be missing between ${zxidText(epochGap.after)} and the next epoch in ${epochGap.path}, because ` +
       "the tree does not have the logged digest from there on. An earlier log file may have been cut or deleted.",
     suspectAfter: epochGap.after,
+    log: { path: epochGap.path, isGapBefore: true, after: epochGap.after },
   };
 }
 

@@ -3,6 +3,7 @@ import { counterOf, epochOf, follows, nextZxid, type Zxid } from "../../protocol
 import { countRecords } from "../log/log-damage.ts";
 import { LOG_HEADER_BYTES, RECORD_HEAD_BYTES, writeLogHeader } from "../log/log-format.ts";
 import { type FramedRecord, framedRecordAt } from "./framed-records.ts";
+import { LenderPositions } from "./lender-positions.ts";
 import type { LogHole } from "./log-hole.ts";
 
 /** The bytes that a hole held before the damage. */
@@ -32,6 +33,7 @@ interface Placed extends FramedRecord {
  */
 export class HoleFilling {
   readonly hole: LogHole;
+  readonly lenders: LenderPositions;
   readonly #copies = new Map<Zxid, FramedRecord>();
   /** The copies that are the first txn of their epoch. Each of them can follow any txn of an earlier epoch. */
   readonly #epochStarts: FramedRecord[] = [];
@@ -40,6 +42,11 @@ export class HoleFilling {
 
   constructor(hole: LogHole) {
     this.hole = hole;
+    const start = hole.previous ?? ((hole.file.zxid - 1) as Zxid);
+    this.lenders = new LenderPositions(
+      start,
+      Math.min(hole.usedBytes + ZEROS_AT_END_MAX, hole.remains.length),
+    );
     this.#fill();
   }
 
@@ -48,19 +55,22 @@ export class HoleFilling {
     return this.#result;
   }
 
-  /** The records that are needed next are those above this zxid. */
-  get wantedAfter(): Zxid {
-    return this.#chain.at(-1)?.zxid ?? this.hole.previous ?? ((this.hole.file.zxid - 1) as Zxid);
+  /** The records that are needed next from a server are those above this zxid. Undefined if it has no more to give. */
+  wantedFrom(sid: number): Zxid | undefined {
+    return this.lenders.wantedFrom(sid);
   }
 
-  /** Takes records from another server's log. */
-  offer(records: readonly FramedRecord[]): void {
+  /** Takes records from another server's log. Returns whether any of them is new. */
+  offer(records: readonly FramedRecord[], sid: number): boolean {
+    const known = this.#copies.size;
     for (const record of records) {
+      this.lenders.advance(sid, record);
       if (this.#copies.has(record.zxid)) continue;
       this.#copies.set(record.zxid, record);
       if (counterOf(record.zxid) === 1) this.#epochStarts.push(record);
     }
     if (this.#result === undefined) this.#fill();
+    return this.#copies.size > known;
   }
 
   /** Starts from the beginning each time, because a new copy may fit better than one that was chosen before. */

@@ -4,9 +4,12 @@ import { epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../directory/data-directory.ts";
 import { EpochFiles } from "../directory/epoch-files.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
+import { countRecords } from "../log/log-damage.ts";
+import type { LogEnd } from "../log/log-format.ts";
 import { LogFileReader } from "../log/log-reader.ts";
 import type { Damage } from "./diagnosis.ts";
 import { fileChunks } from "./file-chunks.ts";
+import type { LogGap } from "./gap-filling.ts";
 
 /** How much of the file is held in memory. A larger hole is not mended; the server takes a snapshot instead. */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;
@@ -53,7 +56,39 @@ export async function findHole(files: DataFiles, { log }: Damage): Promise<LogHo
   };
 }
 
-async function readToEnd({ disk, recordBytesMax }: DataFiles, path: string) {
+/**
+ * Finds the txns that are missing before a log file, if nothing of them is left in the file before it. `hole` is the
+ * result of {@link findHole}.
+ */
+export async function findGap(
+  files: DataFiles,
+  { log }: Damage,
+  hole: LogHole | undefined,
+): Promise<LogGap | undefined> {
+  if (log === undefined) return undefined;
+  const { disk, directory, recordBytesMax } = files;
+  const logs = logNames(await disk.list(directory.logDir));
+  const named = logs.findIndex(({ name }) => pathIn(directory.logDir, name) === log.path);
+  if (!log.isGapBefore) {
+    const next = logs[named + 1];
+    const isBlank = hole?.offset === 0 && hole.usedBytes === 0 && next !== undefined;
+    return isBlank ? { after: (hole.file.zxid - 1) as Zxid, before: next.zxid } : undefined;
+  }
+  if (
+    named < 0 ||
+    (hole !== undefined && countRecords(hole.remains.subarray(0, hole.usedBytes), recordBytesMax) > 0)
+  )
+    return undefined;
+  const { after } = log;
+  const before = logs[named]!.zxid;
+  return after !== undefined && after < before ? { after, before } : undefined;
+}
+
+/** Reads a log file as far as it is intact. `previous` is its last readable txn. */
+export async function readToEnd(
+  { disk, recordBytesMax }: DataFiles,
+  path: string,
+): Promise<{ readonly previous: Zxid | undefined; readonly end: LogEnd }> {
   const reader = await LogFileReader.open(disk, path, recordBytesMax);
   let previous: Zxid | undefined;
   try {
@@ -66,7 +101,12 @@ async function readToEnd({ disk, recordBytesMax }: DataFiles, path: string) {
   }
 }
 
-async function readRemains(disk: Disk, path: string, offset: number) {
+/** Reads the part of a log file that follows its last readable record. */
+export async function readRemains(
+  disk: Disk,
+  path: string,
+  offset: number,
+): Promise<Pick<LogHole, "remains" | "usedBytes">> {
   const kept: Buffer[] = [];
   let usedBytes = 0;
   for await (const { bytes, position } of fileChunks(disk, path, offset)) {

@@ -1,7 +1,7 @@
 import { JuteReader } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
-import { counterOf, epochOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import { isKnown } from "../../quorum/quorum-view.ts";
+import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { isKnown, votersOf } from "../../quorum/quorum-view.ts";
 import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
@@ -29,6 +29,10 @@ export class EpochChoice {
   /** Participants that have told their accepted epoch, and those that have acknowledged the new one. */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
+  /** Those among them that have had this ensemble's data, and now have none. */
+  readonly #wiped = new Set<number>();
+  /** Until when a quorum that needs such a member waits for the other voters. */
+  #waitUntilMs: number | undefined;
   #isAcknowledged = false;
   /**
    * Ranges of epochs that this leader skipped because a voter had accepted one of them. The quorum was here all the
@@ -45,6 +49,11 @@ export class EpochChoice {
   begin(): void {
     this.#connecting.add(this.#context.sid);
     this.#choose();
+  }
+
+  /** Ends the wait for absent voters when its time is up. */
+  tick(): void {
+    if (this.#waitUntilMs !== undefined) this.#count();
   }
 
   /** Counts again, because the oracle may now complete a quorum. */
@@ -117,6 +126,10 @@ export class EpochChoice {
     leadership.epoch = context.oracle?.ownEpochFrom(leadership.epoch) ?? leadership.epoch;
     leadership.startSynchronization();
     context.storeAccepted(leadership.epoch);
+    const { lastZxid: base, now, sid } = context;
+    // A quorum without any history may be a new ensemble, or may consist of members that have all lost their data.
+    const isUnverified = base === ZXID_ZERO && context.currentEpoch === 0;
+    context.lineage?.propose({ epoch: leadership.epoch, base, id: epochId(now.wallMs, sid), isUnverified });
     context.notice("info", `proposing epoch ${leadership.epoch}`);
     const { committed, lastSeen } = context.view;
     if (context.options.server.allowsReconfig && committed.version === 0 && (lastSeen?.version ?? 0) === 0) {
@@ -130,7 +143,10 @@ export class EpochChoice {
   #inform(learner: ServedLearner): void {
     learner.phase = "informed";
     learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
-    this.#context.out.sendDurable(learner.link, encodeLeaderInfo(this.#parts.leadership.epoch));
+    const { epoch, lastProposed } = this.#parts.leadership;
+    const lineage = learner.isOurs ? this.#context.lineage?.latest : undefined;
+    const offer = lineage && { ...lineage, lastProposed };
+    this.#context.out.sendDurable(learner.link, encodeLeaderInfo(epoch, offer));
   }
 
   /** Handles ACKEPOCH, the answer to LEADERINFO. @throws JuteError if it is too short */
@@ -152,6 +168,8 @@ export class EpochChoice {
     // The learner is silent while it waits for the rest of the quorum.
     learner.deadlineMs = context.nowMs + context.initLimitMs;
     if (currentEpoch !== -1 && learner.countsIn(context.view)) this.#electing.add(learner.sid);
+    if (currentEpoch === 0 && context.lineage?.lineage.joined.includes(learner.sid))
+      this.#wiped.add(learner.sid);
     if (this.#isAcknowledged) epochAgreed(learner);
     else this.#count();
   }
@@ -169,7 +187,7 @@ export class EpochChoice {
     if (this.#gaps.some(({ above, below }) => historyEpoch > above && historyEpoch < below)) {
       return (
         `its data (epoch ${historyEpoch}, zxid ${zxidText(zxid)}) belongs to another ensemble, or this ensemble has lost its ` +
-        "own. Its data is not changed. To let it join with this leader's data, move its version-2 aside (keep myid) and start it again"
+        "own. Its data is not changed. Run `menagerie recover` to compare the members and choose a history"
       );
     }
     return undefined;
@@ -178,12 +196,36 @@ export class EpochChoice {
   #count(): void {
     const context = this.#context;
     const { leadership, learners, epochAgreed } = this.#parts;
-    if (this.#isAcknowledged || !context.isQuorum(this.#electing)) return;
+    if (this.#isAcknowledged || !context.isQuorum(this.#electing) || this.#awaitsAbsentVoters()) return;
+    this.#waitUntilMs = undefined;
     this.#isAcknowledged = true;
     leadership.restartClock();
     context.storeCurrent(leadership.epoch);
     for (const learner of learners) if (learner.phase === "electing") epochAgreed(learner);
   }
+
+  /**
+   * A member without data may have lost txns that only an absent voter still has. If the quorum needs such a member,
+   * the epoch is marked, and voters that are just starting get a moment to object (decision 44).
+   */
+  #awaitsAbsentVoters(): boolean {
+    const context = this.#context;
+    const { nowMs, tickMs, initLimitMs, view, lineage } = context;
+    const intact = new Set([...this.#electing].filter((sid) => !this.#wiped.has(sid)));
+    if (intact.size === this.#electing.size || context.isQuorum(intact)) return false;
+    if (this.#waitUntilMs === undefined) {
+      lineage!.markUnverified();
+      this.#waitUntilMs = nowMs + Math.min(2 * tickMs, initLimitMs / 2);
+      const wiped = [...this.#wiped].join(" and ");
+      context.notice("warn", `the quorum needs server ${wiped}, whose data directory has been emptied`);
+    }
+    return nowMs < this.#waitUntilMs && [...votersOf(view)].some((sid) => !this.#electing.has(sid));
+  }
+}
+
+/** Differs between any two leaders that choose the same epoch, and is never 0. */
+function epochId(wallMs: number, sid: number): number {
+  return Math.floor(Math.abs(wallMs)) * 256 + (sid & 0xff) + 1;
 }
 
 /** Whether the learner's history is newer than the leader's, which then must not lead (quorum-protocol 3.2 #3). */

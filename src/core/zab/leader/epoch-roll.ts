@@ -132,6 +132,7 @@ export class EpochRoll implements EpochGuard {
     for (const set of [this.#acked, this.#asked, this.#accepted, this.#confirmed]) set.clear();
     this.#acked.add(this.#context.sid);
     this.#context.storeAccepted(this.#epoch);
+    this.#context.lineage?.roll(this.#epoch, this.#context.lastZxid);
     for (const learner of this.#learners) {
       if (learner.phase !== "serving") continue;
       this.#asked.add(learner);

@@ -30,7 +30,7 @@ export function refusalOf(
   if (acceptedEpoch - ownEpoch > EPOCH_LEAP_MAX) {
     return (
       `it has accepted epoch ${acceptedEpoch}, more than ${EPOCH_LEAP_MAX} above ${ownEpoch}, the one here: its data is of another ` +
-      "ensemble, or its acceptedEpoch is damaged. To have this leader's data there, move its version-2 aside (keep myid) and start it again"
+      "ensemble, or its acceptedEpoch is damaged. Run `menagerie recover` to compare the members"
     );
   }
   if (configVersion > view.committed.version) {

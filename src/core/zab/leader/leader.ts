@@ -340,6 +340,7 @@ export class Leader implements Role {
       return;
     }
     this.#learners.closeLate();
+    this.#epochChoice.tick();
     if (this.#roll.isOverdue) {
       this.#end.ended("the change of the epoch was not acknowledged in time");
       return;

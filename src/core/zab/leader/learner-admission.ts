@@ -1,6 +1,6 @@
 import { makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
-import { encodeNewLeader, UPTODATE_PACKET } from "../packets.ts";
+import { encodeLineagePing, encodeNewLeader, UPTODATE_PACKET } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkId, LogSurveyed } from "../peer-face.ts";
 import { LearnerSync } from "../serving-learners/learner-sync.ts";
@@ -131,6 +131,18 @@ export class LearnerAdmission {
     this.#startWaiting();
   }
 
+  /** Records that the learner has this history. The learners store that too, because any of them may lead next. */
+  #shareLineage(joined: ServedLearner): void {
+    const { lineage, out, sid } = this.#context;
+    if (lineage === undefined) return;
+    const hasChanged = lineage.addJoined([sid, joined.sid]);
+    if (hasChanged) this.#context.storeLineage();
+    const ping = encodeLineagePing(this.#leadership.lastProposed, lineage.lineage);
+    for (const learner of hasChanged ? this.#learners : [joined]) {
+      if (learner.isOurs && learner.phase === "serving") out.send(learner.link, ping);
+    }
+  }
+
   #upToDate(learner: ServedLearner): void {
     const { nowMs, out } = this.#context;
     learner.phase = "serving";
@@ -138,6 +150,7 @@ export class LearnerAdmission {
     out.send(learner.link, UPTODATE_PACKET);
     for (const commit of learner.heldCommits ?? []) out.send(learner.link, commit);
     learner.heldCommits = null;
+    this.#shareLineage(learner);
     this.#context.notice(
       "info",
       `${learner.name} is in sync (${learner.syncMode} from ${zxidText(learner.lastZxid)})`,

@@ -8,6 +8,7 @@ import { encodeAck, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { JobDone } from "../peer-face.ts";
 import type { RoleEnd, SyncMode } from "../role.ts";
+import { rejectRollback } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { ReceivedProposals } from "./received-proposals.ts";
 
@@ -32,7 +33,7 @@ export class CatchUp {
   readonly #end: RoleEnd;
   /** Whether the leader is sending its entire state, which is durable only once it is saved as a snapshot. */
   #isWhole = false;
-  /** Set if the data is damaged or the log could not be truncated. The learner then requests the entire state. */
+  /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
   #asksForAll: boolean;
   #mode: SyncMode | undefined;
   #newLeader: NewLeader = UNDECIDED;
@@ -44,7 +45,7 @@ export class CatchUp {
     this.#link = link;
     this.#proposals = proposals;
     this.#end = end;
-    this.#asksForAll = context.isDamaged;
+    this.#asksForAll = !context.mayVote;
   }
 
   /** The sync mode that the leader chose on this link, if it has chosen yet. */
@@ -72,8 +73,8 @@ export class CatchUp {
     if (type !== PacketType.DIFF && this.#isFromStandalone) {
       this.#end.ended(
         `the data of this server (up to ${zxidText(lastZxid)}) was written by a standalone server and is not in the history that ` +
-          `leader ${this.#link.leaderSid} has: it is kept. To join with the leader's data, move version-2 away; to keep this data, ` +
-          "start this server and the others with empty data directories, this one first",
+          `leader ${this.#link.leaderSid} has: it is kept. Run \`menagerie recover\` to keep this data for the whole ` +
+          "ensemble, or to discard it",
       );
       return;
     }
@@ -82,6 +83,13 @@ export class CatchUp {
         `leader ${this.#link.leaderSid} asks this server to go back to ${zxidText(zxid)}, but may still count its ` +
           `acknowledgement of ${zxidText(lastZxid)}. This server keeps that txn, and joins when it is committed`,
       );
+      return;
+    }
+    const rejection = this.#link.hasLineage
+      ? undefined
+      : rejectRollback(this.#context, this.#link.leaderSid, zxid);
+    if (rejection !== undefined) {
+      this.#end.ended(rejection);
       return;
     }
     switch (type) {

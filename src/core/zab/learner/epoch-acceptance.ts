@@ -1,14 +1,16 @@
-import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
+import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import { encodeAckEpoch, PacketType, PROTOCOL_VERSION_OURS } from "../packets.ts";
+import type { LineageOffer } from "../lineage/lineage.ts";
+import { decodeLeaderInfo, encodeAckEpoch, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
+import { rejectLineage } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";
 
 const OTHER_DATA =
-  "the data of this server belongs to another ensemble, or the others have lost theirs. To have the leader's data " +
-  "here, move version-2 of this server aside (keep myid) and start it again";
+  "the data of this server belongs to another ensemble, or the others have lost theirs. Run `menagerie recover` to " +
+  "compare the members and choose a history";
 /** A server that has only accepted the higher epoch has no data of it, so nothing suggests that its data is wrong. */
 const UNFINISHED_ELECTION =
   "that election did not finish. This server can join after the next one. If none comes, restart the leader";
@@ -56,10 +58,26 @@ export class EpochAcceptance {
       );
       return;
     }
+    const { isOurs, offer } = decodeLeaderInfo(data);
+    const rejection = offer && rejectLineage(this.#context, link.leaderSid, offer);
+    if (rejection !== undefined) {
+      this.#end.ended(rejection);
+      return;
+    }
+    this.#context.lineage?.follow(epochOf(zxid), offer);
     link.phase = "acknowledged";
     link.restartClock();
-    link.isLeaderOurs = isOurs(data);
-    this.#accept(epochOf(zxid), lastZxid);
+    link.isLeaderOurs = isOurs;
+    link.hasLineage = offer !== undefined;
+    this.#accept(epochOf(zxid), lastZxid, this.#canVouchFor(offer));
+  }
+
+  /** A damaged server counts for a new leader only if it can tell that it was not ahead of that leader. */
+  #canVouchFor(offer: LineageOffer | undefined): boolean {
+    const { isDamaged, extent } = this.#context;
+    if (!isDamaged) return true;
+    const base = offer?.epochs.at(-1)?.base;
+    return extent?.isExact === true && base !== undefined && base >= extent.lastZxid;
   }
 
   /**
@@ -75,18 +93,18 @@ export class EpochAcceptance {
     }
     this.#isChanging = true;
     this.#context.notice("info", `leader ${this.#link.leaderSid} is moving to epoch ${epochOf(zxid)}`);
-    this.#accept(epochOf(zxid), lastZxid);
+    this.#context.lineage?.roll(epochOf(zxid), lastZxid);
+    this.#accept(epochOf(zxid), lastZxid, true);
   }
 
   /**
    * Sends ACKEPOCH. An epoch may be accepted only once, so a repeated reply carries -1 and does not count as a vote.
    */
-  #accept(epoch: number, lastZxid: Zxid): void {
+  #accept(epoch: number, lastZxid: Zxid, counts: boolean): void {
     const context = this.#context;
     let reply = -1;
     if (epoch > context.acceptedEpoch) {
-      // A damaged server cannot tell whether it was ahead of this leader, so it must not count either.
-      if (!context.isDamaged) reply = context.currentEpoch;
+      if (counts) reply = context.currentEpoch;
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;
@@ -99,9 +117,4 @@ export class EpochAcceptance {
     this.#isChanging = false;
     return true;
   }
-}
-
-/** Whether a LEADERINFO payload comes from a Menagerie server rather than from Apache. */
-function isOurs(data: Uint8Array | null): boolean {
-  return data !== null && data.length >= 4 && new JuteReader(data).readInt() === PROTOCOL_VERSION_OURS;
 }

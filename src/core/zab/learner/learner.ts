@@ -6,6 +6,7 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { MembershipError } from "../../quorum/membership.ts";
 import type { LogEntry } from "../../ready.ts";
+import { readLineage } from "../lineage/lineage-codec.ts";
 import { encodeAck, encodeLearnerInfo, PacketType, requireData } from "../packets.ts";
 import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { JobDone, LinkAccepted, LinkId, LogSurveyed, SnapshotReceived } from "../peer-face.ts";
@@ -227,6 +228,7 @@ export class Learner implements Role {
         this.#upToDate();
         break;
       case PacketType.PING:
+        if (data !== null && this.#link.hasLineage) this.#lineageChanged(data);
         // Pings are ignored until the learner is serving. An earlier reply could overtake the ACK of NEWLEADER, which
         // an Apache leader expects first (quorum-protocol 3.9).
         if (this.isServing) this.#relay.ping(zxid);
@@ -251,6 +253,10 @@ export class Learner implements Role {
     this.#relay.master?.committed(entry, leader);
     if (leader === undefined || txn.body.type !== OpCode.reconfig) return;
     this.#end.reconfigured(this.#context.parseMembership(txn.body.data), leader);
+  }
+
+  #lineageChanged(data: Uint8Array): void {
+    if (this.#context.lineage?.update(readLineage(new JuteReader(data)))) this.#context.storeLineage();
   }
 
   #epochChanges(zxid: Zxid): void {

@@ -125,7 +125,10 @@ export class ObserverMaster {
     learner.isObserver = true;
     learner.protocolVersion = protocolVersion;
     learner.phase = "informed";
-    this.#context.out.sendDurable(learner.link, encodeLeaderInfo(this.#epoch));
+    const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
+    // A follower may be behind its observer, so it sets no upper bound for the epoch's txns.
+    const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0) };
+    this.#context.out.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
   }
 
   #epochAcknowledged(learner: ServedLearner, { type, zxid }: QuorumPacket): void {

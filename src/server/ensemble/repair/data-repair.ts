@@ -1,22 +1,31 @@
 import type { Log } from "../../../base/ports.ts";
 import type { Database } from "../../../core/tree/database.ts";
+import { lastCommitted, predecessorsIn } from "../../../core/zab/lineage/lineage.ts";
 import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
+import { logName } from "../../../storage/directory/file-names.ts";
 import { clearLogTail } from "../../../storage/log/log-tail-repair.ts";
 import type { Recovered } from "../../../storage/recovery/recovery.ts";
 import { DamagedFiles } from "../../../storage/repair/damaged-files.ts";
 import { type Damage, diagnose } from "../../../storage/repair/diagnosis.ts";
+import { GapFilling } from "../../../storage/repair/gap-filling.ts";
 import { HoleFilling } from "../../../storage/repair/hole-filling.ts";
-import { type DataFiles, findHole } from "../../../storage/repair/log-hole.ts";
+import { findExtent, type LogExtent } from "../../../storage/repair/log-extent.ts";
+import { type DataFiles, findGap, findHole, type LogHole } from "../../../storage/repair/log-hole.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import type { StorageKit, StoragePorts } from "../../storage-kit.ts";
 import type { Timeline } from "../../timeline.ts";
+import { SafetyFiles } from "../safety/safety-files.ts";
 import { RecordBorrower } from "./record-borrower.ts";
 import type { ExchangeLinks } from "./repair-exchange.ts";
+import type { Doubt } from "./resume-rule.ts";
 
-const MANUAL = 'See "Damaged data" in docs/operations.md';
+const MENDED = "mended the log with txns from other servers";
+const MANUAL = "See docs/recovery.md";
+/** If at most so many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
+const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 
 /** The disk's side of a member's repair (decision 44). After the start, it changes files only within storage jobs. */
 export class DataRepair {
@@ -26,8 +35,11 @@ export class DataRepair {
   readonly #epochs: EpochFiles;
   readonly #log: Log;
   #damage: Damage | undefined;
-  #filling: HoleFilling | undefined;
-  #isTakenAsTorn = false;
+  #filling: HoleFilling | GapFilling | undefined;
+  #extent: LogExtent = { lastZxid: ZXID_NONE, isExact: false };
+  #doubt: Doubt | undefined;
+  #committed: Zxid = ZXID_NONE;
+  #isResuming = false;
   #borrower: RecordBorrower | undefined;
   #timeline: Timeline | undefined;
 
@@ -43,19 +55,28 @@ export class DataRepair {
     return this.#damage !== undefined;
   }
 
-  /** The last zxid before the damage, if a power failure or a wrong digest could explain it too. */
-  get doubtfulAfter(): Zxid | undefined {
-    return this.#damage?.tornTail?.lastZxid ?? this.#damage?.suspectAfter;
+  /** Set if a power failure or a wrong digest could explain the damage too. */
+  get doubt(): Doubt | undefined {
+    return this.#doubt;
   }
 
-  /** The first hole in the log, or undefined if only a leader's snapshot can help. */
-  get filling(): HoleFilling | undefined {
+  /** The last txn that the member can read and knows to be committed. */
+  get committed(): Zxid {
+    return this.#committed;
+  }
+
+  get extent(): LogExtent {
+    return this.#extent;
+  }
+
+  /** The first hole or gap in the log, or undefined if only a leader's snapshot can help. */
+  get filling(): HoleFilling | GapFilling | undefined {
     return this.#filling;
   }
 
   /** Whether {@link reload} has something to write. */
   get isReady(): boolean {
-    return this.#filling?.result !== undefined || this.#isTakenAsTorn;
+    return this.#filling?.result !== undefined || this.#isResuming;
   }
 
   /** Locks other versions out and reports the damage. Returns the empty data with which the member waits. */
@@ -63,15 +84,40 @@ export class DataRepair {
     this.#log.error(
       {},
       `the data of this server is damaged: ${damage.finding} The server fetches what it has lost from the other ` +
-        `servers, and neither votes nor serves until then. ${MANUAL}`,
+        `servers, and neither leads nor serves until then. ${MANUAL}`,
     );
     await this.#epochs.fence();
     const hole = await findHole(this.#files, damage);
+    const gap = await findGap(this.#files, damage, hole);
+    const { disk, directory } = this.#files;
+    const epochs = {
+      current: (await this.#epochs.readCurrent())!,
+      accepted: (await this.#epochs.readAccepted())!,
+    };
+    const { lineage, committed } = await new SafetyFiles(disk, directory.snapDir, this.#log).read(epochs);
+    this.#assess(damage, hole, await findExtent(this.#files, epochs.accepted), committed);
+    this.#committed = lastCommitted({ lineage, committed, lastZxid: this.#extent.lastZxid });
     this.#damage = damage;
-    this.#filling = hole && new HoleFilling(hole);
-    this.#isTakenAsTorn = false;
+    this.#filling = gap ? new GapFilling(gap, predecessorsIn(lineage)) : hole && new HoleFilling(hole);
+    this.#isResuming = false;
     this.#borrower?.progressed();
     return this.#noData();
+  }
+
+  /** Finds out how far the data reaches, and whether the damage may be harmless. */
+  #assess(
+    { tornTail, suspectAfter }: Damage,
+    hole: LogHole | undefined,
+    { lastZxid, isExact }: LogExtent,
+    committed: Zxid,
+  ): void {
+    this.#extent = { lastZxid, isExact: isExact && committed <= lastZxid };
+    this.#doubt = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
+    if (tornTail === undefined) return;
+    const isSmall = hole !== undefined && hole.usedBytes <= LOST_FLUSH_BYTES_MAX;
+    const kind = committed <= tornTail.lastZxid ? "torn" : isSmall ? "lost-flush" : "zeroed";
+    this.#doubt = { kind, lastZxid: kind === "zeroed" ? lastZxid : tornTail.lastZxid };
+    this.#extent = { lastZxid: this.#doubt.lastZxid, isExact: false };
   }
 
   /** Creates the network's side of the repair, once the member is put together. */
@@ -83,14 +129,14 @@ export class DataRepair {
   }
 
   /** Decides that the unreadable end of the log was never acknowledged, or that only the digest is wrong. */
-  takeAsTorn(): void {
-    this.#isTakenAsTorn = true;
+  resume(): void {
+    this.#isResuming = true;
   }
 
   /** Writes the repair if one is ready, and recovers. `repairedEpoch` is the currentEpoch once no damage is left. */
   async reload(): Promise<Recovered<Database> & { readonly repairedEpoch?: number }> {
     if (!this.isReady) return this.#noData();
-    const tolerated = this.#damage?.suspectAfter;
+    const tolerated = this.#filling?.result === undefined ? this.#damage?.suspectAfter : undefined;
     if (tolerated === undefined) await this.#mendLog();
     const { directory } = this.#files;
     const { recovered, damage } = await diagnose(this.#kit.recover(directory));
@@ -113,16 +159,24 @@ export class DataRepair {
     this.#log.error(
       {},
       `the data of this server is still damaged: ${this.#damage?.finding} It needs a server that has the lost ` +
-        `records, or a leader that undamaged servers have elected.${advice} ${MANUAL}`,
+        `records, or a leader that has every txn up to ${zxidText(this.#extent.lastZxid)}.${advice} If there is ` +
+        `neither, run \`menagerie recover\`. ${MANUAL}`,
     );
   }
 
   async #mendLog(): Promise<void> {
-    const { hole, result } = this.#filling!;
+    const filling = this.#filling!;
+    if (filling instanceof GapFilling) {
+      const { firstZxid, bytes, records } = filling.result!;
+      await this.damagedFiles.addLog(firstZxid, bytes);
+      this.#log.info({ file: logName(firstZxid), txns: records }, MENDED);
+      return;
+    }
+    const { hole, result } = filling;
     const place = { file: hole.file.name, offset: hole.offset };
     if (result !== undefined) {
       await this.damagedFiles.mend(hole, result.bytes);
-      this.#log.info({ ...place, txns: result.records }, "mended the log with txns from other servers");
+      this.#log.info({ ...place, txns: result.records }, MENDED);
       return;
     }
     await this.damagedFiles.keepCopy(hole.file.name);
@@ -138,7 +192,7 @@ export class DataRepair {
     await this.#epochs.unfence();
     this.#damage = undefined;
     const text =
-      "too few servers have a matching digest to elect a leader, so this server goes on with the data that it has";
+      "no voter has a matching digest or the txns that seem to be missing, so this server goes on with the data that it has";
     this.#log.error({}, `${text}. Compare it with the others. ${MANUAL}`);
     this.#timeline?.add("start", "warn", `The data is not repaired: ${text}`);
   }

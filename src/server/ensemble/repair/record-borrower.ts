@@ -1,15 +1,17 @@
 import { Buffer } from "node:buffer";
-import { containsAllQuorums, votersOf } from "../../../core/quorum/quorum-view.ts";
+import { votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { NotificationReceived, PeerReady } from "../../../core/zab/peer-face.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import { framedRecordsIn } from "../../../storage/repair/framed-records.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import type { DataRepair } from "./data-repair.ts";
+import { voteIn } from "./peer-vote.ts";
 import type { ExchangeLinks } from "./repair-exchange.ts";
 import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } from "./repair-wire.ts";
+import { mayResume, type VoterState } from "./resume-rule.ts";
 
-/** After so many ticks without progress, the member stops preferring single records to a leader's snapshot. */
-const PATIENCE_TICKS = 2;
+/** After so many ticks without progress, the member stops waiting for single records. */
+const BORROW_TICKS = 2;
 /** The interval between reminders in the log that the member is still waiting. */
 const REMINDER_MS = 60_000;
 const NO_BYTES = Buffer.alloc(0);
@@ -19,8 +21,10 @@ export class RecordBorrower {
   readonly #foundation: ServerFoundation;
   readonly #links: ExchangeLinks;
   readonly #repair: DataRepair;
-  /** The request in each member's last notification, or undefined if it had none and so is not damaged. */
-  readonly #heard = new Map<number, RepairMessage | undefined>();
+  /** The position of each member's last request for records, or undefined if it is not damaged. */
+  readonly #heard = new Map<number, Zxid | undefined>();
+  /** The state of each member that is running, as its last notification shows it. */
+  readonly #states = new Map<number, VoterState>();
   /** The members that have answered, each with the start of a record that is too large for one answer. */
   readonly #lenders = new Map<number, Buffer>();
   /** Votes that the machine gets later. With them it would find the leader and fetch a whole snapshot at once. */
@@ -28,8 +32,8 @@ export class RecordBorrower {
   /** The machine's current notification to each member, to be repeated with a new request. */
   readonly #ownVotes = new Map<number, Uint8Array>();
   #idleTicks = 0;
-  /** For how many ticks only a torn write has been left as an explanation. */
-  #tornTicks = 0;
+  /** For how many ticks the member has been allowed to go on with the data that it has. */
+  #resumeTicks = 0;
   #cancelTick: (() => void) | undefined;
 
   constructor(foundation: ServerFoundation, links: ExchangeLinks, repair: DataRepair) {
@@ -55,33 +59,44 @@ export class RecordBorrower {
   notified(vote: NotificationReceived, request: RepairMessage | undefined): void {
     const { from } = vote;
     // A member that has just appeared or has mended its own log may have more to lend.
-    const hasNews = !this.#heard.has(from) || this.#heard.get(from)?.after !== request?.after;
-    this.#heard.set(from, request && { ...request, bytes: Buffer.from(request.bytes) });
-    if (hasNews) this.#ask(from);
+    const isNew = !this.#heard.has(from) || (request === undefined && this.#heard.get(from) !== undefined);
+    const hasNews = isNewRequest(this.#heard, from, request);
+    if (request === undefined && this.#heard.get(from) !== undefined) this.#rewind(from);
+    if (hasNews) this.#heard.set(from, request?.after);
+    this.#states.set(from, stateOf(vote, request));
+    if (hasNews) {
+      if (isNew) this.#idleTicks = this.#resumeTicks = 0;
+      this.#ask(from);
+    }
     this.#heldVotes.set(from, vote);
     this.#releaseVotes();
+  }
+
+  /** A member that has gone away must not count as running. */
+  unreachable(sid: number): void {
+    this.#heard.delete(sid);
+    this.#states.delete(sid);
+    this.#heldVotes.delete(sid);
   }
 
   /** Handles the records that a member has sent. */
   answered(from: number, { after, skip, bytes }: RepairMessage): void {
     const begun = this.#lenders.get(from) ?? NO_BYTES;
-    if (after === ZXID_NONE || after !== this.#wantedAfter || skip !== begun.length) return;
+    if (after === ZXID_NONE || after !== this.#wantedFrom(from) || skip !== begun.length) return;
     const received = Buffer.concat([begun, bytes]);
     const records = framedRecordsIn(received);
     const isPart =
       records.length === 0 && bytes.length > 0 && skip < this.#foundation.storage.kit.recordBytesMax;
     this.#lenders.set(from, isPart ? received : NO_BYTES);
     if (isPart) this.#ask(from);
-    this.#repair.filling?.offer(records);
-    if (this.#wantedAfter === after) return;
-    this.progressed();
+    if (this.#repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
     if (this.#repair.isReady) this.#links.step({ kind: "repairReady" });
-    else for (const sid of this.#ownVotes.keys()) this.#ask(sid);
+    else if (this.#wantedFrom(from) !== after) this.#ask(from);
   }
 
   /** Other records are wanted from now on. */
   progressed(): void {
-    this.#idleTicks = this.#tornTicks = 0;
+    this.#idleTicks = this.#resumeTicks = 0;
     for (const sid of this.#lenders.keys()) this.#lenders.set(sid, NO_BYTES);
   }
 
@@ -89,27 +104,32 @@ export class RecordBorrower {
     this.#cancelTick?.();
   }
 
-  get #wantedAfter(): Zxid {
+  /** A lender that was damaged may now have records that it skipped before. */
+  #rewind(sid: number): void {
+    this.#repair.filling?.lenders.rewind(sid);
+    this.#lenders.delete(sid);
+  }
+
+  #wantedFrom(sid: number): Zxid {
     const { filling, isReady } = this.#repair;
-    return filling === undefined || isReady ? ZXID_NONE : filling.wantedAfter;
+    return (isReady ? undefined : filling?.wantedFrom(sid)) ?? ZXID_NONE;
   }
 
-  #request(to: number, vote: Uint8Array): Uint8Array {
-    const { doubtfulAfter } = this.#repair;
-    const kind = doubtfulAfter === undefined ? "damaged" : "doubtful";
-    const bytes = doubtfulAfter === undefined ? NO_BYTES : encodeReadable(doubtfulAfter);
+  #request(to: number, vote: Uint8Array, after: Zxid = this.#wantedFrom(to)): Uint8Array {
+    const { doubt, extent, committed } = this.#repair;
+    const kind = doubt === undefined ? "damaged" : "doubtful";
     const skip = this.#lenders.get(to)?.length ?? 0;
-    return withRepairMessage(vote, { kind, after: this.#wantedAfter, skip, bytes });
+    const bytes = encodeReadable(extent.lastZxid, committed);
+    return withRepairMessage(vote, { kind, after, skip, bytes });
   }
 
-  #ask(sid: number): void {
+  #ask(sid: number, after?: Zxid): void {
     const vote = this.#ownVotes.get(sid);
-    if (vote !== undefined && this.#wantedAfter !== ZXID_NONE)
-      this.#links.notify(sid, this.#request(sid, vote));
+    if (vote !== undefined) this.#links.notify(sid, this.#request(sid, vote, after));
   }
 
   #releaseVotes(): void {
-    if (this.#repair.filling !== undefined && this.#idleTicks < PATIENCE_TICKS) return;
+    if (this.#repair.filling !== undefined && this.#idleTicks < BORROW_TICKS) return;
     const votes = [...this.#heldVotes.values()];
     this.#heldVotes.clear();
     for (const vote of votes) this.#links.step(vote);
@@ -127,17 +147,31 @@ export class RecordBorrower {
   #tick(): void {
     const { ensemble, sessions } = this.#foundation.config;
     this.#idleTicks++;
-    this.#tornTicks = this.#isTornWriteLeft ? this.#tornTicks + 1 : 0;
-    if (this.#tornTicks > ensemble.initLimitTicks && this.#isNextToCut) this.#repair.takeAsTorn();
+    const when = this.#mayResume();
+    this.#resumeTicks = when === "no" ? 0 : this.#resumeTicks + 1;
+    if (this.#resumeTicks >= (when === "soon" ? BORROW_TICKS : ensemble.initLimitTicks))
+      this.#repair.resume();
     if (this.#repair.isReady) {
       this.#links.step({ kind: "repairReady" });
       return;
     }
     this.#releaseVotes();
-    if (this.#idleTicks % ensemble.syncLimitTicks === 0)
-      for (const sid of this.#lenders.keys()) this.#ask(sid);
-    if (this.#idleTicks % Math.ceil(REMINDER_MS / sessions.tickTimeMs) === 0)
-      this.#repair.remind(this.#silent);
+    // The others forget a damaged voter that falls silent. Records are requested less often, because that reads a log.
+    const isRetryDue = this.#idleTicks % ensemble.syncLimitTicks === 0;
+    for (const sid of this.#ownVotes.keys()) {
+      if (isRetryDue && this.#heard.get(sid) !== undefined) this.#rewind(sid);
+      this.#ask(sid, isRetryDue ? this.#wantedFrom(sid) : ZXID_NONE);
+    }
+    const isReminderDue = this.#idleTicks % Math.ceil(REMINDER_MS / sessions.tickTimeMs) === 0;
+    if (isReminderDue || this.#idleTicks === ensemble.initLimitTicks) this.#repair.remind(this.#silent);
+  }
+
+  #mayResume(): ReturnType<typeof mayResume> {
+    const { doubt, committed } = this.#repair;
+    if (doubt === undefined) return "no";
+    const view = this.#links.view();
+    const voters = new Map([...this.#states].filter(([sid]) => votersOf(view).has(sid)));
+    return mayResume({ sid: this.#foundation.config.files.serverId, doubt, committed, view, voters });
   }
 
   /** The other voters from which nothing has arrived. */
@@ -145,28 +179,22 @@ export class RecordBorrower {
     const { serverId } = this.#foundation.config.files;
     return [...votersOf(this.#links.view())].filter((sid) => sid !== serverId && !this.#heard.has(sid));
   }
+}
 
-  /**
-   * Doubtful voters cut their logs one at a time: first the one that can read most, and among equals the highest id.
-   * A shorter log could otherwise complete a quorum that lacks txns which another voter still has.
-   */
-  get #isNextToCut(): boolean {
-    const { serverId } = this.#foundation.config.files;
-    const own = this.#repair.doubtfulAfter!;
-    return [...votersOf(this.#links.view())].every((sid) => {
-      const request = this.#heard.get(sid);
-      if (request === undefined) return true;
-      const readable = readableIn(request);
-      return readable < own || (readable === own && sid < serverId);
-    });
-  }
+function isNewRequest(
+  heard: ReadonlyMap<number, Zxid | undefined>,
+  from: number,
+  request: RepairMessage | undefined,
+): boolean {
+  if (!heard.has(from)) return true;
+  const isHeartbeat = request?.after === ZXID_NONE && heard.get(from) !== undefined;
+  return !isHeartbeat && heard.get(from) !== request?.after;
+}
 
-  /** Whether everybody has been asked, nothing points to a bad disk, and no leader can come (decision 44, Zeros). */
-  get #isTornWriteLeft(): boolean {
-    if (this.#repair.doubtfulAfter === undefined || this.#silent.length > 0) return false;
-    const view = this.#links.view();
-    const others = [...votersOf(view)].filter((sid) => this.#heard.has(sid));
-    if (others.some((sid) => this.#heard.get(sid)?.kind === "damaged")) return false;
-    return !containsAllQuorums(view, new Set(others.filter((sid) => this.#heard.get(sid) === undefined)));
-  }
+function stateOf({ payload }: NotificationReceived, request: RepairMessage | undefined): VoterState {
+  if (request !== undefined)
+    return { kind: request.kind === "doubtful" ? "doubtful" : "damaged", lastZxid: readableIn(request) };
+  const vote = voteIn(payload);
+  if (vote === undefined || vote.zxid < 0) return { kind: "abstaining" };
+  return vote.zxid === 0 ? { kind: "empty" } : { kind: "intact", lastZxid: vote.zxid };
 }

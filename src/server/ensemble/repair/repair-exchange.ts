@@ -1,14 +1,19 @@
 import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
+import type { Peer } from "../../../core/zab/peer.ts";
 import type { NotificationReceived, PeerInput, PeerReady } from "../../../core/zab/peer-face.ts";
 import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
 import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
+import { SafetyHalt } from "../safety/safety-halt.ts";
 import type { RecordBorrower } from "./record-borrower.ts";
 import { encodeLentRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
+import { VoteFilter } from "./vote-filter.ts";
 
 /** What the exchange needs from the other parts of a member. */
 export interface ExchangeLinks {
   readonly view: () => QuorumView;
+  /** The other members, including observers. */
+  readonly others: () => readonly number[];
   /** Sends on the election link to a member. */
   readonly notify: (to: number, payload: Uint8Array) => void;
   readonly step: (input: PeerInput) => void;
@@ -16,19 +21,23 @@ export interface ExchangeLinks {
 
 /**
  * Sits between the election links and the state machine. It lends log records to damaged members, and lets this member
- * borrow records while it is damaged itself.
+ * borrow records while it is damaged itself. It also passes on the messages of a safety halt.
  */
 export class RepairExchange {
   readonly #foundation: ServerFoundation;
   readonly #links: ExchangeLinks;
   readonly #borrower: RecordBorrower | undefined;
+  readonly #halt: SafetyHalt;
+  readonly #votes: VoteFilter;
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
   readonly #requests = new Map<number, RepairMessage>();
 
-  constructor(foundation: ServerFoundation, links: ExchangeLinks) {
+  constructor(foundation: ServerFoundation, machine: Peer, links: ExchangeLinks) {
     this.#foundation = foundation;
     this.#links = links;
     this.#borrower = foundation.storage.repair?.createBorrower(foundation, links);
+    this.#halt = new SafetyHalt(foundation, links, machine.lineage!);
+    this.#votes = new VoteFilter(foundation, links, () => machine.currentEpoch === 0);
   }
 
   /** Handles a notification from another server. */
@@ -40,18 +49,38 @@ export class RepairExchange {
       borrower?.answered(input.from, message);
       return;
     }
-    if (message !== undefined && isMember) void this.#lend(input.from, message);
-    if (borrower === undefined) this.#links.step(input);
-    else borrower.notified(input, message);
+    if (message?.kind === "objection" || message?.kind === "halted") {
+      if (isMember) this.#halt.received(input.from, message);
+      return;
+    }
+    const isLineage = message?.kind === "lineage";
+    const request = isLineage ? undefined : message;
+    if (isMember) this.#halt.voteReceived(input.from, isLineage ? message.bytes : undefined);
+    if (request !== undefined && isMember) void this.#lend(input.from, request);
+    if (borrower !== undefined) borrower.notified(input, request);
+    else if (isMember) this.#votes.notified(input, request);
+    else this.#links.step(input);
   }
 
-  /** Returns the decisions of a turn, with this member's request added to its notifications if it is damaged. */
+  /** A notification could not be sent to that server. */
+  unreachable(sid: number): void {
+    if (this.#borrower?.isActive) this.#borrower.unreachable(sid);
+  }
+
+  /** Called when the decisions of a turn have been carried out. */
+  afterTurn(): void {
+    this.#halt.afterTurn();
+  }
+
+  /** Returns the decisions of a turn, with this member's lineage, or its request for records, in its notifications. */
   withRequests(ready: PeerReady): PeerReady {
-    return this.#borrower?.isActive ? this.#borrower.withRequests(ready) : ready;
+    return this.#borrower?.isActive ? this.#borrower.withRequests(ready) : this.#halt.withLineage(ready);
   }
 
   close(): void {
     this.#borrower?.stop();
+    this.#halt.stop();
+    this.#votes.stop();
   }
 
   async #lend(to: number, first: RepairMessage): Promise<void> {

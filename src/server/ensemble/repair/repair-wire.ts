@@ -7,9 +7,9 @@ export const LENT_BYTES_MAX = 256 * 1024;
 
 /**
  * The kinds of messages, by their number on the wire. The first two are requests: the sender is certainly `damaged`, or
- * it is `doubtful` because a power failure could explain its log too.
+ * it is `doubtful` because a power failure could explain its log too. The last three belong to `SafetyHalt`.
  */
-const KINDS = ["damaged", "doubtful", "records"] as const;
+const KINDS = ["damaged", "doubtful", "records", "lineage", "objection", "halted"] as const;
 
 /** A request for log records, or its answer. It travels at the end of an election notification (zab.md, Repair). */
 export interface RepairMessage {
@@ -18,7 +18,7 @@ export interface RepairMessage {
   readonly after: Zxid;
   /** How many of their bytes the damaged member has already. A large record takes several answers. */
   readonly skip: number;
-  /** The records of an answer, {@link encodeReadable} in a `doubtful` request, and otherwise empty. */
+  /** The records of an answer, {@link encodeReadable} in a request, a lineage, or the epoch of an objection. */
   readonly bytes: Uint8Array;
 }
 
@@ -38,24 +38,39 @@ export function withRepairMessage(notification: Uint8Array, message: RepairMessa
   return Buffer.concat([notification, message.bytes, footer]);
 }
 
-/** Encodes the answer of server `sid` to a request, behind a notification that no election counts. */
+/** Encodes the answer of server `sid` to a request. */
 export function encodeLentRecords(sid: number, request: RepairMessage, bytes: Uint8Array): Uint8Array {
+  return encodeStandalone(sid, { ...request, kind: "records", bytes });
+}
+
+/** Encodes a message of server `sid` after a notification that no election counts. */
+export function encodeStandalone(sid: number, message: RepairMessage): Uint8Array {
   const abstention = Buffer.from(encodeAbstention(sid));
   // The last field is the version. Version 1 has no configuration, so nobody mistakes the records for one.
   abstention.writeInt32BE(1, abstention.length - 4);
-  return withRepairMessage(abstention, { ...request, kind: "records", bytes });
+  return withRepairMessage(abstention, message);
 }
 
-/** Encodes the last zxid that a doubtful member can read. */
-export function encodeReadable(zxid: Zxid): Uint8Array {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigInt64BE(BigInt(zxid));
+/** Encodes the last txn that a damaged member can read, and the last of them that it knows to be committed. */
+export function encodeReadable(readable: Zxid, committed: Zxid): Uint8Array {
+  const bytes = Buffer.alloc(16);
+  bytes.writeBigInt64BE(BigInt(readable), 0);
+  bytes.writeBigInt64BE(BigInt(committed), 8);
   return bytes;
 }
 
-/** Returns the last zxid that the sender of a `doubtful` request can read. */
+/** Returns the last txn that the sender of a request can read, or -1 if it does not say. */
 export function readableIn({ bytes }: RepairMessage): Zxid {
-  return bytes.length === 8 ? (Number(Buffer.from(bytes).readBigInt64BE()) as Zxid) : ZXID_NONE;
+  return zxidAt(bytes, 0);
+}
+
+/** Returns the last readable txn that the sender of a request knows to be committed, or -1 if it does not say. */
+export function committedIn({ bytes }: RepairMessage): Zxid {
+  return zxidAt(bytes, 8);
+}
+
+function zxidAt(bytes: Uint8Array, at: number): Zxid {
+  return bytes.length >= at + 8 ? (Number(Buffer.from(bytes).readBigInt64BE(at)) as Zxid) : ZXID_NONE;
 }
 
 /** Returns the message at the end of a notification, or undefined if there is no valid one. */

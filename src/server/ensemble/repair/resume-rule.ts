@@ -1,0 +1,59 @@
+import { containsAllQuorums, type QuorumView, votersOf } from "../../../core/quorum/quorum-view.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
+
+/** Damage that may be harmless, so that the member can go on with the data that it can read. */
+export interface Doubt {
+  /**
+   * - `torn`: the log ends in a write of which some sectors are zero, and none of its txns is known to be committed.
+   * - `lost-flush`: some are known to be committed, but there are as few as a volatile write cache loses.
+   * - `zeroed`: more committed txns follow the zeros, as after a bad sector or in a copy of a running server.
+   * - `digest`: only the tree digest suggests that txns are missing between two epochs.
+   */
+  readonly kind: "torn" | "lost-flush" | "zeroed" | "digest";
+  /** The last txn that the member would have. */
+  readonly lastZxid: Zxid;
+}
+
+/** Another voter, as its last notification shows it. */
+export type VoterState =
+  | { readonly kind: "empty" | "abstaining" }
+  | { readonly kind: "intact" | "doubtful" | "damaged"; readonly lastZxid: Zxid };
+
+export interface ResumeFacts {
+  readonly sid: number;
+  readonly doubt: Doubt;
+  /** The last txn that the member can read and knows to be committed. */
+  readonly committed: Zxid;
+  readonly view: QuorumView;
+  /** The other voters that are running. */
+  readonly voters: ReadonlyMap<number, VoterState>;
+}
+
+/**
+ * Decides whether a member whose records nobody could supply goes on with the data that it has (decision 44). The
+ * answer must hold for the returned time: `soon` allows for answers that are on their way, and `late` for voters that
+ * are still starting.
+ */
+export function mayResume({ sid, doubt, committed, view, voters }: ResumeFacts): "soon" | "late" | "no" {
+  const having = (...kinds: VoterState["kind"][]): number[] =>
+    [...voters].filter(([, { kind }]) => kinds.includes(kind)).map(([each]) => each);
+  // The member is not needed if the intact voters can elect a leader, and is of no use without a quorum.
+  const hasCandidate = [...voters.values()].some(
+    (state) => state.kind === "intact" && state.lastZxid >= committed,
+  );
+  if (hasCandidate && containsAllQuorums(view, new Set(having("intact")))) return "no";
+  if (!containsAllQuorums(view, new Set([sid, ...having("intact", "empty", "doubtful", "damaged")])))
+    return "no";
+  // The longest log goes first. A shorter one could complete a quorum that lacks txns which another voter has.
+  for (const [other, state] of voters) {
+    if (state.kind !== "doubtful") continue;
+    if (state.lastZxid > doubt.lastZxid || (state.lastZxid === doubt.lastZxid && other > sid)) return "no";
+  }
+  if (doubt.kind === "torn") return "soon";
+  if (having("damaged").length > 0) return "no";
+  const areAllRunning = [...votersOf(view)].every((each) => each === sid || voters.has(each));
+  if (doubt.kind === "lost-flush") return areAllRunning ? "soon" : "late";
+  if (!areAllRunning) return "no";
+  if (doubt.kind === "zeroed") return having("empty", "abstaining").length === voters.size ? "soon" : "no";
+  return having("intact").length === 0 ? "late" : "no";
+}
