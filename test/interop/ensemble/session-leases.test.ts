@@ -19,7 +19,9 @@ it.each([SUBJECT, ...APACHE_KINDS])(
     await using waiter = await connect(ensemble.member(3).address, SESSION);
     const first = await new Lock(holder, "/lock").acquire();
     // A connection without confirmations would be closed well before this wait ends.
-    await expect(new Lock(waiter, "/lock").acquire({ deadlineMs: 6000 })).rejects.toThrow(/6000 ms/);
+    await expect(new Lock(waiter, "/lock").acquire({ deadlineMs: 6000 })).rejects.toThrow(
+      /the deadline has passed/,
+    );
     expect(first.isHeld).toBe(true);
 
     ensemble.link(1, 3).silence(1);
