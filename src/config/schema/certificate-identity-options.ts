@@ -1,5 +1,6 @@
 import { type Option, type OptionSpec, type Options, passThrough } from "../option.ts";
-import { choice, regularExpression } from "../text-type.ts";
+import { javaPattern } from "../pattern-type.ts";
+import { choice } from "../text-type.ts";
 import { integer } from "../value-type.ts";
 
 /** The ZooKeeper forks that have these keys use either prefix, so both are accepted. */
@@ -35,7 +36,7 @@ export const certificateIdentityOptions = {
   /** With `SAN`, which name of that kind: exactly one must match, otherwise the subject counts. */
   pick: row({
     key: "clientCertIdSanMatchRegex",
-    type: regularExpression(),
+    type: javaPattern(),
     default: /.*/u,
     defaultText: ".*",
     ...ROW,
@@ -43,7 +44,7 @@ export const certificateIdentityOptions = {
   /** With `SAN`, the part of that name that is the identity. */
   extract: row({
     key: "clientCertIdSanExtractRegex",
-    type: regularExpression(),
+    type: javaPattern(),
     default: /.*/u,
     defaultText: ".*",
     ...ROW,

@@ -1,3 +1,5 @@
+import { javaRegex, javaReplacement } from "../../base/java-regex.ts";
+
 /** `service/host@REALM` in its parts. */
 interface Principal {
   readonly service: string;
@@ -22,7 +24,8 @@ const RULE =
 
 /**
  * Maps Kerberos principals to short names by `security.auth_to_local`. The rules use the syntax of Hadoop and Apache
- * ZooKeeper (`RULE:[1:$1](hbase)s/h/H/`, `DEFAULT`). The first matching rule wins.
+ * ZooKeeper (`RULE:[1:$1](hbase)s/h/H/`, `DEFAULT`). Patterns and replacements are Java's. The first matching
+ * rule wins.
  */
 export class PrincipalRules {
   readonly #rules: readonly Rule[];
@@ -53,14 +56,20 @@ export class PrincipalRules {
 function toRule([, count, format, match, from, to, isGlobal]: RegExpExecArray): Rule {
   if (count === undefined)
     return ({ realm, service }, defaultRealm) => (realm === defaultRealm ? service : undefined);
-  const matches = match === undefined ? undefined : new RegExp(`^(?:${match})$`);
-  const replaced = from === undefined ? undefined : new RegExp(from, isGlobal === "g" ? "g" : "");
+  const matches = match === undefined ? undefined : javaRegex(match, "whole");
+  const replaced = from === undefined ? undefined : javaRegex(from, isGlobal === "g" ? "all" : "first");
+  const replacement = replaced === undefined ? "" : javaReplacement(to!, replaced);
+  const isFormatValid = [...format!.matchAll(/\$(\d*)/g)].every(
+    ([, at]) => at !== "" && Number(at) <= Number(count),
+  );
   return ({ service, host, realm }) => {
     const parts = [realm!, service, ...(host === undefined ? [] : [host])];
     if (parts.length - 1 !== Number(count)) return undefined;
-    const base = format!.replace(/\$(\d)/g, (_all, at: string) => parts[Number(at)] ?? "");
+    // Apache gives up on a name that meets an invalid format. A result with "@" has that effect.
+    if (!isFormatValid) return `${service}@${realm}`;
+    const base = format!.replace(/\$(\d+)/g, (_all, at: string) => parts[Number(at)]!);
     if (matches?.test(base) === false) return undefined;
-    return replaced === undefined ? base : base.replace(replaced, to!);
+    return replaced === undefined ? base : base.replace(replaced, replacement);
   };
 }
 

@@ -53,14 +53,24 @@ describe("names for ACLs", () => {
     ["RULE:[1:$1]s/b/B/g DEFAULT", "bob@OTHER", "BoB"],
     ["RULE:[1:$1](bo)", "bob@OTHER", "bob@OTHER"],
     ["RULE:[1:$1@$0]", "bob@OTHER", "bob@OTHER"],
+    [String.raw`RULE:[2:$1@$0](.*@\QA.COM\E$)s/@\QA.COM\E$//`, "bob/host@A.COM", "bob"],
+    [String.raw`RULE:[2:$1@$0](.*@\QA.COM\E$)s/@\QA.COM\E$//`, "bob/host@AxCOM", "bob/host@AxCOM"],
+    [String.raw`RULE:[1:$1](\p{Lower}+)s/(?i)O/$0\$/`, "bob@OTHER", "bo$b"],
+    ["RULE:[1:$1$2] RULE:[1:$1]", "bob@OTHER", "bob@OTHER"],
   ])("by %j: %s is %s", (rules, name, expected) => {
     expect(named(name, { rules, removesHost: true, removesRealm: true })).toBe(expected);
   });
 
-  it.each(["x", "RULE:[1:$1", "RULE:1:$1", "DEFAULTS", "RULE:[1:$1](()", "DEFAULT x"])(
-    "%j is no rule",
-    (rules) => {
-      expect(() => new PrincipalRules(rules)).toThrow();
-    },
-  );
+  it.each([
+    "x",
+    "RULE:[1:$1",
+    "RULE:1:$1",
+    "DEFAULTS",
+    "RULE:[1:$1](()",
+    "DEFAULT x",
+    "RULE:[1:$1](a++)",
+    "RULE:[1:$1]s/a/$1/",
+  ])("%j is no rule", (rules) => {
+    expect(() => new PrincipalRules(rules)).toThrow();
+  });
 });
