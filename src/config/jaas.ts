@@ -1,8 +1,4 @@
-import { homedir } from "node:os";
-import { sep } from "node:path";
-
-/** Looks up Java system properties. */
-type Properties = Pick<ReadonlyMap<string, string>, "get">;
+import { expandProperties, type Properties } from "./java-properties.ts";
 
 /** One login module of a section. */
 export interface JaasModule {
@@ -35,6 +31,16 @@ export function parseJaas(
   properties: Properties = new Map(),
 ): ReadonlyMap<string, readonly JaasModule[]> {
   const reader = new TokenReader(text);
+  try {
+    return readSections(reader, properties);
+  } catch (error) {
+    // The JDK ends a quote with its line. If the rest then makes no sense, that quote is the likely cause.
+    if (reader.openQuoteLine === undefined) throw error;
+    throw new JaasSyntaxError(reader.openQuoteLine, "a quote is not closed in its line");
+  }
+}
+
+function readSections(reader: TokenReader, properties: Properties): Map<string, JaasModule[]> {
   const sections = new Map<string, JaasModule[]>();
   while (reader.peek() !== undefined) {
     const name = reader.word("the name of a section");
@@ -71,26 +77,11 @@ function readModule(reader: TokenReader, section: string, properties: Properties
     if (reader.peek() !== "=")
       throw reader.problem(`an option of ${module} has no "=". Write each option as name="value"`);
     reader.symbol("=", `behind ${key}`);
-    options.set(key, expand(reader.word('a value after "="'), properties));
+    options.set(key, expandProperties(reader.word('a value after "="'), properties));
   }
   reader.symbol(";", `behind the options of ${module}`);
   return { module, flag, options };
 }
-
-/** Replaces `${name}` as Java does. An unknown name stays as it is, since it may be part of a password. */
-function expand(value: string, properties: Properties): string {
-  return value.replace(
-    /\$\{([^{}]+)\}/g,
-    (all, name: string) => properties.get(name) ?? BUILT_IN.get(name)?.() ?? all,
-  );
-}
-
-const BUILT_IN: ReadonlyMap<string, () => string> = new Map([
-  ["/", () => sep],
-  ["file.separator", () => sep],
-  ["user.home", homedir],
-  ["user.dir", () => process.cwd()],
-]);
 
 interface Token {
   readonly text: string;
@@ -98,18 +89,33 @@ interface Token {
   readonly kind: "symbol" | "word";
 }
 
-const TOKEN =
-  /\s+|\/\/[^\r\n]*|\/\*[\s\S]*?\*\/|"((?:[^"\\\r\n]|\\.)*)"|([{};=])|([\w.$-]+(?=\/[/*])|[^\s{};="]+)|[\s\S]/g;
+const COMMENT = /\/\*[\s\S]*?(?:\*\/|$)|\/[^\r\n]*/y;
+/** The JDK starts a comment at any `/`. A value such as `keyTab=/etc/a.keytab` is accepted here without quotes. */
+const UNQUOTED_PATH = /\/[^\s/*]/y;
+const TOKEN = /\s+|"((?:[^"\\\r\n]|\\[\s\S]?)*)("?)|([{};=])|([\w.$-]+(?=\/[/*\s])|[^\s{};="]+)/y;
+
+function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
+  pattern.lastIndex = at;
+  return pattern.exec(text);
+}
 
 class TokenReader {
   readonly #tokens: Token[] = [];
   #at = 0;
   #lastLine = 1;
+  /** The first line with a quote that is not closed. */
+  readonly openQuoteLine: number | undefined;
 
   constructor(text: string) {
-    for (const [all, quoted, symbol, word] of text.matchAll(TOKEN)) {
-      if (all === '"') throw new JaasSyntaxError(this.#lastLine, "a quote is not closed in its line");
+    for (let at = 0; at < text.length; ) {
+      const last = this.#tokens.at(-1);
+      const isPath =
+        last?.kind === "symbol" && last.text === "=" && matchAt(UNQUOTED_PATH, text, at) !== null;
+      const comment = isPath ? null : matchAt(COMMENT, text, at);
+      const [all, quoted, closing, symbol, word] = comment ?? matchAt(TOKEN, text, at)!;
       const line = this.#lastLine;
+      at += all.length;
+      if (closing === "") this.openQuoteLine ??= line;
       if (word?.startsWith("'")) throw new JaasSyntaxError(line, `use double quotes ("), not single quotes`);
       if (word === "#") throw new JaasSyntaxError(line, "a comment begins with //, not with #");
       if (symbol !== undefined) this.#tokens.push({ text: symbol, line, kind: "symbol" });
@@ -161,7 +167,7 @@ const LETTERS: Readonly<Record<string, string>> = {
 };
 
 function withoutEscapes(text: string): string {
-  return text.replace(/\\(?:([0-3][0-7]{2}|[0-7]{1,2})|(.))/g, (_all, octal: string, letter: string) =>
+  return text.replace(/\\(?:([0-3][0-7]{2}|[0-7]{1,2})|(.))/gs, (_all, octal: string, letter: string) =>
     octal ? String.fromCharCode(Number.parseInt(octal, 8)) : (LETTERS[letter] ?? letter),
   );
 }

@@ -1,7 +1,9 @@
 import type { ConfigNotice } from "./config.ts";
 import { showHidden } from "./config-error.ts";
+import { JVM_TLS_PROPERTIES } from "./jvm-tls.ts";
 import { isFamilyKey, isSilentKey, nearestKey } from "./known-keys.ts";
 import { isEnsembleKey, placeOf } from "./option-reader.ts";
+import { allOptions } from "./schema.ts";
 import type { FileSettings, Setting } from "./settings.ts";
 
 /** Returns notices about unknown and duplicate keys. They are accepted, as in Apache, but may well be typos. */
@@ -13,6 +15,31 @@ export function noticesAboutKeys(settings: FileSettings, used: ReadonlySet<strin
     notices.push(aboutUnknown(setting));
   }
   return notices;
+}
+
+/** `zkServer.sh` sets these itself. */
+const LAUNCHER_PROPERTIES = ["zookeeper.log.dir", "zookeeper.log.file"];
+
+/** Returns one notice that lists the known keys and the system properties that are set and have no effect. */
+export function noticesAboutNoEffect(settings: FileSettings, properties: readonly string[]): ConfigNotice[] {
+  const [idleKeys, readProperties] = [
+    new Set<string>(),
+    new Set([...LAUNCHER_PROPERTIES, ...JVM_TLS_PROPERTIES]),
+  ];
+  for (const option of allOptions()) {
+    if (option.effect.kind === "none") for (const key of [option.key, ...option.aliases]) idleKeys.add(key);
+    else for (const property of option.properties) readProperties.add(property);
+  }
+  const names = [
+    ...[...settings.keys()].filter((key) => idleKeys.has(key) || isSilentKey(key)),
+    ...properties
+      .filter((name) => !readProperties.has(name) && !isFamilyKey(name.replace(/^zookeeper\./, "")))
+      .map((name) => `-D${name}`),
+  ];
+  if (names.length === 0) return [];
+  return [
+    { level: "info", key: undefined, message: `accepted without effect: ${showHidden(names.join(" "))}` },
+  ];
 }
 
 /** Returns a warning for each key that is set twice. `where` is a message prefix that can name the file. */

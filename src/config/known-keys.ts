@@ -10,7 +10,7 @@ function knownKeys(): string[] {
   return [...options, ...silent];
 }
 
-/** True for keys that have no effect and are accepted without a notice. */
+/** True for keys that have no effect and are accepted without a warning. */
 export function isSilentKey(key: string): boolean {
   return noEffectOptions.some((option) => option.key === key || option.aliases?.includes(key) === true);
 }

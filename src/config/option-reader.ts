@@ -33,11 +33,14 @@ export class OptionReader {
     if (setting === undefined) return option.default;
     this.#warnOfMissingFeature(option, setting);
     const isFromFile = setting.origin.kind !== "flag";
-    if (setting.value === "" && isNumber(option) && !option.isNamed) {
+    if (setting.value === "" && takesDefaultIfEmpty(option)) {
       this.warn(setting.key, `${setting.key} is empty: the default ${defaultOf(option)} is taken`);
       return option.default;
     }
-    const parsed = option.type.parse(setting.value, option.isNamed && isFromFile ? "named" : "property");
+    // Apache's metrics provider reads its own switches, and takes any text but "true" for false.
+    const isLenient = option.type.name === "bool" && option.key.startsWith("metricsProvider.");
+    const isStrict = option.isNamed && isFromFile && !isLenient;
+    const parsed = option.type.parse(setting.value, isStrict ? "named" : "property");
     if (!parsed.ok) {
       const reason = parsed.reason.replace("$KEY", () => setting.key);
       const { range: allowed, isSecret } = option.type;
@@ -141,8 +144,10 @@ export function isEnsembleKey(key: string): boolean {
   return key.startsWith("server.") || key.startsWith("group") || key.startsWith("weight");
 }
 
-function isNumber(option: Option<unknown>): boolean {
-  return ["int", "long", "ratio"].includes(option.type.name);
+/** Templates write `key=` for an unset variable. Apache rejects that only for the keys that it parses itself. */
+function takesDefaultIfEmpty({ isNamed, type }: Option<unknown>): boolean {
+  if (isNamed) return false;
+  return ["int", "long", "ratio", "choice", "interval"].includes(type.name) && !type.parse("", "property").ok;
 }
 
 /** The default as the documentation writes it. */

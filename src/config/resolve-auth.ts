@@ -1,5 +1,6 @@
 import { ConfigError } from "./config-error.ts";
 import type { AuthConfig, AuthScheme, SaslLoginConfig } from "./config-security.ts";
+import { jaasFilePath } from "./java-properties.ts";
 import type { OptionReader } from "./option-reader.ts";
 import { type LoginOptions, type ReadFile, resolveLogin } from "./resolve-login.ts";
 import { AUTH_PROVIDER_PREFIX } from "./schema/auth-options.ts";
@@ -41,7 +42,8 @@ export function resolveAuth(
     ([, principal]) => principal,
   );
   if (switches.superUser !== null) saslSuperUsers.unshift(switches.superUser);
-  const options = reader.section(schema.auth);
+  const given = reader.section(schema.auth);
+  const options = { ...given, jaasFile: given.jaasFile && jaasFilePath(given.jaasFile, properties) };
   return {
     ...options,
     saslLogin: loginOf(options, schemes, properties, readFile, reader),

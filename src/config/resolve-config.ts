@@ -6,7 +6,7 @@ import type { LogConfig } from "./config-operator.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { fullPath } from "./full-path.ts";
 import { JVM_TLS_PROPERTIES, readTlsStores } from "./jvm-tls.ts";
-import { noticesAboutKeys } from "./key-notices.ts";
+import { noticesAboutKeys, noticesAboutNoEffect } from "./key-notices.ts";
 import { OptionReader } from "./option-reader.ts";
 import { resolveAuth } from "./resolve-auth.ts";
 import { resolveClientPorts } from "./resolve-client-ports.ts";
@@ -14,7 +14,7 @@ import { resolveEnsemble, type ServerId } from "./resolve-ensemble.ts";
 import { resolveQuorumSecurity } from "./resolve-quorum-security.ts";
 import { schema } from "./schema.ts";
 import type { FileSettings, JvmFlags } from "./settings.ts";
-import { systemProperties } from "./system-properties.ts";
+import { systemProperties, visibleProperties } from "./system-properties.ts";
 
 /** The inputs from which a configuration is resolved. */
 export interface ConfigSources {
@@ -34,6 +34,7 @@ export interface ConfigSources {
  */
 export function resolveConfig(sources: ConfigSources): Config {
   const { settings, flags } = sources;
+  const properties = visibleProperties(settings, flags.properties);
   const reader = new OptionReader(settings, flags.properties);
   const { dataDir, dataLogDir, createsMissingDirectories } = reader.section(schema.files);
   if (dataDir === null) reader.missing("dataDir", NO_DATA_DIR);
@@ -47,6 +48,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   const requests = reader.section(schema.requests);
   const storage = resolveStorage(reader);
   const admin = reader.section(schema.admin);
+  const metrics = reader.section(schema.metrics);
   const config: Config = {
     files: {
       configFile: sources.configFile,
@@ -66,7 +68,7 @@ export function resolveConfig(sources: ConfigSources): Config {
     tree: reader.section(schema.tree),
     auth: resolveAuth(
       settings,
-      flags.properties,
+      properties,
       clients.securePort !== null || clients.isPortUnified,
       sources.readFile,
       reader,
@@ -79,22 +81,28 @@ export function resolveConfig(sources: ConfigSources): Config {
     },
     admin: {
       ...admin,
+      address: orLoopback(admin.address),
       commandUrl: `/${admin.commandUrl.replace(/^\/+|\/+$/g, "")}`,
       fourLetterWords: allowedWords(admin.fourLetterWords, requests.hasReadOnlyMode),
     },
-    metrics: { ...reader.section(schema.metrics), pathStats: reader.section(schema.pathStats) },
+    metrics: {
+      ...metrics,
+      httpHost: orLoopback(metrics.httpHost),
+      pathStats: reader.section(schema.pathStats),
+    },
     audit: reader.section(schema.audit),
     log: resolveLog(reader),
     ensemble,
     systemProperties: systemProperties(settings, flags.properties),
     notices: [],
   };
-  const saslLogins = resolveQuorumSecurity(config, sources, reader);
+  const saslLogins = resolveQuorumSecurity(config, { ...sources, flags: { ...flags, properties } }, reader);
   checkClientTls(config, reader);
   const notices = [
     ...reader.notices,
     ...noticesAboutKeys(settings, reader.usedKeys),
     ...noticesAboutFlags(flags),
+    ...noticesAboutNoEffect(settings, [...flags.properties.keys()].filter(isOurs)),
   ];
   if (reader.problems.length > 0) throw new ConfigError(reader.problems.map(inFile(sources.configFile)));
   return deepFreeze({ ...config, ensemble: { ...ensemble, saslLogins }, notices });
@@ -167,6 +175,11 @@ function resolveClients(
     ...resolveClientPorts(clients, own, reader),
     throttle: reader.section(schema.throttle),
   };
+}
+
+/** Java resolves an empty host name to the loopback address. Node.js would listen on every interface. */
+function orLoopback(host: string): string {
+  return host === "" ? "localhost" : host;
 }
 
 function allowedWords(configured: readonly string[], hasReadOnlyMode: boolean): string[] {

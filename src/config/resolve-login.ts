@@ -89,7 +89,10 @@ export function readJaasSection(
   properties?: ReadonlyMap<string, string>,
 ): LoginSection | undefined {
   const bytes = readFile(file);
-  if (bytes === undefined) throw missing("java.security.auth.login.config", file);
+  if (bytes === undefined) {
+    const advice = /^\w{2,}:/.test(file) ? "Name a path, or a file: URL without a host" : undefined;
+    throw missing("java.security.auth.login.config", file, advice);
+  }
   try {
     const modules = parseJaas(decodeText(bytes), properties).get(name);
     return modules === undefined ? undefined : readLoginSection(modules);

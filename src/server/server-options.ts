@@ -42,7 +42,7 @@ function authOptionsOf({ auth, tls: { identity } }: Config): AuthOptions {
     saslEnabled: auth.schemes.includes("sasl"),
     saslSuperUsers: auth.saslSuperUsers,
     keepsSaslFailedClients: auth.keepsSaslFailedClients,
-    letAnySaslUserDoX: undefined,
+    letAnySaslUserDoX: auth.anySaslUser ?? undefined,
     ensembleAuthEnabled: auth.schemes.includes("ensemble"),
     ensembleNames: auth.ensembleNames ?? [],
     keyAuthEnabled: auth.schemes.includes("key"),

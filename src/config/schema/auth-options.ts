@@ -55,6 +55,15 @@ export const authOptions = {
     importance: "should",
     since: "3.4",
   }),
+  /** A name that stands for every SASL user in ACLs: with `anyone`, `sasl:anyone:r` lets them all read. */
+  anySaslUser: passThrough({
+    key: "letAnySaslUserDoX",
+    type: orNull(text("name")),
+    default: null,
+    defaultText: "off",
+    importance: "rarely",
+    since: "3.4",
+  }),
   /** Names that the scheme `ensemble` accepts. */
   ensembleNames: passThrough<readonly string[] | null>({
     key: "ensembleAuthName",
@@ -80,7 +89,7 @@ export const authOptions = {
     importance: "should",
     since: "3.4",
   }),
-  /** The JAAS file with the login sections. */
+  /** The JAAS file with the login sections: a path or a `file:` URL. */
   jaasFile: passThrough({
     key: "java.security.auth.login.config",
     properties: ["java.security.auth.login.config"],

@@ -1,6 +1,6 @@
 import type { Importance } from "../option.ts";
 
-/** A key that is accepted without a notice and ignored, because it tunes something that Menagerie does not have. */
+/** A key that is accepted and ignored, because it tunes something that Menagerie does not have. */
 export interface NoEffectOption {
   readonly key: string;
   /** Alternative names: system properties without the prefix, and the names used in Apache's guide. */
@@ -40,7 +40,7 @@ const jvm = (
   ...aliases: string[]
 ): NoEffectOption => row("jvm-only", since, key, meaning, reason, aliases.length === 0 ? {} : { aliases });
 
-/** Keys without effect; unlike unknown ones they cause no notice. */
+/** Keys without effect; the start lists those that are set in one line. */
 export const noEffectOptions: readonly NoEffectOption[] = [
   row("should", "3.4", "serverCnxnFactory", "The class that listens: NIO or Netty.", NETTY),
   jvm("3.5", "nio.numSelectorThreads", "Selector threads.", THREADS),
@@ -87,7 +87,6 @@ export const noEffectOptions: readonly NoEffectOption[] = [
     "Keep less in memory with observer masters.",
     PIPELINE,
   ),
-  row("rarely", "3.4", "letAnySaslUserDoX", "A SASL user that may do everything.", TEST_HOOK),
   row("rarely", "3.4", "testingonly.initialZxid", "First zxid.", TEST_HOOK),
   row("rarely", "3.7", "test.allowDiscontinuousProposals", "Allow gaps between zxids.", TEST_HOOK),
   row("rarely", "3.7", "kerberos.canonicalizeHostNames", "Canonicalise the hosts of server lines.", KERBEROS),

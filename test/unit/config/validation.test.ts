@@ -446,10 +446,16 @@ describe("configurations that are taken with a word", () => {
     expect(resolve(`${nothing}${ENSEMBLE}${DYNAMIC}`, files).notices).toEqual([]);
   });
 
-  test("the sample needs none", () => {
+  test("keys without effect share one", () => {
     expect(
       resolve(`${ENSEMBLE}tickTime=2000\nserverCnxnFactory=x\nnio.numWorkerThreads=4\n`).notices,
-    ).toEqual([]);
+    ).toEqual([
+      {
+        level: "info",
+        key: undefined,
+        message: "accepted without effect: serverCnxnFactory nio.numWorkerThreads",
+      },
+    ]);
   });
 
   test("JVM flags are named together", () => {
