@@ -1,5 +1,5 @@
 import type { ConnectOptions } from "../../client/options.ts";
-import { saslFromJaas } from "./client-sasl.ts";
+import { MissingLoginError, saslFromJaas } from "./client-sasl.ts";
 import { tlsOptions } from "./client-tls.ts";
 import { GivenProperties, type PropertiesFile } from "./given-properties.ts";
 
@@ -9,12 +9,14 @@ import { GivenProperties, type PropertiesFile } from "./given-properties.ts";
  * meant to be encrypted must never fall back to plain.
  *
  * @param ignored is told of each property that has no effect here
+ * @param onMissingLogin is told if the JAAS file or its section is missing. Without this callback that is an error.
  * @throws {@link CommandError} that names the property and where it was set
  */
 export function clientProperties(
   file: PropertiesFile | undefined,
   flags: string,
   ignored: (what: string) => void = () => undefined,
+  onMissingLogin?: (reason: string) => void,
 ): ConnectOptions {
   const given = new GivenProperties(flags, file);
   given.check(ignored);
@@ -25,7 +27,7 @@ export function clientProperties(
     ...(bufferBytes === 0
       ? {}
       : { requestBytesMax: bufferBytes, replyBytesMax: Math.max(bufferBytes, 1 << 24) }),
-    ...saslOptions(given),
+    ...saslOptions(given, onMissingLogin),
     ...(isOn(given, "zookeeper.client.secure") ? { tls: tlsOptions(given, ignored) } : {}),
   };
 }
@@ -38,9 +40,18 @@ function isOff(given: GivenProperties, key: string): boolean {
   return given.get(key)?.toLowerCase() === "false";
 }
 
-function saslOptions(given: GivenProperties): Pick<ConnectOptions, "sasl"> {
+function saslOptions(
+  given: GivenProperties,
+  onMissingLogin: ((reason: string) => void) | undefined,
+): Pick<ConnectOptions, "sasl"> {
   const file = given.get("java.security.auth.login.config");
   if (file === undefined || isOff(given, "zookeeper.sasl.client")) return {};
-  const sasl = saslFromJaas(file, given.get("zookeeper.sasl.clientconfig"), given);
-  return sasl === undefined ? {} : { sasl };
+  try {
+    const sasl = saslFromJaas(file, given.get("zookeeper.sasl.clientconfig"), given);
+    return sasl === undefined ? {} : { sasl };
+  } catch (error) {
+    if (!(error instanceof MissingLoginError) || onMissingLogin === undefined) throw error;
+    onMissingLogin(error.reason);
+    return {};
+  }
 }

@@ -3,11 +3,21 @@ import { decodeText } from "../../base/decode-text.ts";
 import { KERBEROS, type KerberosOptions } from "../../client/kerberos-options.ts";
 import type { SaslOptions } from "../../client/options.ts";
 import { type JaasModule, JaasSyntaxError, parseJaas } from "../../config/jaas.ts";
+import { jaasFilePath, type Properties } from "../../config/java-properties.ts";
 import { type KerberosLogin, readLoginSection, userIdentityOf } from "../../config/login-section.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
 
-/** Looks up the client properties. */
-type Properties = Pick<ReadonlyMap<string, string>, "get">;
+/** The JAAS file, or the section that the operator has named, is not there. */
+export class MissingLoginError extends CommandError {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    super(`${reason}. ${WITHOUT_SASL}`, ShellExit.badConfiguration);
+    this.reason = reason;
+  }
+}
+
+const WITHOUT_SASL = "To go on without SASL: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false";
 
 /**
  * Reads the shell's SASL login from a JAAS file. Returns undefined if the file has no section for clients. Apache's
@@ -17,15 +27,16 @@ type Properties = Pick<ReadonlyMap<string, string>, "get">;
  * @throws {@link CommandError} that says what is wrong with the file
  */
 export function saslFromJaas(
-  file: string,
+  location: string,
   section: string | undefined,
   given: Properties,
 ): SaslOptions | KerberosOptions | undefined {
+  const file = jaasFilePath(location, given);
   const name = section ?? "Client";
   const modules = read(file, given).get(name);
   if (modules === undefined) {
     if (section === undefined) return undefined;
-    throw refused(`${file} has no section ${name}, which zookeeper.sasl.clientconfig asks for`);
+    throw new MissingLoginError(`${file} has no section ${name}, which zookeeper.sasl.clientconfig asks for`);
   }
   const { own, kerberos, foreignModules } = readLoginSection(modules);
   if (own !== undefined)
@@ -61,11 +72,12 @@ function read(file: string, given: Properties): ReadonlyMap<string, readonly Jaa
     if (error instanceof JaasSyntaxError) throw refused(`${file} line ${error.line}: ${error.message}`);
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    throw refused(`the file of java.security.auth.login.config, ${file}, cannot be read (${code})`);
+    throw new MissingLoginError(
+      `the file of java.security.auth.login.config, ${file}, cannot be read (${code})`,
+    );
   }
 }
 
 function refused(reason: string): CommandError {
-  const way = "To go on without SASL: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false";
-  return new CommandError(`${reason}. ${way}`, ShellExit.badConfiguration);
+  return new CommandError(`${reason}. ${WITHOUT_SASL}`, ShellExit.badConfiguration);
 }

@@ -1,13 +1,18 @@
 import { readFileSync } from "node:fs";
+import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
 import type { ProgramArguments } from "./program-arguments.ts";
 
-/** Builds the shell's connection options from its arguments, its environment and any client properties. */
+/**
+ * Builds the shell's connection options from its arguments, its environment and any client properties.
+ * @param onMissingLogin if given, a missing JAAS file or ticket is reported to it, and the options have no SASL
+ */
 export async function clientSettings(
   args: ProgramArguments,
   variables: Readonly<Record<string, string | undefined>>,
   ignored?: (key: string) => void,
+  onMissingLogin?: (reason: string) => void,
 ): Promise<{ readonly options: ConnectOptions; readonly timeoutMs: number }> {
   const timeoutMs = readTimeout(args.timeoutText);
   const options: ConnectOptions = {
@@ -24,7 +29,13 @@ export async function clientSettings(
     args.clientConfiguration === undefined
       ? undefined
       : { name: args.clientConfiguration, bytes: readConfiguration(args.clientConfiguration) };
-  return { options: { ...options, ...clientProperties(file, flags.join(" "), ignored) }, timeoutMs };
+  const all = { ...options, ...clientProperties(file, flags.join(" "), ignored, onMissingLogin) };
+  const { sasl, ...withoutSasl } = all;
+  if (sasl?.mechanism !== "GSSAPI" || onMissingLogin === undefined) return { options: all, timeoutMs };
+  const { missingForKerberos } = await import("./kerberos-check.ts");
+  const missing = await missingForKerberos(sasl, parseConnectString(args.server).servers[0]!.host);
+  if (missing !== undefined) onMissingLogin(missing);
+  return { options: missing === undefined ? all : withoutSasl, timeoutMs };
 }
 
 function readTimeout(text: string): number {

@@ -3,7 +3,7 @@ import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { ClientState, WatchCallback, WatchKind } from "../../client/types.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
-import { interrupted, keeperErrorCode } from "./error-text.ts";
+import { inTheShell, interrupted, keeperErrorCode } from "./error-text.ts";
 import { type ShellEvent, stateEvent, watchEvent } from "./event-text.ts";
 import type { ShellClient, ShellWatch } from "./shell-client.ts";
 import { WatchLedger } from "./watch-ledger.ts";
@@ -91,7 +91,7 @@ export class Connection {
   /** Builds the error for a command that has no connection: Apache's message, followed by the reasons. */
   lossError(path?: string, reason?: string): CommandError {
     const reasons = reason === undefined ? this.failures : [reason];
-    const lines = [keeperErrorCode("CONNECTIONLOSS", path), ...reasons];
+    const lines = [keeperErrorCode("CONNECTIONLOSS", path), ...reasons.map(inTheShell)];
     return new CommandError(lines.join("\n"), ShellExit.failed, "CONNECTIONLOSS");
   }
 

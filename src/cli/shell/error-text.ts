@@ -97,10 +97,18 @@ export function interrupted(): CommandError {
 }
 
 /** Replaces advice about the client library's options with the shell's equivalent. */
-function inTheShell(message: string): string {
+export function inTheShell(message: string): string {
   return message
     .replace("leave the option `sasl` out", "go on without it: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false")
-    .replace("pass `auth` or `sasl`", "use addauth, or a JAAS file");
+    .replace("pass `auth` or `sasl`", "use addauth, or a JAAS file")
+    .replace(
+      /a frame of (\d+) bytes; the limit replyBytesMax is (\d+) bytes\. Raise it/,
+      "a frame of $1 bytes; the limit is $2 bytes. Raise it with CLIENT_JVMFLAGS=-Djute.maxbuffer=$1",
+    )
+    .replace("(requestBytesMax; ", "(CLIENT_JVMFLAGS=-Djute.maxbuffer=BYTES; ")
+    .replace("split it with `batches`", "change less at once")
+    .replace('allow it with readOnly: "allowed"', "allow it with -r")
+    .replace("pass the option `tls`", "set zookeeper.client.secure=true");
 }
 
 /**
@@ -118,5 +126,5 @@ export function commandError(error: unknown, path?: string | null): CommandError
     const reason = error instanceof AuthFailedError ? `\n${inTheShell(error.message)}` : "";
     return new CommandError(text + reason, ShellExit.failed, code);
   }
-  return error instanceof ZooKeeperError ? new CommandError(error.message) : undefined;
+  return error instanceof ZooKeeperError ? new CommandError(inTheShell(error.message)) : undefined;
 }

@@ -49,7 +49,10 @@ export class GivenProperties {
   check(ignored: (what: string) => void): void {
     const problems: string[] = [];
     for (const [key, { value, place, isInFile }] of this.#given) {
-      const wanted = wantedOf(key, value);
+      // Templates write `key=` for an unset variable. That must not turn off encryption, though.
+      const isUnset = value === "" && key !== "zookeeper.client.secure" && wantedOf(key, value) !== undefined;
+      if (isUnset) ignored(`${key} (${place}): it is empty`);
+      const wanted = isUnset ? undefined : wantedOf(key, value);
       if (wanted !== undefined) problems.push(this.wrong(key, wanted).message);
       if (isKnownProperty(key)) continue;
       const meant = meantProperty(key);

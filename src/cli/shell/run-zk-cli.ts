@@ -6,6 +6,7 @@ import { clientSettings } from "./client-settings.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
 import type { OpenClient } from "./connection.ts";
 import { plainConsole } from "./console.ts";
+import { eventLines, stateEvent } from "./event-text.ts";
 import { painter } from "./painter.ts";
 import { type ProgramArguments, readArguments } from "./program-arguments.ts";
 import { Shell, type ShellOptions } from "./shell.ts";
@@ -68,9 +69,13 @@ async function runShell(
   const { output } = streams;
   if (!args.isJson) output.out(`Connecting to ${args.server}\n`);
   if (args.ignored.length > 0) output.err(`Ignored: ${args.ignored.join(" ")}\n`);
-  const { options, timeoutMs } = await clientSettings(args, variables, (key) =>
-    output.err(`Ignored: ${key}\n`),
-  );
+  // Machines with Kerberos give every user a JAAS file, so Apache's shell continues without a login.
+  const continueWithoutSasl = (reason: string): void => {
+    output.err(`Continuing without SASL: ${reason}\n`);
+    if (!args.isJson) output.out(`${eventLines(stateEvent("authFailed")!).join("\n")}\n`);
+  };
+  const ignore = (key: string): void => output.err(`Ignored: ${key}\n`);
+  const { options, timeoutMs } = await clientSettings(args, variables, ignore, continueWithoutSasl);
   const open: OpenClient = (connectString, log) => connectLazily(connectString, { ...options, log });
   const base = {
     server: args.server,
