@@ -15,14 +15,18 @@ refuse() {
   exit 2
 }
 
-# Prints a line of zoo.cfg. Its value must be of the same kind as the default. Arguments: key, variable, default.
+# The official image takes any value and leaves the verdict to the server, so a doubtful one only gets a warning here.
+warn() {
+  echo "Warning: $1" >&2
+}
+
+# Prints a line of zoo.cfg. Arguments: key, variable, default.
 setting() {
-  local value=${!2:-$3}
-  if [ "$3" = true ]; then
-    [[ ${value,,} =~ ^(true|false)$ ]] || refuse "$2 must be true or false, not \"$value\"."
-  else
-    [[ $value =~ ^-?[0-9]+$ ]] || refuse "$2 must be a whole number, not \"$value\"."
-  fi
+  local value=${!2:-$3} usual='^ *[+-]?[0-9]+ *$' kind="a whole number"
+  [ "$3" != true ] || usual='^ *(true|false) *$' kind="true or false"
+  [ "$1" != autopurge.purgeInterval ] || usual='^ *[+-]?[0-9]+(ms|[smhd])? *$'
+  [[ ${value,,} =~ $usual ]] ||
+    warn "$2 should be $kind, not \"$value\". After correcting it, delete $ZOO_CONF_DIR/zoo.cfg."
   echo "$1=$value"
 }
 
@@ -33,7 +37,7 @@ settings_in() {
     count=$((count + 1))
     # The message does not quote the word, which may be a part of a password.
     [[ $word =~ ^[^\"\'=]+= ]] ||
-      refuse "Word $count of $1 is not key=value. Separate entries like $2 by spaces, without quotes or spaces in them."
+      warn "Word $count of $1 is not key=value. Separate entries like $2 by spaces, without quotes or spaces in them."
     echo "$word"
   done
 }
@@ -62,9 +66,8 @@ write_once() {
 }
 
 [ $# -gt 0 ] || set -- zkServer.sh start-foreground
-[[ ${ZOO_MY_ID:-1} =~ ^[0-9]+$ ]] ||
-  refuse "ZOO_MY_ID must be the N of this server's line server.N, not \"$ZOO_MY_ID\"."
-mkdir -p "${directories[@]}"
+# A command such as zkCli.sh needs few of these. What is needed and missing is reported where it is used.
+mkdir -p "${directories[@]}" 2>/dev/null || true
 
 if [[ $EUID = 0 && ${1##*/} =~ ^zkServer(\.sh)?$ ]]; then
   # A configuration that is mounted read-only cannot change its owner, and does not have to.
@@ -79,8 +82,10 @@ if [ ! -f "$ZOO_CONF_DIR/zoo.cfg" ]; then
 fi
 
 if [ ! -f "$ZOO_DATA_DIR/myid" ]; then
+  [[ ${ZOO_MY_ID:-1} =~ ^\ *\+?[0-9]+\ *$ ]] ||
+    warn "ZOO_MY_ID should be the N of a line server.N, not \"$ZOO_MY_ID\". After correcting it, delete $ZOO_DATA_DIR/myid."
   write_once "$ZOO_DATA_DIR/myid" "${ZOO_MY_ID:-1}"
-elif [ -n "$ZOO_MY_ID" ] && [ "$(tr -cd 0-9 <"$ZOO_DATA_DIR/myid")" != "$ZOO_MY_ID" ]; then
+elif [ -n "$ZOO_MY_ID" ] && [ "$(tr -cd 0-9 <"$ZOO_DATA_DIR/myid")" != "${ZOO_MY_ID//[ +]/}" ]; then
   echo "ZOO_MY_ID=$ZOO_MY_ID is ignored: $ZOO_DATA_DIR/myid has another id. Check that this is the right volume." >&2
 fi
 

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
@@ -29,14 +29,10 @@ print(json.dumps(objects))`;
   return spawnSync("python3", ["-c", program, ...versions], { input, env, encoding: "utf8" });
 }
 
+const FILES = 'cat "$ZOO_DATA_DIR/myid" "$ZOO_CONF_DIR/zoo.cfg"';
+
 function settingsOf(name: string, variables: Variables): string {
-  const { stdout } = image.run(
-    name,
-    variables,
-    "sh",
-    "-c",
-    'cat "$ZOO_DATA_DIR/myid" "$ZOO_CONF_DIR/zoo.cfg"',
-  );
+  const { stdout } = image.run(name, variables, "sh", "-c", FILES);
   return stdout.replaceAll(join(image.root, name), "").trim().replaceAll("\n", " | ");
 }
 
@@ -83,13 +79,22 @@ test.each([
   ["ZOO_STANDALONE_ENABLED", "no"],
   ["ZOO_SERVERS", "zoo1:2888:3888"],
   ["ZOO_CFG_EXTRA", '"a=1 b=2"'],
-])("%s=%s is refused before a file is written", (name, value) => {
-  expect(image.run("wrong", { [name]: value }, "true")).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining(name),
-  });
-  for (const file of ["conf/zoo.cfg", "data/myid"])
-    expect(existsSync(join(image.root, "wrong", file))).toBe(false);
+])("%s=%s is written as by the official image, with a warning", (name, value) => {
+  const { status, stdout, stderr } = image.run(name, { [name]: value }, "sh", "-c", FILES);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: expect.stringMatching(`^Warning: .*${name}`) });
+  expect(stdout).toContain(value.replaceAll(" ", "\n"));
+});
+
+test("values that Apache's server accepts give a usable configuration", () => {
+  const variables = {
+    ZOO_MY_ID: " 1",
+    ZOO_TICK_TIME: "+2000 ",
+    ZOO_AUTOPURGE_PURGEINTERVAL: "12h",
+    ZOO_ADMINSERVER_ENABLED: "0",
+    ZOO_CFG_EXTRA: "snapCount:5000 #note ssl.clientAuth=",
+    ZOO_LOG_DIR: "/dev/null/logs",
+  };
+  expect(image.run("lenient", variables, "menagerie", "check")).toMatchObject({ status: 0 });
 });
 
 test("the manifest fits the Kubernetes schemas, and one with a misspelled field does not", () => {
