@@ -65,14 +65,6 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("our client lo
     );
   });
 
-  it.each(["ours", "apache"] as const)("or not at all, from a shell without a ticket: %s", async (whose) => {
-    const jaas = `Client { com.sun.security.auth.module.Krb5LoginModule required
-      useTicketCache=true doNotPrompt=true ticketCache="/dev/null/ticket"; };`;
-    const printed = await shellWhoAmI(whose, server, loginFlags(kdc, jaas));
-    expect(printed).toContain("state:AuthFailed");
-    expect(printed).toContain("ip: 127.0.0.1");
-  });
-
   it("is refused with a ticket of the wrong realm", async () => {
     const login = logIn(server, { keyTab: foreign.keytab("alice"), configFile: foreign.configFile });
     await expect(login).rejects.toThrow(
@@ -106,6 +98,15 @@ describe.each(["menagerie", "apache-3.9"] as const)("names on %s", (kind) => {
     await expect(alice.get("/bobs")).rejects.toThrow("NOAUTH");
     expect(await root.get("/bobs")).toEqual(await bob.get("/bobs"));
   });
+});
+
+it.each(["ours", "apache"] as const)("a shell without a ticket continues without SASL: %s", async (whose) => {
+  const server = await serve("menagerie", saslServer(kdc, { sessionRequireClientSASLAuth: false }));
+  const jaas = `Client { com.sun.security.auth.module.Krb5LoginModule required
+    useTicketCache=true doNotPrompt=true ticketCache="/dev/null/ticket"; };`;
+  const printed = await shellWhoAmI(whose, server, loginFlags(kdc, jaas));
+  expect(printed).toContain("state:AuthFailed");
+  expect(printed).toContain("ip: 127.0.0.1");
 });
 
 describe("our server", () => {

@@ -1,0 +1,45 @@
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type Client, connect } from "../../../src/client/index.ts";
+import { clientTarget } from "../../../src/subtree/client-target.ts";
+import type { ExportedZnode } from "../../../src/subtree/export-format.ts";
+import { applyImport, planImport } from "../../../src/subtree/import-plan.ts";
+import { type Subject, startSubject } from "../../support/apache.ts";
+
+/** An import relies on how a server checks and rolls back a multi. */
+describe.each(["apache-3.8", "apache-3.9"] as const)("an import into %s", (kind) => {
+  let server: Subject;
+  let zk: Client;
+  beforeAll(async () => {
+    server = await startSubject(kind);
+    zk = await connect(server.address);
+  });
+  afterAll(async () => {
+    await zk?.close();
+    await server.dispose();
+  });
+
+  async function run(root: string, ...below: ExportedZnode[]): Promise<void> {
+    const [target, { signal }] = [clientTarget(zk), new AbortController()];
+    const file = { root, znodes: [{ path: "", data: String(below.length) }, ...below] };
+    const plan = await planImport(target, file, { root, existing: "overwrite", signal });
+    for await (const _ of applyImport(target, plan, signal));
+  }
+
+  test("creates and overwrites, and its trials leave no trace", async () => {
+    await run("/a/b");
+    await run("/a/b", { path: "/c", data: null }, { path: "/c/d", data: "x".repeat(0xfffff - 47 - 8) });
+    expect((await zk.get("/a/b")).stat).toMatchObject({ version: 1, cversion: 1 });
+    expect((await zk.get("/a/b/c")).data).toBeNull();
+    expect(await zk.countDescendants("/a")).toBe(3);
+  });
+
+  test.each([
+    ["sasl:bob:cdrwa", "rejects the ACL of /n/c "],
+    ["auth::cdrwa", "rejects the ACL of /n/c "],
+    ["world:anyone:r", "does not let you create /n/c/d"],
+  ])("writes nothing if a parent has the ACL %s", async (entry, message) => {
+    const imported = run("/n", { path: "/c", data: "", acl: [entry] }, { path: "/c/d", data: "" });
+    await expect(imported).rejects.toThrow(message);
+    expect(await zk.exists("/n")).toBeNull();
+  });
+});
