@@ -20,7 +20,7 @@ export interface HistoryQuestion {
   readonly dataBytesMax?: number | undefined;
 }
 
-/** A Stat with zxids and the owner in hex, and times in ISO 8601. Only a state has the fields about children. */
+/** A Stat with zxids and the owner in hex, and times in ISO 8601. Only a state has all fields about children. */
 export interface PastStatJson {
   readonly czxid: string;
   readonly ctime: string;
@@ -68,6 +68,16 @@ export interface ChangeLine extends BeforeAndAfter {
 export interface StepLine extends BeforeAndAfter {
   readonly type: "step";
   readonly op: "create" | "delete" | "setData" | "setACL";
+  /** For a create below an existing znode: the parent whose ACL was found to protect the name. */
+  readonly parent?: Pick<PastStatJson, "czxid" | "aversion">;
+}
+
+/** Tells an undo the sequence counter that a znode had before it was deleted. Older clients print it as a note. */
+export interface CounterNote {
+  readonly type: "note";
+  readonly text: string;
+  readonly path: string;
+  readonly counter: number;
 }
 
 /** The zxids that an answer covers. `fromTime` is absent if that txn is not in the log. */
@@ -83,6 +93,7 @@ export type HistoryLine =
   | ChangeLine
   | StepLine
   | RangeLine
+  | CounterNote
   | ({ readonly type: "znode"; readonly path: string } & PastZnodeJson)
   | ({ readonly type: "difference" } & BeforeAndAfter)
   /** A znode that the caller may not read. Its subtree is left out. */

@@ -1,17 +1,31 @@
 import { KeeperError } from "../../client/errors.ts";
-import type { WriteOp } from "../../client/operations.ts";
-import type { HistoryQuestion, StepLine } from "../../protocol/history.ts";
+import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
+import type { HistoryLine, HistoryQuestion, RangeLine, StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
-import { dataFromJson } from "../shell/data-text.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
 import { inParallel } from "../shell/walk.ts";
+import { stepProgress } from "../step-progress.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
-import { aclOf } from "./past-client.ts";
 import type { PastContext } from "./past-context.ts";
+import { type Raise, scheduleUndo } from "./undo-schedule.ts";
+import { batchesOf, ChangedSincePlan, UndoWriter } from "./undo-writer.ts";
 
 const UNCHANGED = "Nothing was changed";
+/** A plan with more lines of one type is summarized. */
+const LINES_MAX = 100;
+/** How many lines of that type are still shown then. */
+const SAMPLE_LINES = 10;
+
+interface Plan {
+  readonly steps: StepLine[];
+  /** The old sequence counters of znodes that were deleted, by path. */
+  readonly counters: Map<string, number>;
+  conflicts: number;
+  hasHidden: boolean;
+  range?: RangeLine;
+}
 
 /** Shows the plan of an undo, asks, and carries it out. */
 export async function undo(
@@ -20,74 +34,118 @@ export async function undo(
   context: PastContext,
 ): Promise<void> {
   const { client, console, isJson } = context;
-  const { steps, conflicts, hasHidden } = await showPlan(question, context);
+  const plan = await showPlan(question, isJson || options.has("dry-run"), context);
+  const { steps, counters, conflicts, hasHidden } = plan;
+  if (client !== undefined) await dropReachedCounters(plan, client);
+  const schedule = scheduleUndo(steps, counters);
+  const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
+  for (const text of notesAbout(plan, [...raises])) printLine({ type: "note", text }, context);
+  // An interrupted undo may have left nothing but counters.
+  const count = steps.length || raises.size;
   const finish = (applied: number, text: string) =>
     console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, text }) : text);
-  if (conflicts > 0 && (steps.length === 0 || !options.has("partial"))) {
-    const advice = steps.length > 0 ? " Add --partial to undo the rest." : "";
+  if (conflicts > 0 && (count === 0 || !options.has("partial"))) {
+    const advice = count > 0 ? " Add --partial to undo the rest." : "";
     throw new CommandError(
       `${UNCHANGED}, because of ${counted(conflicts, "conflict")}.${advice}`,
       ShellExit.failed,
       "CONFLICT",
     );
   }
-  if (steps.length === 0)
-    return finish(0, `There is nothing to undo${hasHidden ? " in what you may read" : ""}.`);
+  if (count === 0) return finish(0, `There is nothing to undo${hasHidden ? " in what you may read" : ""}.`);
   if (options.has("dry-run")) return finish(0, `${UNCHANGED}, because of --dry-run.`);
   if (client === undefined) {
     const text = `${UNCHANGED}, because a data directory is only read. Add --server HOST:PORT to make these changes there.`;
     if (options.has("yes")) throw new CommandError(text);
     return finish(0, text);
   }
-  const operations = multiOf(steps, client);
-  if (!options.has("yes")) await confirm(steps.length, context);
-  await requireUnchanged(steps, client);
-  await apply(operations, steps, client);
-  finish(steps.length, `Undone with ${counted(steps.length, "change")}.`);
-}
-
-async function showPlan(
-  question: HistoryQuestion,
-  context: PastContext,
-): Promise<{ steps: StepLine[]; conflicts: number; hasHidden: boolean }> {
-  const steps: StepLine[] = [];
-  let conflicts = 0;
-  let hasHidden = false;
-  for await (const line of context.ask(question)) {
-    if (line.type === "step") steps.push(line);
-    if (line.type === "conflict") conflicts++;
-    hasHidden ||= line.type === "hidden";
-    if (line.type !== "range" || question.zxid === undefined) printLine(line, context);
+  const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
+  const txns = early.length + late.length + schedule.acls.length + schedule.finalAcls.length;
+  const resume = resumeAdvice(question, plan);
+  if (txns > 1)
+    printLine({ type: "note", text: `This takes ${txns} txns. If it is interrupted, ${resume}` }, context);
+  if (!options.has("yes")) await confirm(count, context);
+  const isLong = early.length > 1 || late.length > 1 || txns > LINES_MAX;
+  const progress = await progressOf(isLong, steps.length, context);
+  const writer = new UndoWriter(client, context.signal, progress.update);
+  try {
+    await writer.verify(steps);
+    await writer.run(early, late, schedule);
+  } catch (error) {
+    throw failureOf(error, writer, steps.length, resume);
+  } finally {
+    progress.end();
   }
-  for (const text of warningsAbout(steps)) printLine({ type: "note", text }, context);
-  return { steps, conflicts, hasHidden };
+  reportCounters(writer, context);
+  const applied = steps.length || raises.size - writer.failedRaises.length;
+  finish(applied, `Undone with ${counted(applied, "change")}.`);
 }
 
-function* warningsAbout(steps: readonly StepLine[]): Generator<string> {
-  if (steps.length > 1 && steps.some(({ op }) => op === "setACL"))
-    yield "A multi cannot set ACLs, so they are set one by one after it. Until then, old data has the present ACL";
-  const created = steps.filter(({ op }) => op === "create").map(({ path }) => path);
-  const parentsOfSequential = new Set(created.filter((path) => /\d{10}$/.test(path)).map(parentOf));
-  for (const path of created.filter((each) => parentsOfSequential.has(each)))
-    yield `The sequence counter of ${path} cannot be restored. New sequential children may sort before the restored ones, or collide with them`;
+async function showPlan(question: HistoryQuestion, showsAll: boolean, context: PastContext): Promise<Plan> {
+  const plan: Plan = { steps: [], counters: new Map(), conflicts: 0, hasHidden: false };
+  const totals = new Map<string, number>();
+  const held: { line: HistoryLine; position: number }[] = [];
+  for await (const line of context.ask(question)) {
+    if (line.type === "step") plan.steps.push(line);
+    if (line.type === "conflict") plan.conflicts++;
+    if (line.type === "range") plan.range = line;
+    plan.hasHidden ||= line.type === "hidden";
+    if ("counter" in line) plan.counters.set(line.path, line.counter);
+    else if (line.type !== "range" || question.zxid === undefined) {
+      const position = totals.get(line.type) ?? 0;
+      totals.set(line.type, position + 1);
+      if (showsAll) printLine(line, context);
+      else if (position < LINES_MAX) held.push({ line, position });
+    }
+  }
+  for (const { line, position } of held)
+    if (position < SAMPLE_LINES || totals.get(line.type)! <= LINES_MAX) printLine(line, context);
+  if (!context.isJson && [...totals.values()].some((total) => total > LINES_MAX))
+    context.console.out(summaryOf(plan, totals) + (showsAll ? "" : " Add --dry-run to list them all."));
+  return plan;
 }
 
-function multiOf(steps: readonly StepLine[], client: ShellClient): WriteOp[] {
-  const operations = steps.filter(({ op }) => op !== "setACL").map(operationOf);
-  if ([...client.batches(operations, { operationsMax: Math.max(1, operations.length) })].length <= 1)
-    return operations;
-  throw new CommandError(
-    `${UNCHANGED}: ${operations.length} changes exceed the size of one multi (jute.maxbuffer). Undo smaller subtrees, or use export --at and import.`,
+function summaryOf({ steps }: Plan, totals: ReadonlyMap<string, number>): string {
+  const counts = [
+    ...["create", "delete", "setData", "setACL"].map((name) => [
+      name,
+      steps.filter(({ op }) => op === name).length,
+    ]),
+    ...["conflict", "skipped", "hidden"].map((name) => [name, totals.get(name)]),
+  ];
+  return `In all: ${counts.flatMap(([name, count]) => (count ? `${count} ${name}` : [])).join(", ")}.`;
+}
+
+/** Keeps only the counters that are lower on the server. */
+async function dropReachedCounters({ steps, counters }: Plan, client: ShellClient): Promise<void> {
+  const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
+  const existing = [...counters].filter(([path]) => !created.has(path));
+  await inParallel(existing, async ([path, counter]) => {
+    const stat = await client.exists(path);
+    if (stat === null || counterOf(stat) >= counter) counters.delete(path);
+  });
+}
+
+function* notesAbout({ steps, counters }: Plan, raises: readonly Raise[]): Generator<string> {
+  for (const { path, counter } of raises.slice(0, SAMPLE_LINES))
+    yield `The sequence counter of ${path} is raised to ${counter}`;
+  if (raises.length > SAMPLE_LINES) yield `So are those of ${raises.length - SAMPLE_LINES} more znodes`;
+  const created = steps.filter(({ op }) => op === "create");
+  const parents = new Set(
+    created.flatMap(({ path }) => (trailingSequence(path) === undefined ? [] : parentOf(path)!)),
   );
+  const unknown = created.find(
+    ({ path, after }) => parents.has(path) && !counters.has(path) && after!.mode !== "container",
+  );
+  if (unknown !== undefined)
+    yield `The server is too old to tell the sequence counter of ${unknown.path}, so new sequential children may collide with restored ones. Add --data-dir to plan from its files`;
 }
 
-function operationOf({ op, path, before, after }: StepLine): WriteOp {
-  if (after === null) return { type: "delete", path, version: before!.stat.version };
-  const data = dataFromJson(after);
-  if (op === "setData") return { type: "set", path, data, version: before!.stat.version };
-  const kind =
-    after.mode === "ttl" ? ({ mode: "persistent-ttl", ttlMs: after.ttlMs! } as const) : { mode: after.mode };
-  return { type: "create", path, data, acl: aclOf(after), ...kind };
+/** Without a fixed range, a second run would also take back what others have written in the meantime. */
+function resumeAdvice({ zxid }: HistoryQuestion, { range }: Plan): string {
+  const moments =
+    zxid === undefined && range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
+  return `run the same command again${moments} to continue`;
 }
 
 async function confirm(count: number, { prompt }: PastContext): Promise<void> {
@@ -97,46 +155,59 @@ async function confirm(count: number, { prompt }: PastContext): Promise<void> {
   if (!/^y(es)?$/i.test(reply.trim())) throw new CommandError(`${UNCHANGED}.`);
 }
 
-/** A version check cannot tell a znode from one that was deleted and created again while the user was thinking. */
-async function requireUnchanged(steps: readonly StepLine[], client: ShellClient): Promise<void> {
-  await client.sync("/");
-  await inParallel(steps, async ({ path, before }) => {
-    const stat = await client.exists(path);
-    const isSame =
-      before === null
-        ? stat === null
-        : stat?.mzxid === Number(before.stat.mzxid) && stat.aversion === before.stat.aversion;
-    if (!isSame) throw overtaken(path);
-  });
+/** Shows a bar on a terminal. Elsewhere a long undo prints a line for each tenth of its steps. */
+async function progressOf(
+  isLong: boolean,
+  total: number,
+  { console, isJson }: PastContext,
+): Promise<{ update(applied: number): void; end(): void }> {
+  const bar = await stepProgress();
+  const printsLines = isLong && total > 0 && (isJson || process.stderr.isTTY !== true);
+  let tenths = 0;
+  return {
+    update(applied) {
+      const text = `${applied} of ${total} changes made`;
+      if (!printsLines) return bar.update(text, applied, total);
+      if (Math.floor((10 * applied) / total) <= tenths) return;
+      tenths = Math.floor((10 * applied) / total);
+      console.err(isJson ? JSON.stringify({ type: "progress", applied, total }) : text);
+    },
+    end: bar.end,
+  };
 }
 
-async function apply(
-  operations: readonly WriteOp[],
-  steps: readonly StepLine[],
-  client: ShellClient,
-): Promise<void> {
-  let applied = 0;
-  try {
-    if (operations.length > 0) await client.multi(operations);
-    applied = operations.length;
-    for (const { path, before, after } of steps.filter(({ op }) => op === "setACL")) {
-      await client.setAcl(path, aclOf(after!), { aversion: before!.stat.aversion });
-      applied++;
-    }
-  } catch (error) {
-    const { message, code } = error as KeeperError;
-    const isRefusal = error instanceof KeeperError;
-    if (isRefusal && applied === 0 && ["BADVERSION", "NODEEXISTS", "NONODE", "NOTEMPTY"].includes(code))
-      throw overtaken(error.path);
-    const known = applied === 0 ? UNCHANGED : `Only ${applied} of ${steps.length} changes were made`;
-    const outcome = isRefusal ? known : "The changes may have been made. Run undo again to see what is left";
-    throw new CommandError(`${message}\n${outcome}.`, ShellExit.failed, code);
+function failureOf(
+  error: unknown,
+  { applied, hasWritten }: UndoWriter,
+  total: number,
+  resume: string,
+): CommandError {
+  const isRejected = error instanceof KeeperError;
+  const isConflict = isRejected && ["BADVERSION", "NODEEXISTS", "NONODE", "NOTEMPTY"].includes(error.code);
+  const cause = isConflict ? new ChangedSincePlan(error.path) : (error as Error);
+  const made = `${applied} of ${total} changes were made`;
+  const next = `R${resume.slice(1)}.`;
+  if (cause instanceof ChangedSincePlan) {
+    const text = hasWritten
+      ? `Only ${made}: ${cause.message}. ${next}`
+      : `${UNCHANGED}: ${cause.message}. Run undo again.`;
+    return new CommandError(text, ShellExit.failed, "CONFLICT");
   }
+  const known = hasWritten ? `Only ${made}. ${next}` : `${UNCHANGED}.`;
+  const outcome = isRejected ? known : `At least ${made}, and more may have been. ${next}`;
+  return new CommandError(`${cause.message}\n${outcome}`, ShellExit.failed, (error as KeeperError).code);
 }
 
-function overtaken(path: string | undefined): CommandError {
-  return new CommandError(
-    `${UNCHANGED}: somebody has changed ${path} since the plan was made. Run undo again.`,
+/** @throws CommandError if restored sequential children are left with a counter that is too low */
+function reportCounters({ failedRaises, applied }: UndoWriter, context: PastContext): void {
+  for (const { path, counter } of failedRaises) {
+    const text = `The sequence counter of ${path} could not be raised to ${counter}. That needs the permissions CREATE and DELETE on it, and for a large counter ADMIN and a Menagerie leader`;
+    printLine({ type: "note", text }, context);
+  }
+  const essential = failedRaises.find(({ isEssential }) => isEssential);
+  if (essential === undefined) return;
+  throw new CommandError(
+    `The undo made ${counted(applied, "change")}, but new sequential children of ${essential.path} may sort before the restored ones or collide with them. Repeat it with those permissions.`,
     ShellExit.failed,
     "CONFLICT",
   );

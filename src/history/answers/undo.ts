@@ -1,15 +1,19 @@
 import { maskAcl } from "../../core/auth/acl.ts";
+import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
-import { CONFIG_PATH, parentOf } from "../../protocol/path.ts";
+import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
+import type { ACL } from "../../protocol/records/data.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { exposes, writableByAdmins } from "../acl-exposure.ts";
 import type { PastZnode } from "../past.ts";
 import { BadQuestion } from "../past-unknown.ts";
+import type { Held, PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
 import { type Inquiry, znodeJson } from "./inquiry.ts";
 import { hasSameAcl, hasSameData, hasSameType, isAlike, walkMoments } from "./states.ts";
 
-/** The most znodes in one undo. No multi of a usual size could hold more. */
-const ZNODES_MAX = 100_000;
+/** The most znodes that a plan holds in memory until its walk has ended. Other steps are sent as they are found. */
+const POSTPONED_MAX = 250_000;
 
 /** A znode before the range, after it, and at present. */
 interface Case {
@@ -17,43 +21,123 @@ interface Case {
   readonly was: PastZnode | undefined;
   readonly became: PastZnode | undefined;
   readonly now: PastZnode | undefined;
+  /** Undefined for the top of the scope. */
+  readonly parent: Case | undefined;
+  /** The ACL after the steps so far. Undefined if the znode then cannot have children. */
+  acl: readonly ACL[] | undefined;
+  /** Whether its plan has to wait until the deletions are known. */
+  isPostponed: boolean;
+  hasCounterNote: boolean;
+  /** How many of its present children the walk has met. */
+  childrenMet: number;
+  /** How many of those did not exist before the range. */
+  childrenNew: number;
+  childrenRemoved: number;
 }
 
-/** Plans the operations that take back the changes after `from` up to `to`, in the order in which they must run. */
+/**
+ * Plans the operations that take back the changes after `from` up to `to`. Parents are created before their children
+ * and deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
+ */
 export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
   if (inquiry.focus?.paths.size === 0) {
     yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
     return;
   }
-  const plan = new UndoPlan(inquiry);
-  const deletions: Case[] = [];
+  const plan = new UndoPlan(inquiry, from);
+  const [deletions, postponed, ancestors]: [Case[], Case[], Case[]] = [[], [], []];
   for await (const { path, znodes, isHidden } of walkMoments(inquiry, [from, to, inquiry.archive.present])) {
-    const [was, became, now] = znodes;
-    const each = { path, was, became, now };
+    const parentPath = parentOf(path);
+    while (ancestors.length > 0 && ancestors.at(-1)!.path !== parentPath) ancestors.pop();
+    const each = caseOf(path, znodes, ancestors.at(-1));
+    ancestors.push(each);
+    const { was, became, now } = each;
     const needsUndo = isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
-    if (now === undefined || now.mode === "ephemeral") plan.barren.add(path);
+    each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)
       yield needsUndo || inquiry.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
-    else if (needsUndo && was !== undefined) yield* await plan.restore(each, was);
-    else if (needsUndo && deletions.push(each) > ZNODES_MAX) {
-      throw new BadQuestion(`This undo would delete more than ${ZNODES_MAX} znodes. Undo smaller subtrees`);
+    else if (!needsUndo) yield* await plan.counters(each);
+    else if (was === undefined) deletions.push(each);
+    else if (each.isPostponed) postponed.push(each);
+    else yield* await plan.restore(each, was);
+    if (deletions.length + postponed.length > POSTPONED_MAX) {
+      throw new BadQuestion(
+        `This undo would delete or reopen more than ${POSTPONED_MAX} znodes. Undo smaller subtrees`,
+      );
     }
   }
   for (const each of deletions.reverse()) yield plan.remove(each, each.now!);
+  for (const each of postponed) yield* await plan.restore(each, each.was!);
+}
+
+function caseOf(path: string, znodes: readonly (PastZnode | undefined)[], parent: Case | undefined): Case {
+  const [was, became, now] = znodes;
+  if (parent !== undefined && now !== undefined) {
+    parent.childrenMet++;
+    if (was === undefined) parent.childrenNew++;
+  }
+  return {
+    path,
+    was,
+    became,
+    now,
+    parent,
+    acl: parentAclOf(now),
+    isPostponed: parent?.isPostponed ?? false,
+    hasCounterNote: false,
+    childrenMet: 0,
+    childrenNew: 0,
+    childrenRemoved: 0,
+  };
 }
 
 class UndoPlan {
-  /** The paths that cannot have children, even after the steps so far. */
-  readonly barren = new Set<string>();
   readonly #inquiry: Inquiry;
-  readonly #removedChildren = new Map<string | undefined, number>();
+  readonly #from: Zxid;
+  #outerParent: Case | undefined;
 
-  constructor(inquiry: Inquiry) {
+  constructor(inquiry: Inquiry, from: Zxid) {
     this.#inquiry = inquiry;
+    this.#from = from;
   }
 
   /** Brings a znode back to what it was. Parents must come before their children. */
   async restore(each: Case, was: PastZnode): Promise<HistoryLine[]> {
+    const lines = await this.#restore(each, was);
+    return lines.every(({ type }) => type === "step") ? [...lines, ...(await this.counters(each))] : lines;
+  }
+
+  /**
+   * The sequence counters that a znode needs once it is back: its own, and that of a parent which was created anew.
+   * They are also named if the znode is back already, so that an interrupted undo can finish them.
+   */
+  async counters(each: Case): Promise<HistoryLine[]> {
+    const { path, was, became, now } = each;
+    if (was === undefined || was.mode === "ephemeral" || each.acl === undefined) return [];
+    if (was.stat.czxid === became?.stat.czxid) return [];
+    // The server deletes an empty container whose counter is not zero, so that one waits for a sequential child.
+    const lines = (now ?? was).mode === "container" ? [] : counterNote(each, counterOf(was.stat));
+    const sequence = trailingSequence(path);
+    if (sequence === undefined) return lines;
+    const parent = await this.#parentOf(each);
+    const counter = counterOf(parent.was!.stat);
+    // A higher number is part of a chosen name. The viewer may have no right to know the counter of an outer parent.
+    if (sequence < counter) lines.push(...counterNote(parent, each.parent ? counter : sequence + 1));
+    return lines;
+  }
+
+  /** Deletes a znode that did not exist. Children must come before their parents. */
+  remove(each: Case, now: PastZnode): HistoryLine {
+    const { path, became, parent } = each;
+    if (now.mode === "ephemeral") return skipped(path, EPHEMERAL);
+    if (isTouched(became, now)) return changedSince(each);
+    if (now.stat.numChildren > each.childrenRemoved)
+      return conflict(path, "it has children that this undo does not delete");
+    if (parent !== undefined) parent.childrenRemoved++;
+    return this.#step("delete", each);
+  }
+
+  async #restore(each: Case, was: PastZnode): Promise<HistoryLine[]> {
     const { path, became, now } = each;
     if (path === CONFIG_PATH) return [skipped(path, "only reconfig can change the members of an ensemble")];
     if (was.mode === "ephemeral" && now?.stat.czxid !== was.stat.czxid) return [skipped(path, EPHEMERAL)];
@@ -63,41 +147,66 @@ class UndoPlan {
       return [conflict(path, `it was replaced by another kind of znode (${now.mode})`)];
     const needsData = !hasSameData(was, became) && !hasSameData(was, now);
     const needsAcl = !hasSameAcl(was, became) && !hasSameAcl(was, now);
-    if (needsData && now.stat.mzxid !== became.stat.mzxid) return [changedSince(each)];
-    if (needsAcl && now.stat.aversion !== became.stat.aversion) return [changedSince(each)];
+    if (needsData && now.stat.mzxid !== became.stat.mzxid && !wasEmptiedByUndo(was, became, now))
+      return [changedSince(each)];
+    if (needsAcl && now.stat.aversion !== became.stat.aversion && !wasMadeWritableByUndo(was, became, now))
+      return [changedSince(each)];
     if (needsAcl && this.#isMasked(path, was)) return [conflict(path, MASKED)];
+    if (needsData && !needsAcl && hasData(was) && exposes(was.acl, now.acl))
+      return [conflict(path, OLD_DATA_EXPOSED)];
+    if (needsAcl && wouldOpen(each)) {
+      if (!needsData && hasData(now) && !hasSameData(was, now)) return [conflict(path, NEW_DATA_EXPOSED)];
+      if ((await this.#countNewChildren(each, now)) > each.childrenRemoved)
+        return [conflict(path, NEW_NAMES_EXPOSED)];
+    }
+    if (needsAcl) each.acl = parentAclOf(was);
     return [
       ...(needsData ? [this.#step("setData", each)] : []),
       ...(needsAcl ? [this.#step("setACL", each)] : []),
     ];
   }
 
-  /** Deletes a znode that did not exist. Children must come before their parents. */
-  remove(each: Case, now: PastZnode): HistoryLine {
-    const { path, became } = each;
-    if (now.mode === "ephemeral") return skipped(path, EPHEMERAL);
-    if (isTouched(became, now)) return changedSince(each);
-    const removed = this.#removedChildren;
-    if (now.stat.numChildren > (removed.get(path) ?? 0))
-      return conflict(path, "it has children that this undo does not delete");
-    removed.set(parentOf(path), (removed.get(parentOf(path)) ?? 0) + 1);
-    return this.#step("delete", each);
-  }
-
   async #create(each: Case, was: PastZnode): Promise<HistoryLine> {
     const { path } = each;
-    if (!(await this.#hasParent(path))) return conflict(path, "its parent is gone");
+    const parent = await this.#parentOf(each);
+    if (parent.acl === undefined) return conflict(path, "its parent is gone");
     if (this.#isMasked(path, was)) return conflict(path, MASKED);
-    this.barren.delete(path);
-    return this.#step("create", each);
+    if (exposes(parent.was!.acl, parent.acl)) return conflict(path, OLD_NAME_EXPOSED);
+    each.acl = was.acl;
+    const step = this.#step("create", each);
+    const { access, archive } = this.#inquiry;
+    if (parent.now === undefined || !access.mayRead(parent.path, parent.now.acl, archive.present))
+      return step;
+    return {
+      ...step,
+      parent: { czxid: zxidText(parent.now.stat.czxid), aversion: parent.now.stat.aversion },
+    };
   }
 
-  async #hasParent(path: string): Promise<boolean> {
-    const { archive, scope } = this.#inquiry;
-    const parent = parentOf(path)!;
-    if (path !== scope.path || parent === "/") return !this.barren.has(parent);
-    const { tree } = await replayAt(archive, { path: parent, depth: 0 }, archive.present, archive.present);
-    return (tree.znode(parent)?.mode ?? "ephemeral") !== "ephemeral";
+  async #parentOf({ path, parent }: Case): Promise<Case> {
+    if (parent !== undefined) return parent;
+    if (this.#outerParent === undefined) {
+      const outer = parentOf(path)!;
+      const keeps = (each: string) => each === outer || each === path;
+      const trees = await this.#thenAndNow({ path: outer, depth: 1, keeps });
+      const [was, now] = trees.map((tree) => tree.znode(outer));
+      this.#outerParent = caseOf(outer, [was, now, now], undefined);
+    }
+    return this.#outerParent;
+  }
+
+  async #countNewChildren({ path, childrenMet, childrenNew }: Case, now: PastZnode): Promise<number> {
+    if (childrenMet === now.stat.numChildren) return childrenNew;
+    // The walk has left out the children that the txn did not change, or that lie below the scope.
+    const [then, present] = await this.#thenAndNow({ path, depth: 1 });
+    return present.childNames(path).filter((name) => then.aclOf(childOf(path, name)) === null).length;
+  }
+
+  async #thenAndNow(held: Held): Promise<[PartialTree, PartialTree]> {
+    const { archive } = this.#inquiry;
+    const treeAt = async (zxid: Zxid) =>
+      (await replayAt(archive, { ...held, keepsData: () => false }, zxid, zxid)).tree;
+    return [await treeAt(this.#from), await treeAt(archive.present)];
   }
 
   #isMasked(path: string, was: PastZnode): boolean {
@@ -105,18 +214,63 @@ class UndoPlan {
   }
 
   #step(op: StepLine["op"], { path, was, now }: Case): StepLine {
+    const before = znodeJson(this.#inquiry, path, now);
+    // With the pzxid, the client can tell that no child has appeared before it opens an ACL.
+    const children = op === "setACL" && { pzxid: zxidText(now!.stat.pzxid) };
     return {
       type: "step",
       op,
       path,
-      before: znodeJson(this.#inquiry, path, now),
+      before: before && { ...before, stat: { ...before.stat, ...children } },
       after: znodeJson(this.#inquiry, path, was),
     };
   }
 }
 
+/** Names the old counter of a znode once, unless the znode has never been deleted and so still has it. */
+function counterNote(each: Case, counter: number): HistoryLine[] {
+  const { path, was, now, acl, hasCounterNote } = each;
+  if (hasCounterNote || counter === 0 || acl === undefined || was?.stat.czxid === now?.stat.czxid) return [];
+  each.hasCounterNote = true;
+  return [{ type: "note", text: `A deleted znode had the sequence counter ${counter}`, path, counter }];
+}
+
 const EPHEMERAL = "an ephemeral znode belongs to its session";
 const MASKED = "its old ACL has password hashes, which only an administrator of the znode may read";
+const OLD_DATA_EXPOSED =
+  "its ACL is more open now than it was for the old data. Restrict the ACL first, or undo its change too";
+const OLD_NAME_EXPOSED =
+  "the ACL of its parent is more open now, and would reveal its name. Restrict that ACL first, or undo its change too";
+const NEW_DATA_EXPOSED = "its old ACL is more open, and would reveal data that was written since";
+const NEW_NAMES_EXPOSED =
+  "its old ACL is more open, and would reveal the names of children that were created since";
+
+function hasData({ data }: PastZnode): boolean {
+  return data !== null && data.length > 0;
+}
+
+/** Whether the old ACL has readers that the present one has not. */
+function wouldOpen({ was, now }: Case): boolean {
+  return was !== undefined && now !== undefined && exposes(now.acl, was.acl);
+}
+
+/** Whether an interrupted undo has emptied the znode, as it does if neither ACL may reveal the other's data. */
+function wasEmptiedByUndo(was: PastZnode, became: PastZnode, now: PastZnode): boolean {
+  const isNext = now.stat.version === became.stat.version + 1;
+  return isNext && !hasData(now) && exposes(was.acl, became.acl) && exposes(became.acl, was.acl);
+}
+
+/** Whether the ACL is the temporary one of an interrupted undo. */
+function wasMadeWritableByUndo(was: PastZnode, became: PastZnode, now: PastZnode): boolean {
+  return (
+    now.stat.aversion === became.stat.aversion + 1 && hasSameAcl(now, { acl: writableByAdmins(was.acl) })
+  );
+}
+
+/** The ACL under which a znode can have children, or undefined if it cannot have any. */
+function parentAclOf(znode: PastZnode | undefined): readonly ACL[] | undefined {
+  return znode?.mode === "ephemeral" ? undefined : znode?.acl;
+}
 
 /** Whether a txn has changed the znode. The usage of a quota changes without one. */
 function isTouched(a: PastZnode | undefined, b: PastZnode | undefined): boolean {

@@ -86,6 +86,19 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
     expect(out + err).toContain(kind === "menagerie" ? "user alice" : "--data-dir");
   });
 
+  test("a restored parent continues its sequence", async () => {
+    await using zk = await open();
+    const item = op.create("/jobs/n-", { mode: "persistent-sequential" });
+    await zk.multi([op.create("/jobs"), ...Array.from({ length: 700 }, () => item)]);
+    const paths = (await zk.children("/jobs")).children.sort().map((name) => `/jobs/${name}`);
+    await zk.multi(paths.slice(0, -2).map((path) => op.delete(path)));
+    await zk.multi([...paths.slice(-2), "/jobs"].map((path) => op.delete(path)));
+    const { out } = await run(`undo ${zk.lastZxid} --yes --server ${server.address}`);
+    expect(out).toContain("Undone with 3 changes");
+    expect((await zk.create("/jobs/n-", { mode: "persistent-sequential" })).path > paths.at(-1)!).toBe(true);
+    expect((await zk.children("/jobs")).children).toHaveLength(3);
+  });
+
   test("expiries and reconfigurations are shown as such", async () => {
     await using zk = await open();
     await zk.reconfig({

@@ -101,7 +101,7 @@ test("undo neither reveals nor denies a change below a private znode", async () 
   });
 });
 
-test("undo warns that a restored queue has lost its counter", async () => {
+test("the plan of an undo names the counter of a restored queue", async () => {
   await zk.create("/queue");
   const { path, stat } = await zk.create("/queue/job-", { mode: "persistent-sequential" });
   await zk.multi([op.delete(path), op.delete("/queue")]);

@@ -1,0 +1,205 @@
+import { KeeperError } from "../../client/errors.ts";
+import { counterOf } from "../../protocol/counter-marker.ts";
+import type { StepLine } from "../../protocol/history.ts";
+import { parentOf } from "../../protocol/path.ts";
+import type { Stat } from "../../protocol/records/data.ts";
+import type { ShellClient } from "../shell/shell-client.ts";
+import { inParallel } from "../shell/walk.ts";
+import {
+  type AclChange,
+  markerOperations,
+  opens,
+  type Raise,
+  type Schedule,
+  type Write,
+} from "./undo-schedule.ts";
+
+/** The most operations in one batch of a phase that does not fit into one multi. */
+const BATCH_OPERATIONS = 1000;
+/** How far a counter is advanced one create at a time, with and without restored sequential children. */
+const ADVANCE_MAX = { essential: 1_000_000, other: 10_000 };
+
+/** A znode is no longer what the plan assumed. */
+export class ChangedSincePlan extends Error {
+  override readonly name = "ChangedSincePlan";
+
+  constructor(path: string | undefined) {
+    super(`somebody has changed ${path} since the plan was made`);
+  }
+}
+
+/** What a znode must be, given the plan and the writes so far. */
+interface Expected {
+  czxid?: number;
+  aversion: number;
+  version?: number;
+  /** The sequence counter of a znode that gains readers. It reveals that a child was created. */
+  counter?: number;
+}
+
+/** Splits writes into multis. They stay together if they fit into one, so that a small undo is atomic. */
+export function batchesOf(writes: readonly Write[], client: ShellClient): Write[][] {
+  const countFitting = (some: readonly Write[]): number => {
+    const operations = some.map(({ operation }) => operation);
+    const [first] = client.batches(operations, { operationsMax: some.length });
+    return first!.length;
+  };
+  if (writes.length === 0) return [];
+  if (countFitting(writes) === writes.length) return [[...writes]];
+  const batches: Write[][] = [];
+  for (let start = 0; start < writes.length; start += batches.at(-1)!.length) {
+    const batch = writes.slice(start, start + BATCH_OPERATIONS);
+    batch.length = countFitting(batch);
+    const end =
+      start + batch.length < writes.length ? batch.findLastIndex((write) => !write.staysWithNext) : -1;
+    batches.push(end < 0 ? batch : batch.slice(0, end + 1));
+  }
+  return batches;
+}
+
+/** Carries out the schedule of an undo, and stops at the first znode that somebody else has changed. */
+export class UndoWriter {
+  /** How many steps of the plan are done. */
+  applied = 0;
+  /** Whether the server has confirmed any write. */
+  hasWritten = false;
+  /** The counters that could not be restored. */
+  readonly failedRaises: Raise[] = [];
+  readonly #client: ShellClient;
+  readonly #signal: AbortSignal;
+  readonly #onProgress: (applied: number) => void;
+  readonly #expected = new Map<string, Expected>();
+
+  constructor(client: ShellClient, signal: AbortSignal, onProgress: (applied: number) => void) {
+    this.#client = client;
+    this.#signal = signal;
+    this.#onProgress = onProgress;
+  }
+
+  /** Checks the whole plan before the first write, because the user may have taken long to confirm it. */
+  async verify(steps: readonly StepLine[]): Promise<void> {
+    for (const { path, before, parent } of steps) {
+      if (parent !== undefined && !this.#expected.has(parentOf(path)!))
+        this.#expected.set(parentOf(path)!, { czxid: Number(parent.czxid), aversion: parent.aversion });
+      if (before === null) continue;
+      const { czxid, aversion, version } = before.stat;
+      this.#expected.set(path, { czxid: Number(czxid), aversion, version });
+    }
+    await this.#client.sync("/");
+    await inParallel(this.#expected.keys(), async (path) => void (await this.#check(path)));
+    await inParallel(steps.filter(opens), async ({ path, before }) => {
+      const stat = await this.#check(path);
+      const { pzxid } = before!.stat;
+      if (pzxid !== undefined && Number(pzxid) !== stat.pzxid) throw new ChangedSincePlan(path);
+      this.#expected.get(path)!.counter = counterOf(stat);
+    });
+    // A znode below a missing parent cannot exist.
+    const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
+    const tops = [...created].filter((path) => !created.has(parentOf(path)!));
+    await inParallel(tops, async (path) => {
+      if ((await this.#client.exists(path)) !== null) throw new ChangedSincePlan(path);
+    });
+  }
+
+  async run(early: Write[][], late: Write[][], { acls, finalAcls }: Schedule): Promise<void> {
+    for (const batch of early) await this.#write(batch);
+    for (const change of acls) await this.#setAcl(change);
+    for (const batch of late) await this.#write(batch);
+    for (const change of finalAcls) await this.#setAcl(change);
+  }
+
+  /** A multi checks neither ACL versions nor whether a znode was replaced, so that is done just before it. */
+  async #check(path: string): Promise<Stat> {
+    const stat = await this.#client.exists(path);
+    const { czxid, aversion, version } = this.#expected.get(path)!;
+    if (
+      stat === null ||
+      stat.aversion !== aversion ||
+      stat.czxid !== (czxid ?? stat.czxid) ||
+      stat.version !== (version ?? stat.version)
+    )
+      throw new ChangedSincePlan(path);
+    return stat;
+  }
+
+  async #write(batch: readonly Write[]): Promise<void> {
+    this.#signal.throwIfAborted();
+    const affected = batch.map(
+      ({ operation: { type, path }, raise }) => raise?.path ?? (type === "create" ? parentOf(path)! : path),
+    );
+    await this.#client.sync("/");
+    const known = new Set(affected.filter((path) => this.#expected.has(path)));
+    await inParallel(known, async (path) => void (await this.#check(path)));
+    const written = await this.#multi(batch);
+    for (const write of written) this.#record(write);
+    this.#onProgress(this.applied);
+    const raises = new Set(written.flatMap(({ raise }) => raise ?? []));
+    await inParallel(raises, (raise) => this.#finishRaise(raise));
+  }
+
+  /** Sends a batch, without the markers that the server rejects. Resolves with what was written. */
+  async #multi(batch: readonly Write[]): Promise<readonly Write[]> {
+    for (let writes = batch; writes.length > 0; ) {
+      try {
+        await this.#client.multi(writes.map(({ operation }) => operation));
+        this.hasWritten = true;
+        return writes;
+      } catch (error) {
+        const raise = isDenied(error) ? writes[error.index ?? -1]?.raise : undefined;
+        if (raise === undefined) throw error;
+        this.failedRaises.push(raise);
+        writes = writes.filter((write) => write.raise !== raise);
+      }
+    }
+    return [];
+  }
+
+  #record({ operation: { type, path }, step, raise }: Write): void {
+    if (step !== undefined) this.applied++;
+    if (raise !== undefined) return;
+    if (type === "set") {
+      const expected = this.#expected.get(path)!;
+      expected.version = (expected.version! + 1) | 0;
+    } else if (type === "create") {
+      this.#expected.set(path, { aversion: 0 });
+      const parent = this.#expected.get(parentOf(path)!);
+      if (parent?.counter !== undefined) parent.counter++;
+    }
+  }
+
+  /** Advances a counter one create at a time if the marker had no effect, as on Apache or without ADMIN. */
+  async #finishRaise(raise: Raise): Promise<void> {
+    const { path, counter, isEssential } = raise;
+    const pair = markerOperations(path, 0);
+    for (;;) {
+      this.#signal.throwIfAborted();
+      const stat = await this.#client.exists(path);
+      if (stat === null) throw new ChangedSincePlan(path);
+      const expected = this.#expected.get(path);
+      if (expected?.counter !== undefined) expected.counter = counterOf(stat);
+      const missing = counter - counterOf(stat);
+      if (missing <= 0) return;
+      if (missing > ADVANCE_MAX[isEssential ? "essential" : "other"])
+        return void this.failedRaises.push(raise);
+      const operations = Array.from({ length: Math.min(missing, BATCH_OPERATIONS / 2) }, () => pair).flat();
+      const [fitting] = this.#client.batches(operations, { operationsMax: operations.length });
+      await this.#client.multi(operations.slice(0, Math.max(2, fitting!.length & ~1)));
+    }
+  }
+
+  async #setAcl({ path, acl, step, opens }: AclChange): Promise<void> {
+    this.#signal.throwIfAborted();
+    const expected = this.#expected.get(path)!;
+    if (opens) {
+      await this.#client.sync("/");
+      if (counterOf(await this.#check(path)) !== expected.counter) throw new ChangedSincePlan(path);
+    }
+    expected.aversion = (await this.#client.setAcl(path, acl, { aversion: expected.aversion })).aversion;
+    this.hasWritten = true;
+    if (step !== undefined) this.#onProgress(++this.applied);
+  }
+}
+
+function isDenied(error: unknown): error is KeeperError {
+  return error instanceof KeeperError && (error.code === "NOAUTH" || error.code === "QUOTAEXCEEDED");
+}
