@@ -1,3 +1,4 @@
+import { isRedactionPath } from "../../core/access/redactions.ts";
 import { maskAcl } from "../../core/auth/acl.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
@@ -57,6 +58,7 @@ export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncG
     if (isHidden)
       yield needsUndo || inquiry.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
+    else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
     else if (was === undefined) deletions.push(each);
     else if (each.isPostponed) postponed.push(each);
     else yield* await plan.restore(each, was);

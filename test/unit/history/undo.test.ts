@@ -5,6 +5,7 @@ import { painter } from "../../../src/cli/shell/painter.ts";
 import type { ShellClient } from "../../../src/cli/shell/shell-client.ts";
 import { askHistory } from "../../../src/client/feed/ask-history.ts";
 import { type ACL, type Client, connect, op, Perms, parseAcl } from "../../../src/client/index.ts";
+import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";
 import { COUNTER_MAX, counterMarker, counterOf } from "../../../src/protocol/counter-marker.ts";
 import { Queue } from "../../../src/recipes/index.ts";
 import { runPastCommand } from "../../support/past/run-command.ts";
@@ -332,6 +333,15 @@ describe("sequence counters", () => {
     });
     expect(await zk.exists(item)).not.toBeNull();
   });
+});
+
+test("an undo of the whole tree leaves a redaction alone", async () => {
+  const [path, from] = [newPath(), (await zk.set("/ids", "")).mzxid];
+  await zk.multi([op.create(path), op.create(REDACTIONS_PATH), op.create(markerOf("/gone"))]);
+  expect((await undo(`--from ${from} / --yes`)).out).toMatch(
+    /a redaction cannot be undone.*Undone with 1 change/s,
+  );
+  expect(await zk.exists(path)).toBeNull();
 });
 
 test("a large undo is summarized, runs in batches beside a producer, and continues after an interruption", async () => {
