@@ -127,6 +127,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/simulation.md",
+    command: "npm run sim -- --recovery",
+    why: "takes minutes; test/simulation runs a sample",
+  },
+  {
+    page: "docs/simulation.md",
     command: "npm run sim -- --bug all",
     why: "takes minutes; test/simulation plants each bug",
   },
