@@ -39,6 +39,8 @@ export interface DurableState {
   readonly isInstalling?: boolean;
   /** The number of damaged files that the server has kept aside. */
   readonly keptFiles?: number;
+  /** The number of log files. */
+  readonly logFiles?: number;
   /** Whether the txn is in the log or covered by a snapshot. */
   has(zxid: Zxid): boolean;
 }
@@ -133,6 +135,10 @@ export class DurableView implements DurableState {
 
   get keptFiles(): number {
     return this.#names().filter((name) => name.startsWith("damaged.") && !name.endsWith(".tmp")).length;
+  }
+
+  get logFiles(): number {
+    return logNames(this.#names()).length;
   }
 
   get accepted(): number | undefined {

@@ -26,14 +26,16 @@ export class AckEpoch implements Checker {
     const who = `server ${link.learner}`;
     const epoch = this.#offered.get(link.id);
     if (epoch === undefined) return `${who} accepts an epoch that nobody offered`;
-    const { accepted = 0, current = 0, lastZxid } = facts.durable(link.learner);
+    const { accepted = 0, current = 0, lastZxid, isDamaged } = facts.durable(link.learner);
     if (accepted < epoch) return `${who} accepts epoch ${epoch}, its disk says ${accepted}`;
     const claimed = new DataView(packet.data!.buffer, packet.data!.byteOffset).getInt32(0);
     const end = packet.zxid;
     // A learner that cannot perform the leader's TRUNC may report zxid 0 to get a full sync, provided that its ACKEPOCH
     // does not count towards the quorum.
     if (claimed === -1 && end === ZXID_ZERO) return undefined;
-    if (end !== lastZxid && facts.history.resolve(end) !== facts.history.resolve(lastZxid)) {
+    // A damaged learner reports 0 too. The `repair` checker decides whether it may count.
+    const asksForAll = isDamaged === true && end === ZXID_ZERO;
+    if (!asksForAll && end !== lastZxid && facts.history.resolve(end) !== facts.history.resolve(lastZxid)) {
       return `${who} says that its history ends with ${show(end)}, on its disk it ends with ${show(lastZxid)}`;
     }
     if (claimed === -1) return undefined;

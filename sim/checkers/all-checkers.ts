@@ -15,6 +15,7 @@ import { LogAgreement } from "./log-agreement.ts";
 import { Membership } from "./membership.ts";
 import { Metrics } from "./metrics.ts";
 import { NewLeaderAck } from "./newleader-ack.ts";
+import { NoHalt } from "./no-halt.ts";
 import { OneLeader } from "./one-leader.ts";
 import { OwnWrites } from "./own-writes.ts";
 import { ProposalAck } from "./proposal-ack.ts";
@@ -50,6 +51,7 @@ export function allCheckers(): Checker[] {
     new Membership(),
     new Startable(),
     new Alive(),
+    new NoHalt(),
     new Digest(),
     new Sessions(),
     new Expiry(),

@@ -57,7 +57,14 @@ export class DiskDamage implements Feature {
     const log = pick(filesFrom(logNames(names), nextZxid(snapshots[0]!.zxid)), rng);
     const kind = rng.below(8);
     const logDirectory = this.#stage.shape.hasLogDirectory ? LOG_DIRECTORY : DATA_DIRECTORY;
-    if (kind > 1) return log && this.#damageLog(member, logDirectory + log.name, kind);
+    if (kind > 1) {
+      if (log === undefined) return undefined;
+      const later = logNames(names).filter(({ zxid }) => zxid > log.zxid);
+      const isLast = later.every(
+        ({ name }) => recordsOf(Buffer.from(member.disk.get(logDirectory + name)!)).length === 0,
+      );
+      return this.#damageLog(member, logDirectory + log.name, kind, isLast);
+    }
     const hit = kind === 0 ? snapshots : snapshots.slice(0, 1);
     for (const { name } of hit) {
       const bytes = Buffer.from(member.disk.get(DATA_DIRECTORY + name)!);
@@ -70,7 +77,7 @@ export class DiskDamage implements Feature {
     return "damage to all snapshots";
   }
 
-  #damageLog(member: VirtualMember, path: string, kind: number): string | undefined {
+  #damageLog(member: VirtualMember, path: string, kind: number, isLast: boolean): string | undefined {
     const { rng, world } = this.#stage;
     const bytes = Buffer.from(member.disk.get(path)!);
     const records = recordsOf(bytes);
@@ -80,8 +87,8 @@ export class DiskDamage implements Feature {
     if (kind === 2) {
       what = "damage to the header of a log";
       flipBit(bytes.subarray(0, 4), rng);
-    } else if (kind <= 4 && sectors > 0 && this.#isQuorumLeft(member.sid)) {
-      // Without a quorum of other servers, zeros pass for a torn write in the end (decision 44).
+    } else if (kind <= 4 && sectors > 0 && !isLast && this.#isQuorumLeft(member.sid)) {
+      // In the last log, zeros can pass for a torn write (decision 44). The recovery matrix has those cases.
       what = "a zeroed sector";
       const from = rng.below(sectors) * SECTOR_BYTES;
       bytes.fill(0, from, from + SECTOR_BYTES);

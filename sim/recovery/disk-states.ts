@@ -2,6 +2,7 @@ import type { Appearance, StartingDisk } from "./history.ts";
 import type { Batch, Files, Timeline, Txn } from "./timeline.ts";
 
 const SECTOR_BYTES = 512;
+const COMMIT_RECORD = "safety.committed";
 
 interface DiskState {
   readonly appearance: Appearance;
@@ -54,10 +55,20 @@ export const DISK_STATES = {
 
 export type DiskStateName = keyof typeof DISK_STATES;
 
-/** Builds the files of a state, and describes them by searching for each txn's bytes, without a log reader. */
-export function buildDisk(name: DiskStateName, timeline: Timeline): { files: Files; disk: StartingDisk } {
+/**
+ * Builds the files of a state, and describes them by searching for each txn's bytes, without a log reader.
+ *
+ * @param losesFlush whether a torn write was reported as durable, so that the member has recorded its commit
+ */
+export function buildDisk(
+  name: DiskStateName,
+  timeline: Timeline,
+  losesFlush = false,
+): { files: Files; disk: StartingDisk } {
   const { appearance, after, fault }: DiskState = DISK_STATES[name];
   const files: Files = after === undefined ? new Map() : timeline.filesAfter(after);
+  if (after === "f" && !(losesFlush && appearance === "torn"))
+    files.set(COMMIT_RECORD, timeline.filesAfter("e").get(COMMIT_RECORD)!);
   fault?.[0](files, timeline.txn(fault[1]));
   const records = timeline.txns
     .filter(({ file, frame }) => files.get(file)?.includes(frame))

@@ -83,28 +83,6 @@ export function missingFrom(has: readonly string[], wanted: readonly string[]): 
 }
 
 /**
- * The writes whose loss no protocol can notice up to this phase. A quorum of healthy-looking members has served without
- * them, and knew their epoch. The same files result if a leader logs these txns and fails before it sends them.
- */
-export function undetectableLosses(history: RecoveryHistory, index: number): string[] {
-  const lost = history.phases.slice(0, index + 1).flatMap(({ running, services }) => {
-    const disks = disksOf(history, running);
-    const healthy = disks.filter(({ appearance }) => appearance === "healthy");
-    if (healthy.length < QUORUM) return [];
-    const candidates = disks.filter(({ appearance }) => appearance === "healthy" || appearance === "torn");
-    return history.txns.filter(
-      ({ id, epoch }) =>
-        isWrite(id) &&
-        isAcknowledged(id) &&
-        services.some(({ writes }) => !writes.includes(id)) &&
-        healthy.some((disk) => disk.epoch >= epoch) &&
-        !candidates.some((disk) => readableOn(history, disk).includes(id)),
-    );
-  });
-  return [...new Set(lost.map(({ id }) => id))];
-}
-
-/**
  * Whether the ensemble may stop for safety in this phase: it has served with a quorum that needed an empty or damaged
  * member, and a member has come since with a write that this quorum lacked. Nobody can tell if that was acknowledged.
  */

@@ -1,11 +1,4 @@
-import {
-  disksOf,
-  missingFrom,
-  type RecoveryHistory,
-  readableOn,
-  undetectableLosses,
-  type Violation,
-} from "./history.ts";
+import { disksOf, missingFrom, type RecoveryHistory, readableOn, type Violation } from "./history.ts";
 import { isAcknowledged } from "./timeline.ts";
 
 /**
@@ -14,9 +7,8 @@ import { isAcknowledged } from "./timeline.ts";
  */
 export function checkNoLoss(history: RecoveryHistory, index: number): Violation | undefined {
   const { running, servingBefore, newWrites, services, final, stored, namesWayOut } = history.phases[index]!;
-  const undetectable = undetectableLosses(history, index);
   const readable = new Set(disksOf(history, running).flatMap((disk) => readableOn(history, disk)));
-  const required = [...readable].filter((id) => isAcknowledged(id) && !undetectable.includes(id));
+  const required = [...readable].filter((id) => isAcknowledged(id));
   required.push(...newWrites);
 
   const discarded = missingFrom(stored, required);

@@ -1,6 +1,5 @@
 import type { TrioOptions } from "../damage/trio.ts";
 import { allCaseNames } from "./cases.ts";
-import { undetectableLosses } from "./history.ts";
 import { runRecoveryCase } from "./recovery-run.ts";
 import { RULES } from "./rules.ts";
 
@@ -25,11 +24,10 @@ export async function runRecoveryMatrix(
   if (names.length === 0) throw new Error(`no case matches --only ${only.source}`);
   const groups = new Map<string, string[]>();
   const failed = new Map(Object.keys(RULES).map((rule) => [rule, 0]));
-  const counts = { serving: 0, undetectable: 0, failed: 0 };
+  const counts = { serving: 0, failed: 0 };
   for (const [at, each] of names.entries()) {
     const { history, failures } = await runRecoveryCase(each, options);
     if (history.phases.at(-1)!.final.length > 0) counts.serving++;
-    if (undetectableLosses(history, history.phases.length - 1).length > 0) counts.undetectable++;
     if (failures.length > 0) counts.failed++;
     for (const { rule, kind, phase, detail } of failures) {
       const title = `${rule}: ${kind}`;
@@ -44,8 +42,8 @@ export async function runRecoveryMatrix(
     for (const line of lines.filter((_, at) => at % stride === 0)) console.log(`  ${line}`);
   }
   console.log(
-    `${names.length} cases: ${counts.serving} serve at the end, ${counts.undetectable} have a loss that ` +
-      `no member can detect, ${counts.failed} fail (${[...failed].map(([rule, n]) => `${rule} ${n}`).join(", ")})`,
+    `${names.length} cases: ${counts.serving} serve at the end, ` +
+      `${counts.failed} fail (${[...failed].map(([rule, n]) => `${rule} ${n}`).join(", ")})`,
   );
   if (counts.failed === 0) return 0;
   console.log(`one case with its trace: npm run sim -- --recovery --seed ${options.seed} --case NAME`);

@@ -35,7 +35,7 @@ export async function runRecoveryCase(name: string, options: TrioOptions): Promi
     const disks: StartingDisk[] = [];
     const members = sids.map((sid) => trio.members[sid - 1]!);
     for (const [at, member] of members.entries()) {
-      const { files, disk } = buildDisk(states[at]!, timeline);
+      const { files, disk } = buildDisk(states[at]!, timeline, (seed >> (8 + at)) % 2 === 1);
       disks[member.sid - 1] = disk;
       for (const [file, bytes] of files) member.disk.put(DATA_DIRECTORY + file, bytes);
       if (disk.appearance === "non-voting")
@@ -49,13 +49,13 @@ export async function runRecoveryCase(name: string, options: TrioOptions): Promi
       phases.push(await operator.perform(step));
     }
     const history = { txns: timeline.txns.map(({ id, epoch }) => ({ id, epoch })), disks, phases };
-    const exits = messages.exits.slice(0, 1).map((detail) => ({
+    const faults = messages.faults.slice(0, 1).map((detail) => ({
       rule: "alive",
       phase: phases.length,
-      kind: "a server exits or refuses to start",
+      kind: "a server exits, takes no write, or damages its own files",
       detail,
     }));
-    return { history, failures: [...judge(history), ...exits] };
+    return { history, failures: [...judge(history), ...faults] };
   });
 }
 
@@ -65,14 +65,18 @@ class Messages implements Checker {
   readonly kinds = ["said", "started", "failed", "refused"] as const;
   /** The servers that have named the way out since their last start. */
   readonly advisers = new Set<number>();
-  readonly exits: string[] = [];
+  /** The servers that have served, so that their files must be complete at any later start. */
+  readonly recovered = new Set<number>();
+  readonly faults: string[] = [];
 
   see: Checker["see"] = (seen) => {
     if (seen.kind === "started") this.advisers.delete(seen.server);
     if (seen.kind === "failed" || seen.kind === "refused")
-      this.exits.push(`server ${seen.server}: ${seen.reason}`);
+      this.faults.push(`server ${seen.server}: ${seen.reason}`);
     if (seen.kind === "said" && seen.level !== "info" && seen.message.includes("menagerie recover"))
       this.advisers.add(seen.server);
+    if (seen.kind === "said" && this.recovered.has(seen.server) && seen.message.includes("server is damaged"))
+      this.faults.push(`server ${seen.server} has served, and now says that ${seen.message}`);
     return undefined;
   };
 }
@@ -112,6 +116,7 @@ class Operator {
     const servingBefore = this.#services().map(({ server }) => server);
     for (const member of this.#running) if (!member.isOn) member.start();
     const services = await this.#watch();
+    for (const { server } of services) this.#messages.recovered.add(server);
     return {
       running: this.#running.map(({ sid }) => sid),
       servingBefore,
@@ -141,7 +146,7 @@ class Operator {
     };
     write().catch(() => undefined);
     if (!(await this.#trio.advanceUntil(WRITE_MS, () => isDone)))
-      this.#messages.exits.push(`servers ${servers.join(" and ")} serve, but do not commit a write`);
+      this.#messages.faults.push(`servers ${servers.join(" and ")} serve, but do not commit a write`);
   }
 
   async #watch(): Promise<Service[]> {

@@ -6,7 +6,6 @@ import {
   missingFrom,
   QUORUM,
   type RecoveryHistory,
-  undetectableLosses,
   type Violation,
 } from "./history.ts";
 
@@ -20,7 +19,6 @@ export function checkRepairWhenPossible(history: RecoveryHistory, index: number)
   // Once a quorum has served without some of the records there are two histories, and rule 1 decides.
   const earlier = history.phases.slice(0, index).flatMap(({ services }) => services);
   if (earlier.some(({ writes }) => missingFrom(writes, acknowledged).length > 0)) return undefined;
-  if (undetectableLosses(history, index).length > 0) return undefined;
   if (phase.final.length === 0 && mayStopForSafety(history, index)) return undefined;
   return findIncomplete(history, phase, phase.running);
 }

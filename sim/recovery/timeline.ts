@@ -30,12 +30,14 @@ export interface Timeline {
 }
 
 const WRITES_PER_BATCH = 3;
+/** Larger than what a write cache loses, so that zeros before it are no torn write. */
+const LARGE_WRITE = "/d3";
 const SETTLE_MS = 10_000;
 let recorded: Promise<Timeline> | undefined;
 
 /** The data of a znode. It is unique, so a search for it shows whether a file holds the write. */
 export function dataOf(path: string): string {
-  return `<${path}>`.padEnd(400, "x");
+  return `<${path}>`.padEnd(path === LARGE_WRITE ? 40_000 : 400, "x");
 }
 
 export function isWrite(id: string): boolean {

@@ -22,10 +22,12 @@ async function restart(trio: Trio, members: readonly VirtualMember[]): Promise<v
   expect(await trio.settle(WAIT_MS, members)).toBe(true);
 }
 
-async function write(trio: Trio): Promise<void> {
+async function write(trio: Trio, bytes = 400): Promise<void> {
   const { client } = trio.client();
   for (let count = 0; count < 4; count++)
-    await trio.clock.runUntil(client.create("/n", { data: "x".repeat(400), mode: "persistent-sequential" }));
+    await trio.clock.runUntil(
+      client.create("/n", { data: "x".repeat(bytes), mode: "persistent-sequential" }),
+    );
   await trio.clock.advance(200);
 }
 
@@ -35,8 +37,11 @@ function changeLog(member: VirtualMember, change: (log: Buffer) => Buffer): void
 
 /** Adds a write whose first sectors are missing, and of which a later record has reached the disk. */
 function tear(log: Buffer): Buffer {
-  const torn = Buffer.concat([log], 16 * SECTOR_BYTES);
-  torn.set(recordsOf(log)[1]!, 8 * SECTOR_BYTES);
+  const records = recordsOf(log);
+  const end = records.at(-1)!.byteOffset - log.byteOffset + records.at(-1)!.length;
+  const at = (Math.ceil(end / SECTOR_BYTES) + 2) * SECTOR_BYTES;
+  const torn = Buffer.concat([log], at + records[1]!.length + SECTOR_BYTES);
+  torn.set(records[1]!, at);
   return torn;
 }
 
@@ -44,7 +49,8 @@ describe("members whose zeros nobody can fill", { timeout: 60_000 }, () => {
   it("keep the txns that one of them can still read", async () => {
     await scenario(async (trio, lagging, holder, damaged) => {
       lagging.kill();
-      await write(trio);
+      // More follows the zeros than a write cache can lose, so they cannot pass for a torn write.
+      await write(trio, 20_000);
       for (const member of [holder, damaged]) member.kill();
       changeLog(holder, tear);
       trio.world.damaged(damaged.sid);
@@ -58,7 +64,7 @@ describe("members whose zeros nobody can fill", { timeout: 60_000 }, () => {
     });
   });
 
-  it("wait for an undamaged voter that has left again", async () => {
+  it("serve after a torn write although the undamaged voter has left again", async () => {
     await scenario(async (trio, undamaged, ...others) => {
       await write(trio);
       for (const member of trio.members) member.kill();
@@ -66,8 +72,7 @@ describe("members whose zeros nobody can fill", { timeout: 60_000 }, () => {
       for (const member of trio.members) member.start();
       await trio.clock.advance(700);
       undamaged.kill();
-      const isServing = () => others.some(({ database }) => database !== undefined);
-      expect(await trio.advanceUntil(WAIT_MS, isServing)).toBe(false);
+      expect(await trio.settle(WAIT_MS, others)).toBe(true);
       undamaged.start();
       expect(await trio.settle(WAIT_MS)).toBe(true);
     });

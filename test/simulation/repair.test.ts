@@ -56,11 +56,11 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   it.each([
     ["a record in the middle", flipIn(1)],
     ["the last record", flipIn(-1)],
-    ["a zeroed sector", zeroSector],
+    ["a zeroed sector before more than a write cache can lose", zeroSector],
   ])("forms no quorum with a server that never had the txn: %s", async (_, harm) => {
     await scenario(async (trio, lagging, damaged, holder) => {
       lagging.kill();
-      await write(trio);
+      await write(trio, [400, 400, 400, 40_000]);
       holder.kill();
       const original = Buffer.from(damaged.disk.get(LOG)!);
       const bytes = damage(trio, damaged, LOG, harm);

@@ -93,11 +93,11 @@ describe("when a member returns with writes that a quorum lacked", () => {
     ]);
   });
 
-  it("two healthy-looking members may drop them only if they knew their epoch", () => {
-    expect(
-      verdictOn("lagging,last-log-deleted,intact", serving([1, 2], "abcd"), serving(ALL, "abcd")),
-    ).toEqual([]);
-    expect(verdictOn("older-copy,older-copy,intact", serving([1, 2], "ab"), serving(ALL, "ab"))).toEqual([
+  it.each([
+    ["lagging,last-log-deleted,intact", "abcd"],
+    ["older-copy,older-copy,intact", "ab"],
+  ])("it may not drop them even if the quorum looked healthy: %s", (states, batches) => {
+    expect(verdictOn(states, serving([1, 2], batches), serving(ALL, batches))).toEqual([
       "no-loss: readable writes are discarded",
     ]);
   });
