@@ -115,7 +115,7 @@ export function damagedLogs(): Target {
       const files = { disk, directory: await openDirectory(disk), recordBytesMax: 2 ** 20 };
       const { damage } = await diagnose(recover({ ...files, createTarget: () => newDatabase() }));
       const hole = damage && (await findHole(files, damage));
-      if (hole !== undefined) new HoleFilling(hole).offer(copies);
+      if (hole !== undefined) new HoleFilling(hole).offer(copies, 1);
     },
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
+import { encodeNotification } from "../../../src/core/election/notification.ts";
 import type { PeerReady } from "../../../src/core/zab/peer-face.ts";
-import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { DataRepair } from "../../../src/server/ensemble/repair/data-repair.ts";
 import { RecordBorrower } from "../../../src/server/ensemble/repair/record-borrower.ts";
 import {
@@ -8,16 +8,20 @@ import {
   type RepairMessage,
   repairMessageIn,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
+import type { Doubt } from "../../../src/server/ensemble/repair/resume-rule.ts";
 import type { ServerFoundation } from "../../../src/server/server-parts.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
 import { ManualPorts } from "../../support/manual-ports.ts";
 import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
 import { logBytes, zx } from "../../support/storage.ts";
 
-const VOTE = new Uint8Array(40);
+const VOTE = encodeNotification(
+  { state: "looking", leader: 1, zxid: zx(3), electionEpoch: 1, peerEpoch: 1 },
+  new Uint8Array(0),
+);
 
 /** Server 2 of three, which lacks the txns after 5 and has sent its vote to the others. A tick takes 2 s. */
-function borrowing(doubtfulAfter?: Zxid) {
+function borrowing(doubt?: Doubt) {
   const ports = new ManualPorts();
   const config = {
     files: { serverId: 2 },
@@ -29,20 +33,25 @@ function borrowing(doubtfulAfter?: Zxid) {
     config,
     storage: { kit: { recordBytesMax: 4096 } },
   } as unknown as ServerFoundation;
-  const filling = { wantedAfter: 5, offer: vi.fn() };
+  const filling = { wantedFrom: () => 5, offer: vi.fn(), lenders: { rewind: vi.fn() } };
   const repair = {
     isDamaged: true,
     isReady: false,
-    doubtfulAfter,
+    doubt,
+    extent: { lastZxid: 5, isExact: false },
+    committed: 0,
     filling,
     remind: vi.fn(),
-    takeAsTorn: vi.fn(),
+    resume: vi.fn(),
   };
   const requests: string[] = [];
   const links = {
     view: () => ({ committed: membershipOf(3), lastSeen: null }),
-    notify: (to: number, payload: Uint8Array) =>
-      void requests.push(`server ${to}, from byte ${repairMessageIn(payload)!.skip}`),
+    others: () => [1, 3],
+    notify(to: number, payload: Uint8Array) {
+      const { after, skip } = repairMessageIn(payload)!;
+      if (after >= 0) requests.push(`server ${to}, from byte ${skip}`);
+    },
     step: vi.fn(),
   };
   const borrower = new RecordBorrower(foundation, links, repair as unknown as DataRepair);
@@ -78,21 +87,21 @@ test("a record that comes in two answers is put together", () => {
   lend(0, frame.subarray(0, 30));
   lend(30, frame.subarray(30));
   expect(requests).toEqual(["server 1, from byte 30"]);
-  expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }]);
+  expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }], 1);
 });
 
 test("a lender that had nothing is asked again after each syncLimit", () => {
   const { lend, tick, requests } = borrowing();
   lend(0, new Uint8Array(0));
   tick(14);
-  expect(requests).toHaveLength(2);
+  expect(requests.filter((request) => request.startsWith("server 1"))).toHaveLength(2);
 });
 
-test("the operator is reminded of the silent voters once a minute", () => {
+test("the operator is reminded of the silent voters after initLimit, and then once a minute", () => {
   const { hear, tick, repair } = borrowing();
   hear(1);
   tick(59);
-  expect(repair.remind.mock.calls).toEqual([[[3]]]);
+  expect(repair.remind.mock.calls).toEqual([[[3]], [[3]]]);
 });
 
 test.each([
@@ -103,10 +112,10 @@ test.each([
 ])(
   "if doubtful server %i can read up to txn %i, server 2 with 5 cuts its log first: %s",
   (sid, readable, cuts) => {
-    const { hear, tick, repair } = borrowing(zx(5));
-    hear(sid, { kind: "doubtful", after: zx(readable), skip: 0, bytes: encodeReadable(zx(readable)) });
+    const { hear, tick, repair } = borrowing({ kind: "torn", lastZxid: zx(5) });
+    hear(sid, { kind: "doubtful", after: zx(readable), skip: 0, bytes: encodeReadable(zx(readable), zx(0)) });
     hear(4 - sid);
-    tick(11);
-    expect(repair.takeAsTorn).toHaveBeenCalledTimes(cuts ? 1 : 0);
+    tick(2);
+    expect(repair.resume).toHaveBeenCalledTimes(cuts ? 1 : 0);
   },
 );

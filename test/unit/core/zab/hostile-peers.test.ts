@@ -61,7 +61,7 @@ describe("a learner that is no learner: its link is closed with one line that sa
     [
       "an epoch so far ahead that few would be left",
       (it) => it.say(PacketType.FOLLOWERINFO, makeZxid(65_538, 0), learnerInfo(4)),
-      /accepted epoch 65538, more than 65536 above 1, .* move its version-2 aside/,
+      /accepted epoch 65538, more than 65536 above 1, .*menagerie recover/,
     ],
     [
       "something else than ACKEPOCH",

@@ -43,7 +43,7 @@ describe("a standalone server's data in an ensemble", () => {
     const reasons = cluster.events.flatMap(({ sid, event }) =>
       sid === 1 && event.kind === "roleChanged" ? [event.reason] : [],
     );
-    expect(reasons.join()).toMatch(/written by a standalone server.*move version-2 away/);
+    expect(reasons.join()).toMatch(/written by a standalone server.*menagerie recover/);
     // It does not keep the others busy: a try a second, not one after the other.
     expect(reasons.length).toBeLessThan(80);
     expect(zk.create(cluster.connect(2), "/still-served")).toBe(0);
@@ -81,7 +81,7 @@ describe("the data of another ensemble, of a later epoch", () => {
     expect(client.isClosed).toBe(false);
     expect(zk.create(client, "/still-served")).toBe(0);
     expect(notices(cluster, 2) + notices(cluster, 3)).toMatch(
-      /follower 1 .*belongs to another ensemble.*move its version-2 aside/,
+      /follower 1 .*belongs to another ensemble.*menagerie recover/,
     );
   });
 });

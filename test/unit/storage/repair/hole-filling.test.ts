@@ -26,7 +26,7 @@ function fill(parts: Buffer[], copies: FramedRecord[], isInLastEpoch = false): B
     usedBytes: used.length,
     isInLastEpoch,
   });
-  for (const copy of copies) filling.offer([copy]);
+  for (const copy of copies) filling.offer([copy], 1);
   return filling.result?.bytes;
 }
 
@@ -81,7 +81,7 @@ it("a zxid of epoch 0 does not identify a destroyed record, since every standalo
       usedBytes: remains.length,
       isInLastEpoch: true,
     });
-    filling.offer([record(epoch, 6)]);
+    filling.offer([record(epoch, 6)], 1);
     return filling.result !== undefined;
   };
   expect([0, 1].map(isFilled)).toEqual([false, true]);
