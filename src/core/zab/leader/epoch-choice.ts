@@ -2,6 +2,7 @@ import { JuteReader } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { isKnown, votersOf } from "../../quorum/quorum-view.ts";
+import { mayHaveJoined } from "../lineage/lineage.ts";
 import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
@@ -29,7 +30,7 @@ export class EpochChoice {
   /** Participants that have told their accepted epoch, and those that have acknowledged the new one. */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
-  /** Those among them that have had this ensemble's data, and now have none. */
+  /** Those among them that may have had this ensemble's data, and now have none. */
   readonly #wiped = new Set<number>();
   /** Until when a quorum that needs such a member waits for the other voters. */
   #waitUntilMs: number | undefined;
@@ -168,7 +169,8 @@ export class EpochChoice {
     // The learner is silent while it waits for the rest of the quorum.
     learner.deadlineMs = context.nowMs + context.initLimitMs;
     if (currentEpoch !== -1 && learner.countsIn(context.view)) this.#electing.add(learner.sid);
-    if (currentEpoch === 0 && context.lineage?.lineage.joined.includes(learner.sid))
+    const lineage = context.lineage?.lineage;
+    if (currentEpoch === 0 && context.currentEpoch > 0 && lineage && mayHaveJoined(lineage, learner.sid))
       this.#wiped.add(learner.sid);
     if (this.#isAcknowledged) epochAgreed(learner);
     else this.#count();
@@ -217,7 +219,7 @@ export class EpochChoice {
       lineage!.markUnverified();
       this.#waitUntilMs = nowMs + Math.min(2 * tickMs, initLimitMs / 2);
       const wiped = [...this.#wiped].join(" and ");
-      context.notice("warn", `the quorum needs server ${wiped}, whose data directory has been emptied`);
+      context.notice("warn", `the quorum needs server ${wiped}, whose data directory is empty`);
     }
     return nowMs < this.#waitUntilMs && [...votersOf(view)].some((sid) => !this.#electing.has(sid));
   }

@@ -54,6 +54,11 @@ export function hasEpoch({ epochs }: Lineage, wanted: Pick<EpochStart, "epoch" |
   return epochs.some(({ epoch, id }) => epoch === wanted.epoch && id === wanted.id);
 }
 
+/** Whether a server may have had this history. Only a lineage that reaches back to the first epoch rules it out. */
+export function mayHaveJoined({ epochs, joined }: Lineage, sid: number): boolean {
+  return joined.includes(sid) || epochs[0]?.base !== ZXID_ZERO;
+}
+
 /** Maps the first txn of each epoch to the txn before it, where that is known. */
 export function predecessorsIn({ epochs }: Lineage): Map<Zxid, Zxid> {
   const known = epochs.filter(({ base }) => base !== ZXID_NONE && counterOf(base) !== 0);
