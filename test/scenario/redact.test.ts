@@ -1,3 +1,5 @@
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
@@ -5,11 +7,13 @@ import { type Client, CREATOR_ACL, connect, OPEN_ACL, op, parseAcl } from "../..
 import { markerOf, REDACTIONS_PATH } from "../../src/core/access/redactions.ts";
 import { dashboardPlugin } from "../../src/dashboard/embedded.ts";
 import type { RunningServer } from "../../src/server/server-face.ts";
+import { createNodeDisk } from "../../src/storage/node-disk.ts";
 import { startWithAdmin } from "../support/admin-server.ts";
 import { ApiCaller } from "../support/dashboard/api-caller.ts";
 import { eventStream } from "../support/event-stream.ts";
 import { runPastCommand } from "../support/past/run-command.ts";
 import { TestEnsemble } from "../support/test-ensemble.ts";
+import { temporaryDirectory } from "../support/test-server.ts";
 
 const SUPER = "super:super-s3cr3t";
 const ENTRIES = {
@@ -166,6 +170,35 @@ describe("redact", () => {
     await restartAll();
     for (const id of ensemble.ids) expect(await waysToRead(ensemble.server(id), leaks)).toEqual([]);
   }, 120_000);
+
+  test("holds when the log that recorded it is lost, and older logs still have the secret", async () => {
+    const dataDir = temporaryDirectory("redact");
+    onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+    const logs = () => readdirSync(join(dataDir, "version-2")).filter((name) => name.startsWith("log."));
+    const start = () => startWithAdmin({ ...ENTRIES, dataDir }, { disk: createNodeDisk() });
+    const first = await start();
+    const zk = await clientOf(first.server, "ann:pw");
+    await zk.create("/k");
+    const { zxid } = await overwritten(zk, "/k");
+    await zk.close();
+    await first.server.close();
+    const older = logs();
+    const second = await start();
+    await redact(addressOf(second.server), "/k");
+    await second.snapshot();
+    await second.server.close();
+    const lost = logs().filter((name) => !older.includes(name));
+    expect(lost).not.toEqual([]);
+    const third = await start();
+    await (await third.client()).close();
+    for (const name of lost) rmSync(join(dataDir, "version-2", name));
+    const get = (source: string) => runPastCommand(`get /k --at ${zxid} ${source}`);
+    expect(await get(`--server ${addressOf(third.server)}`)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("has been redacted"),
+    });
+    expect((await get(`--data-dir ${dataDir}`)).out, "the files are not erased").toContain("SECRET");
+  });
 
   test("keeps the present value, the children and the completeness of the feed", async () => {
     const { server } = await standalone({ skipACL: "yes" });
