@@ -231,6 +231,12 @@ describe("redact", () => {
     const { server } = await standalone();
     const zk = await clientOf(server, SUPER);
     await redact(addressOf(server), "/k");
+    await zk.create("/later");
+    expect(await runPastCommand(`undo --from 1 / --yes --server ${addressOf(server)}`)).toMatchObject({
+      code: 0,
+    });
+    expect(await zk.exists("/later")).toBeNull();
+    expect(await zk.exists(markerOf("/k"))).not.toBeNull();
     for (const path of [markerOf("/k"), REDACTIONS_PATH]) {
       await expect(zk.delete(path)).rejects.toMatchObject({ code: "BADARGUMENTS" });
       await expect(zk.multi([op.delete(path)])).rejects.toMatchObject({ code: "BADARGUMENTS" });
