@@ -37,7 +37,7 @@ export class RepairExchange {
     this.#links = links;
     this.#borrower = foundation.storage.repair?.createBorrower(foundation, links);
     this.#halt = new SafetyHalt(foundation, links, machine.lineage!);
-    this.#votes = new VoteFilter(foundation, links, () => machine.currentEpoch === 0);
+    this.#votes = new VoteFilter(foundation, links, machine);
   }
 
   /** Handles a notification from another server. */

@@ -1,11 +1,14 @@
 import { Buffer } from "node:buffer";
 import { votersOf } from "../../../core/quorum/quorum-view.ts";
+import type { Peer } from "../../../core/zab/peer.ts";
 import type { NotificationReceived } from "../../../core/zab/peer-face.ts";
 import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import { voteIn } from "./peer-vote.ts";
 import type { ExchangeLinks } from "./repair-exchange.ts";
 import { committedIn, type RepairMessage, readableIn } from "./repair-wire.ts";
+
+type OwnHistory = Pick<Peer, "currentEpoch" | "lastZxid">;
 
 /**
  * Keeps a member from electing a leader that lacks acknowledged txns which a damaged voter can still read (decision
@@ -15,16 +18,16 @@ import { committedIn, type RepairMessage, readableIn } from "./repair-wire.ts";
 export class VoteFilter {
   readonly #foundation: ServerFoundation;
   readonly #links: ExchangeLinks;
-  readonly #isEmpty: () => boolean;
+  readonly #own: OwnHistory;
   /** For each damaged voter, the txn that a leader must have. */
   readonly #claims = new Map<number, { readonly zxid: Zxid; readonly cancel: () => void }>();
   readonly #heldVotes = new Map<number, NotificationReceived>();
   #hasWarned = false;
 
-  constructor(foundation: ServerFoundation, links: ExchangeLinks, isEmpty: () => boolean) {
+  constructor(foundation: ServerFoundation, links: ExchangeLinks, own: OwnHistory) {
     this.#foundation = foundation;
     this.#links = links;
-    this.#isEmpty = isEmpty;
+    this.#own = own;
   }
 
   /** Passes a member's vote on to the state machine, now or later. */
@@ -35,7 +38,7 @@ export class VoteFilter {
     this.#claims.delete(from);
     this.#heldVotes.delete(from);
     if (request !== undefined && votersOf(this.#links.view()).has(from))
-      this.#noteClaim(from, this.#isEmpty() ? readableIn(request) : committedIn(request));
+      this.#noteClaim(from, this.#own.currentEpoch === 0 ? readableIn(request) : committedIn(request));
     if (this.#isHeld(vote)) this.#hold(vote);
     else this.#links.step(vote);
     if (isNew && this.#claims.has(from))
@@ -73,7 +76,10 @@ export class VoteFilter {
     if (this.#claims.size === 0) return false;
     const vote = voteIn(payload);
     if (vote === undefined || vote.state !== "looking" || vote.zxid === ZXID_NONE) return false;
-    return [...this.#claims.values()].some(({ zxid }) => vote.zxid < zxid);
+    const required = Math.max(...[...this.#claims.values()].map(({ zxid }) => zxid));
+    if (vote.zxid >= required) return false;
+    // A member that is a better candidate itself never adopts this vote, but it must learn the voter's round.
+    return this.#own.lastZxid < required || this.#own.currentEpoch < vote.peerEpoch;
   }
 
   #release(): void {
