@@ -55,6 +55,7 @@ async function proveAll(isFull) {
   if (isFull) Object.assign(process.env, { FEED_SEEDS: "1-1000", BACKUP_SEEDS: "1000" });
   const steps = [
     ["damaged entries", () => node("scripts/sim.mjs", "--matrix")],
+    ["recovery", () => node("scripts/sim.mjs", "--recovery", "--every", isFull ? "1" : "13")],
     simulate(200, 100_000),
     simulate(50, 10_000, "--log-dir", "--rest"),
     simulate(20, 5000, "--servers", "5"),

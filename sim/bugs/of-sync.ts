@@ -68,14 +68,14 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     rings: ["link-order"],
-    seed: 11,
+    seed: 30,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {
     name: "false-trunc",
     source: "ZOOKEEPER-3526, S19",
     rings: ["truncation"],
-    seed: 1,
+    seed: 2,
     mutate: falseTrunc,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     rings: UNCUT,
-    seed: 66,
+    seed: 33,
     mutate: truncKeepsLaterEpoch,
   },
   {

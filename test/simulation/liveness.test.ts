@@ -1,7 +1,12 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Trio } from "../../sim/damage/trio.ts";
 import { runEnsemble } from "../../sim/ensemble-run.ts";
 import { WorkloadClient } from "../../sim/ensemble-workload.ts";
 import { MemberOperator } from "../../sim/shapes/member-operator.ts";
+import { membershipTextOf, shapeOf } from "../../sim/shapes/shape.ts";
+import { zooCfgOf } from "../../sim/shapes/zoo-cfg.ts";
+import type { VirtualMember } from "../../sim/virtual-member.ts";
+import { createPrng } from "../../src/base/prng.ts";
 import { expectQuiet } from "../support/expect-quiet.ts";
 
 describe("the liveness checker", { timeout: 120_000 }, () => {
@@ -29,10 +34,25 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
     expect(lines.filter((line) => /OPERATOR the leader .* is restarted/.test(line))).toHaveLength(1);
   });
 
-  it("lets the operator configure new voters that a quorum needs and that refuse to start", async () => {
-    const restoreQuorum = vi.spyOn(MemberOperator.prototype, "restoreQuorum");
-    onTestFinished(() => restoreQuorum.mockRestore());
-    await expectQuiet({ seed: 8357 });
-    expect(restoreQuorum, "this seed no longer loses its quorum").toHaveReturnedWith(true);
+  it("lets the operator configure voters that refuse to start, but only if a quorum needs them", async () => {
+    await Trio.run({ seed: 1 }, async (trio) => {
+      const { members, clock } = trio;
+      const shape = { ...shapeOf(1, 3, "plain"), observers: [], operator: "none" } as const;
+      const operator = new MemberOperator({ members, shape, say: () => {} });
+      for (const member of members) member.start();
+      operator.finish();
+      await clock.runUntil(operator.step(trio.client().client, createPrng(1)));
+      const [first, second] = members;
+      const omit = (member: VirtualMember): void => {
+        const voters = shape.voters.filter((sid) => sid !== member.sid);
+        member.kill();
+        member.configure(zooCfgOf(member.sid, membershipTextOf({ ...shape, voters }), shape));
+      };
+      omit(first!);
+      expect(operator.restoreQuorum()).toBe(false);
+      omit(second!);
+      expect(operator.restoreQuorum()).toBe(true);
+      expect(await trio.settle(10_000)).toBe(true);
+    });
   });
 });

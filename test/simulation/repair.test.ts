@@ -129,6 +129,26 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     expect(trace).toContain("has taken the leader's data");
   });
 
+  it("lets an intact and a lagging server elect a leader from different rounds", async () => {
+    await scenario(async (trio, intact, lagging, damaged) => {
+      const { network, clock } = trio;
+      for (const other of [intact, damaged]) {
+        network.cut(lagging.host, other.host);
+        network.cut(other.host, lagging.host);
+      }
+      await clock.advance(2_000);
+      await write(trio);
+      intact.kill();
+      // Neither records nor a vote of its own can help this member. The lagging server is in its second round.
+      damage(trio, damaged, LOG, flipIn(-1));
+      damage(trio, damaged, SNAPSHOT, scramble);
+      for (const member of [damaged, intact]) member.start();
+      await clock.advance(500);
+      network.healAll();
+      expect(await trio.settle(2 * WAIT_MS)).toBe(true);
+    });
+  });
+
   it("drops a write that a power failure has torn on every server", async () => {
     const trace = await scenario(async (trio, ...members) => {
       await write(trio, [10]);
