@@ -8,6 +8,7 @@ import type { ServerFlags } from "./commands/server.ts";
 import { addDoctorTools } from "./doctor-program.ts";
 import { addHistory } from "./history-program.ts";
 import { processOutput } from "./output.ts";
+import { addRecover } from "./recover-program.ts";
 import { addToolkits } from "./toolkits-program.ts";
 
 /** The `menagerie` program. Each subcommand imports its code only when it runs. */
@@ -118,6 +119,7 @@ addToolkits(program, exit);
 addHistory(program, exit);
 addCerts(program, exit);
 addDoctorTools(program, exit);
+addRecover(program, exit);
 
 program
   .command("passwd")

@@ -87,7 +87,7 @@ describe("directories of Apache 3.8.0", () => {
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain("0x0 is followed by 0x100000021");
     expect(refused.message).toContain("snapshot.0");
-    expect(refused.message).toContain("it gets everything from the leader");
+    expect(refused.message).toContain("Run menagerie recover");
   });
 
   it("a new epoch that starts late is accepted because the digests agree, and refused without them", async () => {

@@ -14,18 +14,28 @@ export interface StaticConfigEdit {
  * (quorum-protocol 5.2). Unlike Apache, it preserves comments, order and escapes.
  */
 export function editStaticConfig(bytes: Uint8Array, edit: StaticConfigEdit): Buffer {
+  const pointer = `dynamicConfigFile=${escapeValue(edit.dynamicConfigFile)}`;
+  return replaceSettings(bytes, (key) => isDynamic(key, edit.hasClientAddress), [pointer]);
+}
+
+/** Removes some settings from a configuration file and appends `added`. Everything else is preserved. */
+export function replaceSettings(
+  bytes: Uint8Array,
+  isRemoved: (key: string) => boolean,
+  added: readonly string[],
+): Buffer {
   const before = decodeFile(bytes);
   const kept = settingsOf(before.text).filter((lines) => {
     const [setting] = parseProperties(lines);
-    return setting === undefined || !isDynamic(setting.key.trim(), edit.hasClientAddress);
+    return setting === undefined || !isRemoved(setting.key.trim());
   });
   const text = kept.join("\n").replace(/\n+$/, "");
-  const pointer = `dynamicConfigFile=${escapeValue(edit.dynamicConfigFile)}\n`;
-  // A last line that ends in a backslash would take the pointer as the rest of its value. An empty line ends it.
+  const tail = `${added.join("\n")}\n`;
+  // A last line that ends in a backslash would take the next line as the rest of its value. An empty line ends it.
   const lineEnd = endsInContinuation(text) ? "\n\n" : "\n";
   // A UTF-16 file is written back as UTF-8.
   const encoding = before.encoding === "latin1" ? "latin1" : "utf8";
-  return Buffer.from(text === "" ? pointer : `${text}${lineEnd}${pointer}`, encoding);
+  return Buffer.from(text === "" ? tail : `${text}${lineEnd}${tail}`, encoding);
 }
 
 /** The prefixes that Apache looks at. */

@@ -75,9 +75,8 @@ export class EpochFiles {
     throw new StartRefused(
       "epoch-file",
       `${path} should hold an epoch (a number from 0 to ${EPOCH_MAX}) and holds ${JSON.stringify(text.slice(0, 40))}. ` +
-        "Nothing on disk was changed. What can be done: (1) check that the other servers are well, move version-2 of this server aside " +
-        "(keep myid), and start again: it gets its data from the leader. (2) With no other server: remove acceptedEpoch and currentEpoch, and start; " +
-        "the epoch of the last txn is taken, and no txn is lost.",
+        "Nothing on disk was changed. Run menagerie recover, which shows what each member holds. It can replace this " +
+        "server's data by the leader's, or keep it with new epoch files (docs/recovery.md).",
       { file: path },
     );
   }

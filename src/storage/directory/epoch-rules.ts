@@ -42,9 +42,9 @@ function refuse(what: string, snapDir: string): StartRefused {
   return new StartRefused(
     "epoch-order",
     `${what}: these are data and epoch files of different ensembles or times, or an epoch file was lost. Nothing on disk was changed. ` +
-      "What can be done: (1) check that the other servers are well, move version-2 of this server aside (keep myid), and start again: it " +
-      `gets its data from the leader. (2) Put the acceptedEpoch and currentEpoch that belong to this data back into ${snapDir}. (3) With no ` +
-      "other server and no such files: remove both, and start; the epoch of the last txn is taken, and no txn is lost.",
+      `What can be done: (1) Put the acceptedEpoch and currentEpoch that belong to this data back into ${snapDir}. ` +
+      "(2) Run menagerie recover, which shows what each member holds. It can replace this server's data by the " +
+      "leader's, or keep it with new epoch files (docs/recovery.md).",
     { file: snapDir },
   );
 }

@@ -19,6 +19,9 @@ export interface SnapshotName {
 /** The suffix of a file during an atomic write. One left by a crash is never read as data (storage-formats 1). */
 export const TEMPORARY_SUFFIX = ".tmp";
 
+/** Marks a member that `menagerie recover` has emptied. It must not vote until a leader has sent it the data. */
+export const AWAITING_LEADER = "awaiting-leader";
+
 export function logName(zxid: Zxid): string {
   return `log.${zxidToHex(zxid)}`;
 }

@@ -13,10 +13,11 @@ export interface RefusalContext {
 
 const NOTHING_CHANGED = "Nothing on disk was changed.";
 const FROM_THE_LEADER =
-  "In an ensemble: check that the other servers are well, move version-2 of this server (in dataDir and dataLogDir) aside, " +
-  "keep myid, and start it again: it gets everything from the leader.";
+  "In an ensemble: do not delete, cut or move files. Run menagerie recover, which shows what each member holds and " +
+  "what each choice would lose (docs/recovery.md).";
 const BEGIN_EMPTY =
-  "With neither: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server begins empty: everything is lost for good.";
+  "A single server without a backup: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server " +
+  "begins empty: everything is lost for good.";
 
 /** Formats a numbered list of remedies. Pass the one that loses the least data first. */
 function waysOut(...ways: readonly string[]): string {
@@ -49,7 +50,10 @@ function goOnWithout({ skipped }: RefusalContext, { file, offset, lastZxid }: Pl
     lastZxid > ZXID_ZERO
       ? `has every txn up to ${zxidText(lastZxid)}, and all later ones are lost for good`
       : "begins empty: everything is lost for good";
-  return `With neither: copy version-2, ${cut}move ${moved.join(" and ")} out of it, and start. Then the server ${outcome}.`;
+  return (
+    "A single server without a backup: run menagerie recover with --keep. Or by hand: " +
+    `copy version-2, ${cut}move ${moved.join(" and ")} out of it, and start. Then the server ${outcome}.`
+  );
 }
 
 /** Builds the error for log corruption that a crash cannot explain. */
@@ -156,10 +160,10 @@ const TRUST_ONCE = "start once with zookeeper.snapshot.trust.empty=true";
 function fromLogAlone(beginning: LogBeginning | undefined): string {
   switch (beginning) {
     case "whole":
-      return `Without a backup: the log begins with the first txn, so nothing is missing if it is replayed on an empty tree: ${TRUST_ONCE}.`;
+      return `A single server without a backup: the log begins with the first txn, so nothing is missing if it is replayed on an empty tree: ${TRUST_ONCE}.`;
     case "unknown":
       return (
-        "Without a backup: the log begins with the first txn of an epoch, and does not tell whether there was anything before. If this " +
+        "A single server without a backup: the log begins with the first txn of an epoch, and does not tell whether there was anything before. If this " +
         `ensemble began with it, and never had a snapshot, ${TRUST_ONCE}. If not, everything older would be lost for good.`
       );
     case "late":

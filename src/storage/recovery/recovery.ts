@@ -4,7 +4,7 @@ import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { epochOf, follows, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { writeAtomically } from "../directory/atomic-file.ts";
 import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
-import { type LogName, logNames, pathIn, snapshotName } from "../directory/file-names.ts";
+import { AWAITING_LEADER, type LogName, logNames, pathIn, snapshotName } from "../directory/file-names.ts";
 import type { LogRecord } from "../log/log-format.ts";
 import { filesFrom, LogFileReader } from "../log/log-reader.ts";
 import { settleLog } from "../log/log-settle.ts";
@@ -48,8 +48,8 @@ export interface Recovered<T> {
    * Where the database came from.
    * - "disk": it was recovered from a snapshot and the log.
    * - "new": there was no data, and snapshot.0 has been written.
-   * - "untrusted-empty": there was no data, db.autocreate is false and there is no `initialize` file. The server must
-   *   not vote with this database.
+   * - "untrusted-empty": there was no data, and either `menagerie recover` has discarded it, or db.autocreate is false
+   *   and there is no `initialize` file. The server must not vote with this database.
    */
   readonly origin: "disk" | "new" | "untrusted-empty";
   /** Zxid of the snapshot that was loaded, or written when there was none; undefined without one. */
@@ -109,7 +109,18 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
     await disk.remove(markerPath(directory));
     await disk.syncDirectory(directory.dataLogDir);
   }
+  const awaiting = pathIn(snapDir, AWAITING_LEADER);
+  if ((await disk.size(awaiting)) === undefined) return recovered;
+  // The empty snapshot stays, because a leader may send only txns.
+  if (recovered.lastZxid <= ZXID_ZERO) return withoutVote(recovered);
+  await disk.remove(awaiting);
+  await disk.syncDirectory(snapDir);
   return recovered;
+}
+
+function withoutVote<T>(empty: Recovered<T>): Recovered<T> {
+  const logTail = { ...empty.logTail, lastZxid: ZXID_NONE };
+  return { ...empty, origin: "untrusted-empty", lastZxid: ZXID_NONE, logTail };
 }
 
 function markerPath(directory: DataDirectory): string {
@@ -182,10 +193,8 @@ async function recoverWithoutSnapshot<T extends Target>(
   }
   // Log files without records are still validated, because they may be corrupt rather than just new.
   const empty = await recoverFrom(options, search, options.createTarget(), ZXID_ZERO, logs);
-  if (!isDbAutocreated && !hasMarker) {
-    const logTail = { ...empty.logTail, lastZxid: ZXID_NONE };
-    return { ...empty, origin: "untrusted-empty", lastZxid: ZXID_NONE, logTail };
-  }
+  const isDiscarded = (await options.disk.size(pathIn(snapDir, AWAITING_LEADER))) !== undefined;
+  if (!isDbAutocreated && !hasMarker && !isDiscarded) return withoutVote(empty);
   const snapshotZxid = await writeSnapshot(options, empty.target.snapshotSource());
   return { ...empty, origin: "new", snapshotZxid };
 }

@@ -58,6 +58,7 @@ ln -s . menagerie
       "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
     ),
   },
+  "docs/recovery.md": { text: serverOf("zookeeper", 2181) },
   "docs/tools.md": { text: serverOf("zookeeper", 2181) },
   "docs/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },

@@ -23,9 +23,10 @@ export class DataSite {
   machine = machineWith();
   /** The zxid and the time of the next txn. */
   zxid = 1;
-  timeMs = Date.now();
+  timeMs: number;
 
-  constructor(dataDir: string) {
+  constructor(dataDir: string, timeMs = Date.now()) {
+    this.timeMs = timeMs;
     this.dataDir = dataDir;
     mkdirSync(this.path(""), { mode: 0o700 });
     this.write("../myid", "1");
@@ -69,6 +70,13 @@ export class DataSite {
       return encodeTxn({ ...txn, digest: digestNow(this.database.tree) });
     });
     return this.write(`log.${zxids[0]!.toString(16)}`, content);
+  }
+
+  /** Writes a log of 40 txns whose third sector is zero. */
+  logWithHole(): this {
+    const name = `log.${this.zxid.toString(16)}`;
+    this.log(...range(1, 40).map((number) => createBody(`/hole${number}`)));
+    return this.write(name, this.read(name).fill(0, 1024, 1536));
   }
 
   logAt(timeMs: number): this {

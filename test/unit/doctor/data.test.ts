@@ -35,6 +35,9 @@ const IN_FILES: Faults = {
   "file-unreadable": (site) => symlinkSync("unmounted/log.a", site.path("log.a")),
   "log-damaged": (site) => site.flip("log.7", 50),
   "log-gap": (site) => site.log(createBody("/a")).remove("log.7"),
+  "log-zeroed": (site) => site.logWithHole(),
+  "epoch-gap": (site) =>
+    site.logEpoch(1).log(createBody("/lost")).logEpoch(2).remove("log.100000002").epochs(2),
   "histories-mixed": (site) => site.write("log.8", logBytes([8])),
   "snapshot-missing": (site) => site.remove("snapshot"),
   "no-usable-snapshot snapshot-damaged": (site) =>
@@ -69,6 +72,7 @@ const IN_FILES: Faults = {
   "install-unfinished": (site) =>
     renameSync(site.snapshot().path("snapshot.9"), site.path("install.snapshot.9")),
   "damaged-files-kept": (site) => site.write("damaged.20260101T000000Z.log.1", "x"),
+  "replaced-files-kept": (site) => site.write("replaced.20260101T000000Z.log.1", "x"),
   "snapshots-piling-up": (site) =>
     range(10, 110).map((zxid) => site.write(`snapshot.${zxid}`, site.read("snapshot.0"))),
   "initialize-marker-left": (site) => site.write("../initialize", ""),

@@ -174,6 +174,15 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
       entries.map(({ name, path }) => name.startsWith("damaged.") && `${path} was set aside.`),
   },
   {
+    id: "replaced-files-kept",
+    level: "advice",
+    when: "menagerie recover has kept the files that it replaced.",
+    meaning: "They may hold transactions that the ensemble no longer has. They are never purged.",
+    remedy: "Take a backup, and delete the files when you no longer need them.",
+    find: ({ entries }) =>
+      entries.map(({ name, path }) => name.startsWith("replaced.") && `${path} was set aside.`),
+  },
+  {
     id: "snapshots-piling-up",
     level: "warning",
     when: "There are more than 100 snapshots beyond those to retain.",

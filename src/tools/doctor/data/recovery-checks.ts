@@ -5,10 +5,11 @@ import type { DataFacts } from "./data-facts.ts";
 
 /** How to replace the data of one member with that of the leader. */
 export const RESYNC =
-  "Check that the other members are healthy. Then stop this one, move its version-2 directories aside, keep myid, and start it.";
+  "Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others " +
+  "serve without this one; see docs/recovery.md.";
 const REPAIR =
-  "A Menagerie member repairs this from its peers at its next start. On an Apache member, move version-2 aside while " +
-  "all others are healthy. On a standalone server, restore a backup; see Damaged data in docs/operations.md.";
+  "Do not delete or cut files. Start all members: a Menagerie member repairs this from its peers. If it stays " +
+  "damaged, or is standalone or Apache's, run menagerie recover; see docs/recovery.md.";
 
 /** The checks of whether a server can start from its files, and with all of its data. */
 export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
@@ -38,11 +39,32 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     find: refusals("log-gap"),
   },
   {
+    id: "log-zeroed",
+    level: "error",
+    when: "A log has zeroed sectors before intact records.",
+    meaning:
+      "A power failure, a bad disk or a copy of a running server has left a hole. The later records are unusable.",
+    remedy: REPAIR,
+    find: ({ recovered }) =>
+      recovered?.zeroed !== undefined &&
+      `${recovered.zeroed.path} has zeros at offset ${recovered.zeroed.offset}, after ${zxidText(recovered.zeroed.after)}.`,
+  },
+  {
+    id: "epoch-gap",
+    level: "error",
+    when: "The tree digest stops matching at the start of an epoch.",
+    meaning: "The last transactions before that epoch are missing. A log file was probably deleted or cut.",
+    remedy: `Put the missing file back if you have it. ${REPAIR}`,
+    find: ({ recovered }) =>
+      recovered?.epochGap !== undefined &&
+      `Transactions are missing between ${zxidText(recovered.epochGap.after)} and ${recovered.epochGap.path}.`,
+  },
+  {
     id: "histories-mixed",
     level: "error",
     when: "The log has different transactions with the same zxid.",
     meaning: "Files of a backup or of another server were copied over existing data.",
-    remedy: "Decide which history is to stay, and move the files of the other one out of version-2.",
+    remedy: `On a standalone server, move the files of the unwanted history out of version-2. In an ensemble: ${RESYNC}`,
     find: refusals("log-order"),
   },
   {
@@ -77,7 +99,9 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A snapshot is incomplete or has a wrong checksum.",
     meaning:
       "It is useless for a start or as a backup. A crash, a full disk or a failing disk has caused this.",
-    remedy: "Check the disk. Keep all older snapshots and logs until there is a newer valid snapshot.",
+    remedy:
+      "Check the disk. Keep all older snapshots and logs until there is a newer valid snapshot. " +
+      "menagerie recover shows how far the data is readable.",
     find: ({ snapshots, recovered }) => [
       ...snapshots.map(({ path, damage }) => damage !== undefined && `${path}: ${damage}.`),
       ...(recovered?.skippedSnapshots ?? []).map(({ file, reason }) => `${file}: ${reason}.`),
@@ -89,7 +113,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A log that the next start does not read has a damaged record.",
     meaning:
       "The server can start, but it cannot fall back to an older snapshot or tell that part of the history.",
-    remedy: "Check the disk, and take a new backup.",
+    remedy: "Check the disk, and take a new backup. menagerie recover shows which transactions are readable.",
     find: ({ logs, recovered }) =>
       recovered !== undefined &&
       logs.map(
@@ -106,6 +130,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
       "The server crashed, or the file was copied while in use. After a crash nothing acknowledged is lost.",
     remedy: "Leave the file as it is: the next start drops that write. Find out why the server stopped.",
     find: ({ recovered }) =>
+      recovered?.zeroed === undefined &&
       recovered?.logTail.torn.map(({ name, offset }) => `${name} is incomplete from offset ${offset}.`),
   },
   {
@@ -137,7 +162,8 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A voter has taken several snapshots, but its dataLogDir has no log.",
     meaning: "The server would start from its snapshot, without any of the writes that came after it.",
     remedy:
-      "Before you start it, check dataLogDir and its mount. Make sure that no job deletes log.* as text logs.",
+      "Before you start it, check dataLogDir and its mount. Make sure that no job deletes log.* as text logs. " +
+      "If the logs are lost, run menagerie recover.",
     find: ({ config, logs, logDir, snapshots }) =>
       config?.ensemble.peerType === "participant" &&
       logs.length === 0 &&
@@ -150,7 +176,9 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The log ends before the last transaction that ran while the snapshot was written.",
     meaning:
       "The tree may hold only a part of those transactions. A backup has probably copied the logs first.",
-    remedy: "Get the rest of the log. In a backup, always copy the snapshots before the logs.",
+    remedy:
+      "Get the rest of the log. In a backup, always copy the snapshots before the logs. " +
+      "If the log is lost, run menagerie recover.",
     find: ({ recovered, logs }) => {
       const needed = recovered?.target.tree.digests.fuzzyUntil;
       return (
@@ -167,6 +195,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     find: ({ mismatchZxid, recovered }) =>
       // A tree that lacks a snapshot or a log has another digest too. Those faults have their own remedies.
       recovered !== undefined &&
+      recovered.epochGap === undefined &&
       mismatchZxid !== undefined &&
       `The digest first differs at ${zxidText(mismatchZxid)}.`,
   },
@@ -176,7 +205,8 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A member has marked its data as damaged.",
     meaning:
       "It neither votes nor serves until it has the data from its peers. Apache cannot start here meanwhile.",
-    remedy: "Keep it running, and start all other members. Do not edit currentEpoch.",
+    remedy:
+      "Keep it running, and start all other members. Do not edit currentEpoch. If it stays so, run menagerie recover.",
     find: ({ isUnderRepair, snapDir }) => isUnderRepair && `currentEpoch in ${snapDir} has the mark.`,
   },
   {

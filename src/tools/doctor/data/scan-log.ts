@@ -53,7 +53,7 @@ export interface LogScan {
 }
 
 /** Verifies every record of a log file, and adds it to `traffic`. */
-export async function scanLog(disk: Disk, path: string, traffic: Traffic): Promise<LogScan> {
+export async function scanLog(disk: Disk, path: string, traffic: Pick<Traffic, "add">): Promise<LogScan> {
   const first = await scanOnce(disk, path, traffic);
   if (first.end.kind === "clean") return first;
   // A write that overtakes the reader looks like damage. Real damage is at the same place in a second pass.
@@ -61,7 +61,7 @@ export async function scanLog(disk: Disk, path: string, traffic: Traffic): Promi
   return second.end.offset > first.end.offset ? { ...second, end: { ...second.end, kind: "clean" } } : second;
 }
 
-async function scanOnce(disk: Disk, path: string, traffic: Traffic): Promise<LogScan> {
+async function scanOnce(disk: Disk, path: string, traffic: Pick<Traffic, "add">): Promise<LogScan> {
   const file = await LogFileReader.open(disk, path, RECORD_BYTES_MAX);
   let firstZxid: Zxid | undefined;
   try {

@@ -34,7 +34,9 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "Servers answer, but none of them has a leader.",
     meaning: "No client of these servers can write or open a session.",
-    remedy: "Start the members that are down, and check the quorum and election ports between all of them.",
+    remedy:
+      "Start the members that are down, and check the quorum and election ports between all of them. " +
+      "If they stop for safety, or a majority is lost for good, run menagerie recover.",
     find: (servers) => !servers.some(isServing) && withRole(servers, "looking", "read-only").map(roleText),
   },
   {
@@ -59,7 +61,9 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     level: "error",
     when: "Several servers lead in both readings.",
     meaning: "If this lasts longer than syncLimit, they are separate ensembles with separate data.",
-    remedy: "Compare their server lines. Stop the clients and save both trees before you merge the servers.",
+    remedy:
+      "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
+      "with menagerie recover.",
     find: (servers) => {
       const leaders = withRole(servers, "leader").filter(({ before }) => before.role === "leader");
       return leaders.length > 1 && leaders.map(roleText);
@@ -72,7 +76,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "It replicates nothing. Clients with this list of servers see different trees.",
     remedy:
       "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
-      "server up, stop it, move its version-2 directories aside, and start it with the ensemble's server lines.",
+      "server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.",
     find: (servers) => servers.length > 1 && withRole(servers, "standalone").map(roleText),
   },
   {

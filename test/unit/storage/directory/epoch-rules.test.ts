@@ -44,7 +44,7 @@ describe("epochs at the start", () => {
     const { epochs, stored } = await open(accepted, current, lastZxid);
     expect(epochs).toMatchObject({ name: "StartRefused", reason: "epoch-order" });
     expect((epochs as unknown as Error).message).toContain(message);
-    expect((epochs as unknown as Error).message).toContain("move version-2 of this server aside");
+    expect((epochs as unknown as Error).message).toContain("Run menagerie recover");
     expect(stored).toEqual([accepted, current]);
   });
 });

@@ -315,7 +315,7 @@ describe("gaps and repetitions", () => {
 describe("a refusal says how to go on without the rest, and what is lost then", () => {
   /** Does what the last way out says, with nothing but its words. */
   async function follow(disk: VirtualDisk, message: string): Promise<string> {
-    const way = /With neither: copy version-2, (.*), and start\. Then the server (.*)\.$/.exec(message)!;
+    const way = /Or by hand: copy version-2, (.*), and start\. Then the server (.*)\.$/.exec(message)!;
     const [, steps, outcome] = way;
     const cut = /truncate -s (\d+) (\S+)\)/.exec(steps!);
     if (cut !== null) disk.put(cut[2]!, Buffer.from(disk.get(cut[2]!)!.subarray(0, Number(cut[1]))));

@@ -36,12 +36,14 @@ it("snapshot and log of different days: each way out is told with what it loses,
     "txns are missing: 0x1e is followed by 0x29, at offset 16 of /data/version-2/log.29",
   );
   expect(message).toContain("Nothing on disk was changed. What can be done: (1) In an ensemble: ");
+  expect(message).toContain("do not delete, cut or move files. Run menagerie recover");
   expect(message).toContain(
     "(2) A single server: the log must continue where the snapshot ends, even if they come from a backup. Look there, and wherever files " +
       "were moved to, for the log files with the txns from 0x1f on, or for a newer snapshot, put them beside the others, and start again. ",
   );
   expect(message).toContain(
-    "(3) With neither: copy version-2, move /data/version-2/log.29 and all later log files out of it, and start. " +
+    "(3) A single server without a backup: run menagerie recover with --keep. Or by hand: " +
+      "copy version-2, move /data/version-2/log.29 and all later log files out of it, and start. " +
       "Then the server has every txn up to 0x1e, and all later ones are lost for good.",
   );
 

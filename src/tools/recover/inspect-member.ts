@@ -1,0 +1,137 @@
+import { basename } from "node:path";
+import { namesIn } from "../../backup/stores/disk-streams.ts";
+import type { Disk } from "../../base/ports.ts";
+import type { Config } from "../../config/config.ts";
+import { memberLines } from "../../core/quorum/membership-text.ts";
+import type { Database } from "../../core/tree/database.ts";
+import { CONFIG_PATH } from "../../protocol/path.ts";
+import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
+import type { DataDirectory } from "../../storage/directory/data-directory.ts";
+import { EpochFiles } from "../../storage/directory/epoch-files.ts";
+import {
+  AWAITING_LEADER,
+  installNames,
+  logNames,
+  pathIn,
+  snapshotNames,
+} from "../../storage/directory/file-names.ts";
+import { StartRefused } from "../../storage/start-refused.ts";
+import { scanLog } from "../doctor/data/scan-log.ts";
+import type { MemberReport } from "./member-report.ts";
+import { readTree } from "./readable-tree.ts";
+import { TxnRanges } from "./txn-ranges.ts";
+
+/** A member whose files are on this machine. */
+export interface LocalMember {
+  readonly id: number;
+  readonly location: string;
+  readonly directory: DataDirectory;
+  /** Undefined if only its data directory was named. */
+  readonly config: Config | undefined;
+}
+
+/** The report about a member, and the tree that it describes. */
+export interface Inspection {
+  readonly report: MemberReport;
+  readonly database: Database | undefined;
+}
+
+/** Reads a member's files without changing them. Its server may be running. */
+export async function inspectMember(
+  disk: Disk,
+  member: LocalMember,
+  isRunning: boolean,
+): Promise<Inspection> {
+  const { id, location, directory, config } = member;
+  const names = await namesIn(disk, directory.snapDir);
+  const [install] = installNames(names);
+  const logs = logNames(await namesIn(disk, directory.logDir));
+  // A snapshot that waits to be installed replaces all other files at the next start.
+  const snapshots = install === undefined ? snapshotNames(names) : [install];
+  const lengths = new Map<string, number>();
+  for (const { name } of snapshots) {
+    const size = await disk.size(pathIn(directory.snapDir, name));
+    if (size !== undefined) lengths.set(pathIn(directory.snapDir, name.replace(/^install\./, "")), size);
+  }
+  const ranges = new TxnRanges();
+  for (const { name } of install === undefined ? logs : []) {
+    const path = pathIn(directory.logDir, name);
+    const { end } = await scanLog(disk, path, ranges);
+    lengths.set(path, end.kind === "clean" ? end.offset : ((await disk.size(path)) ?? 0));
+  }
+  const view = install === undefined ? disk : redirected(disk, pathIn(directory.snapDir, install.name));
+  const { recovered, damage } = await readTree(view, directory, lengths);
+  const epochs = await readEpochs(new EpochFiles(disk, directory.snapDir));
+  const txns = ranges.result();
+  const { membership, lastSeenMembership } = config?.ensemble ?? {};
+  const zxids = [
+    ...[...snapshotNames(names), ...snapshots, ...logs].map(({ zxid }) => zxid),
+    ...[txns.at(-1)?.last, recovered?.lastZxid, membership?.version, lastSeenMembership?.version],
+  ];
+  const notes = [
+    epochs.isFenced && "Its server has marked the data as damaged.",
+    names.includes(AWAITING_LEADER) && recovered === undefined && "It was discarded, and waits for a leader.",
+    recovered !== undefined &&
+      logs.length === 0 &&
+      `There is no log in ${directory.logDir}. Check dataLogDir and its mount if you expect one.`,
+    recovered !== undefined &&
+      listsOtherServers(recovered.target, config) &&
+      `${CONFIG_PATH} lists other servers than the configuration file, which wins after --keep.`,
+  ];
+  const report: MemberReport = {
+    id,
+    location,
+    isRunning,
+    serverIds: config === undefined ? null : (membership?.servers.map((server) => server.id) ?? [id]),
+    acceptedEpoch: epochs.accepted,
+    currentEpoch: epochs.current,
+    highestEpoch: zxids.reduce<number>(
+      (highest, zxid) => Math.max(highest, epochOf(zxid ?? ZXID_ZERO)),
+      Math.max(epochs.accepted ?? 0, epochs.current ?? 0),
+    ),
+    tree:
+      recovered === undefined
+        ? null
+        : {
+            // A recovery from the log alone reports the snapshot that it would have written.
+            snapshotZxid: snapshots.find(({ zxid }) => zxid === recovered.snapshotZxid)?.zxid ?? ZXID_ZERO,
+            lastZxid: recovered.lastZxid,
+            znodes: recovered.target.tree.nodeCount,
+          },
+    txns,
+    damage: [...damage, ...epochs.damage],
+    notes: notes.filter((note) => note !== false),
+  };
+  return { report, database: recovered?.target };
+}
+
+/** Shows the file `install.<name>` as `<name>`. */
+function redirected(disk: Disk, installPath: string): Disk {
+  const isAlias = (path: string): boolean => `install.${basename(path)}` === basename(installPath);
+  return {
+    ...disk,
+    size: (path) => disk.size(path),
+    readFile: (path) => disk.readFile(path),
+    openRead: (path) => disk.openRead(isAlias(path) ? installPath : path),
+  };
+}
+
+async function readEpochs(files: EpochFiles) {
+  const damage: string[] = [];
+  const invalid = (error: unknown): undefined => {
+    if (!(error instanceof StartRefused)) throw error;
+    damage.push(`${error.file} holds no valid epoch.`);
+  };
+  const accepted = (await files.readAccepted().catch(invalid)) ?? null;
+  const current = (await files.readCurrent().catch(invalid)) ?? null;
+  if (accepted !== null && current !== null && current > accepted)
+    damage.push("currentEpoch is higher than acceptedEpoch.");
+  return { accepted, current, damage, isFenced: await files.isFenced() };
+}
+
+function listsOtherServers({ tree }: Database, config: Config | undefined): boolean {
+  const { membership = null, allowsReconfig = false } = config?.ensemble ?? {};
+  const text = new TextDecoder().decode(tree.data(tree.lookup(CONFIG_PATH)) ?? undefined);
+  if (membership === null || !allowsReconfig || text === "") return false;
+  return !text.startsWith(`${memberLines(membership).join("\n")}\nversion=`);
+}

@@ -1,0 +1,119 @@
+import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
+import { readRange, writeChunks } from "../../backup/stores/disk-streams.ts";
+import type { Disk } from "../../base/ports.ts";
+import type { Database } from "../../core/tree/database.ts";
+import { epochOf } from "../../protocol/zxid.ts";
+import { writeAtomically } from "../../storage/directory/atomic-file.ts";
+import { type DataDirectory, settleNames } from "../../storage/directory/data-directory.ts";
+import { EpochFiles } from "../../storage/directory/epoch-files.ts";
+import {
+  AWAITING_LEADER,
+  installNames,
+  logNames,
+  pathIn,
+  snapshotName,
+  snapshotNames,
+} from "../../storage/directory/file-names.ts";
+
+const EPOCH_FILES = ["acceptedEpoch", "currentEpoch"];
+
+/** Returns what the names of the old files start with, such as `replaced.20260102T030405678Z.`. */
+export function replacedPrefix(wallMs: number): string {
+  return `replaced.${new Date(wallMs).toISOString().replace(/[-:.]/g, "")}.`;
+}
+
+/**
+ * Changes the locked files of a stopped member. Nothing is deleted: old files get a prefix, so that no server reads or
+ * purges them. After a crash at any point, a start finds the old data, the new data or damage, and never a part that
+ * looks complete.
+ */
+export class MemberFiles {
+  readonly #disk: Disk;
+  readonly #directory: DataDirectory;
+  readonly #prefix: string;
+
+  constructor(disk: Disk, directory: DataDirectory, prefix: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+    this.#prefix = prefix;
+  }
+
+  /** Makes `seed` the only data, and returns the path of its snapshot. A standalone server gets no epoch files. */
+  async install(seed: Database, isMember: boolean): Promise<string> {
+    const disk = this.#disk;
+    const { snapDir, logDir } = this.#directory;
+    const name = snapshotName(seed.lastProcessedZxid, "");
+    const epochs = new EpochFiles(disk, snapDir);
+    await settleNames(disk, this.#directory);
+    // A snapshot of this name is from an earlier run, and is about to be overwritten.
+    await this.#copy([...EPOCH_FILES, name]);
+    if (isMember) await epochs.writeAccepted(epochOf(seed.lastProcessedZxid));
+    // This is the commit point: the seed is the newest snapshot, and every log record is older.
+    await writeAtomically(disk, snapDir, name, (file) => writeChunks(file, encodeSnapshot(seed)));
+    const names = (await disk.list(snapDir)).filter((other) => other !== name);
+    await this.#move(snapDir, namesOf(installNames(names)));
+    await this.#move(logDir, namesOf(logNames(await disk.list(logDir))));
+    await this.#move(snapDir, namesOf(snapshotNames(names)));
+    await this.#move(
+      snapDir,
+      names.filter((other) => isSafetyState(other) || other === AWAITING_LEADER),
+    );
+    if (isMember) await epochs.writeCurrent(epochOf(seed.lastProcessedZxid));
+    else
+      await this.#move(
+        snapDir,
+        EPOCH_FILES.filter((file) => names.includes(file)),
+      );
+    return pathIn(snapDir, name);
+  }
+
+  /**
+   * Leaves the member without data and without a vote until a leader has synchronized it.
+   *
+   * @param keepsAcceptedEpoch whether that file is valid. It is the member's promise not to follow an older leader.
+   */
+  async discard(keepsAcceptedEpoch: boolean): Promise<void> {
+    const disk = this.#disk;
+    const { snapDir, logDir } = this.#directory;
+    await settleNames(disk, this.#directory);
+    await writeAtomically(disk, snapDir, AWAITING_LEADER, new Uint8Array(0));
+    const names = await disk.list(snapDir);
+    // Oldest first, and snapshots before logs: a snapshot without its log would pass for complete data.
+    await this.#move(snapDir, namesOf(snapshotNames(names)).reverse());
+    await this.#move(logDir, namesOf(logNames(await disk.list(logDir))));
+    await this.#move(snapDir, namesOf(installNames(names)));
+    const epochFiles = keepsAcceptedEpoch ? ["currentEpoch"] : EPOCH_FILES;
+    await this.#move(
+      snapDir,
+      names.filter((name) => isSafetyState(name) || epochFiles.includes(name)),
+    );
+  }
+
+  async #copy(names: readonly string[]): Promise<void> {
+    const { snapDir } = this.#directory;
+    for (const name of names) {
+      if ((await this.#disk.size(pathIn(snapDir, name))) === undefined) continue;
+      const reader = await this.#disk.openRead(pathIn(snapDir, name));
+      await writeAtomically(this.#disk, snapDir, this.#prefix + name, (file) =>
+        writeChunks(file, readRange(reader, 0, reader.size)),
+      ).finally(() => reader.close());
+    }
+  }
+
+  /** Each rename is durable before the next, because their order matters. */
+  async #move(directory: string, names: readonly string[]): Promise<void> {
+    for (const name of names) {
+      await this.#disk.rename(pathIn(directory, name), pathIn(directory, this.#prefix + name));
+      await this.#disk.syncDirectory(directory);
+    }
+  }
+}
+
+/** Whether a server has stored in this file why it must not vote or serve. The operator's choice supersedes that. */
+function isSafetyState(name: string): boolean {
+  return name.startsWith("safety.");
+}
+
+function namesOf(files: readonly { readonly name: string }[]): string[] {
+  return files.map(({ name }) => name);
+}

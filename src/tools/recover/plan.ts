@@ -1,0 +1,187 @@
+import { quorumSystemOf } from "../../core/quorum/quorum-system.ts";
+import type { Database } from "../../core/tree/database.ts";
+import { epochOf, zxidText } from "../../protocol/zxid.ts";
+import { ToolkitError } from "../toolkits/toolkit.ts";
+import type { LocalMember } from "./inspect-member.ts";
+import { isLoss, lossOf } from "./losses.ts";
+import type { MemberReport } from "./member-report.ts";
+import { lossLines, missingIds } from "./report-text.ts";
+import { isCoveredBy, makeSeed } from "./seed.ts";
+import { ownVoterLine } from "./single-voter.ts";
+
+/** The members that a choice concerns. */
+export interface Situation {
+  readonly local: readonly LocalMember[];
+  /** The reports of all members, including the local ones. */
+  readonly members: readonly MemberReport[];
+}
+
+/** A validated choice. */
+export interface Plan {
+  /** What the operator confirms. */
+  readonly lines: readonly string[];
+  /** The tree, and the members that get it. The kept one is first. */
+  readonly seed?: { readonly database: Database; readonly members: readonly LocalMember[] };
+  readonly discarded: readonly LocalMember[];
+  /** The member that becomes the only voter. */
+  readonly singleVoter?: LocalMember | undefined;
+}
+
+/** The options that go with `--keep`. */
+export interface KeepOptions {
+  readonly keep: number;
+  readonly without?: readonly number[] | undefined;
+  readonly forceNewCluster?: boolean | undefined;
+  readonly dataLogDir?: string | undefined;
+}
+
+/** Plans to continue with one member's tree. `database` is that tree, and becomes the seed. @throws ToolkitError */
+export function planKeep(situation: Situation, database: Database | undefined, options: KeepOptions): Plan {
+  const { local, members } = situation;
+  const { keep, without = [], forceNewCluster = false } = options;
+  const kept = localMember(situation, keep, "--keep");
+  const report = reportOf(situation, kept);
+  if (database === undefined) throw new ToolkitError(`Server ${keep} has no readable data to keep.`);
+  requireStopped(members);
+  const missing = missingIds(members);
+  const unexplained = missing.filter((id) => !without.includes(id));
+  if (unexplained.length > 0 && !forceNewCluster) {
+    throw new ToolkitError(
+      `Nothing is known about ${servers(unexplained)}, which may hold newer data. Add the output of ` +
+        `menagerie recover --json from there. If the files are lost, add --without ${missing.join()}.`,
+    );
+  }
+  if (forceNewCluster && (kept.config === undefined || ownVoterLine(kept.config) === undefined))
+    throw new ToolkitError(`--force-new-cluster needs the zoo.cfg of server ${keep}, with its server line.`);
+  const lastZxid = database.lastProcessedZxid;
+  makeSeed(database, members);
+  const isRepeated = database.lastProcessedZxid === lastZxid;
+  if (
+    kept.config === undefined &&
+    options.dataLogDir === undefined &&
+    report.txns.length === 0 &&
+    !isRepeated
+  ) {
+    throw new ToolkitError(
+      `Server ${keep} has no txns in ${kept.directory.logDir}. Name its zoo.cfg, or confirm with --data-log-dir ` +
+        "where its logs are.",
+    );
+  }
+  const others = local.filter((member) => member !== kept);
+  const elsewhere = [...members.map(({ id }) => id), ...missing].filter(
+    (id) => !local.some((member) => member.id === id),
+  );
+  const lines = [
+    ...lossLines(
+      `Keeping server ${keep}`,
+      members.map((holder) => lossOf(report, holder)),
+    ),
+    ...(report.damage.length > 0 ? ["  Whatever its damage hides is lost too, and cannot be counted."] : []),
+    ...(missing.length > 0 ? [`  Whatever only ${servers(missing)} held is lost too.`] : []),
+    ...(kept.config === undefined
+      ? ["  Without a zoo.cfg, it is unknown whether there are further members."]
+      : []),
+    "",
+    `Server ${keep} continues with ${database.tree.nodeCount} znodes at ${zxidText(database.lastProcessedZxid)}.`,
+    ...others.map(
+      ({ id }) => `Server ${id} ${forceNewCluster ? "is discarded" : "gets a copy of that data"}.`,
+    ),
+  ];
+  if (forceNewCluster) {
+    lines.push(
+      `${kept.config!.files.configFile} is rewritten with server ${keep} as the only member.`,
+      "The other members must never start with their old files: they could form a second ensemble.",
+    );
+    return { lines, seed: { database, members: [kept] }, discarded: others, singleVoter: kept };
+  }
+  if (elsewhere.length > 0)
+    lines.push(`Afterwards, run --seed on ${servers(elsewhere)} before you start any server.`);
+  return { lines, seed: { database, members: [kept, ...others] }, discarded: [] };
+}
+
+/** Plans to give the local members the tree that was kept on another machine. @throws ToolkitError */
+export function planSeed(situation: Situation, database: Database): Plan {
+  const { local } = situation;
+  if (local.length === 0) throw new ToolkitError("--seed needs the zoo.cfg or data directory of a member.");
+  const reports = local.map((member) => reportOf(situation, member));
+  requireStopped(reports);
+  const zxid = database.lastProcessedZxid;
+  const ahead = reports.find((report) => !isCoveredBy(database, report));
+  if (ahead !== undefined) {
+    throw new ToolkitError(
+      `Server ${ahead.id} has been in epoch ${ahead.highestEpoch}, so it may hold newer data than this seed of ` +
+        `epoch ${epochOf(zxid)}. Stop all members, and choose again with their current reports.`,
+    );
+  }
+  const lines = local.map(
+    ({ id }) =>
+      `The data of server ${id} is replaced by ${database.tree.nodeCount} znodes at ${zxidText(zxid)}.`,
+  );
+  return { lines, seed: { database, members: local }, discarded: [] };
+}
+
+/** Plans to empty members, which then get the leader's data. @throws ToolkitError */
+export function planDiscard(situation: Situation, ids: readonly number[]): Plan {
+  const discarded = [...new Set(ids)].map((id) => localMember(situation, id, "--discard"));
+  requireStopped(discarded.map((member) => reportOf(situation, member)));
+  const remaining = situation.members.filter(({ id }) => !ids.includes(id));
+  const lines = discarded.flatMap((member) => {
+    if (!hasOtherVoters(member)) {
+      throw new ToolkitError(
+        `Server ${member.id} has no other voter to get data from. Use --keep ${member.id}, or restore a backup.`,
+      );
+    }
+    const report = reportOf(situation, member);
+    const outcome = `Server ${member.id} is emptied, and does not vote until it has the data of a leader.`;
+    if (report.tree === null && report.txns.length === 0) return [outcome];
+    if (remaining.length === 0)
+      return [outcome, "  No other member was compared. Txns that only this one holds are lost."];
+    const comparisons = remaining.map((other) => ({ other, loss: lossOf(other, report) }));
+    const shown = comparisons.filter(({ loss }) => isLoss(loss) || loss.uncompared > 0);
+    if (shown.length === 0) return [outcome, "  Each of the other members has all of its txns."];
+    return [
+      outcome,
+      ...shown.flatMap(({ other, loss }) => lossLines(`Following server ${other.id}`, [loss])),
+    ];
+  });
+  return { lines: [...lines, "The other members must form a quorum by themselves."], discarded };
+}
+
+/** Whether a server needs epoch files. Without a configuration, its `myid` shows that. */
+export function isMember({ id, config }: LocalMember): boolean {
+  return config?.ensemble.isDistributed ?? id !== 0;
+}
+
+function hasOtherVoters(member: LocalMember): boolean {
+  const membership = member.config?.ensemble.membership ?? null;
+  if (membership === null) return isMember(member);
+  return [...quorumSystemOf(membership).voters].some((id) => id !== member.id);
+}
+
+function localMember({ local, members }: Situation, id: number, flag: string): LocalMember {
+  const member = local.find((each) => each.id === id);
+  if (member !== undefined) return member;
+  throw new ToolkitError(
+    members.some((each) => each.id === id)
+      ? `There is only a report of server ${id}. Run ${flag} on its machine, with its zoo.cfg.`
+      : `${flag} ${id}: there is no such server, only ${servers(members.map((each) => each.id))}.`,
+  );
+}
+
+function reportOf({ members }: Situation, { id }: LocalMember): MemberReport {
+  return members.find((member) => member.id === id)!;
+}
+
+function requireStopped(members: readonly MemberReport[]): void {
+  const running = members.find(({ isRunning }) => isRunning);
+  if (running === undefined) return;
+  throw new ToolkitError(
+    `Server ${running.id} was running when it was inspected, so it may have newer data by now. Stop it. If it is ` +
+      "on another machine, create its report again.",
+  );
+}
+
+/** Names servers in a sentence. */
+export function servers(ids: readonly number[]): string {
+  return `${ids.length === 1 ? "server" : "servers"} ${ids.join(", ")}`;
+}

@@ -1,0 +1,192 @@
+import { accessSync, constants, realpathSync, statSync } from "node:fs";
+import { dirname } from "node:path";
+import type { Disk } from "../../base/ports.ts";
+import type { Database } from "../../core/tree/database.ts";
+import { epochOf } from "../../protocol/zxid.ts";
+import {
+  type DataDirectory,
+  inspectDataDirectory,
+  openDataDirectory,
+} from "../../storage/directory/data-directory.ts";
+import { holderOf } from "../../storage/directory/directory-holder.ts";
+import { createNodeClaimSystem } from "../../storage/node-claim-system.ts";
+import { createNodeDisk } from "../../storage/node-disk.ts";
+import { StartRefused } from "../../storage/start-refused.ts";
+import { type Terminal, ToolkitError } from "../toolkits/toolkit.ts";
+import { inspectMember, type LocalMember } from "./inspect-member.ts";
+import { MemberFiles, replacedPrefix } from "./member-files.ts";
+import { formatReports, type MemberReport } from "./member-report.ts";
+import {
+  isMember,
+  type KeepOptions,
+  type Plan,
+  planDiscard,
+  planKeep,
+  planSeed,
+  type Situation,
+  servers,
+} from "./plan.ts";
+import { choicesOf, lossLines, memberLines, missingIds } from "./report-text.ts";
+import { loadSeed } from "./seed.ts";
+import { makeSingleVoter } from "./single-voter.ts";
+import { resolveSources } from "./sources.ts";
+
+/** The options of `menagerie recover`. */
+export interface RecoverOptions extends Partial<KeepOptions> {
+  readonly seed?: string;
+  readonly discard?: readonly number[];
+  readonly json?: boolean;
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/**
+ * Shows what the members hold, and carries out the choice in `options` if there is one. Resolves with the exit code.
+ *
+ * @param flags the words of `SERVER_JVMFLAGS` and `JVMFLAGS`
+ * @throws ToolkitError, ConfigError, DiskError
+ */
+export async function runRecover(
+  paths: readonly string[],
+  options: RecoverOptions,
+  flags: readonly string[],
+  terminal: Terminal,
+): Promise<number> {
+  const isChoice = validate(options);
+  const disk = createNodeDisk();
+  const { local, remote } = resolveSources(paths, options.dataLogDir, flags);
+  const changed =
+    isChoice && !options.dryRun ? local.filter(({ id }) => options.discard?.includes(id) ?? true) : [];
+  const locks: DataDirectory[] = [];
+  try {
+    // The locks come first, so that the files cannot change between the report and the confirmation.
+    for (const member of changed) locks.push(await lock(disk, member));
+    const members = [...remote];
+    let kept: Database | undefined;
+    for (const member of local) {
+      await inspectDataDirectory({ disk, ...member.directory });
+      const isRunning = !changed.includes(member) && (await isInUse(disk, member));
+      const { report, database } = await inspectMember(disk, member, isRunning);
+      members.push(report);
+      if (member.id === options.keep) kept = database;
+    }
+    members.sort((a, b) => a.id - b.id);
+    if (isChoice) return await choose(disk, { local, members }, kept, options, terminal);
+    terminal.out(options.json ? formatReports(members, choicesOf(members)) : overview(members));
+    return 0;
+  } catch (error) {
+    throw error instanceof StartRefused ? new ToolkitError(error.message) : error;
+  } finally {
+    for (const directory of locks) await directory.release();
+  }
+}
+
+/** Returns whether the options make a choice. */
+function validate({
+  keep,
+  seed,
+  discard,
+  without,
+  forceNewCluster,
+  json,
+  yes,
+  dryRun,
+}: RecoverOptions): boolean {
+  const choices = [keep, seed, discard].filter((choice) => choice !== undefined).length;
+  if (choices > 1) throw new ToolkitError("Use only one of --keep, --seed and --discard.");
+  if (keep === undefined && (without !== undefined || forceNewCluster))
+    throw new ToolkitError("--without and --force-new-cluster need --keep.");
+  if (choices === 0 && (yes || dryRun))
+    throw new ToolkitError("--yes and --dry-run need --keep, --seed or --discard.");
+  if (choices === 1 && json)
+    throw new ToolkitError("--json only reports. Leave it out to carry out a choice.");
+  return choices === 1;
+}
+
+async function lock(disk: Disk, { id, directory }: LocalMember): Promise<DataDirectory> {
+  const owner = statSync(directory.dataDir, { throwIfNoEntry: false })?.uid ?? 0;
+  if (process.getuid?.() === 0 && owner !== 0)
+    throw new ToolkitError(
+      `Run this as the owner of ${directory.dataDir}, or its server could not use the new files.`,
+    );
+  return await openDataDirectory({ disk, ...directory }).catch((error: unknown) => {
+    if (!(error instanceof StartRefused) || error.reason !== "directory-in-use") throw error;
+    throw new ToolkitError(`${error.message.split(". Two servers")[0]}. Stop server ${id} first.`);
+  });
+}
+
+async function isInUse(disk: Disk, { directory: { dataDir } }: LocalMember): Promise<boolean> {
+  return (
+    (await disk.size(dataDir)) !== undefined &&
+    (await holderOf(createNodeClaimSystem(), dataDir)) !== undefined
+  );
+}
+
+function overview(members: readonly MemberReport[]): string {
+  const choices = choicesOf(members);
+  const missing = missingIds(members);
+  const lines = [
+    ...members.flatMap((member) => [...memberLines(member), ""]),
+    ...choices.flatMap(({ keep, losses }) => lossLines(`Keeping server ${keep}`, losses)),
+    ...(choices.length === 0 ? ["None of these servers has readable data."] : []),
+    ...(missing.length > 0
+      ? [`Not compared: ${servers(missing)}. Add the output of --json from there.`]
+      : []),
+    "",
+    "Nothing was changed. Choose with --keep ID or --discard ID; see docs/recovery.md.",
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+async function choose(
+  disk: Disk,
+  situation: Situation,
+  kept: Database | undefined,
+  options: RecoverOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { keep, seed, discard = [] } = options;
+  terminal.out(situation.members.map((member) => `${memberLines(member).join("\n")}\n\n`).join(""));
+  let plan: Plan;
+  if (keep !== undefined) plan = planKeep(situation, kept, { ...options, keep });
+  else if (seed !== undefined) plan = planSeed(situation, await loadSeed(disk, seed));
+  else plan = planDiscard(situation, discard);
+  // A configuration is often mounted read-only. That must show before the data changes.
+  const configFile = plan.singleVoter?.config?.files.configFile;
+  if (configFile) accessSync(dirname(realpathSync(configFile)), constants.W_OK);
+  terminal.out(`${plan.lines.join("\n")}\n\n`);
+  if (options.dryRun) {
+    terminal.out("This was a dry run. Nothing was changed.\n");
+    return 0;
+  }
+  if (!options.yes) {
+    terminal.out("The old files are kept. Type yes to continue: ");
+    if ((await terminal.readLine())?.trim().toLowerCase() !== "yes")
+      throw new ToolkitError("Not confirmed, so nothing was changed. In a script, add --yes.");
+  }
+  await carryOut(disk, plan, situation, terminal);
+  return 0;
+}
+
+async function carryOut(disk: Disk, plan: Plan, { members }: Situation, terminal: Terminal): Promise<void> {
+  const prefix = replacedPrefix(Date.now());
+  const filesOf = ({ directory }: LocalMember): MemberFiles => new MemberFiles(disk, directory, prefix);
+  for (const member of plan.seed?.members ?? []) {
+    const path = await filesOf(member).install(plan.seed!.database, isMember(member));
+    terminal.out(`Server ${member.id} starts from ${path}\n`);
+  }
+  for (const member of plan.discarded) {
+    await filesOf(member).discard(members.find(({ id }) => id === member.id)!.acceptedEpoch !== null);
+    terminal.out(`Server ${member.id} waits for a leader when it is started.\n`);
+  }
+  if (plan.singleVoter !== undefined) {
+    await makeSingleVoter(
+      disk,
+      plan.singleVoter.config!,
+      epochOf(plan.seed!.database.lastProcessedZxid),
+      prefix,
+    );
+    terminal.out(`Server ${plan.singleVoter.id} is now the only member.\n`);
+  }
+  terminal.out(`Done. The old files are kept as ${prefix}* in their directories.\n`);
+}

@@ -1,0 +1,287 @@
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { loadConfig } from "../../../src/config/load.ts";
+import { openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
+import { type RecoverOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
+import { runTool } from "../../support/tool-run.ts";
+import { createBody } from "../../support/tree.ts";
+import { DataSite } from "../doctor/data-site.ts";
+import { directories } from "../doctor/stage.ts";
+
+const newDirectory = directories();
+const SERVERS = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:${id}888:${id}999`).join("\n");
+/** The znodes of a new {@link DataSite}, of which nine come from its txns. */
+const ZNODES = 13;
+
+/** Nine txns, which are the same on all members. */
+function member(id: number): DataSite {
+  const site = new DataSite(newDirectory(), 1_000_000).write("../myid", String(id)).epochs(0);
+  return site.write(
+    "../zoo.cfg",
+    `dataDir=${site.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n${SERVERS}`,
+  );
+}
+
+const cfg = (site: DataSite): string => join(site.dataDir, "zoo.cfg");
+
+function recover(
+  sources: readonly (DataSite | string)[],
+  options: RecoverOptions = {},
+  input: string[] = [],
+) {
+  const paths = sources.map((source) => (typeof source === "string" ? source : cfg(source)));
+  return runTool((terminal) => runRecover(paths, options, [], terminal), input);
+}
+
+async function reportOf(site: DataSite): Promise<MemberReport> {
+  return JSON.parse((await recover([site], { json: true })).stdout).members[0];
+}
+
+async function reportFile(site: DataSite): Promise<string> {
+  const file = join(newDirectory(), "report.json");
+  writeFileSync(file, (await recover([site], { json: true })).stdout);
+  return file;
+}
+
+function files(site: DataSite): Record<string, string> {
+  return Object.fromEntries(
+    readdirSync(site.path("")).map((name) => [name, site.read(name).toString("hex")]),
+  );
+}
+
+function liveNames(site: DataSite): string[] {
+  return readdirSync(site.path(""))
+    .filter((name) => !name.startsWith("replaced."))
+    .sort();
+}
+
+describe("keeping a damaged member gives clean files with all that was readable", () => {
+  it.each<[string, (site: DataSite) => unknown, number, string]>([
+    [
+      "a damaged record",
+      (site) => site.flip("log.7", site.read("log.7").length - 30),
+      ZNODES - 1,
+      "is damaged at",
+    ],
+    ["a damaged log header", (site) => site.flip("log.7", 0), ZNODES - 3, "is damaged at"],
+    ["a missing log", (site) => site.log(createBody("/a")).remove("log.7"), ZNODES - 3, "txns are missing"],
+    ["zeroed sectors", (site) => site.logWithHole(), ZNODES + 9, "zeroed sectors"],
+    ["no snapshot", (site) => site.remove("snapshot"), ZNODES, "No snapshot found"],
+    [
+      "only a damaged snapshot",
+      (site) => site.remove("snapshot.0", "snapshot.3").flip("snapshot.6", 10),
+      ZNODES,
+      "none of the snapshots",
+    ],
+    [
+      "damage that a snapshot covers",
+      (site) => site.snapshot().logEpoch(1).flip("log.7", 50),
+      ZNODES + 1,
+      "is damaged at",
+    ],
+    [
+      "a lost end of an epoch",
+      (site) => site.logEpoch(1).log(createBody("/a")).logEpoch(2).remove("log.100000002"),
+      ZNODES + 2,
+      "seem to be missing",
+    ],
+    ["an invalid epoch file", (site) => site.epochs("x"), ZNODES, "no valid epoch"],
+  ])("%s", async (_, harm, znodes, finding) => {
+    const site = member(1);
+    harm(site);
+    const before = files(site);
+    expect((await reportOf(site)).damage.join()).toContain(finding);
+    expect(files(site)).toEqual(before);
+    expect((await recover([site], { keep: 1, without: [2, 3], yes: true })).code).toBe(0);
+    expect(await reportOf(site)).toMatchObject({ damage: [], tree: { znodes } });
+    const kept = Object.entries(files(site)).filter(([name]) => name.startsWith("replaced."));
+    expect(
+      Object.fromEntries(kept.map(([name, hex]) => [name.replace(/^replaced\.\w+\./, ""), hex])),
+    ).toEqual(before);
+  });
+
+  it("a snapshot that waits to be installed is the member's data", async () => {
+    const site = member(1).snapshot().logEpoch(1);
+    renameSync(site.path("snapshot.9"), site.path("install.snapshot.9"));
+    await recover([site], { keep: 1, without: [2, 3], yes: true });
+    expect((await reportOf(site)).tree?.znodes).toBe(ZNODES);
+    expect(liveNames(site)).toHaveLength(3);
+  });
+});
+
+describe("the report says what each choice loses", () => {
+  it("for a lagging member, also from another machine's report", async () => {
+    const { stdout } = await recover([
+      member(1),
+      await reportFile(member(2).logEpoch(1).log(createBody("/a"))),
+    ]);
+    expect(stdout).toContain(
+      "Keeping server 1 LOSES:\n  2 txns that server 2 can read: 0x100000001 to 0x100000002\n",
+    );
+    expect(stdout).toContain("Keeping server 2 loses no txn");
+    expect(stdout).toContain("Not compared: server 3.");
+  });
+
+  it("for the end of an earlier epoch", async () => {
+    const { stdout } = await recover([member(1).log(createBody("/a")), member(2).logEpoch(1).snapshot()]);
+    expect(stdout).toContain("Keeping server 2 LOSES:\n  1 txn that server 1 can read: 0xa\n");
+  });
+
+  it("for different txns under the same zxid", async () => {
+    const { stdout } = await recover([member(1).logAt(2_000_000), member(2).logAt(3_000_000)]);
+    expect(stdout).toContain("1 txn that server 2 can read: 0xa\n    The histories have diverged");
+  });
+
+  it("for txns that only a snapshot holds", async () => {
+    const { stdout } = await recover([member(1), member(2).logEpoch(1).snapshot().remove("log")]);
+    expect(stdout).toContain(
+      "Keeping server 1 LOSES:\n  an unknown number of txns that only the snapshot 0x100000001",
+    );
+    expect(stdout).toContain("9 txns older than its snapshot could not be compared");
+  });
+
+  it("for a member's own txns after its damage", async () => {
+    const { stdout } = await recover([member(1).log(createBody("/a")).remove("log.7")]);
+    expect(stdout).toContain("Keeping server 1 LOSES:\n  1 txn that server 1 can read: 0xa\n");
+  });
+
+  it("for a member that is discarded", async () => {
+    const { stdout } = await recover([member(1).logEpoch(1), member(2)], { discard: [1], dryRun: true });
+    expect(stdout).toContain("Following server 2 LOSES:\n  1 txn that server 1 can read: 0x100000001\n");
+  });
+});
+
+describe("a choice", () => {
+  it("supersedes all epochs and safety state, and can be repeated", async () => {
+    const [one, two] = [
+      member(1).epochs("1 damaged", 1).write("safety.stop", "x"),
+      member(2).write("safety.a", "x"),
+    ];
+    const sources = [one, two, await reportFile(member(3).epochs(4, 7))];
+    expect((await recover(sources, { keep: 1 }, ["yes"])).code).toBe(0);
+    const names = liveNames(one);
+    expect(names).toEqual(["acceptedEpoch", "currentEpoch", expect.stringMatching(/^snapshot\.3ef/)]);
+    expect((await recover(sources, { keep: 1, yes: true })).code).toBe(0);
+    for (const site of [one, two]) {
+      expect(liveNames(site)).toEqual(names);
+      expect([`${site.read("acceptedEpoch")}`, `${site.read("currentEpoch")}`]).toEqual(["1007", "1007"]);
+    }
+  });
+
+  it("to discard leaves only the promised epoch and the marker", async () => {
+    const site = member(1).epochs("3 damaged", 4).write("safety.stop", "x");
+    await recover([site], { discard: [1], yes: true });
+    expect(liveNames(site)).toEqual(["acceptedEpoch", "awaiting-leader"]);
+  });
+
+  it("of different trees gives different zxids", async () => {
+    const sites = [member(1).log(createBody("/a")), member(1).log(createBody("/b"))];
+    for (const site of sites) await recover([site], { keep: 1, without: [2, 3], yes: true });
+    expect(liveNames(sites[0]!)).not.toEqual(liveNames(sites[1]!));
+  });
+
+  it("of a new cluster drops the proposed configuration, and keeps comments and permissions", async () => {
+    const site = member(2)
+      .write("../zoo.cfg.dynamic.5", SERVERS)
+      .write("../zoo.cfg.dynamic.next", `${SERVERS}\nversion=900000001`);
+    const file = join(site.dataDir, "private.cfg");
+    const settings = `# ours\ndataDir=${site.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true`;
+    writeFileSync(file, `${settings}\ndynamicConfigFile=${cfg(site)}.dynamic.5`, { mode: 0o600 });
+    renameSync(file, cfg(site));
+    expect((await recover([site], { keep: 2, forceNewCluster: true, yes: true })).code).toBe(0);
+    expect(loadConfig(cfg(site)).ensemble).toMatchObject({
+      isDistributed: true,
+      lastSeenMembership: null,
+      membership: { servers: [{ id: 2 }], version: 1009 * 2 ** 32 },
+    });
+    expect(readFileSync(cfg(site), "utf8")).toContain(settings);
+    if (process.platform !== "win32") expect(statSync(cfg(site)).mode & 0o777).toBe(0o600);
+  });
+});
+
+describe("nothing changes", () => {
+  const KEEP = { keep: 1, without: [2, 3], yes: true };
+  const seedOf = async (site: DataSite): Promise<string> =>
+    /starts from (.*)/.exec((await recover([site], KEEP)).stdout)![1]!;
+  const edited = async (edit: (text: string) => string): Promise<string> => {
+    const file = await reportFile(member(2));
+    writeFileSync(file, edit(readFileSync(file, "utf8")));
+    return file;
+  };
+
+  it.each<[string, (site: DataSite) => ReturnType<typeof recover>]>([
+    ["This was a dry run", (site) => recover([site], { ...KEEP, dryRun: true })],
+    ["Not confirmed", (site) => recover([site], { ...KEEP, yes: false }, ["no"])],
+    ["In a script, add --yes", (site) => recover([site], { ...KEEP, yes: false })],
+    ["Nothing is known about server 3", (site) => recover([site], { ...KEEP, without: [2] })],
+    ["there is no such server", (site) => recover([site], { ...KEEP, keep: 4 })],
+    [
+      "Server 2 has no readable data",
+      (site) => recover([site, member(2).remove("snap", "log")], { ...KEEP, keep: 2 }),
+    ],
+    ["Use only one of", (site) => recover([site], { ...KEEP, discard: [1] })],
+    ["named twice", (site) => recover([site, member(1)], KEEP)],
+    [
+      "only a report of server 2",
+      async (site) => recover([site, await reportFile(member(2))], { ...KEEP, keep: 2 }),
+    ],
+    [
+      "not a complete report",
+      async (site) => recover([site, await edited((text) => text.slice(0, 99))], KEEP),
+    ],
+    [
+      "Server 2 was running",
+      async (site) => recover([site, await edited((text) => text.replace('ing":false', 'ing":true'))], KEEP),
+    ],
+    ["written by a newer version", (site) => recover([site, member(2).flip("log.7", 7)], KEEP)],
+    ["--data-log-dir", (site) => recover([site, member(2).remove("log").dataDir], { ...KEEP, keep: 2 })],
+    ["its zxid does not match", (site) => recover([site], { seed: member(2).path("snapshot.6"), yes: true })],
+    [
+      "may hold newer data than this seed",
+      async (site) => recover([site, member(2).epochs(1001)], { seed: await seedOf(member(1)), yes: true }),
+    ],
+  ])("%s", async (message, run) => {
+    const site = member(1);
+    const before = files(site);
+    const { code, stdout, stderr } = await run(site);
+    expect(code === 0 ? stdout : stderr).toContain(message);
+    expect(code).toBe(message.includes("dry run") ? 0 : 1);
+    expect(files(site)).toEqual(before);
+  });
+
+  it("while a server holds the directory, which can still be inspected", async () => {
+    const site = member(1);
+    const directory = await openDataDirectory({ disk: createNodeDisk(), dataDir: site.dataDir });
+    try {
+      expect((await recover([site], KEEP)).stderr).toContain("Stop server 1 first");
+      expect(await reportOf(site)).toMatchObject({ isRunning: true, tree: { znodes: ZNODES } });
+    } finally {
+      await directory.release();
+    }
+  });
+
+  it("if a file cannot be opened, because it may be intact", async () => {
+    const site = member(1);
+    symlinkSync("unmounted/log.a", site.path("log.a"));
+    await expect(recover([site], KEEP)).rejects.toThrow("log.a");
+    expect(existsSync(site.path("log.7"))).toBe(true);
+  });
+
+  it("if the only copy is to be discarded", async () => {
+    const dataDir = newDirectory();
+    cpSync(member(1).path(""), join(dataDir, "version-2"), { recursive: true });
+    expect((await recover([dataDir], { discard: [0], yes: true })).stderr).toContain("no other voter");
+  });
+});
