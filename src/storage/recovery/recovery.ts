@@ -109,18 +109,15 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
     await disk.remove(markerPath(directory));
     await disk.syncDirectory(directory.dataLogDir);
   }
-  const awaiting = pathIn(snapDir, AWAITING_LEADER);
-  if ((await disk.size(awaiting)) === undefined) return recovered;
-  // The empty snapshot stays, because a leader may send only txns.
-  if (recovered.lastZxid <= ZXID_ZERO) return withoutVote(recovered);
-  await disk.remove(awaiting);
-  await disk.syncDirectory(snapDir);
+  if (recovered.origin === "disk" && (await isAwaitingLeader(options))) {
+    await disk.remove(pathIn(snapDir, AWAITING_LEADER));
+    await disk.syncDirectory(snapDir);
+  }
   return recovered;
 }
 
-function withoutVote<T>(empty: Recovered<T>): Recovered<T> {
-  const logTail = { ...empty.logTail, lastZxid: ZXID_NONE };
-  return { ...empty, origin: "untrusted-empty", lastZxid: ZXID_NONE, logTail };
+async function isAwaitingLeader<T>({ disk, directory }: RecoverOptions<T>): Promise<boolean> {
+  return (await disk.size(pathIn(directory.snapDir, AWAITING_LEADER))) !== undefined;
 }
 
 function markerPath(directory: DataDirectory): string {
@@ -193,8 +190,10 @@ async function recoverWithoutSnapshot<T extends Target>(
   }
   // Log files without records are still validated, because they may be corrupt rather than just new.
   const empty = await recoverFrom(options, search, options.createTarget(), ZXID_ZERO, logs);
-  const isDiscarded = (await options.disk.size(pathIn(snapDir, AWAITING_LEADER))) !== undefined;
-  if (!isDbAutocreated && !hasMarker && !isDiscarded) return withoutVote(empty);
+  if ((!isDbAutocreated && !hasMarker) || (await isAwaitingLeader(options))) {
+    const logTail = { ...empty.logTail, lastZxid: ZXID_NONE };
+    return { ...empty, origin: "untrusted-empty", lastZxid: ZXID_NONE, logTail };
+  }
   const snapshotZxid = await writeSnapshot(options, empty.target.snapshotSource());
   return { ...empty, origin: "new", snapshotZxid };
 }

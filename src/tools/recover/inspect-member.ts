@@ -6,6 +6,8 @@ import { memberLines } from "../../core/quorum/membership-text.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
+import { SafetyFiles } from "../../server/ensemble/safety/safety-files.ts";
+import { SILENT_LOG } from "../../server/start-server.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
 import {
@@ -43,6 +45,10 @@ export async function inspectMember(
   isRunning: boolean,
 ): Promise<Inspection> {
   const { id, location, directory, config } = member;
+  // The epochs come first, so that a running server's logs reach at least as far as they say.
+  const epochs = await readEpochs(new EpochFiles(disk, directory.snapDir));
+  const safety = new SafetyFiles(disk, directory.snapDir, SILENT_LOG);
+  const { committed } = await safety.read({ current: epochs.current ?? 0, accepted: epochs.accepted ?? 0 });
   const names = await namesIn(disk, directory.snapDir);
   const [install] = installNames(names);
   const logs = logNames(await namesIn(disk, directory.logDir));
@@ -61,12 +67,11 @@ export async function inspectMember(
   }
   const view = install === undefined ? disk : redirected(disk, pathIn(directory.snapDir, install.name));
   const { recovered, damage } = await readTree(view, directory, lengths);
-  const epochs = await readEpochs(new EpochFiles(disk, directory.snapDir));
   const txns = ranges.result();
   const { membership, lastSeenMembership } = config?.ensemble ?? {};
   const zxids = [
     ...[...snapshotNames(names), ...snapshots, ...logs].map(({ zxid }) => zxid),
-    ...[txns.at(-1)?.last, recovered?.lastZxid, membership?.version, lastSeenMembership?.version],
+    ...[committed, txns.at(-1)?.last, recovered?.lastZxid, membership?.version, lastSeenMembership?.version],
   ];
   const notes = [
     epochs.isFenced && "Its server has marked the data as damaged.",
@@ -89,6 +94,7 @@ export async function inspectMember(
       (highest, zxid) => Math.max(highest, epochOf(zxid ?? ZXID_ZERO)),
       Math.max(epochs.accepted ?? 0, epochs.current ?? 0),
     ),
+    committedZxid: committed,
     tree:
       recovered === undefined
         ? null

@@ -25,6 +25,8 @@ export interface MemberReport {
   readonly currentEpoch: number | null;
   /** The highest epoch in any of its files, including damaged ones. */
   readonly highestEpoch: number;
+  /** The last txn that it knew to be committed, or 0. That txn may be missing from its files. */
+  readonly committedZxid: Zxid;
   /** The tree that its files can rebuild, or null if there is none. */
   readonly tree: { readonly snapshotZxid: Zxid; readonly lastZxid: Zxid; readonly znodes: number } | null;
   /** In ascending order. Ranges above `tree.lastZxid` follow damage, and cannot be applied. */
@@ -54,7 +56,14 @@ export function parseReports(text: string, file: string): MemberReport[] {
 function isReport(report: MemberReport): boolean {
   const { id, serverIds, acceptedEpoch, currentEpoch, highestEpoch, tree, txns } = report;
   const treeNumbers = tree === null ? [] : [tree.snapshotZxid, tree.lastZxid, tree.znodes];
-  const numbers = [id, highestEpoch, acceptedEpoch ?? 0, currentEpoch ?? 0, ...(serverIds ?? [])];
+  const numbers = [
+    id,
+    highestEpoch,
+    report.committedZxid,
+    acceptedEpoch ?? 0,
+    currentEpoch ?? 0,
+    ...(serverIds ?? []),
+  ];
   return (
     [...numbers, ...treeNumbers].every(isCount) &&
     highestEpoch <= EPOCH_MAX &&

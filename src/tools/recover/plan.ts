@@ -1,6 +1,6 @@
 import { quorumSystemOf } from "../../core/quorum/quorum-system.ts";
 import type { Database } from "../../core/tree/database.ts";
-import { epochOf, zxidText } from "../../protocol/zxid.ts";
+import { epochOf, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ToolkitError } from "../toolkits/toolkit.ts";
 import type { LocalMember } from "./inspect-member.ts";
 import { isLoss, lossOf } from "./losses.ts";
@@ -67,6 +67,7 @@ export function planKeep(situation: Situation, database: Database | undefined, o
         "where its logs are.",
     );
   }
+  const committed = Math.max(...members.map(({ committedZxid }) => committedZxid)) as Zxid;
   const others = local.filter((member) => member !== kept);
   const elsewhere = [...members.map(({ id }) => id), ...missing].filter(
     (id) => !local.some((member) => member.id === id),
@@ -76,6 +77,11 @@ export function planKeep(situation: Situation, database: Database | undefined, o
       `Keeping server ${keep}`,
       members.map((holder) => lossOf(report, holder)),
     ),
+    ...(committed > lastZxid
+      ? [
+          `  Its data ends at ${zxidText(lastZxid)}, but txns up to ${zxidText(committed)} were committed. They are LOST.`,
+        ]
+      : []),
     ...(report.damage.length > 0 ? ["  Whatever its damage hides is lost too, and cannot be counted."] : []),
     ...(missing.length > 0 ? [`  Whatever only ${servers(missing)} held is lost too.`] : []),
     ...(kept.config === undefined

@@ -35,6 +35,9 @@ export function memberLines(member: MemberReport): string[] {
     `Server ${id} (${isRunning ? "running" : "stopped"}): ${location}`,
     row("data", data),
     row("epochs", `accepted ${acceptedEpoch ?? "none"}, current ${currentEpoch ?? "none"}`),
+    ...(member.committedZxid > (tree?.lastZxid ?? 0)
+      ? [row("missing", `it knew txns up to ${zxidText(member.committedZxid)} to be committed`)]
+      : []),
     ...txns.map((range) => {
       const remark = range.last > (tree?.lastZxid ?? 0) ? ", unusable because of the damage" : "";
       return row("log", `epoch ${epochOf(range.first)}: ${rangeText(range)}${remark}`);

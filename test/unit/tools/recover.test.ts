@@ -11,6 +11,9 @@ import {
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
+import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
@@ -155,6 +158,16 @@ describe("the report says what each choice loses", () => {
   it("for a member's own txns after its damage", async () => {
     const { stdout } = await recover([member(1).log(createBody("/a")).remove("log.7")]);
     expect(stdout).toContain("Keeping server 1 LOSES:\n  1 txn that server 1 can read: 0xa\n");
+  });
+
+  it("for committed txns that no log holds any more", async () => {
+    const site = member(1).logEpoch(1).epochs(1).remove("log.100000001");
+    const safety = new SafetyFiles(createNodeDisk(), site.path(""), SILENT_LOG);
+    await safety.writeCommitted(makeZxid(1, 1));
+    await safety.close();
+    const { stdout } = await recover([site], { keep: 1, without: [2, 3], dryRun: true });
+    expect(stdout).toContain("missing  it knew txns up to 0x100000001 to be committed");
+    expect(stdout).toContain("Its data ends at 0x9, but txns up to 0x100000001 were committed");
   });
 
   it("for a member that is discarded", async () => {
