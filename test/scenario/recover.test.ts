@@ -6,6 +6,7 @@ import { Subject } from "../support/apache.ts";
 import { Checkout, freePort } from "../support/checkout.ts";
 import { type EnsembleOptions, EnsembleProcesses, type Member } from "../support/ensemble/ensemble.ts";
 import { range } from "../support/storage.ts";
+import { until } from "../support/until.ts";
 
 /** The procedures of docs/recovery.md, with the real command and real server processes. */
 
@@ -119,7 +120,9 @@ it("chooses between diverged histories, one machine at a time", async () => {
   for (const member of [two, three]) loseDisk(member);
   await ensemble.startMembers(2, 3);
   await write(two, "other", 30);
-  await ensemble.stop(2, 3);
+  one.launch();
+  await until("the servers stop for safety", () => one.log().includes("menagerie recover"), 40_000);
+  await ensemble.stop(1, 2, 3);
   const reports = await Promise.all(ensemble.members.map(report));
   expect(await recover(...reports)).toMatch(
     /Keeping server 2 LOSES:\n {2}22 txns that server 1 can read.*\n.*diverged/,
