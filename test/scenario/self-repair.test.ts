@@ -37,10 +37,10 @@ function logWith(member: Member, text: string): string | undefined {
 }
 
 /** Creates a batch of znodes, and waits until every running member has it on disk. */
-async function write(ensemble: EnsembleProcesses, batch: string): Promise<void> {
+async function write(ensemble: EnsembleProcesses, batch: string, bytes = 100): Promise<void> {
   const running = ensemble.members.filter(({ isRunning }) => isRunning);
   await using zk = await connect(running[0]!.address);
-  const data = "x".repeat(100);
+  const data = "x".repeat(bytes);
   await Promise.all(range(1, COUNT).map((number) => zk.create(`/${batch}-${number}`, { data })));
   const isLogged = (member: Member): boolean => logWith(member, `/${batch}-${COUNT}`) !== undefined;
   await until("every member has logged the batch", () => running.every(isLogged), 20_000);
@@ -117,6 +117,22 @@ it("empty members do not outvote a directory that was copied from a running serv
   await expectServed(ensemble.members, "a");
 });
 
+it("a bad sector in files without a commit record is not taken for a torn write", async () => {
+  await using ensemble = await startEnsemble();
+  const first = ensemble.member(1);
+  await write(ensemble, "a");
+  await ensemble.stop(2);
+  await ensemble.leader();
+  await write(ensemble, "b", 4000);
+  await ensemble.kill(1, 3);
+  for (const member of ensemble.members) for (const path of pathsOf(member, "safety.")) rmSync(path);
+  tear(first, "b");
+  ensemble.launch(1, 2);
+  await untilLogged(first, "still damaged");
+  await ensemble.startMembers(3);
+  await expectServed(ensemble.members, "a", "b");
+});
+
 it("two members fetch a deleted or shortened log, and lost snapshots, from the third", async () => {
   await using ensemble = await startEnsemble();
   const [first, second] = ensemble.members as [Member, Member];
@@ -141,7 +157,7 @@ it("two members fetch a deleted or shortened log, and lost snapshots, from the t
   await expectServed(ensemble.members, "a", "b", "c", "d");
 });
 
-it.each(["an empty directory", "an older copy"])(
+it.each(["an empty directory", "an older copy", "a deleted log"])(
   "the ensemble halts while a member has writes that a quorum with %s lacked",
   async (replacement) => {
     await using ensemble = await startEnsemble();
@@ -151,9 +167,12 @@ it.each(["an empty directory", "an older copy"])(
     await ensemble.leader();
     await write(ensemble, "b");
     await ensemble.stop(1, 3);
-    wipe(third);
+    if (replacement === "a deleted log") rmSync(logWith(third, `/b-${COUNT}`)!);
+    else wipe(third);
     if (replacement === "an older copy") cpSync(filesOf(second), filesOf(third), { recursive: true });
     await ensemble.startMembers(2, 3);
+    if (replacement === "a deleted log")
+      expect(second.log() + third.log()).toContain("has lost the committed txns");
     await write(ensemble, "c");
 
     first.launch();

@@ -130,11 +130,15 @@ export function encodeLineagePing(zxid: Zxid, lineage: Lineage): Packet {
 }
 
 /**
- * Encodes an ACKEPOCH. @param currentEpoch the learner's current epoch, or -1 if it had already accepted the new one
+ * Encodes an ACKEPOCH.
+ *
+ * @param currentEpoch the learner's current epoch, or -1 if it had already accepted the new one
+ * @param lost a committed txn that the learner has lost, for a leader that has sent its lineage
  */
-export function encodeAckEpoch(lastZxid: Zxid, currentEpoch: number): DurablePacket {
+export function encodeAckEpoch(lastZxid: Zxid, currentEpoch: number, lost?: Zxid): DurablePacket {
   const writer = new JuteWriter(4);
   writer.writeInt(currentEpoch);
+  if (lost !== undefined) writer.writeZxid(lost);
   return encodeDurable(PacketType.ACKEPOCH, lastZxid, writer.bytes());
 }
 

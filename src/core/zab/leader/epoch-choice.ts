@@ -2,7 +2,7 @@ import { JuteReader } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { isKnown, votersOf } from "../../quorum/quorum-view.ts";
-import { mayHaveJoined } from "../lineage/lineage.ts";
+import { lostTxn, mayHaveJoined } from "../lineage/lineage.ts";
 import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
@@ -32,6 +32,8 @@ export class EpochChoice {
   readonly #electing = new Set<number>();
   /** Those among them that may have had this ensemble's data, and now have none. */
   readonly #wiped = new Set<number>();
+  /** The latest txn that one of them knows to be committed, and has lost. */
+  #lost: Zxid = ZXID_ZERO;
   /** Until when a quorum that needs such a member waits for the other voters. */
   #waitUntilMs: number | undefined;
   #isAcknowledged = false;
@@ -48,7 +50,9 @@ export class EpochChoice {
 
   /** Counts this server's own accepted epoch. */
   begin(): void {
-    this.#connecting.add(this.#context.sid);
+    const { sid, holdings } = this.#context;
+    this.#lost = (holdings && lostTxn(holdings)) ?? ZXID_ZERO;
+    this.#connecting.add(sid);
     this.#choose();
   }
 
@@ -158,7 +162,9 @@ export class EpochChoice {
       learners.close(learner, `packet of type ${type} where ACKEPOCH was expected`);
       return;
     }
-    const currentEpoch = new JuteReader(data).readInt();
+    const reader = new JuteReader(data);
+    const currentEpoch = reader.readInt();
+    if (data.length >= 12) this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
     const refusal = this.#historyRefusal(currentEpoch, zxid);
     if (refusal !== undefined) {
       learners.close(learner, refusal);
@@ -208,18 +214,24 @@ export class EpochChoice {
 
   /**
    * A member without data may have lost txns that only an absent voter still has. If the quorum needs such a member,
-   * the epoch is marked, and voters that are just starting get a moment to object (decision 44).
+   * or is known to have lost a txn, the epoch is marked, and voters that are starting get a moment to object.
    */
   #awaitsAbsentVoters(): boolean {
     const context = this.#context;
     const { nowMs, tickMs, initLimitMs, view, lineage } = context;
     const intact = new Set([...this.#electing].filter((sid) => !this.#wiped.has(sid)));
-    if (intact.size === this.#electing.size || context.isQuorum(intact)) return false;
+    const isLossKnown = this.#lost > context.lastZxid;
+    if (!isLossKnown && (intact.size === this.#electing.size || context.isQuorum(intact))) return false;
     if (this.#waitUntilMs === undefined) {
       lineage!.markUnverified();
       this.#waitUntilMs = nowMs + Math.min(2 * tickMs, initLimitMs / 2);
-      const wiped = [...this.#wiped].join(" and ");
-      context.notice("warn", `the quorum needs server ${wiped}, whose data directory is empty`);
+      const risk = isLossKnown
+        ? `has lost the committed txns after ${zxidText(context.lastZxid)}, at least up to ${zxidText(this.#lost)}`
+        : `needs server ${[...this.#wiped].join(" and ")}, whose data directory is empty`;
+      context.notice(
+        "warn",
+        `the quorum ${risk}. If an absent voter returns with more txns, the ensemble halts`,
+      );
     }
     return nowMs < this.#waitUntilMs && [...votersOf(view)].some((sid) => !this.#electing.has(sid));
   }

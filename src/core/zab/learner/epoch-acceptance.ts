@@ -1,7 +1,7 @@
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import type { LineageOffer } from "../lineage/lineage.ts";
+import { type LineageOffer, lostTxn } from "../lineage/lineage.ts";
 import { decodeLeaderInfo, encodeAckEpoch, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { RoleEnd } from "../role.ts";
@@ -108,7 +108,8 @@ export class EpochAcceptance {
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;
-    this.#link.sendDurable(encodeAckEpoch(lastZxid, reply));
+    const own = this.#link.hasLineage && !this.#isChanging ? context.holdings : undefined;
+    this.#link.sendDurable(encodeAckEpoch(lastZxid, reply, own && lostTxn(own)));
   }
 
   /** Called when the epoch `current` is durable. Returns true if that completes an epoch change. */

@@ -75,6 +75,12 @@ export function lastCommitted({
   return lineage.epochs.some((start) => skips(start, zxid)) ? ZXID_ZERO : zxid;
 }
 
+/** A committed txn that the member has had and lost, for example with its log directory. */
+export function lostTxn({ lineage, committed, lastZxid }: Holdings): Zxid | undefined {
+  const isLost = committed > lastZxid && !lineage.epochs.some((start) => skips(start, committed));
+  return isLost && committed > ZXID_ZERO ? committed : undefined;
+}
+
 /**
  * Returns a txn of the member that may have been acknowledged to a client and is not in the leader's history. Other
  * txns that the leader lacks were never committed, because its quorum would have had them.

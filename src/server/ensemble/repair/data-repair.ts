@@ -1,7 +1,7 @@
 import type { Log } from "../../../base/ports.ts";
 import type { Database } from "../../../core/tree/database.ts";
 import { lastCommitted, predecessorsIn } from "../../../core/zab/lineage/lineage.ts";
-import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { ZXID_NONE, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { DataDirectory } from "../../../storage/directory/data-directory.ts";
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
@@ -95,7 +95,14 @@ export class DataRepair {
       accepted: (await this.#epochs.readAccepted())!,
     };
     const { lineage, committed } = await new SafetyFiles(disk, directory.snapDir, this.#log).read(epochs);
-    this.#assess(damage, hole, await findExtent(this.#files, epochs.accepted), committed);
+    // Apache and earlier releases keep no commit record, and leave an existing one out of date.
+    const isCurrent = lineage.epochs.length > 0 && committed > ZXID_ZERO;
+    this.#assess(
+      damage,
+      hole,
+      await findExtent(this.#files, epochs.accepted),
+      isCurrent ? committed : undefined,
+    );
     this.#committed = lastCommitted({ lineage, committed, lastZxid: this.#extent.lastZxid });
     this.#damage = damage;
     this.#filling = gap ? new GapFilling(gap, predecessorsIn(lineage)) : hole && new HoleFilling(hole);
@@ -109,14 +116,15 @@ export class DataRepair {
     { tornTail, suspectAfter }: Damage,
     hole: LogHole | undefined,
     { lastZxid, isExact }: LogExtent,
-    committed: Zxid,
+    committed: Zxid | undefined,
   ): void {
-    this.#extent = { lastZxid, isExact: isExact && committed <= lastZxid };
+    this.#extent = { lastZxid, isExact: isExact && (committed ?? ZXID_ZERO) <= lastZxid };
     this.#doubt = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
     if (tornTail === undefined) return;
     const isSmall = hole !== undefined && hole.usedBytes <= LOST_FLUSH_BYTES_MAX;
-    const kind = committed <= tornTail.lastZxid ? "torn" : isSmall ? "lost-flush" : "zeroed";
-    this.#doubt = { kind, lastZxid: kind === "zeroed" ? lastZxid : tornTail.lastZxid };
+    const kind = kindOfZeros(isSmall, committed === undefined ? undefined : committed > tornTail.lastZxid);
+    const isTorn = kind === "torn" || kind === "lost-flush";
+    this.#doubt = { kind, lastZxid: isTorn ? tornTail.lastZxid : lastZxid };
     this.#extent = { lastZxid: this.#doubt.lastZxid, isExact: false };
   }
 
@@ -217,4 +225,11 @@ export class DataRepair {
       notices: [],
     };
   }
+}
+
+/** @param isCommitted whether a txn after the zeros is known to be committed; undefined without a commit record */
+function kindOfZeros(isSmall: boolean, isCommitted: boolean | undefined): Doubt["kind"] {
+  if (isSmall) return isCommitted ? "lost-flush" : "torn";
+  if (isCommitted === undefined) return "unknown";
+  return isCommitted ? "zeroed" : "torn";
 }

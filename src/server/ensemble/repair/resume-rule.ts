@@ -7,9 +7,10 @@ export interface Doubt {
    * - `torn`: the log ends in a write of which some sectors are zero, and none of its txns is known to be committed.
    * - `lost-flush`: some are known to be committed, but there are as few as a volatile write cache loses.
    * - `zeroed`: more committed txns follow the zeros, as after a bad sector or in a copy of a running server.
+   * - `unknown`: as many txns follow the zeros, but there is no commit record to tell whether they were committed.
    * - `digest`: only the tree digest suggests that txns are missing between two epochs.
    */
-  readonly kind: "torn" | "lost-flush" | "zeroed" | "digest";
+  readonly kind: "torn" | "lost-flush" | "zeroed" | "unknown" | "digest";
   /** The last txn that the member would have. */
   readonly lastZxid: Zxid;
 }
@@ -54,6 +55,7 @@ export function mayResume({ sid, doubt, committed, view, voters }: ResumeFacts):
   const areAllRunning = [...votersOf(view)].every((each) => each === sid || voters.has(each));
   if (doubt.kind === "lost-flush") return areAllRunning ? "soon" : "late";
   if (!areAllRunning) return "no";
-  if (doubt.kind === "zeroed") return having("empty", "abstaining").length === voters.size ? "soon" : "no";
-  return having("intact").length === 0 ? "late" : "no";
+  if (doubt.kind === "digest") return having("intact").length === 0 ? "late" : "no";
+  if (having("empty", "abstaining").length === voters.size) return "soon";
+  return doubt.kind === "unknown" ? "late" : "no";
 }
