@@ -1,4 +1,4 @@
-// Records a release for test/scenario/released-version.test.ts. See test/golden/vectors/releases/README.md.
+// Records a release's surface and data directories. See test/golden/vectors/releases/README.md.
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startTestEnsemble, startTestServer } from "../../../src/testing/index.ts";

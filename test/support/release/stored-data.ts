@@ -1,3 +1,5 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { type Client, op } from "../../../src/client/index.ts";
 
 /** Settings that give small files, several snapshots and logs, and sessions that outlive a test. */
@@ -8,8 +10,10 @@ export const SETTINGS = {
   maxSessionTimeout: "3600000",
 };
 
+export const PASSWORD = "s3cr3t";
+
 /** The options of a client that may read everything that {@link fill} writes. */
-export const OWNER = { auth: [{ scheme: "digest", auth: "ann:s3cr3t" }], sessionTimeoutMs: 3_600_000 };
+export const OWNER = { auth: [{ scheme: "digest", auth: `ann:${PASSWORD}` }], sessionTimeoutMs: 3_600_000 };
 
 /** Writes every kind of znode below `root`. */
 export async function fill(zk: Client, root: string): Promise<void> {
@@ -38,4 +42,16 @@ export async function listing(zk: Client, parent = ""): Promise<string[]> {
     lines.push(...(await listing(zk, path)));
   }
   return lines;
+}
+
+/** Runs the built `menagerie` of the working directory. Resolves with its output, and rejects unless it exits with 0. */
+export async function menagerie(args: readonly string[], input = ""): Promise<string> {
+  const running = promisify(execFile)(process.execPath, ["dist/bin/menagerie.js", ...args]);
+  running.child.stdin!.end(input);
+  return (await running).stdout;
+}
+
+/** Runs one line in the shell, as {@link OWNER}. */
+export function shell(servers: string, line: string): Promise<string> {
+  return menagerie(["cli", "-server", servers], `addauth digest ann:${PASSWORD}\n${line}\n`);
 }

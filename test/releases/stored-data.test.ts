@@ -1,0 +1,126 @@
+import { cpSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { connect } from "../../src/client/index.ts";
+import { startTestServer } from "../../src/testing/index.ts";
+import { RELEASES, recordedLines } from "../support/release/releases.ts";
+import {
+  fill,
+  listing,
+  menagerie,
+  OWNER,
+  PASSWORD,
+  SETTINGS,
+  shell,
+} from "../support/release/stored-data.ts";
+import { TestEnsemble } from "../support/test-ensemble.ts";
+import { RecordedLog, temporaryDirectory } from "../support/test-server.ts";
+
+function newDirectory(): string {
+  const directory = temporaryDirectory("release");
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+/** Restores a backup into a new data directory, and lists what a server finds there. */
+async function restored(location: string, ...flags: string[]): Promise<string[]> {
+  const dataDir = join(newDirectory(), "restored");
+  await menagerie(["restore", location, "--data-dir", dataDir, ...flags]);
+  await using server = await startTestServer({ storage: "disk", dataDir, settings: SETTINGS });
+  return await listing(await server.connect(OWNER));
+}
+
+describe.each(RELEASES)("what $commit stored", (release) => {
+  const recorded = (name: string): string[] => recordedLines(release, name);
+  const toolFile = (name: string): string => join(release.recording, "tools", name);
+
+  /** Copies recorded files into a data directory. */
+  function dataDirOf(name: string, dataDir = newDirectory()): string {
+    cpSync(join(release.recording, name), join(dataDir, "version-2"), { recursive: true });
+    return dataDir;
+  }
+
+  it.each(["plain", "gz", "snappy"])("a killed server with %s snapshots opens", async (name) => {
+    const log = new RecordedLog();
+    const dataDir = dataDirOf(name);
+    await using server = await startTestServer({ storage: "disk", dataDir, settings: SETTINGS, log });
+    // The log alone holds everything, so only a warning would reveal a snapshot that was skipped.
+    expect([...log.messages("warn"), ...log.messages("error")].join("\n")).not.toMatch(/snapshot|digest/);
+    const zk = await server.connect(OWNER);
+    expect(await listing(zk)).toEqual(recorded(`${name}.txt`));
+
+    await fill(zk, "/new");
+    const written = await listing(zk);
+    await server.restart();
+    expect(await listing(await server.connect(OWNER))).toEqual(written);
+  });
+
+  it("a killed ensemble in which one member is an epoch behind opens", async () => {
+    const ensemble = await TestEnsemble.create(3, SETTINGS);
+    onTestFinished(() => ensemble.end());
+    for (const id of ensemble.ids) dataDirOf(`member-${id}`, ensemble.member(id).dataDir);
+    await ensemble.start();
+    await ensemble.untilServing();
+    for (const id of ensemble.ids) {
+      await using zk = await connect(`127.0.0.1:${ensemble.member(id).clientPort}`, OWNER);
+      expect(await listing(zk)).toEqual(recorded("ensemble.txt"));
+    }
+  });
+
+  it("a data directory can be backed up and restored", async () => {
+    const backups = join(newDirectory(), "backups");
+    await menagerie(["backup", backups, "--data-dir", dataDirOf("plain")]);
+    expect(await restored(backups)).toEqual(recorded("plain.txt"));
+  });
+
+  it("an export imports with its data and ACLs", async () => {
+    await using server = await startTestServer();
+    await shell(server.connectString, `import ${toolFile("export.json")}`);
+    const withoutStat = (line: string): string => line.replace(/ aversion=.*/, "");
+    const exported = recorded("plain.txt").filter((line) => !line.includes("/ephemeral "));
+    expect((await listing(await server.connect(OWNER))).map(withoutStat)).toEqual(exported.map(withoutStat));
+  });
+
+  if (!release.hasOperatorFiles) return;
+
+  it("a full and an incremental backup verify and restore", async () => {
+    await menagerie(["backup", "verify", toolFile("backups")]);
+    expect(await restored(toolFile("backups"))).toEqual(recorded("tools/later.txt"));
+  });
+
+  it("an encrypted backup restores", async () => {
+    const lines = await restored(toolFile("encrypted.backup"), "--password-file", toolFile("password"));
+    expect(lines).toEqual(recorded("tools/later.txt"));
+  });
+
+  it("a data directory with a history index has the same history", async () => {
+    const dataDir = dataDirOf("tools/indexed");
+    const index = join(dataDir, "version-2/history");
+    expect(readdirSync(index)).toContainEqual(expect.stringMatching(/^index\./));
+    const output = await menagerie([
+      "history",
+      "/a",
+      "-R",
+      "--json",
+      "--data-dir",
+      dataDir,
+      "--index-dir",
+      index,
+    ]);
+    const parsed = (lines: string[]): object[] => lines.map((line) => JSON.parse(line));
+    expect(parsed(output.trimEnd().split("\n"))).toMatchObject(parsed(recorded("tools/history.jsonl")));
+  });
+
+  it("a password file admits its user, with the right password only", async () => {
+    const settings = {
+      "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+      "sasl.passwordFile": join(newDirectory(), "users"),
+    };
+    cpSync(toolFile("users"), settings["sasl.passwordFile"]);
+    await using server = await startTestServer({ storage: "disk", settings });
+    const logIn = (password: string) =>
+      server.connect({ sasl: { mechanism: "DIGEST-MD5", username: "ann", password } });
+    expect(await (await logIn(PASSWORD)).whoAmI()).toContainEqual({ scheme: "sasl", user: "ann" });
+    await expect(logIn("wrong")).rejects.toMatchObject({ name: "AuthFailedError" });
+  });
+});

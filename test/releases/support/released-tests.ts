@@ -1,0 +1,95 @@
+import { execFileSync } from "node:child_process";
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { Release } from "../../support/release/releases.ts";
+import { EXCEPTIONS, type Exception } from "./exceptions.ts";
+
+export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+
+/**
+ * The tests of a release that use the client, the recipes and `menagerie/testing` through their public exports. The other
+ * unit tests import internal modules, except `arguments.test.ts`, which only asserts what is rejected or not exported.
+ */
+export const INCLUDED = [
+  "test/scenario/{client,recipes,testing}-*.test.ts",
+  "test/docs/testing-guide/*.test.ts",
+  "test/unit/client/texts.test.ts",
+  "test/unit/testing/{closing,fake-timers,fault-proxy,test-ensemble,test-server}.test.ts",
+];
+
+/** The source modules through which those tests reach the public API, and the built entry points that replace them. */
+const REPLACED: Readonly<Record<string, readonly string[]>> = {
+  client: ["client/index", "client/acl", "client/connect-string", "client/ensemble-config", "client/errors"],
+  protocol: ["protocol/index"],
+  recipes: ["recipes/index"],
+  server: ["server/index", "server/start-server", "config/load"],
+  testing: ["testing/index"],
+};
+
+/**
+ * Extracts a release from the git history and points its tests at today's build. Returns the directory. The other
+ * sources stay, because the tests build their fake servers from them.
+ */
+export function extractTests({ commit }: Release): string {
+  if (!existsSync(join(ROOT, "dist/client.js")))
+    throw new Error("there is no build: run `npm run build` first");
+  const directory = realpathSync(mkdtempSync(join(tmpdir(), `menagerie-release-${commit}-`)));
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  execFileSync("tar", ["-x", "-C", directory], { input: archive(commit) });
+  symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+  for (const [entry, modules] of Object.entries(REPLACED)) {
+    for (const module of modules) {
+      const file = join(directory, "src", `${module}.ts`);
+      if (!existsSync(file)) throw new Error(`commit ${commit} has no src/${module}.ts`);
+      writeFileSync(file, `export * from ${JSON.stringify(join(ROOT, "dist", `${entry}.js`))};\n`);
+    }
+  }
+  markExceptions(commit, directory);
+  return directory;
+}
+
+function archive(commit: string): Buffer {
+  const paths = ["src", "sim", "test", "examples", "scripts", "package.json", "tsconfig.json"];
+  try {
+    return execFileSync("git", ["archive", commit, ...paths], {
+      cwd: ROOT,
+      maxBuffer: 2 ** 30,
+      stdio: "pipe",
+    });
+  } catch (cause) {
+    const advice = "These tests need the project's history; in a shallow clone, run `git fetch --unshallow`";
+    throw new Error(`git cannot read the released commit ${commit}. ${advice}`, { cause });
+  }
+}
+
+function markExceptions(commit: string, directory: string): void {
+  for (const [index, exception] of EXCEPTIONS.entries()) {
+    if (exception.commit !== commit) continue;
+    const path = join(directory, "test", exception.file);
+    const source = readFileSync(path, "utf8").split("\n");
+    for (const line of exception.lines) {
+      const [from, to] = editOf(exception, `${index}, ${line}`);
+      const text = source[line - 1];
+      if (!text?.includes(from))
+        throw new Error(`test/${exception.file}:${line} of ${commit} has no ${from}`);
+      source[line - 1] = text.replace(from, to);
+    }
+    writeFileSync(path, source.join("\n"));
+  }
+}
+
+/** The text to replace in an excepted line, and its replacement. excepted.ts provides `expectExcepted`. */
+function editOf(exception: Exception, id: string): readonly [string, string] {
+  if (exception.kind === "assertion") return ["expect(", `expectExcepted(${id})(`];
+  return exception.kind === "test" ? ["it(", "it.fails("] : [exception.from, exception.to];
+}

@@ -1,0 +1,36 @@
+import { join } from "node:path";
+import { defineConfig } from "vitest/config";
+import { RELEASES } from "../support/release/releases.ts";
+import { extractTests, INCLUDED, ROOT } from "./support/released-tests.ts";
+
+const TIMEOUTS = { testTimeout: 60_000, hookTimeout: 60_000 };
+
+/** The tests and the stored files of the released commits, against today's build. */
+export default defineConfig({
+  test: {
+    root: ROOT,
+    // Most of these tests wait for sessions and elections, so more workers than cores pay off.
+    maxWorkers: 3,
+    projects: [
+      ...RELEASES.map((release) => ({
+        resolve: {
+          alias: [
+            { find: /^menagerie$/, replacement: join(ROOT, "dist/client.js") },
+            { find: /^menagerie\/(\w+)$/, replacement: join(ROOT, "dist/$1.js") },
+          ],
+        },
+        test: {
+          ...TIMEOUTS,
+          name: release.commit,
+          // Vitest lists the test files before any global setup runs, so they are extracted here.
+          root: extractTests(release),
+          include: INCLUDED,
+          setupFiles: [join(ROOT, "test/releases/support/excepted.ts")],
+          // Node loads the build unchanged, as it does for users.
+          server: { deps: { external: [/\/dist\//] } },
+        },
+      })),
+      { test: { ...TIMEOUTS, name: "stored", root: ROOT, include: ["test/releases/*.test.ts"] } },
+    ],
+  },
+});

@@ -1,0 +1,23 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+export interface Release {
+  readonly commit: string;
+  /** The directory with what record.ts saved of it. */
+  readonly recording: string;
+  /** Whether it had backups, history indexes and password files. */
+  readonly hasOperatorFiles: boolean;
+}
+
+const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
+
+/** The commits whose programs and data must keep working. */
+export const RELEASES: readonly Release[] = [
+  { commit: "89656238", recording: recording("0.1.0"), hasOperatorFiles: false },
+  { commit: "1b53b295", recording: recording("1b53b295"), hasOperatorFiles: true },
+];
+
+/** The lines of a text file in a release's recording. */
+export function recordedLines({ recording }: Release, name: string): string[] {
+  return readFileSync(join(recording, name), "utf8").trimEnd().split("\n");
+}
