@@ -2,6 +2,7 @@ import type { Client, ConnectOptions } from "../client/index.ts";
 import { nodeClock } from "../server/node-ports.ts";
 import type { RunningServer } from "../server/server-face.ts";
 import { startServer } from "../server/start-server.ts";
+import { WAIT_MS_MAX } from "../storage/log/group-commit.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
 import { type SessionId, withAllLevels } from "./argument-kinds.ts";
 import { ClientSide } from "./client-side.ts";
@@ -147,7 +148,7 @@ export class TestServer implements AsyncDisposable {
    */
   async advanceClock(duration: Duration): Promise<void> {
     this.#time.advance(durationMs(duration, "advanceClock"));
-    if (!this.#time.isStopped) await settle(this.#time, [this.#storage.disk], ROUNDS_MAX);
+    if (!this.#time.isStopped) await settle(this.#time, [this.#storage.disk], ROUNDS_MAX, WAIT_MS_MAX);
   }
 
   /**

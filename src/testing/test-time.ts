@@ -84,6 +84,14 @@ export class TestTime implements Clock, Timer {
     this.#ring();
   }
 
+  /** Advances the clock to the next timer if that is due by `elapsedMs`. Returns whether it was. */
+  advanceToTimerBy(elapsedMs: number): boolean {
+    const dueMs = this.#nextDueMs();
+    if (dueMs > elapsedMs) return false;
+    this.advance(Math.max(0, Math.ceil(dueMs - this.now().elapsedMs)));
+    return true;
+  }
+
   /**
    * Advances the clock by a millisecond if a timer is due sooner than that. The clock counts whole milliseconds, but
    * servers also wait for fractions of one, for example between two deletions of TTL znodes.

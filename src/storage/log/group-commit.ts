@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../../base/ports.ts";
 /** The share of a write's duration for which the next write may wait. */
 const WAIT_SHARE = 0.5;
 /** No wait is longer than this, however slow the disk is. */
-const WAIT_MS_MAX = 20;
+export const WAIT_MS_MAX = 20;
 /** A wait has paid off if this share of the expected records has come. A steady stream brings only WAIT_SHARE. */
 const RETURN_SHARE_MIN = 0.75;
 /** After waits that did not pay off, at most this many writes go without one. */

@@ -37,13 +37,13 @@ export const EXCEPTIONS: readonly Exception[] = [
       first("unit/testing/fault-proxy.test.ts", 88),
       first("unit/testing/test-ensemble.test.ts", 117, 118),
       first("unit/testing/test-server.test.ts", 137, 205, 208),
-      second("unit/testing/test-server.test.ts", 226),
     ],
   ),
   ...except(
     "The releases contradict each other on this name. The later one holds.",
     { kind: "replacement", from: '"AbortedError"', to: '"AbortError"' },
     [
+      first("../examples/group-membership-server.ts", 38),
       first("interop/client-library/suite/lost-connections.ts", 58),
       first("scenario/client-bad-input.test.ts", 159),
       first("scenario/client-network.test.ts", 113),
@@ -58,6 +58,11 @@ export const EXCEPTIONS: readonly Exception[] = [
       second("unit/testing/test-server.test.ts", 214, 222),
       second("unit/testing/test-ensemble.test.ts", 156),
     ],
+  ),
+  ...except(
+    "A single server's settings are checked as in a zoo.cfg, so some of these start and the others are reworded.",
+    { kind: "assertion", failure: /^promise resolved |to throw error including .* but got/s },
+    [second("unit/testing/test-server.test.ts", 226)],
   ),
   ...except("Calls after close worked in the first release, so they are not rejected.", { kind: "test" }, [
     second("unit/testing/closing.test.ts", 60, 112, 154),
