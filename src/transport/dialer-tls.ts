@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import {
   checkServerIdentity,
@@ -10,18 +11,23 @@ import { wallMs } from "../base/real-time.ts";
 import type { DialOptions, TlsConnectionOptions } from "./dial-options.ts";
 import { withJavaStores } from "./java-key-store.ts";
 import type { SocketLink } from "./socket-link.ts";
+import type { Trust } from "./tls/chain-validation.ts";
 import { closeWith } from "./tls/handshake.ts";
 import { negotiationOf } from "./tls/negotiation.ts";
 import { peerVerdict } from "./tls/peer-verdict.ts";
+import { pemBlocks } from "./tls/pem.ts";
 import { expiryWarnings } from "./tls/read-store.ts";
 import { CLOSED, handshakeRefusal, type Refusal } from "./tls/refusal.ts";
 import { readRefusalNote, refusalNote } from "./tls/refusal-note.ts";
 import { readRevocationLists } from "./tls/revocation.ts";
+import { RevocationList } from "./tls/revocation-status.ts";
 
 /** A client's TLS options with the stores opened. */
 export interface ClientTls {
   readonly options: TlsConnectionOptions;
   readonly context: SecureContext;
+  /** Set with a `trustStore`, which follows Java's rules. `ca` alone follows Node's. */
+  readonly trust: Trust | undefined;
   /** The client's own certificates as PEM; empty without any. */
   readonly cert: string;
 }
@@ -41,6 +47,7 @@ async function open(options: TlsConnectionOptions): Promise<ClientTls> {
   if (minVersion > maxVersion)
     throw new Error(`minVersion ${minVersion} is newer than maxVersion ${maxVersion}`);
   const contents = await withJavaStores(stores);
+  const lists = crl === undefined ? [] : readRevocationLists({ name: "crl", bytes: Buffer.from(crl) });
   const context = createSecureContext({
     ...contents,
     ...negotiationOf(
@@ -48,11 +55,16 @@ async function open(options: TlsConnectionOptions): Promise<ClientTls> {
       "",
       () => {},
     ),
-    ...(crl === undefined ? {} : { crl: readRevocationLists({ name: "crl", bytes: Buffer.from(crl) }) }),
+    ...(crl === undefined ? {} : { crl: lists }),
     // Java trusts every certificate of a trust store, including those that are not self-signed.
     allowPartialTrustChain: options.trustStore !== undefined,
   });
-  return { options, context, cert: String(contents.cert ?? "") };
+  const trust = options.trustStore && {
+    anchors: pemBlocks([contents.ca].flat().join("\n"), "CERTIFICATE").map((pem) => new X509Certificate(pem)),
+    revocationLists: lists.map((pem) => new RevocationList(pem)),
+    allowsWeakCertificates: false,
+  };
+  return { options, context, trust, cert: String(contents.cert ?? "") };
 }
 
 /** Opens a TLS connection. `link` is opened only after the server's certificate has passed. */
@@ -84,7 +96,7 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
   socket.setNoDelay(true).setKeepAlive(true);
   socket.once("connect", () => socket.on("error", broke));
   socket.once("secureConnect", async () => {
-    const refusal = await serverRefusal(socket, name, tls.options);
+    const refusal = await serverRefusal(socket, name, tls);
     if (refusal === undefined) return serve(socket, link, fail);
     closeWith(socket, refusalNote(refusal.code));
     const code = refusal.code === "WRONG_HOST" ? "ERR_TLS_CERT_ALTNAME_INVALID" : refusal.code;
@@ -96,14 +108,20 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
 async function serverRefusal(
   socket: TLSSocket,
   host: string,
-  { server = "verified" }: TlsConnectionOptions,
+  { options: { server = "verified" }, trust }: ClientTls,
 ): Promise<Refusal | undefined> {
   if (server === "unverified") return undefined;
   // A certificate that fits by Node's rules or by Apache's is accepted. They differ in when the CN counts.
   const fits = server === "anyName" || checkServerIdentity(host, socket.getPeerCertificate()) === undefined;
   const address = server === "nameOrAddress" ? socket.remoteAddress : undefined;
   const expected = fits ? undefined : { host, address };
-  const verdict = await peerVerdict(socket, { needsCertificate: true, expected, nowMs: wallMs() });
+  const verdict = await peerVerdict(socket, {
+    needsCertificate: true,
+    expected,
+    role: "server",
+    trust,
+    nowMs: wallMs(),
+  });
   return "code" in verdict ? verdict : undefined;
 }
 

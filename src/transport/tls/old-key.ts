@@ -3,7 +3,7 @@ import { bytesOf, partsOf, readAsn1 } from "./asn1.ts";
 import { decipher, decryptWithPassword, tripleDesKey } from "./password-encryption.ts";
 
 /**
- * Opens a PEM key whose cipher Node does not know any more: DES, or RC2.
+ * Opens a PEM key whose cipher Node does not know any more: DES, RC2 or RC4.
  * @throws Error when the password is wrong, or the cipher another one
  */
 export function openOldKey(pem: string, password: string): Buffer {

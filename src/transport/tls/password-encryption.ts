@@ -23,18 +23,21 @@ const PBES2_CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: n
 };
 
 /** PKCS#12's own ciphers, by the end of 1.2.840.113549.1.12.1. */
-const PKCS12_CIPHERS: Readonly<Record<string, readonly [cipher: "3des" | "rc2", keyBytes: number]>> = {
-  "3": ["3des", 24],
-  "4": ["3des", 16],
-  "5": ["rc2", 16],
-  "6": ["rc2", 5],
-};
+const PKCS12_CIPHERS: Readonly<Record<string, readonly [cipher: "3des" | "rc2" | "rc4", keyBytes: number]>> =
+  {
+    "1": ["rc4", 16],
+    "2": ["rc4", 5],
+    "3": ["3des", 24],
+    "4": ["3des", 16],
+    "5": ["rc2", 16],
+    "6": ["rc2", 5],
+  };
 
 /** PKCS#5 version 1 with DES, by the end of 1.2.840.113549.1.5; what `openssl pkcs8` wrote before 1.1. */
 const PBES1_HASHES: Readonly<Record<string, string>> = { "3": "md5", "10": "sha1" };
 
 /**
- * Decrypts password-protected ASN.1 from PKCS#8 or PKCS#12. It also supports RC2 and DES, which Node has dropped.
+ * Decrypts password-protected ASN.1 from PKCS#8 or PKCS#12. It also supports RC2, RC4 and DES, which Node has dropped.
  * @throws Error when the cipher is unknown, or the password is wrong
  */
 export function decryptWithPassword(algorithm: Asn1 | undefined, data: Buffer, password: string): Buffer {
@@ -59,6 +62,7 @@ function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: string):
     const derive = (purpose: 1 | 2, bytes: number) =>
       pkcs12Key({ ...stretching, hash: "sha1", password, purpose, bytes });
     const [key, iv] = [derive(1, keyBytes), derive(2, 8)];
+    if (cipher === "rc4") return decryptRc4(key, data);
     return cipher === "rc2"
       ? decryptRc2(key, iv, data)
       : decipher("des-ede3-cbc", tripleDesKey(key), iv, data);
@@ -159,4 +163,18 @@ function decryptRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer {
   cipher.update(forge.util.createBuffer(data.toString("latin1")));
   if (!cipher.finish()) throw new Error(WRONG_PASSWORD);
   return Buffer.from(cipher.output.getBytes(), "latin1");
+}
+
+/** Neither Node nor node-forge offers RC4. */
+function decryptRc4(key: Buffer, data: Buffer): Buffer {
+  const state = Uint8Array.from({ length: 256 }, (_, at) => at);
+  let j = 0;
+  const mix = (i: number, addend: number): number => {
+    j = (j + state[i]! + addend) & 0xff;
+    [state[i], state[j]] = [state[j]!, state[i]!];
+    return state[(state[i]! + state[j]!) & 0xff]!;
+  };
+  for (let i = 0; i < 256; i++) mix(i, key[i % key.length]!);
+  j = 0;
+  return Buffer.from(data.map((byte, at) => byte ^ mix((at + 1) & 0xff, 0)));
 }

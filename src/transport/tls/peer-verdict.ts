@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
-import type { TLSSocket } from "node:tls";
+import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import type { Encryption } from "../client-connection.ts";
+import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
 import { certificateNames } from "./client-certificate.ts";
 import { type ExpectedHost, hostRefusal, type ResolveHost } from "./host-verification.ts";
 import { certificateRefusal, type Refusal } from "./refusal.ts";
@@ -10,18 +11,28 @@ export interface PeerRules {
   readonly needsCertificate: boolean;
   /** Undefined when host names are not verified. */
   readonly expected: ExpectedHost | undefined;
+  readonly role: "client" | "server";
+  /** Undefined leaves the decision to OpenSSL alone. */
+  readonly trust: Trust | undefined;
   readonly nowMs: number;
   readonly resolve?: ResolveHost | undefined;
 }
 
 /** Node leaves it to the maker of a `TLSSocket` to ask for OpenSSL's result. */
-type VerifiedSocket = TLSSocket & { readonly ssl: { verifyError(): NodeJS.ErrnoException | null } };
+type VerifiedSocket = TLSSocket & { readonly ssl: { verifyError(): VerifyError | string | null } };
+type VerifyError = Pick<NodeJS.ErrnoException, "code" | "message">;
+
+/** Java's limit. It also bounds the work that a peer can cause. */
+const CHAIN_LENGTH_MAX = 10;
+
+/** The errors of OpenSSL that Java's rules may not share. */
+const DISPUTED = ["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID", "CERT_SIGNATURE_FAILURE", "INVALID_PURPOSE"];
 
 /** Decides about the peer of a finished handshake. It never rejects: anything unexpected is a refusal. */
 export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<Encryption | Refusal> {
   try {
     const agreed = { protocol: socket.getProtocol() ?? "TLS", cipher: socket.getCipher().standardName };
-    const error = (socket as VerifiedSocket).ssl.verifyError();
+    const error = verifyErrorOf(socket);
     // getPeerX509Certificate() must not be used: in Node 20 it leaks every further certificate that the peer has sent.
     const shown = socket.getPeerCertificate();
     if (shown.raw === undefined) {
@@ -29,11 +40,57 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
       return { ...agreed, certificate: undefined };
     }
     // Even where a certificate is optional, one that is shown must be good.
-    if (error !== null) return certificateRefusal(error, new X509Certificate(shown.raw), rules.nowMs);
+    const rejection = trustRejection(socket, shown.raw, error, rules);
+    if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
     const refusal = rules.expected && (await hostRefusal(certificate, rules.expected, rules.resolve));
     return refusal ?? { ...agreed, certificate };
   } catch (error) {
     return { code: "UNREADABLE", reason: `its certificate cannot be read: ${(error as Error).message}` };
   }
+}
+
+/** Deno returns a code instead of an error, and an empty one for success. */
+function verifyErrorOf(socket: TLSSocket): VerifyError | null {
+  const result = (socket as VerifiedSocket).ssl.verifyError();
+  if (typeof result !== "string") return result;
+  return result === "" ? null : { code: result, message: result };
+}
+
+/** A chain that OpenSSL rejects is validated again by Java's rules. */
+function trustRejection(
+  socket: TLSSocket,
+  leaf: Buffer,
+  error: VerifyError | null,
+  { trust, role, nowMs }: PeerRules,
+): Refusal | undefined {
+  // With weak certificates allowed, OpenSSL checks no strength at all, so its approval is not enough.
+  if (error === null && !trust?.allowsWeakCertificates) return undefined;
+  const original = error === null ? undefined : certificateRefusal(error, new X509Certificate(leaf), nowMs);
+  if (trust === undefined || original?.code === "CERT_REVOKED") return original;
+  const decrypts = role === "server" && socket.getCipher().standardName.startsWith("TLS_RSA_");
+  const rejection = chainRejection(chainOf(socket), trust, { role, decrypts, nowMs });
+  if (rejection === undefined) return undefined;
+  if (rejection.code === UNSUPPORTED_EXTENSION) {
+    if (original === undefined)
+      return {
+        ...rejection,
+        reason: `${rejection.reason}, which allowWeakCertificates=true does not support`,
+      };
+    if (!DISPUTED.includes(original.code)) return original;
+    return { ...original, reason: `${original.reason}; no exception is made, because ${rejection.reason}` };
+  }
+  // Programs test for OpenSSL's codes, which tell the kinds of unknown authority apart.
+  const isUnknown = rejection.code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
+  return isUnknown && original && /SELF_SIGNED|GET_ISSUER/.test(original.code) ? original : rejection;
+}
+
+function chainOf(socket: TLSSocket): X509Certificate[] {
+  const chain: X509Certificate[] = [];
+  let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
+  while (next?.raw !== undefined && chain.length < CHAIN_LENGTH_MAX) {
+    chain.push(new X509Certificate(next.raw));
+    next = next.issuerCertificate === next ? undefined : next.issuerCertificate;
+  }
+  return chain;
 }

@@ -59,6 +59,18 @@ export function expiryWarnings({ cert }: StoreContents, nowMs: number): string[]
   });
 }
 
+/** One sentence for each certificate of the trust store that has expired. Like Java, we go on trusting it. */
+export function anchorWarnings({ ca = [] }: StoreContents, nowMs: number): string[] {
+  return ca
+    .map((pem) => new X509Certificate(pem))
+    .filter(({ validTo }) => Date.parse(validTo) < nowMs)
+    .map(
+      (anchor) =>
+        `the trust store's certificate of ${subjectOf(anchor)} expired on ${anchor.validTo}. ` +
+        "It stays trusted, as in Java, until you remove it",
+    );
+}
+
 /** Appends to a lone certificate its issuers from the trust store. OpenSSL would otherwise do so in every handshake. */
 export function withIssuers(contents: StoreContents, nowMs: number): StoreContents {
   const own = pemBlocks(contents.cert ?? "", "CERTIFICATE");

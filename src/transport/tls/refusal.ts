@@ -17,7 +17,11 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
     CERT_NOT_YET_VALID: "is not valid yet, so a clock is probably off",
     CERT_REVOKED: "has been revoked",
     WRONG_HOST: "was issued for another host",
-    INVALID_PURPOSE: "was not issued for this use (see its extended key usage)",
+    INVALID_PURPOSE: "was not issued for this use (see its extended key usage and key usage)",
+    INVALID_CA:
+      "was used to issue certificates, but is not an authority (see its basic constraints and key usage)",
+    PATH_LENGTH_EXCEEDED: "has more intermediate authorities in its chain than a path length allows",
+    TOO_WEAK: "has a signature or a key that is too weak",
     UNABLE_TO_GET_CRL: "comes from an unknown authority, or from one whose revocation list is missing",
     CRL_HAS_EXPIRED: "cannot be checked, because the revocation list has expired",
     CRL_NOT_YET_VALID: "cannot be checked, because the revocation list is not valid yet",
@@ -42,6 +46,9 @@ const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/unsupported protocol|protocol version/, "there is no TLS version in common; compare enabledProtocols"],
   [/no shared cipher/, "there is no cipher suite in common that fits our key; compare ciphersuites"],
   [/alert handshake failure/, "it has no cipher suite in common with us, or it requires a certificate"],
+  [/bad signature|:rsa routines:/, "it did not prove that it has the private key of its certificate"],
+  [/(key|md) too (small|weak)/, "it uses a key or a signature that is too weak"],
+  [/no suitable signature algorithm/, "it accepts no signature algorithm that fits our key"],
   [/wrong version number|packet length too long/, "it does not speak TLS on this port"],
 ];
 
@@ -71,10 +78,11 @@ export function certificateRefusal(
   { code = "UNKNOWN", message }: { readonly code?: string | undefined; readonly message: string },
   certificate: X509Certificate,
   nowMs: number,
+  what = "its certificate",
 ): Refusal {
   const problem = CERTIFICATE_PROBLEMS.get(code) ?? `is not accepted (${message})`;
   const detail = detailOf(code, certificate, nowMs);
-  return { code, reason: `its certificate (${oneLine(certificate.subject ?? "")}) ${problem}: ${detail}` };
+  return { code, reason: `${what} (${oneLine(certificate.subject ?? "")}) ${problem}: ${detail}` };
 }
 
 function detailOf(code: string, certificate: X509Certificate, nowMs: number): string {

@@ -1,6 +1,5 @@
-import type { SecureContext } from "node:tls";
 import type { Clock, Log, Timer } from "../../base/ports.ts";
-import { readTlsFiles, type TlsFiles, tlsMaterialOf } from "./tls-material.ts";
+import { readTlsFiles, type TlsFiles, type TlsMaterial, tlsMaterialOf } from "./tls-material.ts";
 import type { ReadFile, TlsSettings } from "./tls-settings.ts";
 
 /**
@@ -23,7 +22,7 @@ export interface TlsContextOptions {
 /** The keys and authorities for new handshakes. It can follow changes of their files. */
 export class TlsContext {
   readonly #options: TlsContextOptions;
-  #current: SecureContext;
+  #current: TlsMaterial;
   #fingerprint: string;
   #lastProblem: string | undefined;
   #cancelCheck: (() => void) | undefined;
@@ -35,13 +34,13 @@ export class TlsContext {
     return new TlsContext(options, await contextOf(files, options), files.fingerprint);
   }
 
-  private constructor(options: TlsContextOptions, current: SecureContext, fingerprint: string) {
+  private constructor(options: TlsContextOptions, current: TlsMaterial, fingerprint: string) {
     this.#options = options;
     this.#current = current;
     this.#fingerprint = fingerprint;
   }
 
-  get current(): SecureContext {
+  get current(): TlsMaterial {
     return this.#current;
   }
 
@@ -78,9 +77,9 @@ export class TlsContext {
   }
 }
 
-async function contextOf(files: TlsFiles, options: TlsContextOptions): Promise<SecureContext> {
+async function contextOf(files: TlsFiles, options: TlsContextOptions): Promise<TlsMaterial> {
   const { settings, prefix, clock, log } = options;
-  const { context, warnings } = await tlsMaterialOf(files, settings, prefix, clock.now().wallMs);
-  for (const warning of warnings) log.warn({}, warning);
-  return context;
+  const material = await tlsMaterialOf(files, settings, prefix, clock.now().wallMs);
+  for (const warning of material.warnings) log.warn({}, warning);
+  return material;
 }

@@ -90,16 +90,17 @@ export class TlsEndpoint implements TlsAcceptor {
     const address = allowsReverseDns ? socket.remoteAddress : undefined;
     const handshake = this.#begin(socket, observer);
     const servername = canonicalHost(host);
+    const { context, trust } = this.#context.current;
     const secure = connect({
       socket,
-      secureContext: this.#context.current,
+      secureContext: context,
       ...(isIP(servername) === 0 ? { servername } : {}),
       // peerVerdict() makes both checks before anybody gets the socket.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
     const expected = verifiesServerName ? { host, address } : undefined;
-    this.#complete(secure, handshake, observer, { needsCertificate: true, expected });
+    this.#complete(secure, handshake, observer, { needsCertificate: true, expected, role: "server", trust });
     return () => handshake.cancel();
   }
 
@@ -126,14 +127,16 @@ export class TlsEndpoint implements TlsAcceptor {
       verifiesServerName && verifiesClientName
         ? { address: socket.remoteAddress, knownHosts: observer.knownHosts }
         : undefined;
+    const { context, trust } = this.#context.current;
     const secure = new TLSSocket(socket, {
       isServer: true,
-      secureContext: this.#context.current,
+      secureContext: context,
       requestCert: clientAuth !== "none",
       // Here this only makes OpenSSL insist on a certificate. peerVerdict() decides whether it is a good one.
       rejectUnauthorized: needsCertificate,
     });
-    this.#complete(secure, handshake, observer, { needsCertificate, expected });
+    ignoreStaleSignatureError(secure);
+    this.#complete(secure, handshake, observer, { needsCertificate, expected, role: "client", trust });
   }
 
   #complete(
@@ -159,4 +162,27 @@ export class TlsEndpoint implements TlsAcceptor {
  */
 function destroyWith(this: TLSSocket, error: Error): void {
   this.destroy(error);
+}
+
+/** Node's internal handle of a `TLSSocket`. */
+interface TlsHandle {
+  onerror?: (error: Error) => void;
+  verifyError(): unknown;
+}
+
+/**
+ * When OpenSSL tries the wrong issuer for a client's certificate, the failed signature check stays in its error queue,
+ * and Node mistakes that for a failed handshake ("invalid padding"). The handshake can go on, and peerVerdict() still
+ * sees the verification error. Ignoring a real failure would admit nobody: OpenSSL never continues after one.
+ */
+function ignoreStaleSignatureError(secure: TLSSocket): void {
+  const { ssl } = secure as TLSSocket & { readonly ssl?: TlsHandle };
+  const report = ssl?.onerror;
+  if (ssl === undefined || report === undefined) return;
+  ssl.onerror = (error) => {
+    ssl.onerror = report;
+    const isStale =
+      /:(rsa|dsa|elliptic curve|asn1 encoding) routines:/.test(error.message) && ssl.verifyError();
+    if (!isStale) report.call(ssl, error);
+  };
 }

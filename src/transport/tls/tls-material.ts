@@ -1,10 +1,18 @@
-import { constants, createHash } from "node:crypto";
-import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import { constants, createHash, X509Certificate } from "node:crypto";
+import {
+  createSecureContext,
+  DEFAULT_CIPHERS,
+  rootCertificates,
+  type SecureContext,
+  type SecureContextOptions,
+} from "node:tls";
 import { decodeText } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
-import { negotiationOf } from "./negotiation.ts";
+import type { Trust } from "./chain-validation.ts";
+import { type Negotiation, negotiationOf } from "./negotiation.ts";
 import { pemText } from "./pem.ts";
 import {
+  anchorWarnings,
   expiryWarnings,
   readStores,
   type Store,
@@ -13,6 +21,7 @@ import {
   withIssuers,
 } from "./read-store.ts";
 import { revocationLists } from "./revocation.ts";
+import { RevocationList } from "./revocation-status.ts";
 import type { ReadFile, TlsSettings } from "./tls-settings.ts";
 
 /** The files that the settings name, read but not yet decoded. */
@@ -25,6 +34,8 @@ export interface TlsFiles extends Stores {
 /** A context for handshakes in both directions, and what an operator should know about it. */
 export interface TlsMaterial {
   readonly context: SecureContext;
+  /** Undefined if OpenSSL alone decides, by the public authorities. */
+  readonly trust: Trust | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -82,22 +93,45 @@ export async function tlsMaterialOf(
   nowMs: number,
 ): Promise<TlsMaterial> {
   const contents = withIssuers(await readStores(files, nowMs), nowMs);
-  const warnings = [...expiryWarnings(contents, nowMs), ...cutOffWarnings(files)];
+  const warnings = [
+    ...expiryWarnings(contents, nowMs),
+    ...anchorWarnings(contents, nowMs),
+    ...cutOffWarnings(files),
+  ];
   const negotiation = negotiationOf(settings, prefix, (warning) => warnings.push(warning));
   const crl = revocationLists(settings, prefix, files);
+  const { allowsWeakCertificates = false } = settings;
+  const weakKey = `${prefix}allowWeakCertificates=true`;
+  if (allowsWeakCertificates)
+    warnings.push(
+      `${weakKey} accepts SHA-1 signatures and RSA keys of 1024 bits: remove it once they are replaced`,
+    );
+  const level = allowsWeakCertificates ? lowestSecurityLevel(negotiation) : {};
+  const anchors = contents.ca ?? (allowsWeakCertificates ? rootCertificates : undefined);
   try {
     return {
-      context: createSecureContext({ ...CONTEXT_OPTIONS, ...contents, ...negotiation, crl }),
+      context: createSecureContext({ ...CONTEXT_OPTIONS, ...contents, ...negotiation, ...level, crl }),
+      trust: anchors && {
+        anchors: anchors.map((pem) => new X509Certificate(pem)),
+        revocationLists: crl.map((pem) => new RevocationList(pem)),
+        allowsWeakCertificates,
+      },
       warnings,
     };
   } catch (cause) {
     const { reason, message } = cause as Error & { reason?: string };
     const advice = /too (weak|small)/.test(message)
-      ? "; issue a certificate that is signed with SHA-256 and has an EC key or an RSA key of 2048 bits"
+      ? `; issue a certificate that is signed with SHA-256 and has an EC key or an RSA key of 2048 bits, or set ${weakKey} until then`
       : "";
     const name = (files.keyStore ?? files.trustStore)?.name;
     throw new StoreError(`${name} cannot be used: OpenSSL says "${reason ?? message}"${advice}`, { cause });
   }
+}
+
+/** OpenSSL takes its security level as part of the TLS 1.2 cipher list, which must not be empty even if unused. */
+function lowestSecurityLevel({ ciphers = DEFAULT_CIPHERS, minVersion }: Negotiation): { ciphers: string } {
+  const unused = minVersion === "TLSv1.3" ? ":ECDHE-RSA-AES128-GCM-SHA256" : "";
+  return { ciphers: `${ciphers}${unused}:@SECLEVEL=0` };
 }
 
 /** An unfinished PEM block is skipped, as in Apache. Peers that depend on it are refused, so operators must know. */

@@ -28,6 +28,8 @@ export interface TlsSettings {
   /** A file of revocation lists. Setting it implies `checksCrl`. */
   readonly crlLocation: string | null;
   readonly checksOcsp: boolean;
+  /** Whether SHA-1 signatures and RSA keys of 1024 bits are accepted, as in Java. */
+  readonly allowsWeakCertificates?: boolean;
   /** How long a unified port waits for the first byte before it treats a connection as plain. */
   readonly handshakeDetectionTimeoutMs: number;
 }

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
 import { DAY_MS } from "../../../src/tools/doctor/units.ts";
+import { type Built, build, buildAuthority, EXPIRED, EXTENSIONS } from "../../support/certificate-builder.ts";
 import { SAVED } from "../../support/saved-text.ts";
 import { range } from "../../support/storage.ts";
 import { TestAuthority, validDays } from "../../support/test-authority.ts";
@@ -50,6 +51,14 @@ class Site {
         issuer.issue("zk1", { hosts: ["zk1"], ...validDays(-1, 90), ...content }),
       ),
       [`${prefix}.trustStore.location`]: this.write("trust.pem", authority.pem),
+    };
+  }
+
+  tlsWith(own: Built, trusted: Built): Entries {
+    return {
+      sslQuorum: true,
+      "ssl.quorum.keyStore.location": this.write("key.pem", own.store),
+      "ssl.quorum.trustStore.location": this.write("trust.pem", trusted.pem),
     };
   }
 
@@ -132,6 +141,14 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
   "certificate-untrusted": (site) => site.tls({}, new TestAuthority("Other")),
   "certificate-wrong-host": (site) => site.tls({ hosts: ["zk2"] }),
   "certificate-wrong-usage": (site) => site.tls({ use: "client" }),
+  "certificate-weak config-refused": (site) => {
+    const issuer = buildAuthority("Root");
+    return site.tlsWith(build("zk1", { issuer, host: "zk1", hash: "sha1" }), issuer);
+  },
+  "authority-constrained authority-expiring": (site) => {
+    const issuer = buildAuthority("Root", { days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] });
+    return site.tlsWith(build("zk1", { issuer, host: "zk1" }), issuer);
+  },
   "force-sync-off": { forceSync: "no" },
   "digest-off": { "digest.enabled": false },
   "empty-snapshot-trusted": { "snapshot.trust.empty": true },
@@ -178,6 +195,12 @@ describe("the doctor on a zoo.cfg", () => {
     const unavoidable = ["data-in-tmp", "quorum-unauthenticated"].filter((id) => id !== title);
     expect(idsOf(examination, ...unavoidable)).toEqual(expectedBy(title));
     expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|hunter2|wCq26/);
+  });
+
+  it("only warns of an expired certificate with one usage that is itself in the trust store", async () => {
+    const site = new Site();
+    const own = build("zk1", { host: "zk1", days: EXPIRED, extensions: [EXTENSIONS.serverAuth] });
+    expect(idsOf(await site.examine(site.tlsWith(own, own)), "data-in-tmp")).toEqual(["authority-expiring"]);
   });
 
   it("has a fault for every check", () => {

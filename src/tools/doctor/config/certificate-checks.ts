@@ -1,8 +1,10 @@
 import type { X509Certificate } from "node:crypto";
 import { certificateMatchesHost } from "../../../base/certificate-hosts.ts";
+import { ANY_USAGE } from "../../../transport/tls/chain-validation.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
 import type { Check } from "../check.ts";
 import { DAY_MS } from "../units.ts";
+import { constrainedAuthorities, weakCertificates } from "./certificate-problems.ts";
 import type { CertificateFacts } from "./read-certificates.ts";
 
 const NOTICE_MS = 21 * DAY_MS;
@@ -16,7 +18,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     when: "A certificate in a key store has expired.",
     meaning: "Open connections go on, but every new handshake fails.",
     remedy: "Renew it before you restart any server, for example with menagerie certs renew.",
-    find: ({ chain, nowMs }) => chain.map((each) => endOf(each) < nowMs && endText(each)),
+    find: (facts) => belowAnchor(facts).map((each) => endOf(each) < facts.nowMs && endText(each)),
   },
   {
     id: "certificate-expiring",
@@ -44,7 +46,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     id: "authority-expiring",
     level: "warning",
     when: "The trusted authority that issued the certificate expires within 21 days, or has expired.",
-    meaning: "All certificates of that authority stop working at the same moment.",
+    meaning: "Menagerie and Java go on trusting it, but other clients reject all its certificates.",
     remedy: "Add a new authority to all trust stores first, then issue new certificates from it.",
     find: (facts) => {
       const issuers = trustedIssuers(facts);
@@ -82,10 +84,31 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     when: "The extended key usage lacks serverAuth, or for the quorum also clientAuth.",
     meaning: "Peers refuse the certificate in that role. A member both accepts and opens connections.",
     remedy: "Issue a certificate with both usages, as menagerie certs server does.",
-    find: ({ chain, isForQuorum }) =>
-      Object.entries(USAGES)
-        .filter(([usage]) => isForQuorum || usage === "serverAuth")
-        .map(([usage, oid]) => chain[0]!.keyUsage?.includes(oid) === false && `It does not allow ${usage}.`),
+    find: (facts) => {
+      const allowed = belowAnchor(facts)[0]?.keyUsage ?? [ANY_USAGE];
+      return Object.entries(USAGES)
+        .filter(([usage]) => facts.isForQuorum || usage === "serverAuth")
+        .map(
+          ([usage, oid]) =>
+            !allowed.includes(oid) && !allowed.includes(ANY_USAGE) && `It does not allow ${usage}.`,
+        );
+    },
+  },
+  {
+    id: "certificate-weak",
+    level: "error",
+    when: "A certificate in a key store is signed with SHA-1 or MD5, or its key is too small.",
+    meaning: "The server does not start with it, although Apache may.",
+    remedy: "Issue a new certificate. Until then, allowWeakCertificates=true accepts what Java accepts.",
+    find: weakCertificates,
+  },
+  {
+    id: "authority-constrained",
+    level: "error",
+    when: "A trusted authority with constraints has expired, or is used with allowWeakCertificates.",
+    meaning: "Its certificates are rejected, although Java accepts them.",
+    remedy: "Renew the authority, or replace the weak certificates and remove the option.",
+    find: constrainedAuthorities,
   },
 ];
 
@@ -95,6 +118,12 @@ function endOf(certificate: X509Certificate): number {
 
 function endText(certificate: X509Certificate): string {
   return `The validity of ${certificateNames(certificate).subject} ends on ${certificate.validTo}.`;
+}
+
+/** The part of the chain whose dates and usage count: everything before the first certificate in the trust store. */
+function belowAnchor({ chain, authorities }: CertificateFacts): readonly X509Certificate[] {
+  const at = chain.findIndex((each) => authorities.some(({ raw }) => raw.equals(each.raw)));
+  return at < 0 ? chain : chain.slice(0, at);
 }
 
 function trustedIssuers({ chain, authorities }: CertificateFacts): X509Certificate[] {

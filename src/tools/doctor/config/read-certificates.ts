@@ -15,6 +15,7 @@ export interface CertificateFacts {
   /** The server's own certificate, then its issuers. */
   readonly chain: readonly X509Certificate[];
   readonly authorities: readonly X509Certificate[];
+  readonly allowsWeakCertificates: boolean;
   readonly isForQuorum: boolean;
   /** The hosts that the other members expect in the certificate. */
   readonly hosts: readonly string[];
@@ -45,7 +46,14 @@ async function read(settings: TlsSettings, nowMs: number) {
     const { cert = "", ca = [] } = await readStores(await readTlsFiles(settings, readFile), nowMs);
     const parse = (pem: string) => new X509Certificate(pem);
     const chain = pemBlocks(cert, "CERTIFICATE").map(parse);
-    return { name: settings.keyStoreLocation, chain, authorities: ca.map(parse), nowMs };
+    const { allowsWeakCertificates = false } = settings;
+    return {
+      name: settings.keyStoreLocation,
+      chain,
+      allowsWeakCertificates,
+      authorities: ca.map(parse),
+      nowMs,
+    };
   } catch (error) {
     if (error instanceof StoreError) return undefined;
     throw error;

@@ -47,6 +47,8 @@ name=pem-pkcs8-md5-des pem <(encrypt -v1 PBE-MD5-DES) "$work/ec.pem"
 name=pem-pkcs8-sha1-des pem <(encrypt -v1 PBE-SHA1-DES) "$work/ec.pem"
 name=pem-pkcs8-rc2-40 pem <(encrypt -v1 PBE-SHA1-RC2-40) "$work/ec.pem"
 name=pem-pkcs8-rc2-128 pem <(encrypt -v1 PBE-SHA1-RC2-128) "$work/ec.pem"
+name=pem-pkcs8-rc4-40 pem <(encrypt -v1 PBE-SHA1-RC4-40) "$work/ec.pem"
+name=pem-pkcs8-rc4-128 pem <(encrypt -v1 PBE-SHA1-RC4-128) "$work/ec.pem"
 name=pem-pkcs8-3des pem <(encrypt -v1 PBE-SHA1-3DES) "$work/ec.pem"
 name=pem-pkcs8-2des pem <(encrypt -v1 PBE-SHA1-2DES) "$work/ec.pem"
 printf '\xef\xbb\xbf' | cat - pem-pkcs8-ec.pem | sed 's/$/\r/' >pem-windows.pem

@@ -43,6 +43,8 @@ describe("a key store", () => {
     ["pem-pkcs8-sha1-des.pem", "ec"],
     ["pem-pkcs8-rc2-40.pem", "ec"],
     ["pem-pkcs8-rc2-128.pem", "ec"],
+    ["pem-pkcs8-rc4-40.pem", "ec"],
+    ["pem-pkcs8-rc4-128.pem", "ec"],
     ["openssl-ec.p12", "ec middle Root"],
     ["openssl-rsa4096.p12", "rsa4096"],
     ["openssl-old.p12", "rsa1024 Root"],

@@ -1,0 +1,70 @@
+import type { X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import type { Config } from "../../../config/config.ts";
+import { keyWeakness, signatureWeakness } from "../../../transport/tls/certificate-strength.ts";
+import { unsupportedExtension } from "../../../transport/tls/chain-validation.ts";
+import { certificateNames } from "../../../transport/tls/client-certificate.ts";
+import { type CertificateFacts, readCertificates } from "./read-certificates.ts";
+
+/** A certificate that Java accepts and Menagerie rejects. */
+export interface CertificateProblem {
+  readonly id: "weak-certificate" | "constrained-authority";
+  /** The path of the key store whose settings are concerned. */
+  readonly store: string;
+  readonly text: string;
+}
+
+/** Lists such certificates in the stores of a configuration. The certificates of clients are not visible from there. */
+export async function certificateProblems(config: Config, nowMs: number): Promise<CertificateProblem[]> {
+  return (await readCertificates(config, nowMs)).flatMap((facts) => [
+    ...weakCertificates(facts).map((text) => ({ id: "weak-certificate" as const, store: facts.name, text })),
+    ...constrainedAuthorities(facts).map((text) => ({
+      id: "constrained-authority" as const,
+      store: facts.name,
+      text,
+    })),
+  ]);
+}
+
+/** One sentence for each weakness in the server's own chain that makes this Node.js reject it. */
+export function weakCertificates({ chain, allowsWeakCertificates }: CertificateFacts): string[] {
+  return chain.flatMap((each) =>
+    [
+      isRejected(each) ? keyWeakness(each) : undefined,
+      each.subject === each.issuer ? undefined : signatureWeakness(each),
+    ].flatMap((weakness) =>
+      weakness === undefined || (weakness.isAllowable && allowsWeakCertificates)
+        ? []
+        : [`${certificateNames(each).subject} ${weakness.text}.`],
+    ),
+  );
+}
+
+/** One sentence for each trusted issuer of that chain that needs Java's rules, but has constraints that only OpenSSL checks. */
+export function constrainedAuthorities({
+  chain,
+  authorities,
+  allowsWeakCertificates,
+  nowMs,
+}: CertificateFacts): string[] {
+  return authorities.flatMap((each) => {
+    const extension =
+      chain.some((own) => own.verify(each.publicKey)) && each.ca ? unsupportedExtension(each) : undefined;
+    if (extension === undefined) return [];
+    const start = `${certificateNames(each).subject} has ${extension}`;
+    if (allowsWeakCertificates) return [`${start}, and allowWeakCertificates is set.`];
+    const isUsable = (other: X509Certificate) =>
+      other.publicKey.equals(each.publicKey) && Date.parse(other.validTo) >= nowMs;
+    return authorities.some(isUsable) ? [] : [`${start}, and expired on ${each.validTo}.`];
+  });
+}
+
+/** The smallest key that OpenSSL takes depends on the version of Node.js. */
+function isRejected(certificate: X509Certificate): boolean {
+  try {
+    createSecureContext({ cert: certificate.toString() });
+    return false;
+  } catch (error) {
+    return /key too small/.test((error as Error).message);
+  }
+}

@@ -1,0 +1,84 @@
+import type { X509Certificate } from "node:crypto";
+import { type DerValue, derValues, oidText, present, Tag } from "./der.ts";
+
+/** An extension of a certificate or of a revocation list. */
+export interface Extension {
+  readonly oid: string;
+  readonly isCritical: boolean;
+  readonly value: DerValue;
+}
+
+/** The parts of a certificate that `X509Certificate` does not expose. */
+export interface CertificateFields {
+  readonly isVersion1: boolean;
+  readonly serialNumber: Uint8Array;
+  /** The encoded name. */
+  readonly issuer: Uint8Array;
+  /** Undefined for an algorithm that is unknown or broken, such as MD5. */
+  readonly signatureHash: SignatureHash | undefined;
+  readonly extensions: readonly Extension[];
+}
+
+/** `intrinsic` stands for EdDSA, which has no separate hash function. */
+export type SignatureHash = "sha1" | "sha224" | "sha256" | "sha384" | "sha512" | "intrinsic";
+
+const VERSION_TAG = 0xa0;
+const EXTENSIONS_TAG = 0xa3;
+const PSS_HASH_TAG = 0xa0;
+const RSA_PSS = "1.2.840.113549.1.1.10";
+
+/** The RSA, ECDSA, DSA and EdDSA signature algorithms, and the bare hash functions that RSA-PSS names. */
+const HASHES: ReadonlyMap<string, SignatureHash> = new Map(
+  (
+    [
+      ["sha1", "1.2.840.113549.1.1.5 1.2.840.10045.4.1 1.2.840.10040.4.3 1.3.14.3.2.26"],
+      ["sha224", "1.2.840.113549.1.1.14 1.2.840.10045.4.3.1 2.16.840.1.101.3.4.3.1 2.16.840.1.101.3.4.2.4"],
+      ["sha256", "1.2.840.113549.1.1.11 1.2.840.10045.4.3.2 2.16.840.1.101.3.4.3.2 2.16.840.1.101.3.4.2.1"],
+      ["sha384", "1.2.840.113549.1.1.12 1.2.840.10045.4.3.3 2.16.840.1.101.3.4.2.2"],
+      ["sha512", "1.2.840.113549.1.1.13 1.2.840.10045.4.3.4 2.16.840.1.101.3.4.2.3"],
+      ["intrinsic", "1.3.101.112 1.3.101.113"],
+    ] as const
+  ).flatMap(([hash, oids]) => oids.split(" ").map((oid) => [oid, hash] as const)),
+);
+
+/** The values inside a sequence or an explicit tag. @throws MalformedCertificate if it is missing */
+export function childrenOf(value: DerValue | undefined): DerValue[] {
+  return derValues(present(value).content);
+}
+
+/** @throws MalformedCertificate */
+export function certificateFields({ raw }: X509Certificate): CertificateFields {
+  const [signed, algorithm] = childrenOf(derValues(raw)[0]);
+  const fields = childrenOf(signed);
+  const isVersion1 = fields[0]?.tag !== VERSION_TAG;
+  const [serialNumber, , issuer] = fields.slice(isVersion1 ? 0 : 1);
+  const extensions = fields.find(({ tag }) => tag === EXTENSIONS_TAG);
+  return {
+    isVersion1,
+    serialNumber: present(serialNumber).content,
+    issuer: present(issuer).bytes,
+    signatureHash: signatureHashOf(algorithm),
+    extensions: extensions === undefined ? [] : extensionsIn(childrenOf(extensions)[0]),
+  };
+}
+
+/** Reads a sequence of extensions. */
+export function extensionsIn(list: DerValue | undefined): Extension[] {
+  return childrenOf(list).map((extension) => {
+    const [type, ...rest] = childrenOf(extension);
+    return {
+      oid: oidText(present(type).content),
+      isCritical: rest.length > 1 && rest[0]!.content[0] !== 0,
+      value: present(childrenOf(rest.find(({ tag }) => tag === Tag.octetString))[0]),
+    };
+  });
+}
+
+/** The hash function of an AlgorithmIdentifier. */
+export function signatureHashOf(algorithm: DerValue | undefined): SignatureHash | undefined {
+  const [name, parameters] = childrenOf(algorithm);
+  const oid = oidText(present(name).content);
+  if (oid !== RSA_PSS) return HASHES.get(oid);
+  const hash = childrenOf(parameters).find(({ tag }) => tag === PSS_HASH_TAG);
+  return hash === undefined ? "sha1" : signatureHashOf(childrenOf(hash)[0]);
+}
