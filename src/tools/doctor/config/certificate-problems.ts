@@ -6,6 +6,8 @@ import { unsupportedExtension } from "../../../transport/tls/chain-validation.ts
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
 import { type CertificateFacts, readCertificates } from "./read-certificates.ts";
 
+type StoreFacts = Pick<CertificateFacts, "chain" | "authorities" | "allowsWeakCertificates" | "nowMs">;
+
 /** A certificate that Java accepts and Menagerie rejects. */
 export interface CertificateProblem {
   readonly id: "weak-certificate" | "constrained-authority";
@@ -27,7 +29,7 @@ export async function certificateProblems(config: Config, nowMs: number): Promis
 }
 
 /** One sentence for each weakness in the server's own chain that makes this Node.js reject it. */
-export function weakCertificates({ chain, allowsWeakCertificates }: CertificateFacts): string[] {
+export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts): string[] {
   return chain.flatMap((each) =>
     [
       isRejected(each) ? keyWeakness(each) : undefined,
@@ -46,7 +48,7 @@ export function constrainedAuthorities({
   authorities,
   allowsWeakCertificates,
   nowMs,
-}: CertificateFacts): string[] {
+}: StoreFacts): string[] {
   return authorities.flatMap((each) => {
     const extension =
       chain.some((own) => own.verify(each.publicKey)) && each.ca ? unsupportedExtension(each) : undefined;
