@@ -53,6 +53,7 @@ export class Campaign {
       while (!this.isStopped) {
         place = await this.#elected(place, patience);
         const hold = new Hold(this.#client, place, this.#options);
+        hold.watchNow();
         const verdict = await serve(hold);
         if (verdict !== "again" || hold.signal.reason?.reason === "expired") {
           await hold.release();

@@ -71,7 +71,6 @@ export class Hold implements AsyncDisposable {
     // Node.js is slow to create an AbortSignal, and many holders never ask for it. Together with the early list in
     // contention.ts, this saves about a fifth of the CPU time of a lock.
     this.#signal ??= lookingSignal(this.#controller.signal, () => this.#look());
-    this.#deletion.start();
     return this.#signal;
   }
 
@@ -122,6 +121,11 @@ export class Hold implements AsyncDisposable {
     if (this.isDeleted) return;
     this.#released ??= deleteEphemeral(this.#client, this.path, this.#owner);
     await this.#released;
+  }
+
+  /** @internal Watches for the deletion of the znode at once, for a hold that is expected to last. */
+  watchNow(): void {
+    this.#deletion.start();
   }
 
   /** @internal Releases the hold in the background and ignores errors. */
