@@ -1,32 +1,11 @@
 import type { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import type { Config } from "../../../config/config.ts";
 import { keyWeakness, signatureWeakness } from "../../../transport/tls/certificate-strength.ts";
 import { unsupportedExtension } from "../../../transport/tls/chain-validation.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
-import { type CertificateFacts, readCertificates } from "./read-certificates.ts";
+import type { CertificateFacts } from "./read-certificates.ts";
 
 type StoreFacts = Pick<CertificateFacts, "chain" | "authorities" | "allowsWeakCertificates" | "nowMs">;
-
-/** A certificate that Java accepts and Menagerie rejects. */
-export interface CertificateProblem {
-  readonly id: "weak-certificate" | "constrained-authority";
-  /** The path of the key store whose settings are concerned. */
-  readonly store: string;
-  readonly text: string;
-}
-
-/** Lists such certificates in the stores of a configuration. The certificates of clients are not visible from there. */
-export async function certificateProblems(config: Config, nowMs: number): Promise<CertificateProblem[]> {
-  return (await readCertificates(config, nowMs)).flatMap((facts) => [
-    ...weakCertificates(facts).map((text) => ({ id: "weak-certificate" as const, store: facts.name, text })),
-    ...constrainedAuthorities(facts).map((text) => ({
-      id: "constrained-authority" as const,
-      store: facts.name,
-      text,
-    })),
-  ]);
-}
 
 /** One sentence for each weakness in the server's own chain that makes this Node.js reject it. */
 export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts): string[] {
