@@ -4,6 +4,7 @@ import type { Disk } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { memberLines } from "../../core/quorum/membership-text.ts";
 import type { Database } from "../../core/tree/database.ts";
+import { skips } from "../../core/zab/lineage/lineage.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
 import { SafetyFiles } from "../../server/ensemble/safety/safety-files.ts";
@@ -48,7 +49,10 @@ export async function inspectMember(
   // The epochs come first, so that a running server's logs reach at least as far as they say.
   const epochs = await readEpochs(new EpochFiles(disk, directory.snapDir));
   const safety = new SafetyFiles(disk, directory.snapDir, SILENT_LOG);
-  const { committed } = await safety.read({ current: epochs.current ?? 0, accepted: epochs.accepted ?? 0 });
+  const { committed, lineage } = await safety.read({
+    current: epochs.current ?? 0,
+    accepted: epochs.accepted ?? 0,
+  });
   const names = await namesIn(disk, directory.snapDir);
   const [install] = installNames(names);
   const logs = logNames(await namesIn(disk, directory.logDir));
@@ -95,6 +99,8 @@ export async function inspectMember(
       Math.max(epochs.accepted ?? 0, epochs.current ?? 0),
     ),
     committedZxid: committed,
+    // After a crash during a sync, the stored lineage may not describe the data yet.
+    lineage: lineage.epochs.filter((start) => !skips(start, recovered?.lastZxid ?? ZXID_ZERO)),
     tree:
       recovered === undefined
         ? null

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { epochOf, follows, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { type EpochStart, skips } from "../../core/zab/lineage/lineage.ts";
+import { epochOf, follows, makeZxid, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { FINGERPRINT_BYTES, type MemberReport } from "./member-report.ts";
 
 /** What one member can read and the tree of another lacks. */
@@ -14,13 +15,15 @@ export interface Loss {
   readonly isDiverged: boolean;
   /** Txns that are older than the other's snapshot and absent from its log, so that it probably has them. */
   readonly uncompared: number;
+  /** Whether there are such txns, in the holder's log or only in its snapshot. */
+  readonly isUncertain: boolean;
 }
 
 type Verdict = "has" | "lacks" | "differs" | "uncompared";
 
 /** Compares what `holder` can read with the tree of `kept`. If they are the same, it finds the txns after damage. */
 export function lossOf(kept: MemberReport, holder: MemberReport): Loss {
-  const history = new History(kept);
+  const history = new History(kept, holder);
   const ranges: { first: Zxid; last: Zxid }[] = [];
   const counts: Record<Verdict, number> = { has: 0, lacks: 0, differs: 0, uncompared: 0 };
   for (const { first, last, fingerprints } of holder.txns) {
@@ -41,6 +44,7 @@ export function lossOf(kept: MemberReport, holder: MemberReport): Loss {
     snapshotZxid: lostSnapshot(kept, history, holder),
     isDiverged: counts.differs > 0,
     uncompared: counts.uncompared,
+    isUncertain: counts.uncompared > 0 || isSnapshotUncompared(kept, history, holder),
   };
 }
 
@@ -49,13 +53,23 @@ export function isLoss({ txns, snapshotZxid }: Loss): boolean {
   return txns > 0 || snapshotZxid !== null;
 }
 
+function isSnapshotUncompared(kept: MemberReport, history: History, { tree }: MemberReport): boolean {
+  if (tree === null || tree.snapshotZxid === ZXID_ZERO || tree.snapshotZxid === kept.tree?.snapshotZxid)
+    return false;
+  return history.compare(tree.snapshotZxid) === "uncompared";
+}
+
 function lostSnapshot(kept: MemberReport, history: History, { tree, txns }: MemberReport): Zxid | null {
   if (tree === null || tree.snapshotZxid === ZXID_ZERO) return null;
   const { snapshotZxid } = tree;
-  if (history.compare(snapshotZxid) !== "lacks") return null;
+  const isLacking = (zxid: Zxid): boolean => ["lacks", "differs"].includes(history.compare(zxid));
+  if (!isLacking(snapshotZxid)) return null;
   const keptZxid = kept.tree?.lastZxid ?? ZXID_ZERO;
   const isLogged = txns.some(({ first, last }) => first <= snapshotZxid && snapshotZxid <= last);
-  const isCounted = isLogged && (txns[0]!.first <= keptZxid || follows(keptZxid, txns[0]!.first));
+  if (!isLogged) return snapshotZxid;
+  const { first } = txns[0]!;
+  const isVeryFirst = first === makeZxid(0, 1) || first === makeZxid(1, 1);
+  const isCounted = isVeryFirst || !isLacking(first) || follows(keptZxid, first);
   return isCounted ? null : snapshotZxid;
 }
 
@@ -63,23 +77,31 @@ function lostSnapshot(kept: MemberReport, history: History, { tree, txns }: Memb
 class History {
   readonly #tree: MemberReport["tree"];
   readonly #ranges: readonly { readonly first: Zxid; readonly last: Zxid; readonly hashes: Buffer }[];
+  readonly #lineage: readonly EpochStart[];
+  /** Epoch numbers that different leaders have used in the two histories. */
+  readonly #reused: ReadonlySet<number>;
   /** The index of the first range that does not end before the last zxid that was looked up. */
   #at = 0;
 
-  constructor({ tree, txns }: MemberReport) {
+  constructor({ tree, txns, lineage }: MemberReport, other: MemberReport) {
+    const isReused = ({ epoch, id }: EpochStart): boolean =>
+      id !== 0 && other.lineage.some((start) => start.epoch === epoch && start.id !== 0 && start.id !== id);
+    this.#lineage = lineage;
+    this.#reused = new Set(lineage.filter(isReused).map(({ epoch }) => epoch));
     this.#tree = tree;
     this.#ranges = txns.map((range) => ({ ...range, hashes: Buffer.from(range.fingerprints, "base64") }));
   }
 
   compare(zxid: Zxid, hash?: number): Verdict {
     if (this.#tree === null || zxid > this.#tree.lastZxid) return "lacks";
+    if (this.#reused.has(epochOf(zxid))) return "differs";
     const next = this.#rangeFrom(zxid);
     if (next !== undefined && next.first <= zxid) {
       const own = next.hashes.readInt32BE((zxid - next.first) * FINGERPRINT_BYTES);
       return hash === undefined || hash === own ? "has" : "differs";
     }
     const { snapshotZxid } = this.#tree;
-    if (zxid > snapshotZxid) return "lacks";
+    if (zxid > snapshotZxid || this.#lineage.some((start) => skips(start, zxid))) return "lacks";
     // A log that goes from an earlier txn to a later epoch shows that this txn was not part of the history.
     const isSkipped =
       this.#at > 0 && epochOf(Math.min(next?.first ?? snapshotZxid, snapshotZxid) as Zxid) > epochOf(zxid);

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import type { EpochStart } from "../../core/zab/lineage/lineage.ts";
 import { EPOCH_MAX, type Zxid } from "../../protocol/zxid.ts";
 import { ToolkitError } from "../toolkits/toolkit.ts";
 
@@ -27,6 +28,8 @@ export interface MemberReport {
   readonly highestEpoch: number;
   /** The last txn that it knew to be committed, or 0. That txn may be missing from its files. */
   readonly committedZxid: Zxid;
+  /** Where its recent epochs branched off. This outlasts the logs. */
+  readonly lineage: readonly EpochStart[];
   /** The tree that its files can rebuild, or null if there is none. */
   readonly tree: { readonly snapshotZxid: Zxid; readonly lastZxid: Zxid; readonly znodes: number } | null;
   /** In ascending order. Ranges above `tree.lastZxid` follow damage, and cannot be applied. */
@@ -67,6 +70,7 @@ function isReport(report: MemberReport): boolean {
   return (
     [...numbers, ...treeNumbers].every(isCount) &&
     highestEpoch <= EPOCH_MAX &&
+    report.lineage.every((start) => [start.epoch, start.base, start.id].every(Number.isSafeInteger)) &&
     serverIds !== undefined &&
     typeof report.isRunning === "boolean" &&
     [report.location, ...report.damage, ...report.notes].every((text) => typeof text === "string") &&

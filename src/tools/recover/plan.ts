@@ -143,7 +143,7 @@ export function planDiscard(situation: Situation, ids: readonly number[]): Plan 
     if (remaining.length === 0)
       return [outcome, "  No other member was compared. Txns that only this one holds are lost."];
     const comparisons = remaining.map((other) => ({ other, loss: lossOf(other, report) }));
-    const shown = comparisons.filter(({ loss }) => isLoss(loss) || loss.uncompared > 0);
+    const shown = comparisons.filter(({ loss }) => isLoss(loss) || loss.isUncertain);
     if (shown.length === 0) return [outcome, "  Each of the other members has all of its txns."];
     return [
       outcome,

@@ -51,11 +51,13 @@ export function memberLines(member: MemberReport): string[] {
 export function lossLines(subject: string, losses: readonly Loss[]): string[] {
   const lost = losses.filter(isLoss);
   const uncompared = Math.max(0, ...losses.map((loss) => loss.uncompared));
-  const doubt = `  ${count(uncompared)} older than its snapshot could not be compared, because its log lacks them.`;
+  const isUncertain = losses.some((loss) => loss.isUncertain);
+  if (lost.length === 0 && !isUncertain) return [`${subject} loses no txn that was found in these files.`];
+  const doubt = `  ${uncompared > 0 ? count(uncompared) : "Txns"} older than its snapshot could not be compared, because its log lacks them.`;
   return [
-    lost.length === 0 ? `${subject} loses no txn that was found in these files.` : `${subject} LOSES:`,
+    lost.length === 0 ? `${subject} MAY LOSE txns:` : `${subject} LOSES:`,
     ...lost.flatMap(describeLoss),
-    ...(uncompared > 0 ? [doubt] : []),
+    ...(isUncertain ? [doubt] : []),
   ];
 }
 

@@ -11,7 +11,7 @@ import {
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
-import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
@@ -158,6 +158,46 @@ describe("the report says what each choice loses", () => {
   it("for a member's own txns after its damage", async () => {
     const { stdout } = await recover([member(1).log(createBody("/a")).remove("log.7")]);
     expect(stdout).toContain("Keeping server 1 LOSES:\n  1 txn that server 1 can read: 0xa\n");
+  });
+
+  describe("after the other side has purged its logs", () => {
+    async function withLineage(site: DataSite, ...starts: [epoch: number, base: number, id: number][]) {
+      const epochs = starts.map(([epoch, base, id]) => ({
+        epoch,
+        base: base as Zxid,
+        id,
+        isUnverified: false,
+      }));
+      await new SafetyFiles(createNodeDisk(), site.path(""), SILENT_LOG).writeLineage({ epochs, joined: [] });
+      return site.epochs(starts.at(-1)![0]);
+    }
+    const ahead = () => withLineage(member(1).logEpoch(1).log(createBody("/a")), [1, 9, 7]);
+    const purged = () => member(2).logEpoch(1).logEpoch(2).snapshot().remove("log");
+
+    it("for txns that its lineage skips", async () => {
+      const other = await withLineage(purged(), [1, 9, 7], [2, makeZxid(1, 1), 8]);
+      const { stdout } = await recover([await ahead(), await reportFile(other)]);
+      expect(stdout).toContain("Keeping server 2 LOSES:\n  1 txn that server 1 can read: 0x100000002\n");
+    });
+
+    it("for skipped txns that are only in a snapshot", async () => {
+      const other = await withLineage(purged(), [1, 9, 7], [2, makeZxid(1, 1), 8]);
+      const { stdout } = await recover([(await ahead()).snapshot().remove("log"), other]);
+      expect(stdout).toContain(
+        "Keeping server 2 LOSES:\n  an unknown number of txns that only the snapshot 0x100000002",
+      );
+    });
+
+    it("for an epoch number that was used twice", async () => {
+      const other = await withLineage(purged(), [1, 9, 6], [2, makeZxid(1, 5), 8]);
+      const { stdout } = await recover([await ahead(), other]);
+      expect(stdout).toMatch(/Keeping server 2 LOSES:\n {2}2 txns that server 1 can read.*\n.*diverged/);
+    });
+
+    it("and promises nothing without a lineage", async () => {
+      for (const holder of [await ahead(), (await ahead()).snapshot().remove("log")])
+        expect((await recover([holder, purged()])).stdout).toContain("Keeping server 2 MAY LOSE txns:");
+    });
   });
 
   it("for committed txns that no log holds any more", async () => {
