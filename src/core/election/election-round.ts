@@ -90,6 +90,8 @@ export class ElectionRound {
 
   /** Counts a notification. `from` must be a voter. */
   count(from: number, vote: Vote): RoundResult {
+    // The sender may not know that a proposed configuration makes it a voter. It can only repeat a vote that it is told.
+    if (vote.leader === NO_VOTE && vote.state === "looking") return "beaten";
     if (!this.voters.has(vote.leader) || vote.state === "observing") return "nothing";
     return vote.state === "looking" ? this.#countLooking(from, vote) : this.#countServing(from, vote);
   }
@@ -106,11 +108,10 @@ export class ElectionRound {
 
   #countLooking(from: number, vote: Vote): RoundResult {
     if (vote.zxid === ZXID_NONE) return "nothing";
-    if (this.#initial.zxid === ZXID_NONE) {
-      if (!this.#coversDamagedLog(vote)) return "nothing";
-      // The others ignore an abstention, so they have not moved to this server's round.
-      if (this.#proposal.zxid === ZXID_NONE) this.#round = vote.electionEpoch;
-    }
+    if (this.#initial.zxid === ZXID_NONE && !this.#coversDamagedLog(vote)) return "nothing";
+    // The others ignore an abstention and a vote for nobody, so they have not moved to this server's round.
+    if (this.#proposal.zxid === ZXID_NONE || this.#proposal.leader === NO_VOTE)
+      this.#round = vote.electionEpoch;
     if (vote.electionEpoch < this.#round) return "nothing";
     const isBetter = this.#beats(vote, this.#proposal);
     // Only a better candidate replaces a proposal that has a quorum. A newcomer with a later round learns the result

@@ -8,6 +8,7 @@ import { type QuorumView, votersOf } from "../quorum/quorum-view.ts";
 import { type Answer, AnswerLimit } from "./answer-limit.ts";
 import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
+import { describeSearch } from "./search-report.ts";
 import { beats, type Candidate, type PeerState, type Vote } from "./vote.ts";
 
 export interface ElectionOptions {
@@ -79,6 +80,8 @@ export class FastLeaderElection {
   readonly #asked = new Set<number>();
   /** See {@link historyOf}. */
   readonly #histories = new Map<number, Candidate>();
+  /** The last vote of each voter during this search, unless the voter has become unreachable since. */
+  readonly #heard = new Map<number, Vote>();
   /** Apache's logical clock. It keeps its value from one search to the next. */
   #round = 0;
   #intervalMs = 0;
@@ -107,6 +110,7 @@ export class FastLeaderElection {
     this.#round = this.#search.round;
     this.#intervalMs = this.#options.minIntervalMs;
     this.#gone.clear();
+    this.#heard.clear();
     this.#broadcast(this.#search, nowMs);
     this.#watchForQuorum(this.#search, nowMs);
   }
@@ -166,6 +170,11 @@ export class FastLeaderElection {
     return this.#search?.isBacked ? this.#search.vote.zxid : undefined;
   }
 
+  /** Explains why the search has not ended; undefined if there is none. */
+  describeSearch(): string | undefined {
+    return this.#search === null ? undefined : describeSearch(this.#search, this.#heard);
+  }
+
   /** The newest history that a voter has reported of itself since this server last served. */
   historyOf(sid: number): Candidate | undefined {
     return this.#histories.get(sid);
@@ -196,6 +205,7 @@ export class FastLeaderElection {
     if (!voters.has(fromSid)) {
       this.#answerNonVoter(fromSid, notification, nowMs);
     } else if (search !== null) {
+      this.#heard.set(fromSid, notification);
       if (notification.leader === fromSid) this.#noteHistory(notification);
       this.#count(search, fromSid, notification, nowMs);
     } else if (this.#serving !== undefined && notification.state === "looking") {
@@ -212,6 +222,7 @@ export class FastLeaderElection {
   unreachable(sid: number, nowMs: number): void {
     const search = this.#search;
     if (search === null) return;
+    this.#heard.delete(sid);
     if (search.voters.has(sid)) {
       this.#unreached.add(sid);
       this.#retryAtMs = Math.min(this.#retryAtMs, nowMs + RETRY_MS);

@@ -18,6 +18,9 @@ import { SearchDelay } from "./search-delay.ts";
 const FINALIZE_WAIT_MS = 200;
 /** The minimum time spent in LOOKING before a read-only server starts (quorum-protocol 4.8). */
 const READ_ONLY_DELAY_MIN_MS = 2000;
+/** When a search that has found no leader is first explained in the log, and how often after that. */
+const FIRST_REPORT_MS = 10_000;
+const REPORT_INTERVAL_MS = 60_000;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -34,6 +37,7 @@ export class Roles {
   #reason = "";
   #vote: Vote | undefined;
   #readOnlyAtMs = NEVER;
+  #reportAtMs = NEVER;
   #lookingSinceMs: number | undefined;
   #isHalted = false;
 
@@ -68,6 +72,7 @@ export class Roles {
       this.#current?.nextDeadline ?? NEVER,
       this.#election.nextDeadline,
       this.#readOnlyAtMs,
+      this.#reportAtMs,
       this.#between.nextDeadline,
     );
   }
@@ -93,6 +98,7 @@ export class Roles {
     this.#election.tick(nowMs);
     this.#current?.tick();
     if (nowMs >= this.#readOnlyAtMs) this.#startReadOnly();
+    if (nowMs >= this.#reportAtMs) this.#reportSearch();
   }
 
   /** Passes a finished storage job to the current role. If that role has ended, the result is kept for the next one. */
@@ -183,6 +189,7 @@ export class Roles {
     const context = this.#context;
     context.peerStats.counters.looking_count++;
     this.#lookingSinceMs = context.nowMs;
+    this.#reportAtMs = context.nowMs + FIRST_REPORT_MS;
     this.#takeover?.searchBegan();
     context.event({
       kind: "roleChanged",
@@ -235,6 +242,15 @@ export class Roles {
     }
   }
 
+  #reportSearch(): void {
+    const { nowMs } = this.#context;
+    this.#reportAtMs = nowMs + REPORT_INTERVAL_MS;
+    const reason = this.#election.describeSearch();
+    if (reason === undefined || this.#lookingSinceMs === undefined) return;
+    const seconds = Math.round((nowMs - this.#lookingSinceMs) / 1000);
+    this.#context.notice("warn", `no leader after ${seconds} s: ${reason}`);
+  }
+
   #startReadOnly(): void {
     const context = this.#context;
     this.#readOnlyAtMs = NEVER;
@@ -248,7 +264,7 @@ export class Roles {
 
   #enter({ state, vote }: NextRole): void {
     const context = this.#context;
-    this.#readOnlyAtMs = NEVER;
+    this.#readOnlyAtMs = this.#reportAtMs = NEVER;
     context.stopServer();
     context.out.forgetNotifications();
     if (this.#lookingSinceMs !== undefined)

@@ -1,0 +1,50 @@
+import { ZXID_NONE, zxidToHex } from "../../protocol/zxid.ts";
+import { quorumSystemsOf } from "../quorum/quorum-view.ts";
+import type { ElectionRound } from "./election-round.ts";
+import { agree, NO_VOTE, type Vote } from "./vote.ts";
+
+/**
+ * Tells an operator why a search has found no leader: which quorums are missing, and what each voter has said.
+ *
+ * @param heard the last vote of each voter that is not silent
+ */
+export function describeSearch(search: ElectionRound, heard: ReadonlyMap<number, Vote>): string {
+  const { self, vote: own, voters } = search;
+  const votes = new Map([...heard, [self.sid, own]]);
+  const backers = new Set(
+    [...votes].filter(([, vote]) => isCast(vote) && agree(own, vote)).map(([sid]) => sid),
+  );
+  const missing = quorumSystemsOf(self.view).flatMap((system, index) => {
+    if (system.containsQuorum(backers)) return [];
+    const name = index === 0 ? "the voters" : "the voters of the pending reconfig";
+    return [`no quorum of ${name} (${list(system.voters)}) agrees`];
+  });
+  const silent = [...voters].filter((sid) => !votes.has(sid));
+  return [
+    ...missing,
+    ...(silent.length === 0 ? [] : [`no answer from server${silent.length > 1 ? "s" : ""} ${list(silent)}`]),
+    `this server ${describeVote(own, voters)}`,
+    ...[...heard]
+      .sort(([a], [b]) => a - b)
+      .map(([sid, vote]) => `server ${sid} ${describeVote(vote, voters)}`),
+  ].join("; ");
+}
+
+function isCast({ leader, zxid }: Vote): boolean {
+  return leader !== NO_VOTE && zxid !== ZXID_NONE;
+}
+
+function describeVote(vote: Vote, voters: ReadonlySet<number>): string {
+  const { state, leader, zxid, electionEpoch } = vote;
+  if (state === "leading") return "leads";
+  if (leader === NO_VOTE) return "is not a voter in its own configuration";
+  const candidate = `server ${leader}${voters.has(leader) ? "" : ", which is not a voter here"}`;
+  if (state !== "looking") return `${state === "following" ? "follows" : "observes"} ${candidate}`;
+  if (zxid === ZXID_NONE) return "abstains because its data is missing or damaged";
+  const history = zxid < 0 ? "" : `zxid 0x${zxidToHex(zxid)}, `;
+  return `votes for ${candidate} (${history}round ${electionEpoch})`;
+}
+
+function list(sids: Iterable<number>): string {
+  return [...sids].sort((a, b) => a - b).join(", ");
+}
