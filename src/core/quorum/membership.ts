@@ -79,9 +79,14 @@ export function sameMembers(a: Members, b: Members): boolean {
   return membersKey(a) === membersKey(b);
 }
 
-/** Whether the quorum and election addresses are equal, so a leader can still be found (quorum-protocol 5.6, 5.7). */
-export function sameAddresses(a: ServerSpec, b: ServerSpec): boolean {
-  return addressesKey(a) === addressesKey(b);
+/** Whether the quorum addresses are equal, so a leader's learners can stay connected (quorum-protocol 5.6, 5.7). */
+export function sameQuorumAddresses(a: ServerSpec, b: ServerSpec): boolean {
+  return quorumAddressesKey(a) === quorumAddressesKey(b);
+}
+
+function quorumAddressesKey({ addresses }: ServerSpec): string {
+  const texts = addresses.map(({ host, quorumPort }) => `${host}|${quorumPort}`);
+  return texts.sort().join();
 }
 
 function membersKey({ servers, hierarchy }: Members): string {

@@ -1,5 +1,5 @@
 import type { PeerState, Vote } from "../election/vote.ts";
-import { type Membership, memberOf, peerTypeIn, sameAddresses } from "../quorum/membership.ts";
+import { type Membership, memberOf, peerTypeIn, sameQuorumAddresses } from "../quorum/membership.ts";
 
 /** The role that a member takes next, and the vote that names its leader. */
 export interface NextRole {
@@ -35,10 +35,10 @@ export function afterReconfig(
   return { kind: "change", next: { state: stateUnder(next.leader, sid, now), vote: next } };
 }
 
-/** Whether the leader is still a member and its addresses are unchanged. */
+/** Whether the leader is still a member and its quorum addresses are unchanged. */
 function isReachable(leader: number, before: Membership, now: Membership): boolean {
   const [old, its] = [memberOf(before, leader), memberOf(now, leader)];
-  return its !== undefined && (old === undefined || sameAddresses(old, its));
+  return its !== undefined && (old === undefined || sameQuorumAddresses(old, its));
 }
 
 function stateUnder(leader: number, sid: number, membership: Membership): PeerState {

@@ -9,6 +9,7 @@ import {
 } from "../../protocol/election-wire.ts";
 import { ElectionPeer } from "./election-peer.ts";
 import { type BindAddress, PortListener } from "./port-listener.ts";
+import { dialableHost } from "./wildcard-hosts.ts";
 
 export interface ElectionNetworkOptions {
   readonly sid: number;
@@ -31,10 +32,6 @@ export interface ElectionNetworkOptions {
   readonly hasTcpKeepAlive?: boolean;
   /** Whether a link begins with a TLS or SASL handshake. */
   readonly hasHandshake?: boolean;
-  /**
-   * Servers outside of the configuration may connect: with reconfig that is how new members learn the configuration.
-   */
-  readonly acceptsStrangers?: boolean;
   /** Delivers the payload of a notification. The receiver may keep it. */
   received(from: number, payload: Uint8Array): void;
   /** Called when none of a peer's election addresses can be reached. */
@@ -45,7 +42,7 @@ export interface ElectionNetworkOptions {
 
 /** How many links may wait for their initial message. The oldest is closed to make room for a new one. */
 const HANDSHAKES_MAX = 64;
-/** How many servers outside of the configuration may be connected at once. */
+/** How many servers outside of the configuration may be connected at once. New members find the leader this way. */
 const STRANGERS_MAX = 64;
 
 /**
@@ -89,9 +86,7 @@ export class ElectionNetwork {
     const own = memberOf(view.committed, this.#options.sid);
     if (own !== undefined) this.#own = electionAddresses(own);
     for (const [sid, peer] of this.#peers) {
-      if (this.#isMember(sid)) continue;
-      if (!this.#options.acceptsStrangers) peer.close();
-      if (peer.isIdle) this.#peers.delete(sid);
+      if (!this.#isMember(sid) && peer.isIdle) this.#peers.delete(sid);
     }
     if (this.#isListening) void this.#listener.listen(this.#bindAddresses());
   }
@@ -185,7 +180,8 @@ export class ElectionNetwork {
 
   /** A peer's election addresses: those of the committed configuration first, then those of the proposed one. */
   #addressesOf(sid: number): Endpoint[] {
-    return this.#view === undefined ? [] : distinct(specsOf(this.#view, sid).flatMap(electionAddresses));
+    const addresses = this.#view === undefined ? [] : specsOf(this.#view, sid).flatMap(electionAddresses);
+    return distinct(addresses.map(({ host, port }) => ({ host: dialableHost(host), port })));
   }
 
   #accepted(link: NetLink): NetLinkHandler {
@@ -248,7 +244,7 @@ export class ElectionNetwork {
     if (sid === this.#options.sid)
       return "it has the id of this server: a mistake in a myid file or in the configuration";
     if (this.#isMember(sid)) return undefined;
-    if (!this.#options.acceptsStrangers || sid < 0) return `server ${sid} is not in the configuration`;
+    if (sid < 0) return `server ${sid} is not in the configuration`;
     const strangers = [...this.#peers.values()].filter((peer) => !this.#isMember(peer.sid));
     for (const peer of strangers) if (peer.isIdle) this.#peers.delete(peer.sid);
     const isTooMany =

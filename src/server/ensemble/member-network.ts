@@ -12,6 +12,7 @@ import { LEARNER_BYTES_MAX } from "./link-outbox.ts";
 import { type BindAddress, PortListener } from "./port-listener.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
 import type { StorageDesk } from "./storage-desk.ts";
+import { WildcardHosts } from "./wildcard-hosts.ts";
 
 /** What the network side needs from the other parts of a member. */
 export interface MemberNetworkOptions {
@@ -35,6 +36,7 @@ export class MemberNetwork {
   readonly #election: ElectionNetwork;
   readonly #quorumPort: PortListener;
   readonly #observerPort: PortListener;
+  readonly #wildcards: WildcardHosts;
   #view: QuorumView;
   #wanted: NonNullable<PeerReady["listen"]> = { quorum: false, observerMaster: false };
 
@@ -46,6 +48,7 @@ export class MemberNetwork {
     this.#view = options.view;
     this.links = createLearnerLinks(foundation, options, network);
     this.#election = createElectionNetwork(foundation, options);
+    this.#wildcards = new WildcardHosts(this.#config.files.serverId, this.#config.ensemble.membership);
     this.#election.setView(options.view);
     const port = { network, timer, log, quietTries: 3, accepted: this.links.accept.bind(this.links) };
     this.#quorumPort = new PortListener({ ...port, what: "quorum port" });
@@ -65,8 +68,9 @@ export class MemberNetwork {
   /** Follows a reconfig: ports move if this server's addresses have changed. */
   setView(view: QuorumView): void {
     this.#view = view;
-    this.#security?.setView(view);
-    this.#election.setView(view);
+    const resolved = this.#wildcards.resolve(view);
+    this.#security?.setView(resolved);
+    this.#election.setView(resolved);
     this.#updatePorts();
   }
 
@@ -76,7 +80,8 @@ export class MemberNetwork {
     if (ready.forgetsNotifications) election.forget();
     for (const { peer, reason } of ready.endElectionLinks ?? []) election.endLink(peer, reason);
     for (const { to, payload } of ready.notify) election.send(to, payload);
-    for (const dial of ready.dial) this.links.dial(dial);
+    for (const dial of ready.dial)
+      this.links.dial({ ...dial, host: this.#wildcards.hostToDial(dial, this.#view) });
     if (ready.closeLinks.length > 0) this.links.close(ready.closeLinks);
     if (ready.listen === undefined) return;
     this.#wanted = ready.listen;
@@ -163,7 +168,6 @@ function createElectionNetwork(
     sendsV2: ensemble.multiAddress.isEnabled,
     hasTcpKeepAlive: ensemble.hasTcpKeepAlive,
     hasHandshake: ensemble.hasTls || ensemble.sasl.learnerRequires,
-    acceptsStrangers: ensemble.allowsReconfig,
     received: (from, payload) => step({ kind: "notification", from, payload }),
     unreachable: (peer) => step({ kind: "peerUnreachable", peer }),
     failed: (error) => failed(ExitCode.electionPort, "this server cannot take part in elections", error),

@@ -409,7 +409,7 @@ describe("an accepted link", () => {
       initial(1),
       "it has the id of this server: a mistake in a myid file or in the configuration",
     ],
-    ["an id that is not in the configuration", initial(9), "server 9 is not in the configuration"],
+    ["a negative id", initial(-9), "server -9 is not in the configuration"],
     [
       "TLS",
       Buffer.from("1603010200010001fc0303", "hex"),
@@ -473,8 +473,8 @@ describe("an accepted link", () => {
     expect(wires.links.size).toBeLessThanOrEqual(2 * 65);
   });
 
-  it("of a server outside of the configuration is taken where new members may come", async () => {
-    const one = await server(1, THREE, { acceptsStrangers: true });
+  it("of a server outside of the configuration is taken", async () => {
+    const one = await server(1);
     const larger = await dial("h1:3888", initial(9), encodeElectionFrame(text("a")));
     one.send(9, text("answer"));
     await ms(5);
@@ -489,14 +489,14 @@ describe("an accepted link", () => {
   });
 
   it("of servers outside of the configuration are limited", async () => {
-    await server(1, THREE, { acceptsStrangers: true });
+    await server(1);
     for (let sid = 100; sid < 170; sid++) await dial("h1:3888", initial(sid));
     expect(lines).toHaveLength(6);
     expect(wires.links.size).toBe(128);
   });
 
   it("of servers outside of the configuration that have gone keep no others out, whatever was to be said to them", async () => {
-    const one = await server(1, THREE, { acceptsStrangers: true });
+    const one = await server(1);
     for (let sid = 100; sid < 170; sid++) {
       const { link } = await dial("h1:3888", initial(sid));
       one.send(sid, text("answer"));
@@ -507,14 +507,6 @@ describe("an accepted link", () => {
     expect(lines).toEqual([]);
     const { isClosed } = await dial("h1:3888", initial(200));
     expect(isClosed()).toBe(false);
-  });
-
-  it("of a server that leaves the configuration is closed where nobody new may come", async () => {
-    const one = await server(1);
-    const { isClosed } = await dial("h1:3888", initial(3), encodeElectionFrame(text("a")));
-    one.setView({ committed: membershipOf([1, 2]), lastSeen: null });
-    await ms(5);
-    expect(isClosed()).toBe(true);
   });
 });
 

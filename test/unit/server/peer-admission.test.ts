@@ -105,7 +105,7 @@ describe.each([
     ["it did not log in by SASL", 2, new Uint8Array(8)],
     ['server 2 (s2), but its principal "zk/s3@R" belongs to another host', 2, login("zk/s3@R")],
     ['server 3 (s3), but its certificate "CN=s2" belongs to another host', 3, login("zk/s3@R")],
-    ["server 9 is not in the configuration", 9, login("zk/s2@R")],
+    ['its principal "zk/s9@R" names a host that is in no server.N line', 9, login("zk/s9@R")],
     ["the limit is 65536 bytes", 2, hex("5f2435013501edcc 00000000 00010001")],
     ["did not end after 5 challenges", 2, Buffer.concat(Array(6).fill(login("")))],
   ])("passes on nothing, and logs once: %s", async (line, sid, sasl) => {
@@ -113,6 +113,38 @@ describe.each([
     for (const _ of [1, 2]) await send(...order(claim(sid), sasl));
     expect(state).toMatchObject({ passed: [], closed: 2 });
     expect(log.messages("warn")).toEqual([expect.stringContaining(line)]);
+  });
+
+  it.each([
+    ["s2", "false", true],
+    ["s9", "false", false],
+    ["s9", "true", true],
+  ])(
+    "a new server with a certificate for %s, reconfigEnabled=%s: admitted %s",
+    async (host, reconfigEnabled, isAdmitted) => {
+      const { send, state, log } = await guardedPort(admit, { ...SASL_REQUIRED, reconfigEnabled }, host);
+      await send(...order(claim(9), login("zk/s2@R")));
+      expect(state.passed).toEqual(isAdmitted ? [...claim(9)] : []);
+      expect(log.messages("warn").join().includes("server 9 is not in the configuration")).toBe(!isAdmitted);
+    },
+  );
+
+  it.each(["0.0.0.0", "::"])("checks a server at %s once a reconfig gives it a host", async (host) => {
+    const { send, state, admission } = await guardedPort(
+      admit,
+      { ...SASL_REQUIRED, reconfigEnabled: "true" },
+      "s2",
+    );
+    const { committed } = viewOf(3);
+    const addresses = [{ host, quorumPort: 2888, electionPort: 3888 }];
+    const servers = committed.servers.with(2, { ...committed.servers[2]!, addresses });
+    state.view = { committed: { ...committed, servers }, lastSeen: null };
+    await send(...order(claim(3), login("zk/s2@R")));
+    expect(state.passed).toEqual([...claim(3)]);
+    admission.review(() => expect.unreachable());
+    state.view = viewOf(3);
+    const reason = await new Promise((resolve) => admission.review((_, line) => resolve(line)));
+    expect(reason).toContain("it claims to be server 3 (s3)");
   });
 
   it("checks a joining server again when a reconfig gives its id a host", async () => {

@@ -10,14 +10,14 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
  */
 const EPOCH_LEAP_MAX = 65_536;
 
-/** How many learners outside of the configuration may be connected. With reconfig, new members join this way. */
+/** How many learners outside of the configuration may be connected. New members join this way, without a vote. */
 const STRANGERS_MAX = 64;
 
 /** Returns why the leader refuses a learner with this introduction, or undefined if it accepts it. */
 export function refusalOf(
   { sid, protocolVersion, configVersion }: LearnerIntroduction,
   acceptedEpoch: number,
-  { view, sid: own, acceptedEpoch: ownEpoch, options }: PeerContext,
+  { view, sid: own, acceptedEpoch: ownEpoch }: PeerContext,
   learners: ServedLearners,
 ): string | undefined {
   if (sid === undefined) return "it has no server id (servers of before 3.4 cannot join)";
@@ -40,7 +40,7 @@ export function refusalOf(
   if (twin !== undefined)
     return `server ${sid} is connected from ${twin}, and answers: two servers have the same myid`;
   if (isKnown(sid, view)) return undefined;
-  if (!options.server.allowsReconfig || sid < 0) return `server ${sid} is not in the configuration`;
+  if (sid < 0) return `server ${sid} is not in the configuration`;
   const strangers = [...learners.byLink.values()].filter(
     ({ phase, sid: other }) => phase !== "connected" && other !== sid && !isKnown(other, view),
   );

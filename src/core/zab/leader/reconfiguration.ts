@@ -2,7 +2,7 @@ import type { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ReconfigRequest } from "../../../protocol/records/proto.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { ReconfigDesk } from "../../operations/operation.ts";
-import { type Membership, memberOf, sameAddresses } from "../../quorum/membership.ts";
+import { type Membership, memberOf, sameQuorumAddresses } from "../../quorum/membership.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import { decideReconfig } from "../../quorum/reconfig.ts";
@@ -49,8 +49,8 @@ export class Reconfiguration implements ReconfigDesk {
   }
 
   /**
-   * Chooses the leader for the time after a reconfig. It is this server if it remains a voter at the same addresses.
-   * Otherwise it is the voter that has acknowledged the most of the later proposals.
+   * Chooses the leader for the time after a reconfig. It is this server if it remains a voter at the same quorum
+   * addresses. Otherwise it is the voter that has acknowledged the most of the later proposals.
    */
   designate({ reconfig, entry }: Outstanding, laterZxids: readonly Zxid[]): number {
     const { sid, view } = this.#context;
@@ -58,7 +58,7 @@ export class Reconfiguration implements ReconfigDesk {
     const before = memberOf(view.committed, sid);
     const after = memberOf(reconfig, sid);
     const { voters } = quorumSystemOf(reconfig);
-    const staysAt = before === undefined || after === undefined || sameAddresses(before, after);
+    const staysAt = before === undefined || after === undefined || sameQuorumAddresses(before, after);
     if (voters.has(sid) && staysAt) return sid;
     let candidates = [...this.#learners].filter(
       (learner) => voters.has(learner.sid) && learner.hasAcked(entry.zxid),

@@ -46,7 +46,7 @@ const SID_BYTES = 8;
  */
 export class PeerAdmission {
   readonly #options: PeerAdmissionOptions;
-  /** Peers that wait for a reconfig to add them. Their claims cannot be checked before that. */
+  /** Peers whose id has no host in the configuration. Their claims are checked when a reconfig gives it one. */
   readonly #joining = new Map<HeldLink, Claim>();
 
   constructor(options: PeerAdmissionOptions) {
@@ -72,7 +72,7 @@ export class PeerAdmission {
   /** The configuration has changed: checks the peers whose ids it now contains. */
   review(refuse: (held: HeldLink, reason: string) => void): void {
     for (const [held, claim] of this.#joining) {
-      if (held.isClosed || !isKnown(claim.sid, this.#options.view())) continue;
+      if (held.isClosed || hostsOf(this.#options.view(), claim.sid).length === 0) continue;
       this.#joining.delete(held);
       this.#authorize(held, claim).catch((error: Error) => refuse(held, error.message));
     }
@@ -104,20 +104,32 @@ export class PeerAdmission {
   }
 
   async #authorize(held: HeldLink, claim: Claim): Promise<void> {
-    const { view, certifies } = this.#options;
+    const { view, ensemble } = this.#options;
     const refusal = this.#refusal(claim.sid, claim.user);
     if (refusal !== undefined) throw new Error(refusal);
     const hosts = hostsOf(view(), claim.sid);
-    if (hosts.length === 0) return this.#noteJoining(held, claim);
-    const { certificate } = held.link;
-    if (certificate === undefined || certifies === undefined || (await certifies(certificate, hosts))) return;
-    throw new Error(falseClaim(claim.sid, hosts, `its certificate ${JSON.stringify(certificate.subject)}`));
+    const credential = `its certificate ${JSON.stringify(held.link.certificate?.subject)}`;
+    if (hosts.length > 0) {
+      if (await this.#isCertified(held, hosts)) return;
+      throw new Error(falseClaim(claim.sid, hosts, credential));
+    }
+    if (ensemble.allowsReconfig) return this.#noteJoining(held, claim);
+    // A new server receives all data. Without reconfig, only an identity that could be a member anyway may be one.
+    if (isKnown(claim.sid, view()) || (await this.#isCertified(held, hostsOf(view())))) return;
+    throw new Error(
+      `server ${claim.sid} is not in the configuration, and ${credential} is for no host that is. ` +
+        "Add its server.N line here first",
+    );
+  }
+
+  /** Whether the peer's certificate belongs to one of the hosts. True if there is nothing to verify. */
+  async #isCertified({ link: { certificate } }: HeldLink, hosts: readonly string[]): Promise<boolean> {
+    const { certifies } = this.#options;
+    return certificate === undefined || certifies === undefined || certifies(certificate, hosts);
   }
 
   #refusal(sid: number | undefined, user: string | undefined): string | undefined {
     const { ensemble, view, acceptors } = this.#options;
-    if (sid !== undefined && !ensemble.allowsReconfig && !isKnown(sid, view()))
-      return `server ${sid} is not in the configuration`;
     // A DIGEST-MD5 user is not tied to a host.
     if (user === undefined || acceptors?.mechanism !== "GSSAPI") return undefined;
     return principalRefusal(user, sid, view(), ensemble.sasl.kerberosServicePrincipal);

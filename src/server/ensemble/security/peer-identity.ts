@@ -1,14 +1,16 @@
 import { canonicalHost } from "../../../base/certificate-hosts.ts";
 import type { QuorumView } from "../../../core/quorum/quorum-view.ts";
+import { isWildcardHost } from "../wildcard-hosts.ts";
 
 /** `service/host@REALM`, with exactly these three parts and without escapes. */
 const SERVICE_PRINCIPAL = /^[^/@\\]+\/([^/@\\]+)@[^/@\\]+$/;
 const HOST_PLACEHOLDER = /^([^/@]+)\/_HOST(@[^/@]+)?$/;
 
-/** The hosts of server `sid`, or of all servers, in the committed and in the proposed configuration. */
+/** The hosts of server `sid`, or of all servers, in the committed and in the proposed configuration, without wildcards. */
 export function hostsOf({ committed, lastSeen }: QuorumView, sid?: number): string[] {
   const servers = [...committed.servers, ...(lastSeen?.servers ?? [])].filter(({ id }) => id === (sid ?? id));
-  return [...new Set(servers.flatMap(({ addresses }) => addresses.map(({ host }) => canonicalHost(host))))];
+  const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => canonicalHost(host)));
+  return [...new Set(hosts)].filter((host) => !isWildcardHost(host));
 }
 
 /** The principal of the server at `host`, according to `quorum.auth.kerberos.servicePrincipal`. */

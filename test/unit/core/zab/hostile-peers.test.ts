@@ -44,9 +44,9 @@ describe("a learner that is no learner: its link is closed with one line that sa
       /two servers have the same myid/,
     ],
     [
-      "an id that is not in the configuration",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(9)),
-      /server 9 is not in the configuration/,
+      "a negative id",
+      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(-9)),
+      /server -9 is not in the configuration/,
     ],
     [
       "a configuration from the future",
@@ -126,8 +126,8 @@ test("a second server of one id does not push the first one out, until that one 
   expect(notices(cluster, 3)).toContain("server 2 has reconnected");
 });
 
-test("strangers are limited where new members may come by reconfig, and keep no member out", () => {
-  const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig: true } });
+test.each([false, true])("strangers are limited, and keep no member out (reconfig: %s)", (allowsReconfig) => {
+  const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
   startServing(cluster, 1, 2, 3);
   const strangers = Array.from({ length: 65 }, (_, at) =>
     cluster.intrude(3).say(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
