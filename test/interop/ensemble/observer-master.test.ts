@@ -39,8 +39,11 @@ describe.each(MIXES)("observers are fed by $master, $leader leads", ({ master, l
       ensemble.member(sid).monitored("zk_synced_observers");
     const areFed = (): Promise<unknown> =>
       until("they are fed by server 1", async () => (await fed(1)) === `${kinds.length}`, 20_000);
+    // An observer of ours that was up long before its master has gone to the leader, and would stay there.
+    await ensemble.stop(4);
+    await ensemble.startMembers(4);
     await areFed();
-    expect(await fed(3)).toBe("0");
+    await until("the leader feeds none", async () => (await fed(3)) === "0", 20_000);
 
     await using workload = await Workload.start({ servers: ensemble.members.map(({ address }) => address) });
     await workload.acknowledged(200);
