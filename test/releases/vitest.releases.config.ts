@@ -21,10 +21,12 @@ export default defineConfig({
         },
         test: {
           ...TIMEOUTS,
-          name: release.commit,
+          name: `release-${release.commit}`,
           // Vitest lists the test files before any global setup runs, so they are extracted here.
           root: extractTests(release),
           include: INCLUDED,
+          // A few of these tests race with real time on a busy machine, and a released test cannot be corrected.
+          retry: 1,
           setupFiles: [join(ROOT, "test/releases/support/excepted.ts")],
           // Node loads the build unchanged, as it does for users.
           server: { deps: { external: [/\/dist\//] } },
