@@ -101,6 +101,8 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     crlLocation: { ...path("crl.location"), importance: "rarely", since: "Menagerie 0.1" },
     /** Node cannot verify OCSP answers, so `true` stops the start with a message. Use `crl.location`. */
     checksOcsp: flag("ocsp", false, "3.5.5", "rarely"),
+    /** Also accept certificates with SHA-1 signatures or RSA keys of 1024 bits, as Java does. Meant for a migration. */
+    allowsWeakCertificates: flag("allowWeakCertificates", false, "Menagerie 0.1", "rarely"),
     /** How long a unified port waits for the first byte before it treats a connection as plain. */
     handshakeDetectionTimeoutMs: row({
       key: "handshakeDetectionTimeoutMillis",
