@@ -1,8 +1,9 @@
 // Writes the tables of docs/configuration.md from the table of options in src/config/schema.ts: what an option means is
-// the comment above its row. The text around the tables is written by hand.
+// the comment above its row. Also writes those of docs/compatibility.md from src/tools/differences/table.ts. The
+// text around the tables is written by hand.
 //
-//   node scripts/generate-docs.mjs            writes the file
-//   node scripts/generate-docs.mjs --check    changes nothing; exit code 1 when the file is not what it should be
+//   node scripts/generate-docs.mjs            writes the files
+//   node scripts/generate-docs.mjs --check    changes nothing; exit code 1 when a file is not what it should be
 
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -11,7 +12,6 @@ import { build } from "esbuild";
 import { parseSync, Visitor } from "rolldown/utils";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
-const PAGE = join(ROOT, "docs/configuration.md");
 
 /** Which sections of the schema make up each table of the page. */
 const TABLES = {
@@ -70,6 +70,8 @@ async function loadSources() {
     absWorkingDir: ROOT,
     stdin: {
       contents: `
+        export { UNDETECTABLE } from "./src/tools/differences/difference.ts";
+        export { DIFFERENCES } from "./src/tools/differences/table.ts";
         export { schema } from "./src/config/schema.ts";
         export { authFamilies } from "./src/config/schema/auth-options.ts";
         export { noEffectOptions } from "./src/config/schema/no-effect-options.ts";`,
@@ -175,25 +177,43 @@ function tables({ schema, authFamilies, noEffectOptions }) {
   return found;
 }
 
-function fill(page, found) {
+function differenceTables({ DIFFERENCES, UNDETECTABLE }) {
+  const checkCell = (check) => (typeof check === "string" ? `*${check}*` : code(check.id));
+  const found = Object.entries(DIFFERENCES).map(([name, rows]) => [
+    name,
+    table(
+      ["case", name === "shell" ? "Apache's zkCli" : "Apache ZooKeeper", "Menagerie", "why", "check"],
+      rows.map((each) => [each.case, each.apache, each.menagerie, each.why ?? "", checkCell(each.check)]),
+    ),
+  ]);
+  const reasons = Object.entries(UNDETECTABLE).map(([name, reason]) => [checkCell(name), reason]);
+  return { ...Object.fromEntries(found), undetectable: table(["check", "reason"], reasons) };
+}
+
+function fill(path, page, found) {
   const seen = new Set();
   const filled = page.replace(/<!-- table: ([\w-]+) -->[\s\S]*?<!-- end -->/g, (_all, name) => {
-    if (found[name] === undefined)
-      throw new Error(`docs/configuration.md asks for an unknown table "${name}"`);
+    if (found[name] === undefined) throw new Error(`${path} asks for an unknown table "${name}"`);
     seen.add(name);
     return `<!-- table: ${name} -->\n\n${found[name]}\n\n<!-- end -->`;
   });
   const missing = Object.keys(found).filter((name) => !seen.has(name));
-  if (missing.length > 0)
-    throw new Error(`docs/configuration.md has no place for the tables ${missing.join(", ")}`);
+  if (missing.length > 0) throw new Error(`${path} has no place for the tables ${missing.join(", ")}`);
   return filled;
 }
 
-const page = await readFile(PAGE, "utf8");
-const filled = fill(page, tables(await loadSources()));
-if (!process.argv.includes("--check")) {
-  await writeFile(PAGE, filled);
-} else if (filled !== page) {
-  console.error("docs/configuration.md is out of date: run `node scripts/generate-docs.mjs`");
-  process.exitCode = 1;
+const sources = await loadSources();
+const pages = {
+  "docs/configuration.md": tables(sources),
+  "docs/compatibility.md": differenceTables(sources),
+};
+for (const [path, found] of Object.entries(pages)) {
+  const page = await readFile(join(ROOT, path), "utf8");
+  const filled = fill(path, page, found);
+  if (!process.argv.includes("--check")) {
+    await writeFile(join(ROOT, path), filled);
+  } else if (filled !== page) {
+    console.error(`${path} is out of date: run \`node scripts/generate-docs.mjs\``);
+    process.exitCode = 1;
+  }
 }

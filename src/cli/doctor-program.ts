@@ -58,6 +58,12 @@ function definePlan(command: Command, exit: Exit): void {
       (file, all: string[]) => [...all, file],
       [],
     )
+    .option(
+      "--accept <names>",
+      "do without what these differences break, separated by commas",
+      (text, all: string[]) => [...all, ...text.split(",")],
+      [],
+    )
     .option("--stop-apache <command>", "stops Apache on one server, and returns when it has ended")
     .option("--start-menagerie <command>", "starts Menagerie on one server, in the background")
     .option("--stop-menagerie <command>", "stops Menagerie on one server, for the way back")

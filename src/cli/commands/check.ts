@@ -1,3 +1,4 @@
+import { wallMs } from "../../base/real-time.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { fullPath } from "../../config/full-path.ts";
@@ -5,34 +6,64 @@ import { loadConfig } from "../../config/load.ts";
 import { checkStart } from "../../server/check-start.ts";
 import { ExitCode, ServerFailure } from "../../server/exit-code.ts";
 import { SILENT_LOG } from "../../server/start-server.ts";
+import {
+  ACCEPT_ADVICE,
+  acceptError,
+  differencesBeyondStart,
+} from "../../tools/differences/find-differences.ts";
+import { printable } from "../../tools/printable.ts";
 import type { Output } from "../output.ts";
 import { type Call, scriptEnvironment, type Variables } from "../script-environment.ts";
 
 /**
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
- * notices and errors that a server would, and resolves with the exit code that the server would use.
+ * notices and errors that a server would, and resolves with the exit code that the server would use. It also
+ * reports the differences from Apache that affect the set-up, and fails if one of them would break it.
  */
 export async function check(
-  call: Pick<Call, "configDir" | "configName">,
+  call: Pick<Call, "configDir" | "configName"> & { readonly accept?: readonly string[] },
   variables: Variables,
   output: Output,
 ): Promise<number> {
+  const { accept = [] } = call;
+  const mistake = acceptError(accept);
+  if (mistake !== undefined) {
+    output.err(`${mistake}\n`);
+    return ExitCode.invalidInvocation;
+  }
   const environment = scriptEnvironment({ ...call, verb: undefined }, variables);
   const { serverFlags } = environment;
   // Without --config, treat the name as a path, as `menagerie server` does.
   const { configDir, configName } = call;
   const isPath = configDir === undefined && configName !== undefined;
   const configFile = isPath ? fullPath(configName) : environment.configFile;
+  const sources = {
+    variables,
+    nowMs: wallMs(),
+    environmentDir: configDir || variables.ZOOCFGDIR || undefined,
+  };
+  const { found, gaps } = await differencesBeyondStart(configFile, sources, accept);
+  const blockers = found
+    .filter(({ impact }) => impact !== "note")
+    .map(({ text }) => `error: ${printable(text)}\n`);
   try {
     const config = loadConfig(configFile, serverFlags);
     for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
     const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
     await checkStart(config, { ...SILENT_LOG, warn });
+    for (const { impact, text } of found) if (impact === "note") output.out(`info: ${printable(text)}\n`);
+    for (const gap of gaps) output.out(`warn: not examined: ${printable(gap)}\n`);
+    if (blockers.length > 0) {
+      output.err(
+        `${blockers.join("")}${configFile} would not work as on Apache ZooKeeper. ${ACCEPT_ADVICE}\n`,
+      );
+      return ExitCode.invalidInvocation;
+    }
     output.out(`${configFile} can be used: ${summary(config)}\n`);
     return ExitCode.ok;
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof ServerFailure)) throw error;
-    output.err(`${error.message}\n`);
+    output.err(`${error.message}\n${blockers.join("")}`);
     return error instanceof ServerFailure ? error.exitCode : ExitCode.invalidInvocation;
   }
 }

@@ -1,12 +1,20 @@
 import { statSync } from "node:fs";
 import { sleep } from "../../base/real-time.ts";
 import { splitFlags } from "../../config/settings.ts";
+import {
+  type DifferenceReport,
+  differencesBeyondStart,
+  findDifferences,
+} from "../../tools/differences/find-differences.ts";
+import { serverSetup } from "../../tools/differences/server-setup.ts";
 import { ALL_CHECKS } from "../../tools/doctor/catalogue.ts";
-import { BadInput, type Examination } from "../../tools/doctor/check.ts";
+import { BadInput, type Examination, runChecks } from "../../tools/doctor/check.ts";
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
 import { examineData } from "../../tools/doctor/data/examine-data.ts";
 import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
+import { isApache } from "../../tools/doctor/live/read-server.ts";
 import { type Machine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
+import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
@@ -66,14 +74,33 @@ async function examine(
     throw new BadInput("--data-log-dir applies only to a data directory. Leave it out.");
   if (isServers) {
     const { members } = accessServers(target, options, variables);
-    return examineServers(
-      await observeServers(members, () => sleep(options.seconds * 1000).then(() => options.seconds)),
+    const servers = await observeServers(members, () =>
+      sleep(options.seconds * 1000).then(() => options.seconds),
     );
+    const found = servers
+      .filter((server) => isApache(server))
+      .flatMap((server) =>
+        findDifferences(serverSetup(server)).map((each) => ({
+          ...each,
+          text: `${server.name}: ${each.text}`,
+        })),
+      );
+    return withDifferences(examineServers(servers), { found, gaps: [] });
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
     throw new BadInput(`${target} is a data file. Name its directory.`);
   const flags = [variables.SERVER_JVMFLAGS, variables.JVMFLAGS].flatMap(splitFlags);
-  return examineConfig(target, { flags, withData: options.data }, machine);
+  return withDifferences(
+    await examineConfig(target, { flags, withData: options.data }, machine),
+    await differencesBeyondStart(target, { variables, nowMs: machine.nowMs() }),
+  );
+}
+
+function withDifferences({ findings, gaps }: Examination, report: DifferenceReport): Examination {
+  return {
+    findings: [...findings, ...runChecks(MIGRATION_CHECKS, report.found)],
+    gaps: [...gaps, ...report.gaps],
+  };
 }
 
 function listChecks({ json }: DoctorOptions, output: Output): number {

@@ -1,6 +1,7 @@
 import { basename, dirname, resolve } from "node:path";
-import { performance, sleep } from "../../base/real-time.ts";
-import { loadSettings } from "../../config/load.ts";
+import { performance, sleep, wallMs } from "../../base/real-time.ts";
+import { acceptError } from "../../tools/differences/find-differences.ts";
+import { readSetup } from "../../tools/differences/read-setup.ts";
 import { BadInput } from "../../tools/doctor/check.ts";
 import { observeServers } from "../../tools/doctor/live/examine-servers.ts";
 import { fleetOf } from "../../tools/migrate/fleet.ts";
@@ -18,6 +19,7 @@ import { type AccessOptions, accessServers, tellBadInput } from "../server-acces
 /** The options of `menagerie migrate plan`. */
 export interface PlanOptions extends AccessOptions, Partial<Commands> {
   readonly config: readonly string[];
+  readonly accept?: readonly string[];
   readonly out?: string;
   readonly json?: boolean;
 }
@@ -39,10 +41,15 @@ export function migratePlan(
 ): Promise<number> {
   return tellBadInput(output, async () => {
     const { members, client } = accessServers(servers, options, variables);
-    const files = options.config.map(loadSettings);
+    const { accept: accepted = [] } = options;
+    const mistake = acceptError(accepted);
+    if (mistake !== undefined) throw new BadInput(mistake);
+    const files = await Promise.all(
+      options.config.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
+    );
     const observed = await observeServers(members, () => sleep(1000).then(() => 1));
     const states = await fleetOf(members, client).read();
-    const assessment = makePlan({ states, observed, files, templates: options });
+    const assessment = makePlan({ states, observed, files, templates: options, accepted });
     const isPossible = assessment.blockers.length === 0;
     const ending = isPossible ? await save(assessment.plan, options) : ["No plan was saved."];
     output.out(

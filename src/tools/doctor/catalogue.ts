@@ -11,6 +11,7 @@ import { TRAFFIC_CHECKS } from "./data/traffic-checks.ts";
 import { TREE_CHECKS } from "./data/tree-checks.ts";
 import { ENSEMBLE_CHECKS } from "./live/ensemble-checks.ts";
 import { SERVER_CHECKS } from "./live/server-checks.ts";
+import { MIGRATION_CHECKS } from "./migration-checks.ts";
 
 /** All checks, under the headings of the manual. */
 export const CATALOGUE: Readonly<Record<string, readonly CheckText[]>> = {
@@ -26,6 +27,7 @@ export const CATALOGUE: Readonly<Record<string, readonly CheckText[]>> = {
   "The stored tree": TREE_CHECKS,
   "A running ensemble": ENSEMBLE_CHECKS,
   "Each running server": SERVER_CHECKS,
+  "Differences from Apache ZooKeeper": MIGRATION_CHECKS,
 };
 
 /** All checks in one list. */

@@ -1,21 +1,14 @@
-import { ConfigError } from "../../config/config-error.ts";
 import { OptionReader } from "../../config/option-reader.ts";
-import { resolveAuth } from "../../config/resolve-auth.ts";
 import { allOptions } from "../../config/schema.ts";
-import type { FileSettings } from "../../config/settings.ts";
+import { matching } from "../differences/difference.ts";
+import { findDifferences } from "../differences/find-differences.ts";
+import type { Setup } from "../differences/setup.ts";
 
 /** What the settings of an Apache server mean for Menagerie. */
 export interface Compatibility {
   readonly blockers: readonly string[];
   readonly notes: readonly string[];
 }
-
-/** Settings that load Java code or formats. The patterns match `key=value`. */
-const JAVA_ONLY: readonly (readonly [RegExp, string])[] = [
-  [/^ssl\.authProvider=(?!x509$)/, "Choose the identity with ssl.x509.clientCertIdType instead."],
-  [/^ssl\.(quorum\.)?context\.supplier\.class=./, "Use a key store and a trust store instead."],
-  [/Store\.(type=|location=.*\.)bcfks$/i, "Convert the store to PKCS#12 or PEM."],
-];
 
 /** Features that work, but need the operator's attention. */
 const FEATURES: readonly (readonly [RegExp, string])[] = [
@@ -41,33 +34,21 @@ const FEATURES: readonly (readonly [RegExp, string])[] = [
   [/^audit\.enable=true/, "The audit log is on. Menagerie does not read logback.xml; see docs/logs.md."],
 ];
 
-/** Reads the settings as Menagerie would, without opening the files that they name, which are on another machine. */
-export function compatibilityOf(settings: FileSettings): Compatibility {
-  const reader = new OptionReader(settings, new Map());
+/**
+ * Judges one server's set-up by the table of differences.
+ * @param accepted the differences whose loss the operator accepts
+ */
+export function compatibilityOf(setup: Setup, accepted: readonly string[] = []): Compatibility {
+  const reader = new OptionReader(setup.settings, setup.flags.properties);
   for (const option of allOptions()) reader.read(option);
-  const lines = [...settings.values()].map(({ key, value }) => `${key}=${value}`);
+  const found = findDifferences(setup, accepted);
   return {
-    blockers: [
-      ...reader.problems.map(
-        ({ origin: _, ...problem }) => `Menagerie would refuse ${new ConfigError([problem]).message}`,
-      ),
-      ...foreignProviders(settings),
-      ...JAVA_ONLY.flatMap(([pattern, advice]) =>
-        lines.filter((line) => pattern.test(line)).map((line) => `${line} needs Java. ${advice}`),
-      ),
-    ],
+    blockers: found.filter(({ impact }) => impact !== "note").map(({ text }) => text),
     notes: [
-      ...FEATURES.filter(([pattern]) => lines.some((line) => pattern.test(line))).map(([, note]) => note),
+      ...FEATURES.filter(([pattern]) => matching(setup, pattern).length > 0).map(([, note]) => note),
+      ...found.filter(({ impact }) => impact === "note").map(({ text }) => text),
       ...reader.notices.map(({ message }) => message),
+      ...setup.gaps.map((gap) => `Not examined: ${gap}`),
     ],
   };
-}
-
-function foreignProviders(settings: FileSettings): string[] {
-  const providers = new Map([...settings].filter(([key]) => key.startsWith("authProvider.")));
-  const reader = new OptionReader(providers, new Map());
-  resolveAuth(providers, new Map(), false, () => undefined, reader);
-  return reader.notices
-    .flatMap(({ key = "" }) => providers.get(key) ?? [])
-    .map(({ key, value }) => `${key}=${value} needs Java. Move its clients to sasl, x509 or digest first.`);
 }

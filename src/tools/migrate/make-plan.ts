@@ -1,6 +1,6 @@
 import { parseConnectString } from "../../client/index.ts";
-import type { FileSettings } from "../../config/settings.ts";
-import { EPOCH_MAX } from "../../protocol/zxid.ts";
+import { serverSetup } from "../differences/server-setup.ts";
+import { type Setup, setupOf } from "../differences/setup.ts";
 import { BadInput, type Level } from "../doctor/check.ts";
 import { votingText } from "../doctor/config/membership-checks.ts";
 import { examineServers } from "../doctor/live/examine-servers.ts";
@@ -15,8 +15,10 @@ export interface PlanSources {
   readonly states: readonly ServerState[];
   /** The doctor's readings of the same servers. */
   readonly observed: readonly ServerFacts[];
-  /** Copies of their zoo.cfg files. */
-  readonly files: readonly FileSettings[];
+  /** Copies of their zoo.cfg files, with the files around them. */
+  readonly files: readonly Setup[];
+  /** The differences whose loss the operator accepts. */
+  readonly accepted?: readonly string[];
   /** Commands with the placeholders {id}, {host} and {port}. */
   readonly templates: Partial<Commands>;
 }
@@ -27,7 +29,7 @@ export interface Assessment extends Compatibility {
 }
 
 /** Decides whether an ensemble can be migrated without downtime, and fills in the commands for each member. */
-export function makePlan({ states, observed, files, templates }: PlanSources): Assessment {
+export function makePlan({ states, observed, files, templates, accepted }: PlanSources): Assessment {
   const membership = states.find((state) => state.membership !== undefined)?.membership;
   const plan: Plan = {
     format: 1,
@@ -39,7 +41,10 @@ export function makePlan({ states, observed, files, templates }: PlanSources): A
     })),
   };
   const apache = observed.filter((server) => isApache(server));
-  const verdicts = [...apache.map(({ settings }) => settings), ...files].map(compatibilityOf);
+  const ensemble = { ...setupOf(new Map()), epoch: Math.max(0, ...states.map(({ epoch = 0 }) => epoch)) };
+  const verdicts = [ensemble, ...apache.map(serverSetup), ...files].map((setup) =>
+    compatibilityOf(setup, accepted),
+  );
   const { findings } = examineServers(observed);
   const found = (wanted: Level): string[] =>
     findings
@@ -50,10 +55,6 @@ export function makePlan({ states, observed, files, templates }: PlanSources): A
     ...found("error"),
     ...verdicts.flatMap((each) => each.blockers),
   ];
-  if (states.some(({ epoch = 0 }) => epoch >= EPOCH_MAX))
-    blockers.push(
-      `Menagerie supports epochs up to ${EPOCH_MAX}. Export the tree into a new ensemble instead.`,
-    );
   const notes = [
     ...verdicts.flatMap((each) => each.notes),
     ...found("warning"),
@@ -62,10 +63,10 @@ export function makePlan({ states, observed, files, templates }: PlanSources): A
   return { plan, blockers: [...new Set(blockers)], notes: [...new Set(notes)] };
 }
 
-function* sourceNotes(apache: readonly ServerFacts[], files: readonly FileSettings[]): Iterable<string> {
+function* sourceNotes(apache: readonly ServerFacts[], files: readonly Setup[]): Iterable<string> {
   if (apache.length === 0) return;
   if (files.length === 0)
-    yield "Servers do not tell all settings. Name a copy of zoo.cfg with --config to have it read.";
+    yield "Servers do not tell all settings, nor their Java agents, JAAS files and certificates. Name a copy of zoo.cfg with --config to have it read.";
   const unread = apache.filter(({ environment }) => !environment.has("command")).map(({ name }) => name);
   if (unread.length > 0) yield `The -D flags of ${unread.join(", ")} were not read. That needs --admin.`;
   yield "Menagerie has no JMX, and starts its AdminServer only with admin.enableServer=true. Check your monitoring.";

@@ -27,6 +27,7 @@ test("tells what a server would make of a configuration, and makes nothing", asy
     out:
       "info: line 3: foo is not an option of this server; it has no effect\n" +
       "info: these JVM flags mean nothing to this server and are ignored: -Xmx1g\n" +
+      "info: -Xmx1g. This differs: JVM options (-Xmx, GC, Java agents, logback). Apache: applied. Menagerie: listed in the log and ignored; ZK_SERVER_HEAP limits the heap. [jvm-options]\n" +
       "DIR/zoo.cfg can be used: one server, clients on port 2181, data in DIR/data\n",
     err: "",
     exitCode: 0,

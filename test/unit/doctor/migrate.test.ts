@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readSettings } from "../../../src/config/settings.ts";
+import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { membershipIn, type ServerState } from "../../../src/tools/doctor/live/read-server.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
 import { MigrationStopped } from "../../../src/tools/migrate/migration.ts";
@@ -169,9 +170,12 @@ describe("migrate plan", () => {
     ["ssl.authProvider=own", "blockers", "needs Java"],
     ["electionAlg=0", "blockers", "would refuse electionAlg=0"],
     ["authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "notes", "JAAS"],
-    ["jute.maxbuffer=4000000", "notes", "SERVER_JVMFLAGS"],
+    ["-Djute.maxbuffer=4000000", "notes", "SERVER_JVMFLAGS"],
   ])("judges %s", (line, list, words) => {
-    expect(compatibilityOf(readSettings("zoo.cfg", Buffer.from(line)))).toEqual({
+    const setup = line.startsWith("-D")
+      ? setupOf(new Map(), [line])
+      : setupOf(readSettings("zoo.cfg", Buffer.from(line)));
+    expect(compatibilityOf(setup)).toEqual({
       blockers: [],
       notes: [],
       [list]: [expect.stringContaining(words)],

@@ -10,6 +10,8 @@ import type { MemberStatus } from "../../../dashboard/shared/api.ts";
 import type { Member } from "../../../dashboard/site.ts";
 import { type OptionValues, optionValues } from "../config/option-values.ts";
 
+const JVM_PROPERTY = /^(com\.sun\.management\.jmxremote\.port$|java\.security\.)/;
+
 /** The status of a server. Unlike in the dashboard, `numbers` has all values of `mntr`. */
 export interface ServerState extends MemberStatus {
   readonly membership: Membership | undefined;
@@ -20,6 +22,8 @@ export interface ServerDetails extends ServerState {
   readonly settings: FileSettings;
   readonly options: OptionValues;
   readonly environment: ReadonlyMap<string, string>;
+  /** The system properties of an Apache server that concern the JVM, such as a JMX port. */
+  readonly jvmProperties: ReadonlyMap<string, string>;
   readonly connections: readonly ConnectionRow[] | undefined;
 }
 
@@ -32,16 +36,18 @@ export function readState(member: Member): Promise<ServerState> {
 export async function readDetails(member: Member): Promise<ServerDetails> {
   const monitor = new MemberMonitor(askingOnce(member));
   const state = await stateOf(monitor);
-  const [settings, environment, connections] = await Promise.all([
+  const [settings, environment, connections, properties] = await Promise.all([
     settingsOf(monitor),
     pairs(monitor, "environment", "envi", "="),
     readConnections(monitor),
+    isApache(state) ? askCommand<object>(monitor.member, "system_properties").catch(notTold) : undefined,
   ]);
   return {
     ...state,
     settings,
     options: optionValues(new OptionReader(settings, new Map())),
     environment,
+    jvmProperties: new Map(Object.entries(properties ?? {}).filter(([name]) => JVM_PROPERTY.test(name))),
     connections,
   };
 }

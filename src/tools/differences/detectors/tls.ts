@@ -1,0 +1,62 @@
+import { certificateHosts, certificateMatchesHost, isAddressText } from "../../../base/certificate-hosts.ts";
+import { certificateNames } from "../../../transport/tls/client-certificate.ts";
+import { detector, matching } from "../difference.ts";
+import type { Setup } from "../setup.ts";
+
+/** Revocation checks that need the network. A list inside the trust store also counts as a list. */
+export const onlineRevocation = detector("online-revocation", "refused", ({ stores }) =>
+  stores.map(({ prefix, settings, hasRevocationList }) => {
+    const advice = `Save the revocation list in a file, and name it in ${prefix}crl.location.`;
+    if (settings.checksOcsp) return `${prefix}ocsp=true is not supported. ${advice}`;
+    return settings.checksCrl && !hasRevocationList && `${prefix}crl=true has no list. ${advice}`;
+  }),
+);
+
+/** Separate stores for the two directions of a connection. */
+export const directionalStores = detector("directional-stores", "breaks", (setup) =>
+  matching(setup, /^ssl\.(quorum\.)?(client|server)\.(key|trust)Store\.location=./).map(
+    (line) => `${line} is not read. Use one key store and one trust store for both directions.`,
+  ),
+);
+
+/** A quorum certificate without names, while all members are dialed by name. */
+export const addressOnlyCertificate = detector("certificate-without-name", "breaks", (setup) =>
+  quorumCertificates(setup).map(
+    ({ name, hosts, settings }) =>
+      !settings.allowsReverseDns &&
+      hosts.length > 0 &&
+      hosts.every(isAddressText) &&
+      !setup.memberHosts.some(isAddressText) &&
+      `The certificate in ${name} has only addresses, but the server lines have names. Add the name to it, or set ssl.quorum.allowReverseDnsLookup=true.`,
+  ),
+);
+
+/** A quorum certificate without addresses, while all members are dialed by address. */
+export const nameOnlyCertificate = detector("certificate-without-address", "note", (setup) =>
+  quorumCertificates(setup).map(
+    ({ name, hosts }) =>
+      !hosts.some(isAddressText) &&
+      setup.memberHosts.every(isAddressText) &&
+      `The names in ${name} must resolve to the address in the server's line`,
+  ),
+);
+
+/** Credentials that must fit a server line. It is a note, because a name can also fit through the name service. */
+export const peerIdentity = detector("peer-identity", "note", (setup) => [
+  ...quorumCertificates(setup).map(
+    ({ name, names }) =>
+      !setup.memberHosts.some((host) => certificateMatchesHost(names, host)) &&
+      `The certificate in ${name} names no host of a server line`,
+  ),
+  ...matching(setup, /^quorum\.auth\.kerberos\.servicePrincipal=.*_HOST/),
+]);
+
+/** The own quorum certificate, if members verify its host. */
+function quorumCertificates({ stores, memberHosts }: Setup) {
+  return stores.flatMap(({ name, isForQuorum, settings, chain: [own] }) => {
+    if (!isForQuorum || !settings.verifiesServerName || own === undefined || memberHosts.length === 0)
+      return [];
+    const names = certificateNames(own);
+    return { name, settings, names, hosts: certificateHosts(names) };
+  });
+}

@@ -1,0 +1,73 @@
+import type { Setup } from "./setup.ts";
+
+/**
+ * What a difference does to one set-up. `refused`: the server does not start. `breaks`: it starts, but something that
+ * worked on Apache fails. `note`: it works, in another way.
+ */
+export type Impact = "refused" | "breaks" | "note";
+
+/** The evidence that a difference affects a set-up. */
+export interface Effect {
+  readonly impact: Impact;
+  /** Names the setting or file. Unless the impact is `note`, it also says what to do. It never contains a secret. */
+  readonly text: string;
+}
+
+/** Finds out whether a difference affects a set-up. */
+export interface Detector {
+  /** `--accept` takes this name, so it never changes. */
+  readonly id: string;
+  find(setup: Setup): readonly Effect[];
+}
+
+/** The reasons why no set-up can reveal a difference. */
+export const UNDETECTABLE = {
+  requests: "It depends on the requests that clients send.",
+  failure: "It shows only during a failure or a race, which any set-up can have.",
+  data: "It depends on the stored files. `menagerie doctor` runs the server's recovery on them.",
+  callers: "It depends on the commands that people and scripts run.",
+  peers: "It depends on a server that joins later, or on its data.",
+  dns: "It depends on the answers of the name service when a server starts.",
+  logging: "It changes only what a server logs or prints.",
+  always: "It applies to every set-up alike, and needs no action.",
+  shell: "It concerns the shell, which is not part of a server's set-up.",
+} as const;
+
+/** One row of docs/compatibility.md. The texts are Markdown. */
+export interface Difference {
+  readonly case: string;
+  readonly apache: string;
+  readonly menagerie: string;
+  readonly why?: string;
+  /** Required, so that no difference is documented without a decision on how it is found. */
+  readonly check: Detector | keyof typeof UNDETECTABLE;
+}
+
+/** Makes a detector whose findings all have one impact. `false` and `undefined` stand for no finding. */
+export function detector(
+  id: string,
+  impact: Impact,
+  find: (setup: Setup) => string | false | undefined | readonly (string | false | undefined)[],
+): Detector {
+  return {
+    id,
+    find: (setup) => [find(setup)].flat().flatMap((text) => (text ? [{ impact, text }] : [])),
+  };
+}
+
+/** The settings that match, as `key=value`. Patterns must not match keys whose values are secret. */
+export function matching({ values }: Setup, pattern: RegExp): string[] {
+  return [...values].map(([key, value]) => `${key}=${value}`).filter((line) => pattern.test(line));
+}
+
+/** Makes a detector that notes the first setting that matches. */
+export function whenSet(id: string, pattern: RegExp): Detector {
+  return detector(id, "note", (setup) => matching(setup, pattern)[0]);
+}
+
+/** Makes a detector for the errors of the configuration loader that match. */
+export function whenRefused(id: string, pattern: RegExp): Detector {
+  return detector(id, "refused", ({ loadErrors }) =>
+    loadErrors.filter((text) => pattern.test(text)).map((text) => `Menagerie would refuse ${text}`),
+  );
+}

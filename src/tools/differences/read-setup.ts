@@ -1,0 +1,163 @@
+import { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { decodeText } from "../../base/decode-text.ts";
+import { ConfigError } from "../../config/config-error.ts";
+import { jaasFilePath } from "../../config/java-properties.ts";
+import { readTlsStores } from "../../config/jvm-tls.ts";
+import { loadSettings, readFileOnDisk } from "../../config/load.ts";
+import type { LoginSection } from "../../config/login-section.ts";
+import { OptionReader } from "../../config/option-reader.ts";
+import { readJaasSection } from "../../config/resolve-login.ts";
+import { schema } from "../../config/schema.ts";
+import { splitFlags } from "../../config/settings.ts";
+import { visibleProperties } from "../../config/system-properties.ts";
+import { pemBlocks } from "../../transport/tls/pem.ts";
+import { readStores, StoreError } from "../../transport/tls/read-store.ts";
+import { readTlsFiles } from "../../transport/tls/tls-material.ts";
+import { matching } from "./difference.ts";
+import { applyAssignments, UNKNOWN, type Variables } from "./environment-file.ts";
+import { type Setup, type Stores, setupOf } from "./setup.ts";
+
+/** The surroundings of a zoo.cfg. */
+export interface SetupSources {
+  readonly variables: Variables;
+  readonly nowMs: number;
+  /** The directory with `zookeeper-env.sh` and `java.env`. By default it is that of zoo.cfg. Null skips them. */
+  readonly environmentDir?: string | null | undefined;
+}
+
+const FLAG_VARIABLES = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS"];
+
+/** The settings that put each family of stores to use. */
+const TLS_USERS = {
+  "ssl.": /^(secureClientPort=\d|client\.portUnification=true$)/i,
+  "ssl.quorum.": /^(sslQuorum|admin\.(forceHttps|portUnification))=true$/i,
+};
+
+/**
+ * Reads a zoo.cfg, the environment files beside it, and the JAAS file and stores that they name. It runs none of them.
+ * @throws {@link ConfigError} if zoo.cfg itself cannot be read
+ */
+export async function readSetup(file: string, sources: SetupSources): Promise<Setup> {
+  const settings = loadSettings(file);
+  const gaps: string[] = [];
+  const { environmentDir = dirname(file) } = sources;
+  const variables = readVariables(environmentDir, sources.variables, gaps);
+  const words = FLAG_VARIABLES.flatMap((name) => splitFlags(variables[name])).flatMap((word) => {
+    if (!word.includes(UNKNOWN)) return word;
+    // An agent is recognized by its name, even if its directory is unknown.
+    if (word.startsWith("-javaagent:") || word.includes("jmxremote.port="))
+      return word.replaceAll(UNKNOWN, "…");
+    if (word.startsWith("-D") || word === UNKNOWN)
+      gaps.push(
+        `the flag ${word.split("=")[0]!.replaceAll(UNKNOWN, "…")}, whose value only a shell can compute.`,
+      );
+    return [];
+  });
+  const setup = setupOf(settings, words, readFileOnDisk);
+  const reader = new OptionReader(settings, setup.flags.properties);
+  return {
+    ...setup,
+    ...readLogins(setup, reader, gaps),
+    variables,
+    stores: await readAllStores(setup, reader, sources.nowMs, gaps),
+    configText: await readFile(file, "latin1"),
+    gaps,
+  };
+}
+
+function readVariables(directory: string | null, given: Variables, gaps: string[]): Variables {
+  if (directory === null) return given;
+  let variables: Variables = { ZOOCFGDIR: directory, ...given };
+  for (const name of ["zookeeper-env.sh", "java.env"]) {
+    const bytes = orGap(gaps, () => readFileOnDisk(join(directory, name)));
+    if (bytes === undefined) continue;
+    const text = decodeText(bytes);
+    if (/^\s*(source|\.)\s/m.test(text)) gaps.push(`the files that ${name} includes.`);
+    variables = applyAssignments(text, variables);
+  }
+  return variables;
+}
+
+function readLogins(setup: Setup, reader: OptionReader, gaps: string[]): Partial<Setup> {
+  const { jaasFile, saslServerSection } = reader.section(schema.auth);
+  if (jaasFile === null) return {};
+  const properties = visibleProperties(setup.settings, setup.flags.properties);
+  const path = jaasFilePath(jaasFile, properties);
+  const { isEnabled, serverSection, learnerSection } = reader.section(schema.quorumSasl);
+  return {
+    ...orGap(gaps, () => {
+      const logins = new Map<string, LoginSection>();
+      for (const name of [saslServerSection, ...(isEnabled ? [serverSection, learnerSection] : [])]) {
+        const section = readJaasSection(path, name, readFileOnDisk, properties);
+        if (section !== undefined) logins.set(name, section);
+      }
+      return { logins, jaasText: Buffer.from(readFileOnDisk(path) ?? []).toString("latin1") };
+    }),
+  };
+}
+
+async function readAllStores(
+  setup: Setup,
+  reader: OptionReader,
+  nowMs: number,
+  gaps: string[],
+): Promise<Stores[]> {
+  const found: Stores[] = [];
+  const families = [
+    ["ssl.", schema.clientTls],
+    ["ssl.quorum.", schema.quorumTls],
+  ] as const;
+  for (const [prefix, options] of families) {
+    const settings = readTlsStores(options, setup.flags.properties, reader);
+    if (matching(setup, TLS_USERS[prefix]).length === 0 || settings.keyStoreLocation === null) continue;
+    const stores = {
+      name: settings.keyStoreLocation,
+      prefix,
+      settings,
+      isForQuorum: prefix === "ssl.quorum." && matching(setup, /^sslQuorum=true$/i).length > 0,
+      hasRevocationList: settings.crlLocation !== null,
+      hosts: [],
+      nowMs,
+      chain: [],
+      authorities: [],
+    };
+    const absent = [settings.keyStoreLocation, settings.trustStoreLocation].find(
+      (at) => at && !existsSync(at),
+    );
+    if (absent) {
+      gaps.push(`the certificates in ${absent}, which is not on this machine.`);
+      // Without the trust store, nobody can tell whether it holds a list.
+      found.push({ ...stores, hasRevocationList: true });
+      continue;
+    }
+    const files = await readTlsFiles(settings, readFile).catch((error: Error) => {
+      gaps.push(`the stores of ${prefix}*: ${error.message}`);
+    });
+    if (files === undefined) continue;
+    stores.hasRevocationList ||= decodeText(files.trustStore?.bytes ?? new Uint8Array()).includes(
+      "BEGIN X509 CRL",
+    );
+    try {
+      const { cert = "", ca = [] } = await readStores(files, nowMs);
+      const parse = (pem: string) => new X509Certificate(pem);
+      found.push({ ...stores, chain: pemBlocks(cert, "CERTIFICATE").map(parse), authorities: ca.map(parse) });
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      found.push({ ...stores, error: error.message });
+    }
+  }
+  return found;
+}
+
+function orGap<T>(gaps: string[], read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    gaps.push(error.message);
+    return undefined;
+  }
+}

@@ -1,0 +1,345 @@
+import { quorumLoginMissing, quorumLoginOptional } from "../detectors/login.ts";
+import { peerIdentity } from "../detectors/tls.ts";
+import { type Difference, whenRefused, whenSet } from "../difference.ts";
+
+/** The differences between servers. */
+export const ENSEMBLE_ROWS: readonly Difference[] = [
+  {
+    case: "ACK of NEWLEADER",
+    apache:
+      "3.8, and 3.9 before 3.9.4: currentEpoch and the ACK may come before the log is on disk (ZOOKEEPER-3911, -4643, -4646, -4785)",
+    menagerie: "writes the log, fsyncs it, stores currentEpoch, then sends the ACK",
+    why: "any other order can lose acknowledged writes",
+    check: "always",
+  },
+  {
+    case: "a member holds acknowledged txns that the leader lacks, because other members lost data",
+    apache: "truncates them, or serves different data under the same zxids",
+    menagerie: "keeps them, and [all Menagerie members halt](recovery.md#the-safety-halt) while it runs",
+    why: "no acknowledged write is discarded without an operator",
+    check: "failure",
+  },
+  {
+    case: "a quorum needs a member whose directory was emptied",
+    apache: "serves at once",
+    menagerie: "waits two ticks for the absent voters",
+    why: "one of them may have txns that the others lack",
+    check: "failure",
+  },
+  {
+    case: "a follower reconnects before the commit of a txn that it has acknowledged",
+    apache: "the leader still counts that ACK, but makes the follower cut the txn and log it again",
+    menagerie:
+      "a leader forgets the ACK. A follower of an Apache leader keeps the txn, and joins after the commit ([0044](decisions/0044-a-damaged-member-repairs-itself.md#an-apache-leader-counts-old-acks))",
+    why: "a crash after the cut would leave a committed txn on less than a quorum",
+    check: "failure",
+  },
+  {
+    case: "which ACK counts for NEWLEADER",
+    apache: "the first one",
+    menagerie: "only the ACK for zxid (epoch, 0) (ZOOKEEPER-4685)",
+    why: "an early ACK of a proposal does not acknowledge NEWLEADER",
+    check: "failure",
+  },
+  {
+    case: "the server id of an authenticated peer",
+    apache: "any id",
+    menagerie:
+      "only an id whose host fits its certificate, or its principal if the service principal has `_HOST`",
+    why: "a credential for one machine must not cast the votes of the others",
+    check: peerIdentity,
+  },
+  {
+    case: "a failed quorum login without `serverRequireSasl`",
+    apache: "keeps the connection, which the peer then closes",
+    menagerie: "closes it",
+    why: "the peer never uses it",
+    check: quorumLoginOptional,
+  },
+  {
+    case: "`quorum.auth.enableSasl` alone, without its JAAS section",
+    apache: "the start fails",
+    menagerie: "a warning",
+    why: "no login is required yet, and 0.1.0 started with this setting",
+    check: quorumLoginMissing,
+  },
+  {
+    case: "`sslQuorum` without a key store",
+    apache: "starts, and every handshake fails",
+    menagerie: "the start is refused",
+    why: "the server could never join",
+    check: whenRefused("quorum-key-missing", /TLS between servers needs a key/),
+  },
+  {
+    case: "the oracle allows a server that is empty or knows that it is behind",
+    apache: "it leads",
+    menagerie: "it logs the reason and waits",
+    why: "acknowledged writes would be lost",
+    check: whenSet("oracle", /^oraclePath=./i),
+  },
+  {
+    case: "the oracle allows a server that has just started or lost the other",
+    apache: "it leads almost at once",
+    menagerie: "it waits `syncLimit` after a start, otherwise one tick",
+    why: "the other server may have newer data",
+    check: whenSet("oracle", /^oraclePath=./i),
+  },
+  {
+    case: "epochs with an oracle",
+    apache: "consecutive",
+    menagerie: "odd for the lower id, even for the higher",
+    why: "two lone leaders must not use the same zxids",
+    check: whenSet("oracle", /^oraclePath=./i),
+  },
+  {
+    case: "in-memory state when a server changes role",
+    apache: "is trusted as it is",
+    menagerie: "is brought in line with the disk, or else reloaded from it (ZOOKEEPER-2845, -3642, -5094)",
+    why: "a server's vote must reflect its log",
+    check: "failure",
+  },
+  {
+    case: "a server becomes leader",
+    apache: "takes a snapshot, uncommitted txns included (ZOOKEEPER-4837, -1549)",
+    menagerie: "takes no snapshot",
+    why: "a snapshot must not bring back txns that are truncated later",
+    check: "always",
+  },
+  {
+    case: "zxid of a new leader in `srvr`, `zabstate`",
+    apache: "epoch << 32",
+    menagerie: "the zxid of the last txn",
+    why: "no txn has the zxid epoch << 32",
+    check: "always",
+  },
+  {
+    case: "a learner has txns that were never committed",
+    apache:
+      "sends TRUNC, which fails to remove them if the learner received the target zxid in a snapshot (F64); or sends SNAP, which leaves them in the log to be replayed at the next start",
+    menagerie:
+      "sends a Menagerie learner TRUNC, which it applies exactly. Sends an Apache learner SNAP at (epoch, 0), above all such txns, and uses TRUNC only within the current epoch ([0040](decisions/0040-who-is-told-to-cut.md))",
+    why: "uncommitted txns must stay removed, even after a restart (F28)",
+    check: "failure",
+  },
+  {
+    case: "a txn is missing from a learner's sync",
+    apache: "logs a warning (before 3.9.4)",
+    menagerie: "closes the connection",
+    why: "a log must have no gaps",
+    check: "failure",
+  },
+  {
+    case: "NEWLEADER in a SNAP sync",
+    apache: "sent when the snapshot begins",
+    menagerie: "sent after the whole tree has been serialized (ZOOKEEPER-3104)",
+    why: "NEWLEADER must cover every txn that the fuzzy snapshot may contain",
+    check: "always",
+  },
+  {
+    case: "PROTOCOL_VERSION of LEADERINFO and FOLLOWERINFO",
+    apache: "0x10000",
+    menagerie: "0x10001",
+    why: "Menagerie servers recognize each other by it; Apache treats both values alike",
+    check: "always",
+  },
+  {
+    case: "the zxids of an epoch are used up",
+    apache: "holds an election, which disconnects all clients",
+    menagerie:
+      "starts the next epoch over the open connections; holds an election only if there is an Apache learner",
+    why: "clients stay connected",
+    check: "failure",
+  },
+  {
+    case: "a voter has accepted a higher epoch than the leader's",
+    apache: "the voter cannot join until the next election",
+    menagerie: "if all servers run Menagerie, the leader moves to a higher epoch",
+    check: "failure",
+  },
+  {
+    case: "a learner that has accepted an epoch more than 65,536 above the leader's",
+    apache: "a new leader accepts it and chooses an even higher epoch",
+    menagerie: "the leader refuses it and logs why ([0041](decisions/0041-leaps-of-epochs.md))",
+    why: "one packet could use up all epochs",
+    check: "failure",
+  },
+  {
+    case: "two servers with the same id",
+    apache: "both are accepted as learners, and count as one",
+    menagerie:
+      "the first stays connected as long as it responds; the second is refused, and the log shows both addresses",
+    why: "otherwise they would keep displacing each other",
+    check: "peers",
+  },
+  {
+    case: "ephemerals whose sessions do not exist",
+    apache: "each server removes them locally at startup",
+    menagerie: "the leader closes their sessions with txns",
+    why: "all servers must make the same change",
+    check: "data",
+  },
+  {
+    case: "clients of a member that is cut off, or whose leader stalls",
+    apache: "are answered until `syncLimit` passes, even after their sessions have expired",
+    menagerie:
+      "are [disconnected](session-leases.md) before their sessions can expire; learners send extra PING and REVALIDATE packets for this",
+    why: "otherwise two clients can hold one lock",
+    check: "failure",
+  },
+  {
+    case: "sessions after the leader has stalled",
+    apache: "expire if their pings were still queued",
+    menagerie: "the leader checks with its learners before it expires them",
+    check: "failure",
+  },
+  {
+    case: "reply to REVALIDATE",
+    apache: "sent immediately",
+    menagerie:
+      "sent after all earlier proposals; a learner also matches a txn to a client's request only if the txn was proposed after that request",
+    why: "a process that resumes a session numbers its requests from 1 again, and could receive replies meant for the previous process",
+    check: "failure",
+  },
+  {
+    case: "a proposed configuration whose txn is not in the log (an interrupted sync, a TRUNC, an old `.next` file, a setData on `/zookeeper/config`)",
+    apache: "is treated as pending, and a server that becomes leader completes it",
+    menagerie: "is ignored",
+    why: "that reconfig never took effect",
+    check: "failure",
+  },
+  {
+    case: "an observer with `observerMasterPort` cannot connect to any follower",
+    apache: "keeps retrying the followers, and stays out of service",
+    menagerie: "falls back to the leader after at most half of its connect timeout",
+    why: "a leader that forms a quorum by itself has no followers, and one more learner costs less than an unavailable observer",
+    check: whenSet("observer-master", /^observerMasterPort=\d/i),
+  },
+  {
+    case: "an observer with `observer.syncEnabled=false` that a pending reconfig makes a voter",
+    apache: "acknowledges NEWLEADER without its data on disk",
+    menagerie: "writes a snapshot first",
+    why: "its acknowledgement counts towards the quorum",
+    check: whenSet("observer-without-log", /^(observer\.)?syncEnabled=false$/i),
+  },
+  {
+    case: "upgrade of a local session to a global one",
+    apache: "the leader lets its own client use the session before the upgrade is committed",
+    menagerie: "the client continues once the upgrade is committed",
+    why: "if the leader fails before the commit, the session is lost",
+    check: whenSet("session-upgrade", /^localSessionsUpgradingEnabled=true$/i),
+  },
+  {
+    case: "a client has seen a zxid on a read-only server that was never committed",
+    apache: "every server except the leader refuses the client until the new epoch has a txn",
+    menagerie:
+      "accepts the client, because a txn of an earlier epoch that a synced server lacks will never be committed",
+    why: "if all clients were in this state, none could make the write that lets them connect",
+    check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
+  },
+  {
+    case: "election messages from a server's previous state",
+    apache: "sent again on a new connection",
+    menagerie: "discarded",
+    why: "they mislead servers that have restarted",
+    check: "failure",
+  },
+  {
+    case: "a server asks for the leader before one is elected",
+    apache:
+      "the server asks again after a backoff that doubles up to 60 s (`fastleader.maxNotificationInterval`)",
+    menagerie: "the same, and the servers that it asked notify it as soon as a leader is serving",
+    why: "an observer learns an election's result only by asking, so it could join up to a minute late",
+    check: "failure",
+  },
+  {
+    case: "a voter's election port is unreachable",
+    apache: "retries after the same backoff",
+    menagerie: "retries that voter every second; the backoff still applies to the others",
+    why: "a recovered server or network is detected quickly",
+    check: "failure",
+  },
+  {
+    case: "a peer that speaks TLS or SASL to a plain quorum or election port",
+    apache: "a decoding error, or no response until `initLimit`",
+    menagerie: "closes the connection immediately and logs the setting to check",
+    why: "otherwise each side waits for the other",
+    check: "peers",
+  },
+  {
+    case: "learners older than 3.4 (no Zab 1.0), learners without an id",
+    apache: "accepted",
+    menagerie: "refused",
+    why: "their synchronisation can lose writes",
+    check: "peers",
+  },
+  {
+    case: "a server that is not in the configuration, without `reconfigEnabled`",
+    apache: "accepted",
+    menagerie:
+      "accepted as a non-voter, except by an observer master, or if its verified quorum certificate is for no host in a `server.N` line. List it on the others first",
+    why: "it would receive all data",
+    check: "peers",
+  },
+  {
+    case: "data written by a standalone server, whose txns the leader does not have",
+    apache: "replaced",
+    menagerie: "kept: the server does not join, and logs the operator's options",
+    why: "data is never discarded without the operator's consent",
+    check: "peers",
+  },
+  {
+    case: "a server has another ensemble's data, with a higher epoch",
+    apache: "it cannot join, no reason is logged, and it wins the next election",
+    menagerie:
+      "it cannot join, and the leader logs why. It would still win the next election, so stop it before then",
+    check: "peers",
+  },
+  {
+    case: "weights that can never form a quorum",
+    apache: "never elects a leader",
+    menagerie: "refuses to start",
+    check: whenRefused("no-quorum-possible", /no quorum/),
+  },
+  {
+    case: "create2 inside a multi, in the log and in proposals",
+    apache: "3.10: as create2; before: as create",
+    menagerie: "as create",
+    why: "every release can apply a create",
+    check: "requests",
+  },
+  {
+    case: "a learner stops reading from its connection",
+    apache: "its queue grows without limit",
+    menagerie:
+      "closes the connection when 256 MiB are queued; see [limits](limits.md#limits-between-servers)",
+    why: "memory use must be bounded",
+    check: "failure",
+  },
+  {
+    case: "a write to the transaction log fails",
+    apache: "some releases keep running (ZOOKEEPER-4882)",
+    menagerie: "logs the error and exits",
+    why: "the server can no longer acknowledge writes",
+    check: "failure",
+  },
+  {
+    case: "`synced_followers` of `mntr`",
+    apache: "includes learners that are still syncing",
+    menagerie: "counts only voters that are in sync",
+    why: "alerts depend on this number",
+    check: "always",
+  },
+  {
+    case: "a member's AdminServer port is in use",
+    apache: "logs a warning and keeps running",
+    menagerie: "the same",
+    check: "failure",
+  },
+  {
+    case: "a reconfig moves a client port to a port that is in use",
+    apache: "closes the old port",
+    menagerie: "keeps serving on the old port",
+    why: "the server would otherwise have no client port",
+    check: whenSet("reconfig", /^reconfigEnabled=true$/i),
+  },
+];

@@ -1,0 +1,153 @@
+import { adminCallers } from "../detectors/admin.ts";
+import { javaClass, javaProvider, loginModule } from "../detectors/java.ts";
+import { jaasUrl, jaasVariable, principalRules, ticketCache } from "../detectors/login.ts";
+import {
+  addressOnlyCertificate,
+  directionalStores,
+  nameOnlyCertificate,
+  onlineRevocation,
+} from "../detectors/tls.ts";
+import { type Difference, whenSet } from "../difference.ts";
+
+/** The differences in TLS, logins and permissions. */
+export const SECURITY_ROWS: readonly Difference[] = [
+  {
+    case: "a JAAS section with both a keytab and `useTicketCache`",
+    apache: "tries the ticket cache first",
+    menagerie: "uses the keytab",
+    why: "a keytab does not expire",
+    check: ticketCache,
+  },
+  {
+    case: "a pattern in `security.auth_to_local` that has [no exact translation](sasl.md#names-in-acls)",
+    apache: "used",
+    menagerie: "stops the start",
+    why: "a rule must not fail to match silently",
+    check: principalRules,
+  },
+  {
+    case: "a JAAS file named by a URL other than `file:`, or `~/.java.login.config`",
+    apache: "read",
+    menagerie: "the URL stops the start; that file is not read",
+    why: "name a local file",
+    check: jaasUrl,
+  },
+  {
+    case: "`${name}` in a JAAS file, without such a property",
+    apache: "an error",
+    menagerie: "kept as text",
+    why: "it may be part of a password",
+    check: jaasVariable,
+  },
+  {
+    case: "`ssl.ocsp=true`, or `ssl.crl=true` without a list",
+    apache: "asks the responder, or downloads the list",
+    menagerie: "refuses to start, and names `ssl.crl.location`",
+    why: "Node does neither, and ignoring the key would admit revoked certificates",
+    check: onlineRevocation,
+  },
+  {
+    case: "a certificate with names only, for a peer known by its address",
+    apache: "a reverse look-up, if it is allowed",
+    menagerie: "resolves the certificate's names",
+    why: "the owner of an address controls its reverse look-up",
+    check: nameOnlyCertificate,
+  },
+  {
+    case: "a certificate with addresses only, for a server dialed by name",
+    apache: "accepted unless `fips-mode` is on",
+    menagerie: "accepted with `allowReverseDnsLookup=true`",
+    why: "otherwise the name service decides who is trusted",
+    check: addressOnlyCertificate,
+  },
+  {
+    case: "`fips-mode`",
+    apache: "limits protocols, logins and host name checks",
+    menagerie: "no effect",
+    why: "Node's `--enable-fips` selects the algorithms",
+    check: whenSet("fips-mode", /^fips-mode=true$/i),
+  },
+  {
+    case: "BCFKS stores; an `ssl.authProvider` other than `x509`",
+    apache: "loads Java classes",
+    menagerie: "refuses to start, and says what to do",
+    why: "there is no JVM",
+    check: javaProvider,
+  },
+  {
+    case: "a refused client certificate",
+    apache: "a TLS alert",
+    menagerie: "closes after a note that only Menagerie's client reads",
+    why: "Node verifies after the handshake, and cannot send the alert",
+    check: "requests",
+  },
+  {
+    case: "TLS session resumption",
+    apache: "allowed",
+    menagerie: "never",
+    why: "a resumed session skips the checks for expiry and revocation",
+    check: whenSet("client-tls", /^(secureClientPort=\d|client\.portUnification=true$)/i),
+  },
+  {
+    case: "an encrypted connection in `cons`, `stat` and the audit log",
+    apache: "looks like a plain one",
+    menagerie: "[has further fields](tls.md#who-is-encrypted) at the end of its line",
+    why: "operators must see who still uses a plain port",
+    check: whenSet("client-tls", /^(secureClientPort=\d|client\.portUnification=true$)/i),
+  },
+  {
+    case: "who may run `snapshot` and `restore`",
+    apache: "`world:anyone` on `/` is enough",
+    menagerie: "a super user, or a caller named in that ACL; `admin.admitAllCallers=true` lifts this",
+    why: "a made-up password must not download or replace all data",
+    check: adminCallers,
+  },
+  {
+    case: "`Authorization: Basic`",
+    apache: "401",
+    menagerie: "the same as `digest`",
+    why: "HTTP tools support it",
+    check: "callers",
+  },
+  {
+    case: "`Authorization: x509`",
+    apache: "the certificate must also pass `ssl.trustStore`",
+    menagerie: "`ssl.quorum.trustStore` alone decides",
+    why: "the handshake has verified it",
+    check: whenSet("admin-certificates", /^admin\.needClientAuth=true$/i),
+  },
+  {
+    case: "`initial_configuration`",
+    apache: "shows passwords",
+    menagerie: "hides them",
+    why: "anybody may call it",
+    check: "callers",
+  },
+  {
+    case: "`X-Forwarded-For` at the AdminServer",
+    apache: "3.9.0–3.9.2 trust it",
+    menagerie: "trusted only if configured; the last entry counts, as in 3.9.6",
+    why: "CVE-2024-51504",
+    check: whenSet("forwarded-for", /^IPAuthenticationProvider\.usexforwardedfor=true$/i),
+  },
+  {
+    case: "a class of your own: `authProvider.*`, `ssl.context.supplier.class`, `audit.impl.class`, `serverCnxnFactory`, `watchManagerName`",
+    apache: "is loaded",
+    menagerie: "is ignored",
+    why: "there is no JVM",
+    check: javaClass,
+  },
+  {
+    case: "a JAAS login module other than those for DIGEST-MD5 and Kerberos",
+    apache: "is loaded",
+    menagerie: "is ignored, apart from its `user_` options",
+    why: "there is no JVM",
+    check: loginModule,
+  },
+  {
+    case: "separate stores for each direction (`ssl.quorum.client.keyStore.*` and the like)",
+    apache: "read by the development line after 3.9",
+    menagerie: "not read; one key store serves both directions",
+    check: directionalStores,
+  },
+];

@@ -1,0 +1,231 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { check } from "../../../src/cli/commands/check.ts";
+import { doctor } from "../../../src/cli/commands/doctor.ts";
+import type { Impact } from "../../../src/tools/differences/difference.ts";
+import { applyAssignments, UNKNOWN } from "../../../src/tools/differences/environment-file.ts";
+import { DIFFERENCE_IDS, findDifferences } from "../../../src/tools/differences/find-differences.ts";
+import { readSetup } from "../../../src/tools/differences/read-setup.ts";
+import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
+import { readDetails } from "../../../src/tools/doctor/live/read-server.ts";
+import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
+import { TestAuthority } from "../../support/test-authority.ts";
+import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
+import { directories, keptOutput } from "./stage.ts";
+
+/** File contents by name. `DIR` stands for their directory, and `cfg` is added to a zoo.cfg that works. */
+type Files = Readonly<Record<string, string>>;
+
+const newDirectory = directories();
+const authority = new TestAuthority();
+const members = (host: string): string =>
+  `initLimit=10\nsyncLimit=5\n${[1, 2, 3].map((id) => `server.${id}=${host}${id}:2888:3888\n`).join("")}`;
+const flags = (text: string): Files => ({ "java.env": `SERVER_JVMFLAGS="$SERVER_JVMFLAGS ${text}"\n` });
+const jaas = (module: string, cfg = ""): Files => ({
+  ...flags("-Djava.security.auth.login.config=DIR/jaas.conf"),
+  "jaas.conf": `Server { ${module}; };`,
+  cfg,
+});
+const quorumTls = (hosts: string[], cfg = members("zk")): Files => ({
+  myid: "1",
+  "key.pem": authority.issue("zk1", { hosts }),
+  "trust.pem": authority.pem,
+  cfg: `sslQuorum=true\nssl.quorum.keyStore.location=DIR/key.pem\nssl.quorum.trustStore.location=DIR/trust.pem\n${cfg}`,
+});
+const KERBEROS = 'Krb5LoginModule required useKeyTab=true keyTab="DIR/keytab" principal="zookeeper/zk1@A"';
+const BACKUP_JOB = "admin.enableServer=true\nadmin.snapshot.enabled=true\nsuperUser=super\n";
+
+function write({ cfg = "", ...others }: Files): string {
+  const directory = newDirectory();
+  const base = "dataDir=DIR\nclientPort=2181\ntickTime=2000\nautopurge.purgeInterval=1\n";
+  for (const [name, text] of Object.entries({ ...others, "zoo.cfg": base + cfg }))
+    writeFileSync(join(directory, name), text.replaceAll("=DIR", `=${directory}`));
+  return join(directory, "zoo.cfg");
+}
+
+const setupIn = (file: string) => readSetup(file, { variables: {}, nowMs: Date.now() });
+
+/** The exit codes of `check` and `doctor`, whether a plan is blocked, and what they print. */
+async function verdicts(files: Files, accept: string[] = []) {
+  const file = write(files);
+  const [checked, examined] = [keptOutput(), keptOutput()];
+  const ignore = HOST_CHECKS.map(({ id }) => id);
+  const states = new ModelEnsemble().states();
+  const plan = makePlan({
+    states,
+    observed: [],
+    files: [await setupIn(file)],
+    templates: TEMPLATES,
+    accepted: accept,
+  });
+  return {
+    codes: [
+      await check({ configDir: undefined, configName: file, accept }, {}, checked),
+      await doctor(file, { seconds: 0, data: false, ignore }, {}, examined),
+      Math.min(plan.blockers.length, 1),
+    ],
+    texts: [checked.text, examined.text, plan.blockers.join("\n")],
+  };
+}
+
+const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = [
+  ["jmx-exporter", "breaks", flags("-javaagent:$LIB/jmx_prometheus_javaagent-1.0.1.jar=7071:zk.yaml")],
+  ["jmx-port", "breaks", { "zookeeper-env.sh": "export JMXPORT=9999\n" }],
+  ["jmx-port", "breaks", flags("-Dcom.sun.management.jmxremote.port=${JMX_PORT}")],
+  ["java-class", "breaks", flags("-Dzookeeper.authProvider.1=com.example.Ldap")],
+  ["java-class", "breaks", { cfg: "audit.impl.class=com.example.Audit" }],
+  ["login-module", "breaks", jaas("com.example.LdapLoginModule required")],
+  ["admin-callers", "breaks", { cfg: BACKUP_JOB }],
+  ["admin-server-off", "breaks", { cfg: "admin.snapshot.enabled=true" }],
+  ["directional-stores", "breaks", { cfg: "ssl.quorum.client.keyStore.location=DIR/client.p12" }],
+  ["certificate-without-name", "breaks", quorumTls(["192.0.2.1"])],
+  ["metrics-port-shared", "breaks", { cfg: "metricsProvider.httpPort=7000\nmetricsProvider.httpsPort=7000" }],
+  ["auth-to-local", "refused", flags("-Dzookeeper.security.auth_to_local=RULE:[1:\\$1](\\\\X)s/a/b/")],
+  ["invalid-value", "refused", flags("-Dzookeeper.snapCount=many")],
+  ["java-provider", "refused", { ...quorumTls(["zk1"]), "key.pem": "no key" }],
+  ["jaas-url", "refused", flags("-Djava.security.auth.login.config=jar:/conf.jar")],
+  ["online-revocation", "refused", quorumTls(["zk1"], `${members("zk")}ssl.quorum.ocsp=true`)],
+  ["online-revocation", "refused", quorumTls(["zk1"], `${members("zk")}ssl.quorum.crl=true`)],
+  ["quorum-key-missing", "refused", { myid: "1", cfg: `${members("zk")}sslQuorum=true` }],
+  ["server-line-repeated", "refused", { myid: "1", cfg: `${members("zk")}server.01=zk4:2888:3888` }],
+  [
+    "no-quorum-possible",
+    "refused",
+    { myid: "1", cfg: `${members("zk")}group.1=1:2:3\nweight.1=0\nweight.2=0\nweight.3=0` },
+  ],
+  ["admin-callers", "note", { cfg: `${BACKUP_JOB}DigestAuthenticationProvider.superDigest=a:b` }],
+  ["admin-server-off", "note", { cfg: "admin.serverPort=9090" }],
+  ["admin-snapshot", "note", { cfg: BACKUP_JOB }],
+  ["admin-restore", "note", { cfg: "admin.restore.enabled=true" }],
+  ["admin-certificates", "note", { cfg: "admin.needClientAuth=true" }],
+  ["audit-log", "note", { cfg: "audit.enable=true" }],
+  ["byte-order-mark", "note", { cfg: "\ufeffmaxClientCnxns=9" }],
+  ["certificate-without-address", "note", quorumTls(["zk1"], members("192.0.2."))],
+  ["client-tls", "note", { cfg: "secureClientPort=2281" }],
+  ["fips-mode", "note", { cfg: "fips-mode=true" }],
+  ["forwarded-for", "note", { cfg: "IPAuthenticationProvider.usexforwardedfor=true" }],
+  ["jaas-variable", "note", jaas('DigestLoginModule required user_a="${secret}"')],
+  ["jvm-options", "note", flags("-javaagent:profiler.jar")],
+  ["kerberos", "note", jaas(KERBEROS)],
+  ["login-module", "note", jaas('com.example.Module required user_a="b"')],
+  ["observer-master", "note", { cfg: "observerMasterPort=2191" }],
+  ["observer-without-log", "note", { cfg: "syncEnabled=false" }],
+  ["oracle", "note", { cfg: "oraclePath=DIR/oracle" }],
+  ["peer-identity", "note", quorumTls(["elsewhere"])],
+  ["property-in-file", "note", { cfg: "jute.maxbuffer=4000000" }],
+  ["quorum-login-missing", "note", jaas(KERBEROS, "quorum.auth.enableSasl=true")],
+  ["quorum-login-optional", "note", { cfg: "quorum.auth.enableSasl=true" }],
+  ["read-only-mode", "note", flags("-Dreadonlymode.enabled=true")],
+  ["reconfig", "note", { cfg: "reconfigEnabled=true" }],
+  ["session-upgrade", "note", { cfg: "localSessionsUpgradingEnabled=true" }],
+  ["small-buffer", "note", flags("-Djute.maxbuffer=100")],
+  ["throttle-stall-time", "note", { cfg: "request_throttle_stall_time=50" }],
+  ["ticket-cache", "note", jaas(`${KERBEROS} useTicketCache=true`)],
+];
+
+describe("the table of differences", () => {
+  it.each(CASES)("finds %s (%s)", async (id, impact, files) => {
+    expect(findDifferences(await setupIn(write(files)))).toContainEqual({
+      id,
+      impact,
+      text: expect.any(String),
+    });
+  });
+
+  it("has a case for every detector", () => {
+    // The epoch comes from running servers, so migrate.test.ts covers it.
+    expect(DIFFERENCE_IDS.filter((id) => !CASES.some(([tested]) => tested === id))).toEqual(["epoch-limit"]);
+  });
+
+  it("finds nothing in a plain ensemble with quorum TLS", async () => {
+    expect(findDifferences(await setupIn(write(quorumTls(["zk1"]))))).toEqual([]);
+  });
+
+  it("says which files it could not read", async () => {
+    const { "key.pem": _, ...files } = quorumTls(["zk1"]);
+    const { gaps } = await setupIn(
+      write({ ...files, "java.env": ". /etc/default/zk\nJVMFLAGS=-Da=$(hostname)" }),
+    );
+    expect(gaps.join("\n")).toMatch(/java\.env includes.*\n.*-Da.*\n.*key\.pem/);
+  });
+});
+
+describe("check, doctor and migrate plan", () => {
+  it.each(CASES.filter(([, impact]) => impact !== "note"))("all fail for %s", async (id, impact, files) => {
+    const { codes, texts } = await verdicts(files);
+    expect(codes).not.toContain(0);
+    // A start that fails reports the error in its own words.
+    for (const text of impact === "breaks" ? texts : texts.slice(2)) expect(text).toContain(`[${id}]`);
+  });
+
+  it.each<[string, Files]>([
+    ["nothing special", {}],
+    ["local JMX and heap options", flags("-Xmx1g -Dcom.sun.management.jmxremote -XX:+UseG1GC")],
+    ["a disabled JMX port", { "java.env": "JMXPORT=9999\nJMXDISABLE=true" }],
+    ["an exporter in a comment", { "java.env": '# JVMFLAGS="-javaagent:jmx_prometheus_javaagent.jar"' }],
+    ["Apache's classes", { cfg: "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory" }],
+    ["a SASL super user without a backup job", { cfg: "superUser=super" }],
+    ["a rule with quoted text", { cfg: "security.auth_to_local=RULE:[1:$1@$0](.*@\\\\QA.B\\\\E)s/@.*//" }],
+  ])("all succeed with %s", async (_, files) => {
+    expect((await verdicts(files)).codes).toEqual([0, 0, 0]);
+  });
+
+  it("follow their own advice for a backup job", async () => {
+    const { codes } = await verdicts({ cfg: `${BACKUP_JOB}admin.admitAllCallers=true` });
+    expect([codes[0], codes[2]]).toEqual([0, 0]);
+  });
+
+  it("let the operator accept a loss, but not a start that fails", async () => {
+    expect((await verdicts({ "java.env": "JMXPORT=9999" }, ["jmx-port"])).codes).toEqual([0, 1, 0]);
+    expect((await verdicts(flags("-Dzookeeper.snapCount=x"), ["invalid-value"])).codes).toEqual([2, 1, 1]);
+    expect((await verdicts({}, ["jmx"])).texts[0]).toContain('there is no difference "jmx"');
+  });
+
+  it("never show the options of an agent", async () => {
+    const { texts } = await verdicts(flags("-javaagent:jolokia.jar=password=hunter2"));
+    expect(texts.join()).toContain("jolokia.jar");
+    expect(texts.join()).not.toContain("hunter2");
+  });
+
+  it("find the JMX port and the provider of a running Apache server", async () => {
+    const answers: Record<string, object> = {
+      system_properties: {
+        "com.sun.management.jmxremote.port": "9999",
+        "zookeeper.authProvider.1": "a.Ldap",
+      },
+      configuration: {},
+      monitor: { version: "3.9.4-abc", server_state: "follower" },
+    };
+    const details = await readDetails({
+      name: "zk1:2181",
+      address: "zk1:2181",
+      word: async (word) =>
+        word === "srvr"
+          ? "Zookeeper version: 3.9.4-abc\nMode: follower\n"
+          : Promise.reject(new Error("closed")),
+      command: async (name) =>
+        answers[name]
+          ? JSON.stringify({ ...answers[name], error: null })
+          : Promise.reject(new Error("unknown")),
+    });
+    const observed = [{ ...details, before: details, seconds: 1 }];
+    const { blockers } = makePlan({
+      states: new ModelEnsemble().states(),
+      observed,
+      files: [],
+      templates: TEMPLATES,
+    });
+    expect(blockers.join()).toMatch(/\[java-class\].*\[jmx-port\]/);
+  });
+});
+
+it.each([
+  ['export A="x $B"; C=1', "x b"],
+  ["A='$B # text' # A=comment", "$B # text"],
+  ['A="x \\\n y"\r\nA+=" ${B}"\r\n', "x  y b"],
+  ['if true; then\n  A="${UNSET:-fallback}"\nfi', "fallback"],
+  ["A=$(touch never)/x", `${UNKNOWN}/x`],
+])("reads the assignments in %j", (text, value) => {
+  expect(applyAssignments(text, { B: "b" }).A).toBe(value);
+});
