@@ -200,6 +200,7 @@ describe("check, doctor and migrate plan", () => {
     const details = await readDetails({
       name: "zk1:2181",
       address: "zk1:2181",
+      serverId: 1,
       word: async (word) =>
         word === "srvr"
           ? "Zookeeper version: 3.9.4-abc\nMode: follower\n"
