@@ -75,9 +75,15 @@ program
   .description("say what a server would make of a configuration, without starting one")
   .argument("[cfgfile]", "default: zoo.cfg in the configuration directory")
   .option("--config <directory>", "the configuration directory")
-  .action(async (file: string | undefined, { config }: { config?: string }) => {
+  .option(
+    "--accept <names>",
+    "do without what these differences break, separated by commas",
+    (text, all: string[]) => [...all, ...text.split(",")],
+    [],
+  )
+  .action(async (file: string | undefined, { config, accept }: { config?: string; accept: string[] }) => {
     const { check } = await import("./commands/check.ts");
-    exit(await check({ configDir: config, configName: file }, process.env, processOutput));
+    exit(await check({ configDir: config, configName: file, accept }, process.env, processOutput));
   });
 
 program

@@ -12,7 +12,7 @@ const ROOT = join(import.meta.dirname, "..", "..");
 const page = readFileSync(join(ROOT, "docs/configuration.md"), "utf8");
 
 describe("docs/configuration.md", () => {
-  test("has the tables that the schema gives", async () => {
+  test("has the tables that the schema gives, and docs/compatibility.md those of the differences", async () => {
     await promisify(execFile)(process.execPath, ["scripts/generate-docs.mjs", "--check"], { cwd: ROOT });
   });
 
