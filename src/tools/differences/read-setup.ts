@@ -119,6 +119,7 @@ async function readAllStores(
       settings,
       isForQuorum: prefix === "ssl.quorum." && matching(setup, /^sslQuorum=true$/i).length > 0,
       hasRevocationList: settings.crlLocation !== null,
+      allowsWeakCertificates: settings.allowsWeakCertificates,
       hosts: [],
       nowMs,
       chain: [],

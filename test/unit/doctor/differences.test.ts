@@ -10,6 +10,13 @@ import { readSetup } from "../../../src/tools/differences/read-setup.ts";
 import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
 import { readDetails } from "../../../src/tools/doctor/live/read-server.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
+import {
+  type Blueprint,
+  build,
+  buildAuthority,
+  EXPIRED,
+  EXTENSIONS,
+} from "../../support/certificate-builder.ts";
 import { TestAuthority } from "../../support/test-authority.ts";
 import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories, keptOutput } from "./stage.ts";
@@ -33,6 +40,11 @@ const quorumTls = (hosts: string[], cfg = members("zk")): Files => ({
   "trust.pem": authority.pem,
   cfg: `sslQuorum=true\nssl.quorum.keyStore.location=DIR/key.pem\nssl.quorum.trustStore.location=DIR/trust.pem\n${cfg}`,
 });
+const issued = (root: Blueprint, own: Blueprint = {}, cfg = ""): Files => {
+  const issuer = buildAuthority("Root", root);
+  const stores = { "key.pem": build("zk1", { issuer, host: "zk1", ...own }).store, "trust.pem": issuer.pem };
+  return { ...quorumTls([], members("zk") + cfg), ...stores };
+};
 const KERBEROS = 'Krb5LoginModule required useKeyTab=true keyTab="DIR/keytab" principal="zookeeper/zk1@A"';
 const BACKUP_JOB = "admin.enableServer=true\nadmin.snapshot.enabled=true\nsuperUser=super\n";
 
@@ -80,6 +92,8 @@ const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = 
   ["admin-server-off", "breaks", { cfg: "admin.snapshot.enabled=true" }],
   ["directional-stores", "breaks", { cfg: "ssl.quorum.client.keyStore.location=DIR/client.p12" }],
   ["certificate-without-name", "breaks", quorumTls(["192.0.2.1"])],
+  ["constrained-authority", "breaks", issued({ days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] })],
+  ["weak-certificate", "refused", issued({}, { hash: "sha1" })],
   ["metrics-port-shared", "breaks", { cfg: "metricsProvider.httpPort=7000\nmetricsProvider.httpsPort=7000" }],
   ["auth-to-local", "refused", flags("-Dzookeeper.security.auth_to_local=RULE:[1:\\$1](\\\\X)s/a/b/")],
   ["invalid-value", "refused", flags("-Dzookeeper.snapCount=many")],
@@ -171,8 +185,12 @@ describe("check, doctor and migrate plan", () => {
     expect((await verdicts(files)).codes).toEqual([0, 0, 0]);
   });
 
-  it("follow their own advice for a backup job", async () => {
-    const { codes } = await verdicts({ cfg: `${BACKUP_JOB}admin.admitAllCallers=true` });
+  it.each<[string, Files]>([
+    ["a backup job that is admitted", { cfg: `${BACKUP_JOB}admin.admitAllCallers=true` }],
+    ["an expired authority", issued({ days: EXPIRED })],
+    ["SHA-1 where it is allowed", issued({}, { hash: "sha1" }, "ssl.quorum.allowWeakCertificates=true")],
+  ])("do not block the migration for %s", async (_, files) => {
+    const { codes } = await verdicts(files);
     expect([codes[0], codes[2]]).toEqual([0, 0]);
   });
 

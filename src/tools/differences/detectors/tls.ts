@@ -1,7 +1,27 @@
 import { certificateHosts, certificateMatchesHost, isAddressText } from "../../../base/certificate-hosts.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
+import { constrainedAuthorities, weakCertificates } from "../../doctor/config/certificate-problems.ts";
 import { detector, matching } from "../difference.ts";
 import type { Setup } from "../setup.ts";
+
+/** The server does not start with such a certificate of its own. Those of clients are not visible. */
+export const weakCertificate = detector("weak-certificate", "refused", ({ stores }) =>
+  stores.flatMap((each) =>
+    weakCertificates(each).map(
+      (text) =>
+        `${each.name}: ${text} Issue a new certificate, or set ${each.prefix}allowWeakCertificates=true.`,
+    ),
+  ),
+);
+
+/** The server starts with such an authority, but rejects its peers. */
+export const constrainedAuthority = detector("constrained-authority", "breaks", ({ stores }) =>
+  stores.flatMap((each) =>
+    constrainedAuthorities(each).map(
+      (text) => `${each.name}: ${text} Renew the authority and its certificates.`,
+    ),
+  ),
+);
 
 /** Revocation checks that need the network. A list inside the trust store also counts as a list. */
 export const onlineRevocation = detector("online-revocation", "refused", ({ stores }) =>

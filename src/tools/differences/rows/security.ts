@@ -3,9 +3,11 @@ import { javaClass, javaProvider, loginModule } from "../detectors/java.ts";
 import { jaasUrl, jaasVariable, principalRules, ticketCache } from "../detectors/login.ts";
 import {
   addressOnlyCertificate,
+  constrainedAuthority,
   directionalStores,
   nameOnlyCertificate,
   onlineRevocation,
+  weakCertificate,
 } from "../detectors/tls.ts";
 import { type Difference, whenSet } from "../difference.ts";
 
@@ -38,6 +40,20 @@ export const SECURITY_ROWS: readonly Difference[] = [
     menagerie: "kept as text",
     why: "it may be part of a password",
     check: jaasVariable,
+  },
+  {
+    case: "a certificate signed with SHA-1, or with an RSA key below 2,048 bits",
+    apache: "accepted",
+    menagerie: "[rejected](tls.md#which-certificates-are-accepted), unless `allowWeakCertificates` is set",
+    why: "such certificates can be forged",
+    check: weakCertificate,
+  },
+  {
+    case: "an authority with name or policy constraints that has expired, or has issued weak certificates",
+    apache: "trusted",
+    menagerie: "[its certificates are rejected](tls.md#which-certificates-are-accepted)",
+    why: "only OpenSSL checks the constraints, and it has stricter rules",
+    check: constrainedAuthority,
   },
   {
     case: "`ssl.ocsp=true`, or `ssl.crl=true` without a list",
