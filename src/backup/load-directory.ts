@@ -5,6 +5,7 @@ import { decodeTxn } from "../protocol/txn.ts";
 import { follows, nextZxid, type Zxid, zxidText } from "../protocol/zxid.ts";
 import { EpochFiles } from "../storage/directory/epoch-files.ts";
 import { type LogName, logNames, pathIn } from "../storage/directory/file-names.ts";
+import { COMMITTED, decodeSafetyRecord } from "../storage/directory/safety-record.ts";
 import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
 import { findingOf } from "../storage/recovery/recovery-refusals.ts";
@@ -33,6 +34,8 @@ export async function loadDirectory(
   { snapDir, logDir }: { readonly snapDir: string; readonly logDir: string },
   warn: (text: string) => void,
 ): Promise<LoadedDirectory> {
+  // This is read first, so that the files of a running server reach at least as far.
+  const committed = await recordedCommit(disk, snapDir);
   const { loaded, skipped } = await loadNewestSnapshot({
     disk,
     directory: snapDir,
@@ -48,6 +51,7 @@ export async function loadDirectory(
   const damage =
     (await replayDamage({ ...replay, recordBytesMax: FIELD_BYTES_MAX }, warn)) ??
     missingEnd(target, logDir, files.at(-1), skipped[0]) ??
+    missingCommits(target, logDir, committed) ??
     digestDamage(target, logDir) ??
     (await markedDamage(disk, snapDir));
   if (damage !== undefined) return { database: target, damage };
@@ -151,6 +155,22 @@ function missingEnd(
   if (newestLog !== undefined && isLater(newestLog.zxid) && !follows(last, newestLog.zxid))
     return `${end}, and the txns from there to ${newestLog.name} are missing.`;
   return undefined;
+}
+
+/** The last txn that an ensemble member has recorded as committed, if it has. */
+async function recordedCommit(disk: Disk, snapDir: string): Promise<Zxid | undefined> {
+  const path = pathIn(snapDir, COMMITTED);
+  if ((await disk.size(path)) === undefined) return undefined;
+  return decodeSafetyRecord(await disk.readFile(path))?.readZxid();
+}
+
+function missingCommits(
+  { lastProcessedZxid: last }: Database,
+  logDir: string,
+  committed: Zxid | undefined,
+): string | undefined {
+  if (committed === undefined || committed <= last) return undefined;
+  return `the log in ${logDir} ends at ${zxidText(last)}, but ${COMMITTED} says that ${zxidText(committed)} was committed.`;
 }
 
 function digestDamage(database: CheckedDatabase, logDir: string): string | undefined {

@@ -1,6 +1,8 @@
 import { describe, expect, test, vi } from "vitest";
 import type { BackupFlags } from "../../../src/cli/backup/backup-context.ts";
 import type { BackupVerb } from "../../../src/cli/backup/run-backup-command.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { commandsOf } from "../../support/backup-commands.ts";
 import { LoggedHistory } from "../../support/logged-history.ts";
 import { newDisk, scanLog } from "../../support/storage.ts";
@@ -82,6 +84,14 @@ const DAMAGE: [what: string, finding: string, cause: (files: Directory) => unkno
       history.snapshot().store(disk);
       change("snapshot.300000014", flipBit);
       await remove(LAST);
+    },
+  ],
+  [
+    "the last log ends before the commit record",
+    "0x300000014 was committed",
+    ({ change }) => {
+      change(COMMITTED, () => encodeSafetyRecord((writer) => writer.writeZxid(0x3_0000_0014 as Zxid)));
+      change(LAST, keepRecords(9));
     },
   ],
   [

@@ -1,20 +1,19 @@
-import { Buffer } from "node:buffer";
 import type { Disk, DiskFile, Log } from "../../../base/ports.ts";
 import { type Lineage, NO_LINEAGE } from "../../../core/zab/lineage/lineage.ts";
 import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
 import type { StoredLineage } from "../../../core/zab/lineage/lineage-tracker.ts";
-import { JuteReader } from "../../../protocol/jute-reader.ts";
-import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import type { JuteReader } from "../../../protocol/jute-reader.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
-import { adlerOf } from "../../../storage/checksum.ts";
 import { writeAtomically } from "../../../storage/directory/atomic-file.ts";
 import type { Epochs } from "../../../storage/directory/epoch-rules.ts";
 import { pathIn } from "../../../storage/directory/file-names.ts";
+import {
+  COMMITTED,
+  decodeSafetyRecord,
+  encodeSafetyRecord,
+} from "../../../storage/directory/safety-record.ts";
 
 const LINEAGE = "safety.lineage";
-const COMMITTED = "safety.committed";
-const FORMAT = 1;
-const CHECKSUM_BYTES = 4;
 
 /**
  * The two files with which a member recognizes a leader that lacks acknowledged txns (decision 44). They hold no client
@@ -44,13 +43,13 @@ export class SafetyFiles {
   }
 
   writeLineage(lineage: Lineage): Promise<void> {
-    const bytes = encode((writer) => writeLineage(writer, lineage));
+    const bytes = encodeSafetyRecord((writer) => writeLineage(writer, lineage));
     return writeAtomically(this.#disk, this.#directory, LINEAGE, bytes);
   }
 
   /** Overwrites the record in place, which is atomic within one sector. It is durable after {@link syncCommitted}. */
   async writeCommitted(zxid: Zxid): Promise<void> {
-    const bytes = encode((writer) => writer.writeZxid(zxid));
+    const bytes = encodeSafetyRecord((writer) => writer.writeZxid(zxid));
     if (this.#committedFile !== undefined) return await this.#committedFile.write(bytes, 0);
     await writeAtomically(this.#disk, this.#directory, COMMITTED, bytes);
     this.#committedFile = await this.#disk.openWrite(pathIn(this.#directory, COMMITTED));
@@ -68,19 +67,9 @@ export class SafetyFiles {
   async #read(name: string): Promise<JuteReader | undefined> {
     const path = pathIn(this.#directory, name);
     if ((await this.#disk.size(path)) === undefined) return undefined;
-    const bytes = Buffer.from(await this.#disk.readFile(path));
-    const body = bytes.subarray(0, -CHECKSUM_BYTES);
-    const isIntact = body.length > 4 && adlerOf(body) === bytes.readUInt32BE(body.length);
-    if (isIntact && body.readInt32BE(0) === FORMAT) return new JuteReader(body.subarray(4));
+    const reader = decodeSafetyRecord(await this.#disk.readFile(path));
+    if (reader !== undefined) return reader;
     this.#log.warn({}, `${path} is damaged or of a newer format, and is ignored. It will be written again`);
     return undefined;
   }
-}
-
-function encode(write: (writer: JuteWriter) => void): Uint8Array {
-  const writer = new JuteWriter(64);
-  writer.writeInt(FORMAT);
-  write(writer);
-  writer.writeInt(adlerOf(writer.bytes()) | 0);
-  return writer.bytes();
 }

@@ -1,0 +1,28 @@
+// The framing of an ensemble member's safety files (decision 44): a format number, the fields, and a checksum.
+import { Buffer } from "node:buffer";
+import { JuteReader } from "../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../protocol/jute-writer.ts";
+import { adlerOf } from "../checksum.ts";
+
+/** The file with the zxid of a txn that the member knows to be committed. */
+export const COMMITTED = "safety.committed";
+
+const FORMAT = 1;
+const CHECKSUM_BYTES = 4;
+
+/** Frames the fields that `write` writes. */
+export function encodeSafetyRecord(write: (writer: JuteWriter) => void): Uint8Array {
+  const writer = new JuteWriter(64);
+  writer.writeInt(FORMAT);
+  write(writer);
+  writer.writeInt(adlerOf(writer.bytes()) | 0);
+  return writer.bytes();
+}
+
+/** Returns a reader of the fields, or undefined if the file is damaged or of a newer format. */
+export function decodeSafetyRecord(file: Uint8Array): JuteReader | undefined {
+  const bytes = Buffer.from(file);
+  const body = bytes.subarray(0, -CHECKSUM_BYTES);
+  const isIntact = body.length > 4 && adlerOf(body) === bytes.readUInt32BE(body.length);
+  return isIntact && body.readInt32BE(0) === FORMAT ? new JuteReader(body.subarray(4)) : undefined;
+}
