@@ -125,6 +125,22 @@ const LEAKS: Record<string, (zk: Client) => Promise<Leak>> = {
 };
 
 describe("redact", () => {
+  test("keeps an undo that is planned from files from writing the value again", async () => {
+    const dataDir = temporaryDirectory("redact");
+    onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+    const { server } = await startWithAdmin({ ...ENTRIES, dataDir }, { disk: createNodeDisk() });
+    const zk = await clientOf(server, "ann:pw");
+    await zk.create("/db");
+    const { removedBy } = await overwritten(zk, "/db");
+    await redact(addressOf(server), "/db");
+    const from = `0x${(removedBy - 1).toString(16)}`;
+    const where = `--data-dir ${dataDir} --server ${addressOf(server)}`;
+    const { code, out } = await runPastCommand(`undo --from ${from} /db --yes ${where}`);
+    expect(out).toContain("has been redacted");
+    expect(code).toBe(1);
+    expect(Buffer.from((await zk.get("/db")).data!).toString()).toBe("harmless");
+  });
+
   test.each(Object.entries(LEAKS))(
     "hides the secret of %s, whatever happens later",
     async (_name, leakIn) => {

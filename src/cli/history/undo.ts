@@ -8,6 +8,7 @@ import { inParallel } from "../shell/walk.ts";
 import { stepProgress } from "../step-progress.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
+import { obeyRedactions } from "./obey-redactions.ts";
 import type { PastContext } from "./past-context.ts";
 import { type Raise, scheduleUndo } from "./undo-schedule.ts";
 import { batchesOf, ChangedSincePlan, UndoWriter } from "./undo-writer.ts";
@@ -85,7 +86,8 @@ async function showPlan(question: HistoryQuestion, showsAll: boolean, context: P
   const plan: Plan = { steps: [], counters: new Map(), conflicts: 0, hasHidden: false };
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
-  for await (const line of context.ask(question)) {
+  const lines = context.ask(question);
+  for await (const line of context.client ? obeyRedactions(lines, context.client) : lines) {
     if (line.type === "step") plan.steps.push(line);
     if (line.type === "conflict") plan.conflicts++;
     if (line.type === "range") plan.range = line;
