@@ -72,7 +72,7 @@ describe("no secret is shown", () => {
   });
 
   it("by the error for a wrong option", async () => {
-    for (const sasl of ["bob:s3cr3t", { password: "s3cr3t" }, { mechanism: "GSSAPI", password: "s3cr3t" }])
+    for (const sasl of ["bob:s3cr3t", { password: "s3cr3t" }, { mechanism: "GSSAPI", keytab: "s3cr3t" }])
       await expect(connect("127.0.0.1:0", { sasl: sasl as never })).rejects.toThrow("connect: sasl");
     expect(takeLeaks()).toEqual([]);
   });

@@ -191,3 +191,9 @@ function requireStopped(members: readonly MemberReport[]): void {
 export function servers(ids: readonly number[]): string {
   return `${ids.length === 1 ? "server" : "servers"} ${ids.join(", ")}`;
 }
+
+/** Whether the member's configuration is known and makes it an observer. */
+export function isObserver({ id, config }: LocalMember): boolean {
+  const servers = config?.ensemble.membership?.servers ?? [];
+  return servers.some((server) => server.id === id && server.peerType === "observer");
+}

@@ -18,6 +18,7 @@ import { MemberFiles, replacedPrefix } from "./member-files.ts";
 import { formatReports, type MemberReport } from "./member-report.ts";
 import {
   isMember,
+  isObserver,
   type KeepOptions,
   type Plan,
   planDiscard,
@@ -176,7 +177,10 @@ async function carryOut(disk: Disk, plan: Plan, { members }: Situation, terminal
     terminal.out(`Server ${member.id} starts from ${path}\n`);
   }
   for (const member of plan.discarded) {
-    await filesOf(member).discard(members.find(({ id }) => id === member.id)!.acceptedEpoch !== null);
+    // An observer has promised nothing, and no leader raises its epoch for one that has accepted a higher epoch.
+    const hasPromised =
+      members.find(({ id }) => id === member.id)!.acceptedEpoch !== null && !isObserver(member);
+    await filesOf(member).discard(hasPromised);
     terminal.out(`Server ${member.id} waits for a leader when it is started.\n`);
   }
   if (plan.singleVoter !== undefined) {

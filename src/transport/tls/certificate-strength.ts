@@ -1,4 +1,5 @@
 import type { X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
 import { certificateFields } from "./certificate-fields.ts";
 
 /** A signature or a key that is too weak to rely on. */
@@ -28,4 +29,14 @@ export function keyWeakness({ publicKey }: X509Certificate): Weakness | undefine
   if (publicKey.asymmetricKeyType === "ec" && !STRONG_CURVE.test(namedCurve ?? ""))
     return { text: `has a key on the unsupported curve ${namedCurve}`, isAllowable: false };
   return undefined;
+}
+
+/** The smallest key that OpenSSL takes depends on the version of Node.js. */
+export function isKeyTooSmall(certificate: X509Certificate): boolean {
+  try {
+    createSecureContext({ cert: certificate.toString() });
+    return false;
+  } catch (error) {
+    return /key too small/.test((error as Error).message);
+  }
 }

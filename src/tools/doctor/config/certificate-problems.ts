@@ -1,6 +1,9 @@
 import type { X509Certificate } from "node:crypto";
-import { createSecureContext } from "node:tls";
-import { keyWeakness, signatureWeakness } from "../../../transport/tls/certificate-strength.ts";
+import {
+  isKeyTooSmall,
+  keyWeakness,
+  signatureWeakness,
+} from "../../../transport/tls/certificate-strength.ts";
 import { unsupportedExtension } from "../../../transport/tls/chain-validation.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
 import type { CertificateFacts } from "./read-certificates.ts";
@@ -11,7 +14,7 @@ type StoreFacts = Pick<CertificateFacts, "chain" | "authorities" | "allowsWeakCe
 export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts): string[] {
   return chain.flatMap((each) =>
     [
-      isRejected(each) ? keyWeakness(each) : undefined,
+      isKeyTooSmall(each) ? keyWeakness(each) : undefined,
       each.subject === each.issuer ? undefined : signatureWeakness(each),
     ].flatMap((weakness) =>
       weakness === undefined || (weakness.isAllowable && allowsWeakCertificates)
@@ -38,14 +41,4 @@ export function constrainedAuthorities({
       other.publicKey.equals(each.publicKey) && Date.parse(other.validTo) >= nowMs;
     return authorities.some(isUsable) ? [] : [`${start}, and expired on ${each.validTo}.`];
   });
-}
-
-/** The smallest key that OpenSSL takes depends on the version of Node.js. */
-function isRejected(certificate: X509Certificate): boolean {
-  try {
-    createSecureContext({ cert: certificate.toString() });
-    return false;
-  } catch (error) {
-    return /key too small/.test((error as Error).message);
-  }
 }
