@@ -4,7 +4,6 @@ import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import type { TlsStoresConfig } from "../../config/config-security.ts";
 import { jaasFilePath } from "../../config/java-properties.ts";
 import { readTlsStores } from "../../config/jvm-tls.ts";
 import { loadSettings, readFileOnDisk } from "../../config/load.ts";
@@ -17,7 +16,6 @@ import { visibleProperties } from "../../config/system-properties.ts";
 import { pemBlocks } from "../../transport/tls/pem.ts";
 import { readStores, StoreError } from "../../transport/tls/read-store.ts";
 import { readTlsFiles } from "../../transport/tls/tls-material.ts";
-import type { TlsSettings } from "../../transport/tls/tls-settings.ts";
 import { matching } from "./difference.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./environment-file.ts";
 import { type Setup, type Stores, setupOf } from "./setup.ts";
@@ -113,7 +111,7 @@ async function readAllStores(
     ["ssl.quorum.", schema.quorumTls],
   ] as const;
   for (const [prefix, options] of families) {
-    const settings: TlsStoresConfig & TlsSettings = readTlsStores(options, setup.flags.properties, reader);
+    const settings = readTlsStores(options, setup.flags.properties, reader);
     if (matching(setup, TLS_USERS[prefix]).length === 0 || settings.keyStoreLocation === null) continue;
     const stores = {
       name: settings.keyStoreLocation,
@@ -121,7 +119,7 @@ async function readAllStores(
       settings,
       isForQuorum: prefix === "ssl.quorum." && matching(setup, /^sslQuorum=true$/i).length > 0,
       hasRevocationList: settings.crlLocation !== null,
-      allowsWeakCertificates: settings.allowsWeakCertificates ?? false,
+      allowsWeakCertificates: settings.allowsWeakCertificates,
       hosts: [],
       nowMs,
       chain: [],

@@ -188,6 +188,7 @@ describe("check, doctor and migrate plan", () => {
   it.each<[string, Files]>([
     ["a backup job that is admitted", { cfg: `${BACKUP_JOB}admin.admitAllCallers=true` }],
     ["an expired authority", issued({ days: EXPIRED })],
+    ["SHA-1 where it is allowed", issued({}, { hash: "sha1" }, "ssl.quorum.allowWeakCertificates=true")],
   ])("do not block the migration for %s", async (_, files) => {
     const { codes } = await verdicts(files);
     expect([codes[0], codes[2]]).toEqual([0, 0]);
