@@ -86,6 +86,7 @@ export const ARGUMENTS = {
         dataBase64: string,
         acl,
         version: integer({ from: -INT_MAX - 1, to: INT_MAX }),
+        counter: integer({ from: 0, to: INT_MAX }),
       }),
       "znodes",
     ).required(),

@@ -128,10 +128,8 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: Call) => Promise<
     clientTarget(await client()).inspect(given(ARGUMENTS.importWrites).znodes),
   importTrial: async ({ client, given }) =>
     clientTarget(await client()).trial(given(ARGUMENTS.importWrites).znodes),
-  async importWrite({ client, given }) {
-    await clientTarget(await client()).write(given(ARGUMENTS.importWrites).znodes);
-    return null;
-  },
+  importWrite: async ({ client, given }) =>
+    clientTarget(await client()).write(given(ARGUMENTS.importWrites).znodes),
 };
 
 /** The calls whose answer is sent in pieces. */

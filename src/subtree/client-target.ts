@@ -1,21 +1,12 @@
-import {
-  type ACL,
-  type Client,
-  KeeperError,
-  MisuseError,
-  OPEN_ACL,
-  op,
-  type WriteOp,
-} from "../client/index.ts";
+import { type ACL, type Client, KeeperError, MisuseError, OPEN_ACL, op } from "../client/index.ts";
 import { isMasked } from "./acl-entry.ts";
 import type { ExportedZnode } from "./export-format.ts";
 import type { Existing, ImportTarget, ImportWrite, Rejection } from "./import-target.ts";
+import { type CounterClient, raiseCounter } from "./sequence-counter.ts";
 import { aclFromEntries, aclToEntries, dataOf, isSameData } from "./znode-values.ts";
 
 /** The calls that an import needs. */
-export type ImportClient = Pick<Client, "get" | "getAcl" | "create" | "set"> & {
-  multi(operations: readonly WriteOp[]): Promise<unknown>;
-};
+export type ImportClient = Pick<Client, "get" | "getAcl" | "create" | "set"> & CounterClient;
 
 /** No znode has two versions, so a multi that ends with these checks is always rolled back. */
 const ROLLBACK = [op.check("/", { version: 0 }), op.check("/", { version: 1 })];
@@ -37,8 +28,8 @@ export function clientTarget(client: ImportClient): ImportTarget {
       return found;
     },
     trial: (writes) => trial(client, writes),
-    async write(writes) {
-      const decoded = writes.map(decode);
+    async write(writes, signal) {
+      const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);
       // Wait for all, so that no write is still under way when the failure is reported.
       const results = await Promise.allSettled(
         decoded.map(({ path, data, acl, version }) =>
@@ -46,6 +37,10 @@ export function clientTarget(client: ImportClient): ImportTarget {
         ),
       );
       for (const result of results) if (result.status === "rejected") throw result.reason;
+      const tooLow: string[] = [];
+      for (const { path, counter } of writes)
+        if (counter !== undefined && !(await raiseCounter(client, path, counter, signal))) tooLow.push(path);
+      return tooLow;
     },
   };
 }

@@ -10,6 +10,7 @@ import {
   type SubtreeExport,
   sortedByPath,
 } from "./export-format.ts";
+import { countersFor } from "./import-counters.ts";
 import { type Existing, IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
 import { charsOf, tryWrites } from "./import-trial.ts";
 
@@ -27,9 +28,11 @@ export interface ImportOptions {
 /** An import that the server has checked. */
 export interface ImportPlan {
   readonly counts: ImportCounts;
-  /** Where access will differ from what the file says. */
-  readonly warnings: readonly string[];
+  /** Where the result will differ from what the file says. {@link applyImport} adds what only writing reveals. */
+  readonly warnings: string[];
   readonly writes: readonly ImportWrite[];
+  /** The sequence counters to raise after the writes. */
+  readonly raises: readonly ImportWrite[];
 }
 
 const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: charsOf };
@@ -69,7 +72,12 @@ export async function planImport(
   }
   await tryWrites(target, writes, signal);
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
-  return { counts, warnings, writes };
+  const { raises, tooHigh } = countersFor(znodes.map(({ path }) => path));
+  if (tooHigh.length > 0)
+    warnings.push(
+      `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
+    );
+  return { counts, warnings, writes, raises };
 }
 
 /** Decides what to do with one znode, whose path is absolute. @throws {@link ImportError} if nothing is safe */
@@ -98,10 +106,10 @@ export function decide(
   return { outcome: "updated", write: { ...znode, version: found.version } };
 }
 
-/** Applies a plan level by level, parents first. Yields the number of writes done so far. */
+/** Applies a plan level by level, parents first, and then its counters. Yields the number of writes done so far. */
 export async function* applyImport(
   target: ImportTarget,
-  { writes }: ImportPlan,
+  { writes, raises, warnings }: ImportPlan,
   signal: AbortSignal,
 ): AsyncIterable<number> {
   const levels: ImportWrite[][] = [];
@@ -113,6 +121,15 @@ export async function* applyImport(
     await target.write(batch);
     yield (done += batch.length);
   }
+  const tooLow: string[] = [];
+  for (const batch of batches(raises, BATCH_LIMITS)) {
+    signal.throwIfAborted();
+    tooLow.push(...(await target.write(batch, signal)));
+  }
+  if (tooLow.length > 0)
+    warnings.push(
+      `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
+    );
 }
 
 async function* inspect(
@@ -145,6 +162,9 @@ function differs(stored: readonly string[], wanted: readonly string[] | undefine
 }
 
 function otherAclWarning(paths: readonly string[]): string {
-  const more = paths.length > 3 ? ` and ${paths.length - 3} more` : "";
-  return `Existing znodes keep their ACL, which differs from the file for ${paths.slice(0, 3).join(", ")}${more}`;
+  return `Existing znodes keep their ACL, which differs from the file for ${listed(paths)}`;
+}
+
+function listed(paths: readonly string[]): string {
+  return paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
 }

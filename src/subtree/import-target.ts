@@ -3,6 +3,8 @@ import type { ExportedZnode } from "./export-format.ts";
 /** A write of an import, with an absolute path: a create, or with `version` an overwrite of that version's data. */
 export interface ImportWrite extends ExportedZnode {
   readonly version?: number | undefined;
+  /** If present, the write only raises the sequence counter of an existing znode to this value. */
+  readonly counter?: number | undefined;
 }
 
 /** What the target has at the path of a znode. */
@@ -25,6 +27,6 @@ export interface ImportTarget {
   inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
   /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */
   trial(writes: readonly ImportWrite[]): Promise<Rejection | null>;
-  /** Applies writes that do not depend on each other. */
-  write(writes: readonly ImportWrite[]): Promise<unknown>;
+  /** Applies writes that do not depend on each other. Resolves with the paths whose counter stays too low. */
+  write(writes: readonly ImportWrite[], signal?: AbortSignal): Promise<readonly string[]>;
 }

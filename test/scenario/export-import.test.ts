@@ -149,6 +149,36 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     expect(await dump(zk, "/new/place")).toEqual(await dump(zk, "/m"));
   });
 
+  test.each([
+    ["with ADMIN", OPEN, 5_000_000],
+    ["without ADMIN", "world:anyone:cdrw", 1205],
+  ])("continues a queue above its imported items, %s", async (_, acl, last) => {
+    const stage = await start();
+    const item = (sequence: number) => `/n-${String(sequence).padStart(10, "0")}`;
+    const items = [5, last].map((sequence) => ({ path: `/q${item(sequence)}` }));
+    const text = fileOf([{ path: "/q", acl: [acl] }, ...items]);
+    // As if an earlier import had been interrupted before its counters.
+    await plant(stage.zk, { "/resumed": [OPEN], "/resumed/q": [acl] });
+    for (const { path } of items) await stage.zk.create(`/resumed${path}`);
+    for (const root of ["/new", "/resumed"]) {
+      expect(await tool.import(stage, text, root)).toBe("");
+      const { path } = await stage.zk.create(`${root}/q/n-`, { mode: "persistent-sequential" });
+      expect(path).toBe(`${root}/q${item(last + 1)}`);
+      expect(await stage.zk.countDescendants(`${root}/q`)).toBe(3);
+    }
+  });
+
+  test.each([
+    ["world:anyone:cra", "0000000005", "counter of /m/q could not be raised"],
+    ["world:anyone:cdrw", "0005000000", "counter of /m/q could not be raised"],
+    [OPEN, "1700000000", "children of /m/q may sort before them"],
+  ])("warns if the counter stays low under %s with the item %s", async (acl, digits, warning) => {
+    const stage = await start();
+    const text = fileOf([{ path: "/q", acl: [acl] }, { path: `/q/n-${digits}` }]);
+    expect(await tool.import(stage, text, "/m")).toContain(warning);
+    expect((await stage.zk.children("/m/q")).children).toEqual([`n-${digits}`]);
+  });
+
   test("rejects an export with hidden hashes", async () => {
     const stage = await start();
     await plant(stage.zk, { "/m": [OPEN], "/m/bob": [READ, BOB] });

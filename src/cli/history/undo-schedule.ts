@@ -1,10 +1,11 @@
 import type { WriteOp } from "../../client/operations.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import { exposes, writableByAdmins } from "../../history/acl-exposure.ts";
-import { COUNTER_MAX, counterMarker, trailingSequence } from "../../protocol/counter-marker.ts";
+import { COUNTER_MAX, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
+import { markerOperations } from "../../subtree/sequence-counter.ts";
 import { dataFromJson } from "../shell/data-text.ts";
 import { aclOf } from "./past-client.ts";
 
@@ -43,18 +44,6 @@ export interface Schedule {
   readonly late: Write[];
   /** Replaces temporary ACLs. */
   readonly finalAcls: AclChange[];
-}
-
-/** Nobody may read a marker, so that it reveals no path and reaches no feed. */
-const MARKER_ACL = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
-
-/** Creates and deletes the marker for a counter. On a server that does not know markers, the counter grows by one. */
-export function markerOperations(path: string, counter: number): [WriteOp, WriteOp] {
-  const marker = counterMarker(path, counter);
-  return [
-    { type: "create", path: marker, acl: MARKER_ACL },
-    { type: "delete", path: marker },
-  ];
 }
 
 /**

@@ -1,23 +1,14 @@
-import { KeeperError } from "../../client/errors.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
+import { ADVANCE_MAX, advanceCounter, isDenied } from "../../subtree/sequence-counter.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
 import { inParallel } from "../shell/walk.ts";
-import {
-  type AclChange,
-  markerOperations,
-  opens,
-  type Raise,
-  type Schedule,
-  type Write,
-} from "./undo-schedule.ts";
+import { type AclChange, opens, type Raise, type Schedule, type Write } from "./undo-schedule.ts";
 
 /** The most operations in one batch of a phase that does not fit into one multi. */
 const BATCH_OPERATIONS = 1000;
-/** How far a counter is advanced one create at a time, with and without restored sequential children. */
-const ADVANCE_MAX = { essential: 1_000_000, other: 10_000 };
 
 /** A znode is no longer what the plan assumed. */
 export class ChangedSincePlan extends Error {
@@ -167,24 +158,13 @@ export class UndoWriter {
     }
   }
 
-  /** Advances a counter one create at a time if the marker had no effect, as on Apache or without ADMIN. */
   async #finishRaise(raise: Raise): Promise<void> {
-    const { path, counter, isEssential } = raise;
-    const pair = markerOperations(path, 0);
-    for (;;) {
-      this.#signal.throwIfAborted();
-      const stat = await this.#client.exists(path);
-      if (stat === null) throw new ChangedSincePlan(path);
-      const expected = this.#expected.get(path);
-      if (expected?.counter !== undefined) expected.counter = counterOf(stat);
-      const missing = counter - counterOf(stat);
-      if (missing <= 0) return;
-      if (missing > ADVANCE_MAX[isEssential ? "essential" : "other"])
-        return void this.failedRaises.push(raise);
-      const operations = Array.from({ length: Math.min(missing, BATCH_OPERATIONS / 2) }, () => pair).flat();
-      const [fitting] = this.#client.batches(operations, { operationsMax: operations.length });
-      await this.#client.multi(operations.slice(0, Math.max(2, fitting!.length & ~1)));
-    }
+    const advanceMax = ADVANCE_MAX[raise.isEssential ? "essential" : "other"];
+    const stat = await advanceCounter(this.#client, raise, advanceMax, this.#signal);
+    if (stat === null) throw new ChangedSincePlan(raise.path);
+    const expected = this.#expected.get(raise.path);
+    if (expected?.counter !== undefined) expected.counter = counterOf(stat);
+    if (counterOf(stat) < raise.counter) this.failedRaises.push(raise);
   }
 
   async #setAcl({ path, acl, step, opens }: AclChange): Promise<void> {
@@ -198,8 +178,4 @@ export class UndoWriter {
     this.hasWritten = true;
     if (step !== undefined) this.#onProgress(++this.applied);
   }
-}
-
-function isDenied(error: unknown): error is KeeperError {
-  return error instanceof KeeperError && (error.code === "NOAUTH" || error.code === "QUOTAEXCEEDED");
 }

@@ -271,7 +271,7 @@ export interface Answers {
   import: ImportCounts;
   importInspect: readonly Existing[];
   importTrial: Rejection | null;
-  importWrite: null;
+  importWrite: readonly string[];
 }
 
 /** The calls whose answer arrives in pieces, one line of JSON each. */

@@ -33,6 +33,11 @@ describe.each(["apache-3.8", "apache-3.9"] as const)("an import into %s", (kind)
     expect(await zk.countDescendants("/a")).toBe(3);
   });
 
+  test("continues a queue above its imported items", async () => {
+    await run("/q", { path: "/n-0000001205", data: "" });
+    expect((await zk.create("/q/n-", { mode: "persistent-sequential" })).path).toBe("/q/n-0000001206");
+  });
+
   test.each([
     ["sasl:bob:cdrwa", "rejects the ACL of /n/c "],
     ["auth::cdrwa", "rejects the ACL of /n/c "],

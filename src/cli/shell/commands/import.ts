@@ -33,7 +33,7 @@ export const importTree: ShellCommand = {
       if (!(error instanceof ImportError)) throw error;
       throw new CommandError(`Nothing was imported: ${error.message}`, ShellExit.failed, error.code);
     });
-    for (const warning of plan.warnings) context.err(warning);
+    for (const warning of plan.warnings.splice(0)) context.err(warning);
     const isDry = words.has("n");
     if (!isDry) {
       const bar = await progressBar("import", context.isJson);
@@ -42,6 +42,7 @@ export const importTree: ShellCommand = {
       } finally {
         bar.end();
       }
+      for (const warning of plan.warnings) context.err(warning);
     }
     tell(context, root, plan.counts, isDry);
     return { path: root, file, dryRun: isDry, ...plan.counts };
