@@ -6,6 +6,7 @@ import { CommandError, ShellExit } from "../shell/command-error.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
 import { inParallel } from "../shell/walk.ts";
 import { stepProgress } from "../step-progress.ts";
+import { checkParents } from "./check-parents.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
 import { obeyRedactions } from "./obey-redactions.ts";
@@ -86,8 +87,9 @@ async function showPlan(question: HistoryQuestion, showsAll: boolean, context: P
   const plan: Plan = { steps: [], counters: new Map(), conflicts: 0, hasHidden: false };
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
+  const { client } = context;
   const lines = context.ask(question);
-  for await (const line of context.client ? obeyRedactions(lines, context.client) : lines) {
+  for await (const line of client ? checkParents(obeyRedactions(lines, client), client) : lines) {
     if (line.type === "step") plan.steps.push(line);
     if (line.type === "conflict") plan.conflicts++;
     if (line.type === "range") plan.range = line;

@@ -344,6 +344,43 @@ test("an undo of the whole tree leaves a redaction alone", async () => {
   expect(await zk.exists(path)).toBeNull();
 });
 
+describe("a deleted tree with a parent that denies CREATE", () => {
+  async function deleted(acl: readonly ACL[]) {
+    const path = newPath();
+    await zk.multi(["", "/a", "/r", "/r/k", "/r/k/deep", "/z"].map((name) => op.create(path + name)));
+    await zk.setAcl(`${path}/r`, acl);
+    const from = zk.lastZxid;
+    await zk.setAcl(`${path}/r`, OPEN);
+    await zk.deleteAll(path);
+    return { path, words: `--from ${from} --to ${zk.lastZxid} ${path}` };
+  }
+
+  test.each(["world:anyone:ra", "world:anyone:ra,ip:10.0.0.1:c"])(
+    "is a conflict under %s before the first write, and --partial restores the rest",
+    async (entries) => {
+      const acl = parseAcl(entries);
+      const { path, words } = await deleted(acl);
+      const said = await undoStepwise(words, () => {});
+      expect(said).toContain(`conflict ${path}/r/k: the ACL of its parent does not let you create it`);
+      expect(said).toContain("Nothing was changed, because of 2 conflicts. Add --partial");
+      expect(await zk.exists(path)).toBeNull();
+      expect(await undoStepwise(`${words} --partial`, () => {})).toContain("Undone with 4 changes");
+      expect(await names(path)).toEqual(["a", "r", "z"]);
+      expect((await zk.getAcl(`${path}/r`)).acl).toEqual(acl);
+      expect(await undoStepwise(words, () => {})).toContain("because of 2 conflicts");
+      await zk.setAcl(`${path}/r`, parseAcl("world:anyone:cra"));
+      expect(await undoStepwise(`${words} --partial`, () => {})).toContain("Undone with 2 changes");
+      expect(await names(`${path}/r/k`)).toEqual(["deep"]);
+    },
+  );
+
+  test("is restored for a user whom the ACL exempts", async () => {
+    const { path, words } = await deleted(parseAcl("world:anyone:ra,ip:127.0.0.0/8:c"));
+    expect(await undoStepwise(words, () => {})).toContain("Undone with 6 changes");
+    expect(await names(`${path}/r`)).toEqual(["k"]);
+  });
+});
+
 test("a large undo is summarized, runs in batches beside a producer, and continues after an interruption", async () => {
   const path = newPath();
   await zk.create(path, { mode: "container" });
