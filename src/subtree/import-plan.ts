@@ -58,6 +58,7 @@ export async function planImport(
 
   const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
   const otherAcls: string[] = [];
+  const tooOpen = new Set<string>();
   const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
     path: absolutePath(root, path),
     data,
@@ -69,6 +70,12 @@ export async function planImport(
     counts[outcome]++;
     if (write !== undefined) writes.push(write);
     if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
+    if (typeof found === "object" && znode.path !== "/" && exposesChildren(found.acl, znode.acl))
+      tooOpen.add(znode.path);
+    if (outcome === "created" && tooOpen.has(parentOf(znode.path)!))
+      throw new ImportError(
+        `${parentOf(znode.path)} exists with an ACL that lets more users list or delete its children than the ACL in the file. Restrict it with setAcl, import to a new path, or remove its "acl" from the file`,
+      );
   }
   await tryWrites(target, writes, signal);
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
@@ -154,6 +161,13 @@ function ancestorsOf(root: string): ExportedZnode[] {
 /** An `auth` entry stands for whoever imports the file, so it cannot be compared with a stored ACL. */
 function isCreatorAcl(acl: readonly string[]): boolean {
   return acl.some((entry) => entry.startsWith("auth:"));
+}
+
+/** CREATE and WRITE give no access to imported children, and the import itself needs CREATE. */
+function exposesChildren(stored: readonly string[], wanted: readonly string[] | undefined): boolean {
+  if (wanted === undefined) return false;
+  const comparable = isCreatorAcl(wanted) ? stored.filter((entry) => entry.startsWith("world:")) : stored;
+  return grantsMore(comparable, wanted, "rda");
 }
 
 function differs(stored: readonly string[], wanted: readonly string[] | undefined): boolean {

@@ -231,6 +231,30 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     await expectRejected(stage, fileOf([...MANY, { path: "/z", acl: [ANN] }]), message, "/m");
   });
 
+  test("creates children only below a znode that is as protected as in the file, or below the root", async () => {
+    const stage = await start();
+    await plant(stage.zk, { "/open": [OPEN], "/same": [ANN, BOB], "/stricter": [ANN] });
+    const protectedBy = (...acl: string[]) =>
+      JSON.stringify({
+        format: EXPORT_FORMAT,
+        root: "/m",
+        znodes: [
+          { path: "", data: null, acl },
+          { path: "/c", data: "" },
+        ],
+      });
+    const before = await dump(stage.zk, "");
+    for (const text of [protectedBy(ANN, BOB), protectedBy("auth::cdrwa")])
+      await expect(tool.import(stage, text, "/open")).rejects.toThrow(
+        "/open exists with an ACL that lets more",
+      );
+    expect(await dump(stage.zk, "")).toEqual(before);
+    for (const root of ["/same", "/stricter", ""]) {
+      await tool.import(stage, protectedBy(ANN, BOB), root || "/");
+      expect(await stage.zk.exists(`${root}/c`)).not.toBeNull();
+    }
+  });
+
   test("writes nothing below an ephemeral znode", async () => {
     const stage = await start();
     await stage.zk.create("/m", { mode: "ephemeral" });
