@@ -1,4 +1,5 @@
 import { type ACL, type Client, KeeperError, MisuseError, OPEN_ACL, op } from "../client/index.ts";
+import { QUOTA_PATH } from "../protocol/path.ts";
 import { isMasked } from "./acl-entry.ts";
 import type { ExportedZnode } from "./export-format.ts";
 import type { Existing, ImportTarget, ImportWrite, Rejection } from "./import-target.ts";
@@ -49,7 +50,11 @@ async function inspect(client: ImportClient, znode: ExportedZnode): Promise<Exis
   const wanted = dataOf(znode);
   try {
     const [{ data, stat }, { acl }] = await Promise.all([client.get(znode.path), client.getAcl(znode.path)]);
-    return { version: stat.version, hasSameData: isSameData(data, wanted), acl: aclToEntries(acl) };
+    const { version, dataLength } = stat;
+    const quotaText = znode.path.startsWith(`${QUOTA_PATH}/`)
+      ? Buffer.from(data ?? []).toString()
+      : undefined;
+    return { version, hasSameData: isSameData(data, wanted), acl: aclToEntries(acl), dataLength, quotaText };
   } catch (error) {
     if (error instanceof KeeperError && error.code === "NONODE") return "missing";
     if (error instanceof KeeperError && error.code === "NOAUTH") return "unreadable";

@@ -11,6 +11,7 @@ import {
   sortedByPath,
 } from "./export-format.ts";
 import { countersFor } from "./import-counters.ts";
+import { checkQuotas, type Growth } from "./import-quotas.ts";
 import { type Existing, IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
 import { charsOf, tryWrites } from "./import-trial.ts";
 
@@ -58,6 +59,7 @@ export async function planImport(
 
   const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
   const otherAcls: string[] = [];
+  const oldLengths = new Map<string, number>();
   const tooOpen = new Set<string>();
   const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
     path: absolutePath(root, path),
@@ -69,6 +71,7 @@ export async function planImport(
     const { outcome, write } = decide(znode, found, existing);
     counts[outcome]++;
     if (write !== undefined) writes.push(write);
+    if (outcome === "updated" && typeof found === "object") oldLengths.set(znode.path, found.dataLength);
     if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
     if (typeof found === "object" && znode.path !== "/" && exposesChildren(found.acl, znode.acl))
       tooOpen.add(znode.path);
@@ -78,6 +81,10 @@ export async function planImport(
       );
   }
   await tryWrites(target, writes, signal);
+  const growths = levelsOf(writes)
+    .flat()
+    .map((write) => growthOf(write, oldLengths.get(write.path)));
+  await checkQuotas(target, growths, signal);
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
   const { raises, tooHigh } = countersFor(znodes.map(({ path }) => path));
   if (tooHigh.length > 0)
@@ -119,11 +126,8 @@ export async function* applyImport(
   { writes, raises, warnings }: ImportPlan,
   signal: AbortSignal,
 ): AsyncIterable<number> {
-  const levels: ImportWrite[][] = [];
-  for (const write of writes)
-    (levels[write.path === "/" ? 0 : write.path.split("/").length] ??= []).push(write);
   let done = 0;
-  for (const batch of levels.flatMap((level) => [...batches(level, BATCH_LIMITS)])) {
+  for (const batch of levelsOf(writes).flatMap((level) => [...batches(level, BATCH_LIMITS)])) {
     signal.throwIfAborted();
     await target.write(batch);
     yield (done += batch.length);
@@ -137,6 +141,22 @@ export async function* applyImport(
     warnings.push(
       `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
     );
+}
+
+function levelsOf(writes: readonly ImportWrite[]): ImportWrite[][] {
+  const levels: ImportWrite[][] = [];
+  for (const write of writes)
+    (levels[write.path === "/" ? 0 : write.path.split("/").length] ??= []).push(write);
+  return levels;
+}
+
+/** @param oldLength undefined for a new znode */
+function growthOf({ path, data, dataBase64 }: ImportWrite, oldLength: number | undefined): Growth {
+  const length =
+    dataBase64 === undefined
+      ? new TextEncoder().encode(data ?? "").length
+      : Math.floor((dataBase64.replace(/[\s=]/g, "").length * 3) / 4);
+  return { path, count: oldLength === undefined ? 1 : 0, bytes: length - (oldLength ?? 0) };
 }
 
 async function* inspect(

@@ -11,7 +11,14 @@ export interface ImportWrite extends ExportedZnode {
 export type Existing =
   | "missing"
   | "unreadable"
-  | { readonly version: number; readonly hasSameData: boolean; readonly acl: readonly string[] };
+  | {
+      readonly version: number;
+      readonly hasSameData: boolean;
+      readonly acl: readonly string[];
+      readonly dataLength: number;
+      /** The data, for a znode of the quota tree. */
+      readonly quotaText?: string | undefined;
+    };
 
 /** The first write of a trial that the server would reject. */
 export interface Rejection {

@@ -255,6 +255,23 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     }
   });
 
+  test.each([
+    ["countHardLimit", 253, "from 2 to 253 znodes"],
+    ["byteHardLimit", 759, "from 6 to 759 bytes"],
+  ])("writes nothing unless the whole import fits the %s", async (key, needed, message) => {
+    const stage = await start({ enforceQuota: "true" });
+    await plant(stage.zk, { "/q": [OPEN], "/q/m": [OPEN] });
+    const [quota, limit] = ["/zookeeper/quota/q", (value: number) => `count=-1,bytes=-1=;${key}=${value}`];
+    await stage.zk.create(quota);
+    await stage.zk.create(`${quota}/zookeeper_limits`, { data: limit(needed - 1) });
+    await stage.zk.create(`${quota}/zookeeper_stats`, { data: "count=0,bytes=0" });
+    const text = fileOf([...MANY, { path: "/z", dataBase64: "/wD/" }]);
+    await expectRejected(stage, text, new RegExp(`/q would grow ${message}`), "/q/m");
+    await stage.zk.set(`${quota}/zookeeper_limits`, limit(needed));
+    await tool.import(stage, text, "/q/m", "overwrite");
+    expect(await stage.zk.countDescendants("/q/m")).toBe(251);
+  });
+
   test("writes nothing below an ephemeral znode", async () => {
     const stage = await start();
     await stage.zk.create("/m", { mode: "ephemeral" });
