@@ -25,6 +25,8 @@ export interface Blueprint {
   /** An EC key without it. */
   readonly rsaBits?: number;
   readonly host?: string;
+  /** Certifies the key of this certificate again. */
+  readonly keyOf?: Built;
 }
 
 const ALGORITHMS: Readonly<Record<string, string>> = {
@@ -61,9 +63,11 @@ export function build(commonName: string, blueprint: Blueprint = {}): Built {
     rsaBits,
     host = "localhost",
   } = blueprint;
-  const { privateKey: key, publicKey } = rsaBits
-    ? generateKeyPairSync("rsa", { modulusLength: rsaBits })
-    : generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const { privateKey: key, publicKey } = blueprint.keyOf
+    ? { privateKey: blueprint.keyOf.key, publicKey: blueprint.keyOf.certificate.publicKey }
+    : rsaBits
+      ? generateKeyPairSync("rsa", { modulusLength: rsaBits })
+      : generateKeyPairSync("ec", { namedCurve: "P-256" });
   const name = der.sequence(der.setOf(der.sequence(der.oidValue("2.5.4.3"), der.utf8String(commonName))));
   const signer = issuer?.key ?? key;
   const oid = der.oidValue(ALGORITHMS[`${signer.asymmetricKeyType} ${hash}`]!);

@@ -33,7 +33,7 @@ export const UNSUPPORTED_EXTENSION = "UNSUPPORTED_EXTENSION";
 const KEY_USAGE = "2.5.29.15";
 const BASIC_CONSTRAINTS = "2.5.29.19";
 const NETSCAPE_TYPE = "2.16.840.1.113730.1.1";
-const UNDERSTOOD = [KEY_USAGE, BASIC_CONSTRAINTS, NETSCAPE_TYPE, "2.5.29.17", "2.5.29.37"];
+const UNDERSTOOD = [KEY_USAGE, BASIC_CONSTRAINTS, "2.5.29.17", "2.5.29.37"];
 const CONSTRAINTS: Readonly<Record<string, string>> = {
   "2.5.29.30": "name constraints",
   "2.5.29.36": "policy constraints",

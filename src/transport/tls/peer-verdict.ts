@@ -69,7 +69,8 @@ function trustRejection(
   const original = error === null ? undefined : certificateRefusal(error, new X509Certificate(leaf), nowMs);
   if (trust === undefined || original?.code === "CERT_REVOKED") return original;
   const decrypts = role === "server" && socket.getCipher().standardName.startsWith("TLS_RSA_");
-  const rejection = chainRejection(chainOf(socket), trust, { role, decrypts, nowMs });
+  const chain = hasIssuerCycle(trust.anchors) ? [new X509Certificate(leaf)] : chainOf(socket);
+  const rejection = chainRejection(chain, trust, { role, decrypts, nowMs });
   if (rejection === undefined) return undefined;
   if (rejection.code === UNSUPPORTED_EXTENSION) {
     if (original === undefined)
@@ -83,6 +84,20 @@ function trustRejection(
   // Programs test for OpenSSL's codes, which tell the kinds of unknown authority apart.
   const isUnknown = rejection.code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
   return isUnknown && original && /SELF_SIGNED|GET_ISSUER/.test(original.code) ? original : rejection;
+}
+
+/** Whether authorities have signed each other. `getPeerCertificate(true)` would follow them for ever. */
+function hasIssuerCycle(anchors: readonly X509Certificate[]): boolean {
+  let rest = anchors.filter((each) => !each.checkIssued(each));
+  for (;;) {
+    const issued = rest.filter((each) =>
+      rest.some(
+        (other) => !other.raw.equals(each.raw) && (each.issuer === other.subject || each.checkIssued(other)),
+      ),
+    );
+    if (issued.length === rest.length) return rest.length > 0;
+    rest = issued;
+  }
 }
 
 function chainOf(socket: TLSSocket): X509Certificate[] {

@@ -164,7 +164,8 @@ export class EpochChoice {
     }
     const reader = new JuteReader(data);
     const currentEpoch = reader.readInt();
-    if (data.length >= 12) this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
+    if (data.length >= 12 && isKnown(learner.sid, context.view))
+      this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
     const refusal = this.#historyRefusal(currentEpoch, zxid);
     if (refusal !== undefined) {
       learners.close(learner, refusal);

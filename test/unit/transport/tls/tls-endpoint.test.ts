@@ -227,6 +227,18 @@ describe("Java's rules of trust", () => {
     expect(await verdicts(peer, weak)).toEqual(twice(words));
   });
 
+  it("refuses an expired client when trusted authorities have signed each other", async () => {
+    const [a, b] = [buildAuthority("A"), buildAuthority("B")];
+    const crossed = [
+      buildAuthority("A", { issuer: b, keyOf: a }),
+      buildAuthority("B", { issuer: a, keyOf: b }),
+    ];
+    const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
+    const verdict = async (peer: Built) => (await meet(server, await side({}, { key: peer.store }))).atServer;
+    expect(await verdict(under(a))).toMatch(/^ok/);
+    expect(await verdict(under(a, { days: EXPIRED }))).toMatch(/has expired/);
+  });
+
   it("still checks the host name", async () => {
     expect(await verdicts(under(old, { host: "there.test" }), { verifiesClientName: true })).toEqual(
       twice(/another host/),
