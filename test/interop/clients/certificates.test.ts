@@ -90,7 +90,12 @@ describe.each<SubjectKind>(["menagerie", "apache-3.8", "apache-3.9"])(
       for (const version of ["apache-3.8", "apache-3.9"] as const) {
         if (kind !== "menagerie" && kind !== version) continue;
         const java = ["-cp", classPath(version), "org.apache.zookeeper.ZooKeeperMain"];
-        expect(await run("java", [...java, ...words])).toContain("[zookeeper]");
+        // Another thread prints the first watch event, sometimes in the middle of the listing.
+        const output = (await run("java", [...java, ...words])).replace(
+          /\s*(WATCHER::|WatchedEvent .*)\s*/g,
+          "",
+        );
+        expect(output).toContain("[zookeeper]");
       }
       const ours = join(REPOSITORY, "dist/bin/zk-cli.cjs");
       expect(await run(process.execPath, [ours, ...words])).toContain("[zookeeper]");
