@@ -81,10 +81,12 @@ describe.each([SUBJECT, APACHE_KINDS.at(-1)!])("%s", (kind) => {
   it("readmits a server under TLS after its own line with 0.0.0.0 was committed", async () => {
     const secrets = new QuorumSecrets();
     onTestFinished(() => secrets.dispose());
+    // Java dials 0.0.0.0 by the name of this machine, which Apache 3.9.6 does not find in the certificate.
+    const names = kind === "menagerie" ? {} : { "ssl.quorum.hostnameVerification": "false" };
     await using ensemble = await EnsembleProcesses.create({
       ...RECONFIG,
       members: [kind, kind, kind],
-      config: secrets.tls(),
+      config: { ...secrets.tls(), ...names },
     });
     for (const { sid, directory } of ensemble.members) {
       const file = join(directory, "zoo.cfg.dynamic");
