@@ -37,9 +37,9 @@ async function buildInfo() {
 }
 
 /** Returns git's output, or undefined if there is no repository or git is not installed. */
-function git(...words) {
+function git(...args) {
   try {
-    return execFileSync("git", words, {
+    return execFileSync("git", args, {
       cwd: ROOT,
       encoding: "utf8",
       stdio: ["ignore", "pipe", "ignore"],

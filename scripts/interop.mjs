@@ -16,13 +16,13 @@ import { PeerInstallError } from "../test/interop/peers/step.mjs";
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const CACHE = join(ROOT, ".cache/interop");
 
-function readArguments(words) {
+function readArguments(args) {
   const options = { isBuilding: true, isInstallOnly: false, report: join(CACHE, "report.json"), filters: [] };
-  for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    if (word === "--no-build") options.isBuilding = false;
-    else if (word === "--install-only") options.isInstallOnly = true;
-    else if (word === "--json") options.report = words.shift();
-    else options.filters.push(word);
+  for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
+    if (arg === "--no-build") options.isBuilding = false;
+    else if (arg === "--install-only") options.isInstallOnly = true;
+    else if (arg === "--json") options.report = args.shift();
+    else options.filters.push(arg);
   }
   if (options.report === undefined) fail("--json needs a file name");
   return options;

@@ -22,14 +22,14 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
 }
 
 /** Runs Node.js with these arguments, and returns its exit code. */
-async function node(...words) {
+async function node(...args) {
   if (isInterrupted) return 1;
-  child = spawn(process.execPath, words, { stdio: "inherit" });
+  child = spawn(process.execPath, args, { stdio: "inherit" });
   const [code] = await once(child, "exit");
   return code ?? 1;
 }
 
-async function prove(name, words) {
+async function prove(name, args) {
   const outfile = resolve(`.cache/proof/${name}.mjs`);
   await build({
     absWorkingDir: process.cwd(),
@@ -43,7 +43,7 @@ async function prove(name, words) {
     sourcemap: true,
     logLevel: "warning",
   });
-  return node("--enable-source-maps", outfile, ...words);
+  return node("--enable-source-maps", outfile, ...args);
 }
 
 async function proveAll(isFull) {
@@ -77,9 +77,9 @@ async function proveAll(isFull) {
   return verdicts.every(({ hasPassed }) => hasPassed) ? 0 : 1;
 }
 
-const [name, ...words] = process.argv.slice(2);
-if (PROOFS.includes(name)) process.exitCode = await prove(name, words);
-else if (words.length === 0 && [undefined, "--full"].includes(name))
+const [name, ...args] = process.argv.slice(2);
+if (PROOFS.includes(name)) process.exitCode = await prove(name, args);
+else if (args.length === 0 && [undefined, "--full"].includes(name))
   process.exitCode = await proveAll(name === "--full");
 else {
   console.error(`Give no argument, --full, or one of the proofs: ${PROOFS.join(", ")}`);

@@ -52,7 +52,7 @@ export interface HealedRun extends Stage {
 }
 
 /** The part of a run after the faults, in which the ensemble must recover and come to rest. */
-export class Aftermath {
+export class RecoveryPhase {
   readonly #run: HealedRun;
 
   constructor(run: HealedRun) {
@@ -65,7 +65,7 @@ export class Aftermath {
     operator?.finish();
     const wait = (): Promise<boolean> => this.#run.advanceUntil(RECOVERY_MS, () => operator?.isDone ?? true);
     let isDone = await wait();
-    if (!isDone && this.#run.world.alarm === undefined && operator?.restoreQuorum()) isDone = await wait();
+    if (!isDone && this.#run.world.violation === undefined && operator?.restoreQuorum()) isDone = await wait();
     this.#run.operator.stop();
     return isDone;
   }
@@ -88,9 +88,9 @@ export class Aftermath {
       await feature.finish();
     }
     if (!(await this.#settleMembership())) {
-      return void this.#run.world.ring("liveness", "what the operator has begun does not come to an end");
+      return void this.#run.world.fail("liveness", "what the operator has begun does not come to an end");
     }
-    if (await this.#probe()) await this.#comeToRest(gone);
+    if (await this.#probe()) await this.#quiesce(gone);
   }
 
   /** Returns whether every member acknowledges the writes of a client that knows no other server. */
@@ -115,12 +115,12 @@ export class Aftermath {
         .map(({ name }) => Number(name.slice(1)));
     const isRestarted = this.#run.isForeign && restartLeaderFor(unserved(), this.#run);
     if (isRestarted && (await this.#run.advanceUntil(limitMs, isServed))) return true;
-    this.#run.world.ring("liveness", `no service at ${unserved().map(hostOf)} after the faults`);
+    this.#run.world.fail("liveness", `no service at ${unserved().map(hostOf)} after the faults`);
     return false;
   }
 
   /** Stops the clients, waits for the session of the killed one to expire, and shows the final state to the checkers. */
-  async #comeToRest(gone: WorkloadClient): Promise<void> {
+  async #quiesce(gone: WorkloadClient): Promise<void> {
     const { history } = this.#run.world;
     // A reconfig whose reply was lost may still be in progress and change the leader.
     if (this.#run.shape.operator !== "none") await this.#advance(SYNC_LIMIT_MS * 2);
@@ -140,11 +140,11 @@ export class Aftermath {
           ({ database }) => database && history.resolve(database.lastProcessedZxid) === history.tip,
         ),
     );
-    if (this.#run.world.alarm !== undefined) return;
+    if (this.#run.world.violation !== undefined) return;
     if (this.#run.modeCounts.leaderships !== leaderships)
-      this.#run.world.ring("liveness", "the leader changed although nothing was wrong");
+      this.#run.world.fail("liveness", "the leader changed although nothing was wrong");
     this.#run.world.see({ kind: "rest", sessions: this.#knownSessions(gone) });
-    if (!isSettled) this.#run.world.ring("liveness", this.#unsettled(session));
+    if (!isSettled) this.#run.world.fail("liveness", this.#unsettled(session));
     for (const { sid, database, metrics } of this.#present) {
       this.#run.world.see({ kind: "settled", server: sid, database: database! });
       this.#run.world.see({ kind: "measured", server: sid, values: metrics });

@@ -1,7 +1,7 @@
 import { createPrng } from "../src/base/prng.ts";
 import type { Peer } from "../src/core/zab/peer.ts";
 import { loadDataRepair, loadQuorumSecurity } from "../src/server/ensemble/optional-parts.ts";
-import { Aftermath, RECOVERY_MS, THINK_MS } from "./aftermath.ts";
+import { RecoveryPhase, RECOVERY_MS, THINK_MS } from "./aftermath.ts";
 import { several } from "./bugs/several.ts";
 import { allCheckers } from "./checkers/all-checkers.ts";
 import { type Act, WorkloadClient } from "./ensemble-workload.ts";
@@ -27,7 +27,7 @@ import { Trace, type Write } from "./trace.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 import { VirtualMember, type VirtualMemberOptions } from "./virtual-member.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
-import { type Alarm, World } from "./world.ts";
+import { type Violation, World } from "./world.ts";
 
 export interface EnsembleRunOptions {
   readonly seed: number;
@@ -46,7 +46,7 @@ export interface EnsembleRunOptions {
   /** Gives every server a `dataLogDir` apart from its `dataDir`. */
   readonly hasLogDirectory?: boolean;
   /** Lets every server put snapshots off with `snapshot.restTime`. */
-  readonly hasSnapshotRest?: boolean;
+  readonly hasSnapshotInterval?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
@@ -73,7 +73,7 @@ export interface EnsembleRun {
   readonly shape: ShapeName;
   readonly mode: ModeName;
   /** The first violation that a checker found, if any. */
-  readonly alarm: Alarm | undefined;
+  readonly violation: Violation | undefined;
   /** A hash of all events in the run. The same options always give the same hash. */
   readonly hash: string;
   readonly simulatedMs: number;
@@ -235,15 +235,15 @@ class Run {
   async toEnd(): Promise<EnsembleRun> {
     for (const member of this.#members) if (member.isWanted) member.start();
     await this.#underFaults();
-    if (this.#world.alarm === undefined) await this.#afterFaults();
-    const { history, alarm } = this.#world;
+    if (this.#world.violation === undefined) await this.#afterFaults();
+    const { history, violation } = this.#world;
     for (const member of this.#members) member.kill();
     for (const client of [...this.#clients, this.#idle, this.#operator]) client.kill();
     return {
       seed: this.#options.seed,
       shape: this.#shape.name,
       mode: this.#mode.name,
-      alarm,
+      violation,
       hash: this.#trace.hash,
       simulatedMs: this.#clock.now().elapsedMs,
       events: this.#trace.events,
@@ -268,7 +268,7 @@ class Run {
       RECOVERY_MS,
       () => isPrepared || this.#world.history.committed.length > 4,
     );
-    if (!isReady) return void this.#world.ring("liveness", "a new ensemble does not begin to serve");
+    if (!isReady) return void this.#world.fail("liveness", "a new ensemble does not begin to serve");
     void preparing.then(() => {
       for (const client of this.#clients) void client.run();
       void this.#idle.idle();
@@ -306,7 +306,7 @@ class Run {
     this.#modeFaults.stop();
     this.#visitors.stop();
     this.#nemesis.stop();
-    await new Aftermath({
+    await new RecoveryPhase({
       ...this.#stage(),
       mode: this.#mode,
       modeCounts: this.#modeCounts,
@@ -344,7 +344,7 @@ class Run {
 
   /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */
   async #advanceUntil(ms: number, isDone: () => boolean): Promise<boolean> {
-    for (let left = ms; left > 0 && this.#world.alarm === undefined; left -= STEP_MS) {
+    for (let left = ms; left > 0 && this.#world.violation === undefined; left -= STEP_MS) {
       if (isDone()) return true;
       await this.#clock.advance(Math.min(left, STEP_MS));
     }

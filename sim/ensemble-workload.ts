@@ -206,7 +206,7 @@ export class WorkloadClient {
   /** Calls are expected to fail under faults, but only with known errors. */
   #judge(error: unknown): void {
     if (error instanceof ZooKeeperError) return;
-    this.#options.world.ring(
+    this.#options.world.fail(
       "client",
       `${this.name}: ${error instanceof Error ? error.stack : String(error)}`,
     );

@@ -26,21 +26,21 @@ function commandOf(seeds: string): string {
   return `npm run sim -- ${seeds}${extra.join("")}`;
 }
 
-function report({ seed, alarm, hash }: EnsembleRun): void {
-  if (alarm === undefined) return;
+function report({ seed, violation, hash }: EnsembleRun): void {
+  if (violation === undefined) return;
   console.log(
-    `seed ${seed}: ${alarm.checker} rang after ${(alarm.atMs / 1000).toFixed(3)} s: ${alarm.message}`,
+    `seed ${seed}: ${violation.checker} rang after ${(violation.atMs / 1000).toFixed(3)} s: ${violation.message}`,
   );
   console.log(`  trace ${hash}; again: ${commandOf(`--seed ${seed}`)}`);
 }
 
 /** Runs the bug with its known seed and then with up to `--seeds` others, until one of its expected checkers fails. */
-async function ringBug({ name, source, rings, seed: known }: KnownBug): Promise<boolean> {
+async function detectBug({ name, source, detectedBy, seed: known }: KnownBug): Promise<boolean> {
   const count = number("seeds");
   for (const seed of new Set([known, ...Array.from({ length: count }, (_, i) => number("from") + i)])) {
-    const { alarm } = await run(seed, false, name);
-    if (alarm === undefined || !(values.outcomes || rings.includes(alarm.checker))) continue;
-    console.log(`${name} (${source}): ${alarm.checker}, seed ${seed}: ${alarm.message}`);
+    const { violation } = await run(seed, false, name);
+    if (violation === undefined || !(values.outcomes || detectedBy.includes(violation.checker))) continue;
+    console.log(`${name} (${source}): ${violation.checker}, seed ${seed}: ${violation.message}`);
     return true;
   }
   console.log(`${name} (${source}): NOT CAUGHT in ${count} seeds`);
@@ -49,7 +49,7 @@ async function ringBug({ name, source, rings, seed: known }: KnownBug): Promise<
 
 async function ringAll(): Promise<number> {
   let missed = 0;
-  for (const bug of KNOWN_BUGS) if (!(await ringBug(bug))) missed++;
+  for (const bug of KNOWN_BUGS) if (!(await detectBug(bug))) missed++;
   console.log(`${KNOWN_BUGS.length - missed} of ${KNOWN_BUGS.length} bugs caught`);
   return missed === 0 ? 0 : 1;
 }
@@ -84,7 +84,7 @@ async function runMany(seeds: SeedRange, jobs: number): Promise<number> {
 function summarize(tally: Tally, { rest: { first, count } }: SeedRange): number {
   for (const line of tally.lines()) console.log(line);
   if (count > 0) console.log(`interrupted; to resume: ${commandOf(`--from ${first} --seeds ${count}`)}`);
-  if (tally.alarms > 0) return 1;
+  if (tally.violations > 0) return 1;
   return count > 0 ? INTERRUPTED : 0;
 }
 
@@ -95,7 +95,7 @@ async function runOne(seed: number): Promise<number> {
   tally.add(done);
   console.log(`trace ${done.hash}, ${done.events} events`);
   for (const line of tally.lines()) console.log(line);
-  return done.alarm === undefined ? 0 : 1;
+  return done.violation === undefined ? 0 : 1;
 }
 
 async function main(): Promise<number> {

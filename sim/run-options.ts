@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { MATRIX_CASES } from "./damage/matrix.ts";
-import type { TrioOptions } from "./damage/trio.ts";
+import type { ScriptedClusterOptions } from "./damage/trio.ts";
 import { type EnsembleRun, type PlantedBug, runEnsemble } from "./ensemble-run.ts";
 import { MODE_NAMES, type ModeName } from "./modes/mode.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
@@ -122,7 +122,7 @@ export function recoverySelection(): Selection {
 }
 
 /** The options that apply to `--matrix` and `--recovery`. */
-export function matrixOptions(): TrioOptions {
+export function matrixOptions(): ScriptedClusterOptions {
   return {
     seed: values.seed === undefined ? 1 : number("seed"),
     bug: values.bug === undefined ? undefined : bugOf(values.bug),
@@ -139,7 +139,7 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     faultsMs: number("faults") * 1000,
     isForeign: values.foreign,
     hasLogDirectory: values["log-dir"],
-    hasSnapshotRest: values.rest,
+    hasSnapshotInterval: values.rest,
     ...(values.outcomes ? { checks: (name: string) => OUTCOMES.has(name) } : {}),
     ...(values.mode === undefined ? {} : { mode: modeNamed(values.mode) }),
     ...(bug === undefined ? {} : { bug: bugOf(bug) }),

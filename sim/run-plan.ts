@@ -3,7 +3,7 @@ import { type Mode, modeOf, modeSettings } from "./modes/mode.ts";
 import { type Shape, shapeOf } from "./shapes/shape.ts";
 
 /** Short enough that some rests end by the clock, and long enough that others end by the size of the log. */
-const SNAPSHOT_REST_MS = 3000;
+const SNAPSHOT_MIN_INTERVAL_MS = 3000;
 
 /** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
 export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; readonly shape: Shape } {
@@ -17,6 +17,6 @@ export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; read
       ? { ...shapeOf(seed, 2, "plain"), operator: "none" }
       : shapeOf(seed, servers, options.shape);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
-  if (options.hasSnapshotRest) settings.push(`snapshot.restTime=${SNAPSHOT_REST_MS}`);
+  if (options.hasSnapshotInterval) settings.push(`snapshot.restTime=${SNAPSHOT_MIN_INTERVAL_MS}`);
   return { mode, shape: { ...shape, settings, hasLogDirectory } };
 }

@@ -3,7 +3,7 @@ import type { EnsembleRun } from "./ensemble-run.ts";
 /** Accumulates the statistics of many runs. */
 export class Tally {
   #seeds = 0;
-  #alarms = 0;
+  #violations = 0;
   #simulatedMs = 0;
   #acknowledged = 0;
   #committed = 0;
@@ -21,13 +21,13 @@ export class Tally {
   }
 
   /** The number of seeds at which a checker failed. */
-  get alarms(): number {
-    return this.#alarms;
+  get violations(): number {
+    return this.#violations;
   }
 
   add(done: EnsembleRun): void {
     this.#seeds++;
-    if (done.alarm !== undefined) this.#alarms++;
+    if (done.violation !== undefined) this.#violations++;
     this.#simulatedMs += done.simulatedMs;
     this.#acknowledged += done.acknowledged;
     this.#committed += done.committed;
@@ -43,12 +43,12 @@ export class Tally {
   /** Counts a seed whose run threw an error as one with an alarm. */
   addCrash(): void {
     this.#seeds++;
-    this.#alarms++;
+    this.#violations++;
   }
 
   /** Formats one line about a run that is still going on. */
   progress(): string {
-    return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#alarms} with an alarm`;
+    return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#violations} with an alarm`;
   }
 
   /** Formats a summary. Speeds are measured from the creation of the tally. */
@@ -64,7 +64,7 @@ export class Tally {
       `${faults} faults: ${listed(this.#faults)}; learners brought up to date: ${listed(this.#syncs)}`,
       `shapes: ${listed(this.#shapes)}${this.#changes.size === 0 ? "" : `; servers: ${listed(this.#changes)}`}`,
       `modes: ${listed(this.#modes)}; ${listed(this.#modeCounts)}`,
-      `${this.#alarms} of ${this.#seeds} seeds with an alarm`,
+      `${this.#violations} of ${this.#seeds} seeds with an alarm`,
     ];
   }
 }

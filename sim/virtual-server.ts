@@ -53,7 +53,7 @@ export class VirtualServer {
   readonly #clients = new Map<number, VirtualClient>();
   #lastConnection = 0;
 
-  /** Recovers from the disk. Rejects with StartRefused, or DiskError when the power fails meanwhile. */
+  /** Recovers from the disk. Rejects with StartRejectedError, or DiskError when the power fails meanwhile. */
   static async boot(options: VirtualServerOptions): Promise<VirtualServer> {
     const { disk, clock, rng } = options;
     const server = serverOptionsOf(virtualConfig({ dataDir: "/data", tickTime: "2000" }));
@@ -137,7 +137,7 @@ export class VirtualServer {
       machine: this.machine,
       clock,
       timer: clock,
-      performers: {
+      handlers: {
         append: (entries) => {
           options.onAppend?.(entries);
           worker.append(entries);

@@ -22,7 +22,7 @@ const ELECTION_PORT = 3888;
 export const OBSERVER_MASTER_PORT = 2191;
 
 /** A violation that a checker has found. */
-export interface Alarm {
+export interface Violation {
   readonly checker: string;
   readonly message: string;
   readonly atMs: number;
@@ -88,7 +88,7 @@ export class World implements Facts, NetworkTap {
   readonly #elections = new Map<string, ElectionStream>();
   readonly #clients = new Map<number, ClientStream>();
   readonly #exchanges = new Map<number, ClientExchange>();
-  #alarm: Alarm | undefined;
+  #violation: Violation | undefined;
   /** The number of syncs started with DIFF, TRUNC and SNAP. */
   readonly syncs = new Map<string, number>();
 
@@ -98,8 +98,8 @@ export class World implements Facts, NetworkTap {
   }
 
   /** The first violation, if any. */
-  get alarm(): Alarm | undefined {
-    return this.#alarm;
+  get violation(): Violation | undefined {
+    return this.#violation;
   }
 
   get nowMs(): number {
@@ -129,9 +129,9 @@ export class World implements Facts, NetworkTap {
    */
   see(seen: Observation): void {
     for (const checker of this.#checkersOf(seen.kind)) {
-      if (this.#alarm !== undefined) return;
+      if (this.#violation !== undefined) return;
       const message = checker.see(seen, this);
-      if (message !== undefined) this.ring(checker.name, message);
+      if (message !== undefined) this.fail(checker.name, message);
     }
   }
 
@@ -144,9 +144,9 @@ export class World implements Facts, NetworkTap {
     return checkers;
   }
 
-  ring(checker: string, message: string): void {
-    if (this.#alarm !== undefined) return;
-    this.#alarm = { checker, message, atMs: this.nowMs };
+  fail(checker: string, message: string): void {
+    if (this.#violation !== undefined) return;
+    this.#violation = { checker, message, atMs: this.nowMs };
     this.#options.trace.say("ALARM", `${checker}: ${message}`);
   }
 
@@ -191,7 +191,7 @@ export class World implements Facts, NetworkTap {
     // A leader that is a quorum by itself has not shown anybody where its epoch began.
     const previous = counterOf(zxid) === 1 ? this.durable(leader).lastZxid : undefined;
     const contradiction = this.history.addRestore(zxid, previous);
-    if (contradiction !== undefined) this.ring("log-agreement", contradiction);
+    if (contradiction !== undefined) this.fail("log-agreement", contradiction);
   }
 
   /** Creates the logger for a server. */

@@ -1,5 +1,5 @@
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
-import type { GrowCrowdJob } from "./jobs.ts";
+import type { GrowHerdJob } from "./jobs.ts";
 import { inParallel } from "./populate.ts";
 import { encodeFrame, XID_AT } from "./templates.ts";
 import { type SessionKey, WireConnection } from "./wire-connection.ts";
@@ -65,12 +65,12 @@ class IdleClient {
 }
 
 /** Many idle clients. They stay connected between jobs, until the load process ends. */
-export class Crowd {
+export class Herd {
   readonly #clients: IdleClient[] = [];
   #pinger: NodeJS.Timeout | undefined;
   #ticks = 0;
 
-  grow({ ports, sessions }: GrowCrowdJob): Promise<void> {
+  grow({ ports, sessions }: GrowHerdJob): Promise<void> {
     this.#pinger ??= setInterval(() => this.#pingSome(), PING_TICK_MS);
     return inParallel(sessions - this.#clients.length, HANDSHAKES_MAX, (i) => {
       const client = new IdleClient(ports[i % ports.length]!);

@@ -4,7 +4,7 @@ import { wait } from "./interval.ts";
 import type { FailoverJob, FailoverResult } from "./jobs.ts";
 import { planTemplates } from "./plans.ts";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Loads, kills, waits until every connection is served again, and looks whether no acknowledged write is lost. */
 export async function runFailover(job: FailoverJob): Promise<FailoverResult> {
@@ -39,8 +39,8 @@ export async function runFailover(job: FailoverJob): Promise<FailoverResult> {
       listener,
     );
   });
-  const overdue = wait(PATIENCE_MS).then(() => {
-    throw new Error(`the clients were not served again within ${PATIENCE_MS / 1000} s`);
+  const overdue = wait(TIMEOUT_MS).then(() => {
+    throw new Error(`the clients were not served again within ${TIMEOUT_MS / 1000} s`);
   });
   overdue.catch(() => {});
   try {

@@ -77,7 +77,7 @@ export interface TreeJob {
 }
 
 /** Opens idle sessions until the load process has this many. */
-export interface GrowCrowdJob {
+export interface GrowHerdJob {
   readonly kind: "growCrowd";
   readonly ports: readonly number[];
   readonly sessions: number;
@@ -129,7 +129,7 @@ export type LoadJob =
   | PrepareJob
   | TreeJob
   | OpenEndedJob
-  | GrowCrowdJob
+  | GrowHerdJob
   | { readonly kind: "reconnectCrowd" | "pingCrowd" }
   | SecureJob
   | StormJob;

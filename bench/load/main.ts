@@ -1,6 +1,6 @@
 import { prepareTree } from "./bench-tree.ts";
 import { runConnectClose } from "./connect-close.ts";
-import { Crowd } from "./crowd.ts";
+import { Herd } from "./crowd.ts";
 import { runFailover } from "./failover.ts";
 import type { JobResult, LoadJob, LoadReply } from "./jobs.ts";
 import { securePort } from "./load-socket.ts";
@@ -11,7 +11,7 @@ import { runWatchers } from "./watchers.ts";
 
 /** The load process: takes one job at a time from its parent and answers each with one message. */
 
-const crowd = new Crowd();
+const herd = new Herd();
 let endThroughput: (() => Promise<JobResult>) | undefined;
 
 async function run(job: LoadJob): Promise<JobResult> {
@@ -24,13 +24,13 @@ async function run(job: LoadJob): Promise<JobResult> {
     case "end":
       return endThroughput!();
     case "growCrowd":
-      await crowd.grow(job);
+      await herd.grow(job);
       return undefined;
     case "reconnectCrowd":
-      await crowd.reconnect();
+      await herd.reconnect();
       return undefined;
     case "pingCrowd":
-      await crowd.pingAll();
+      await herd.pingAll();
       return undefined;
     case "watchers":
       return runWatchers(job);

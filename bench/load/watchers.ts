@@ -18,7 +18,7 @@ const OTHER_XID = 1;
 const OTHERS_AT_ONCE = 8;
 
 /** What the watchers report to. */
-interface Crowd {
+interface Herd {
   opened(): void;
   armed(): void;
   notified(): void;
@@ -28,11 +28,11 @@ interface Crowd {
 /** One client that watches the znode. */
 class WatcherConnection implements FrameSink {
   readonly #connection: WireConnection;
-  readonly #crowd: Crowd;
+  readonly #herd: Herd;
   #isClosed = false;
 
-  constructor(port: number, crowd: Crowd) {
-    this.#crowd = crowd;
+  constructor(port: number, herd: Herd) {
+    this.#herd = herd;
     this.#connection = new WireConnection(port, this);
   }
 
@@ -46,8 +46,8 @@ class WatcherConnection implements FrameSink {
   }
 
   opened(sessionTimeoutMs: number): void {
-    if (sessionTimeoutMs > 0) this.#crowd.opened();
-    else this.#crowd.failed(new Error("the server refused a new session"));
+    if (sessionTimeoutMs > 0) this.#herd.opened();
+    else this.#herd.failed(new Error("the server refused a new session"));
   }
 
   frame(bytes: Buffer, start: number): void {
@@ -55,21 +55,21 @@ class WatcherConnection implements FrameSink {
     const xid = bytes.readInt32BE(start);
     if (xid !== Xid.notification) {
       const expected = xid === OTHER_XID ? ErrorCode.NONODE : ErrorCode.OK;
-      if (bytes.readInt32BE(start + 12) !== expected) this.#crowd.failed(new Error("setting a watch failed"));
-      this.#crowd.armed();
-    } else if (bytes.readInt32BE(start + 16) === DATA_CHANGED) this.#crowd.notified();
-    else this.#crowd.failed(new Error(`a watch event of type ${bytes.readInt32BE(start + 16)}`));
+      if (bytes.readInt32BE(start + 12) !== expected) this.#herd.failed(new Error("setting a watch failed"));
+      this.#herd.armed();
+    } else if (bytes.readInt32BE(start + 16) === DATA_CHANGED) this.#herd.notified();
+    else this.#herd.failed(new Error(`a watch event of type ${bytes.readInt32BE(start + 16)}`));
   }
 
   turnEnd(): void {}
 
   closed(error: Error | undefined): void {
-    if (!this.#isClosed) this.#crowd.failed(error ?? new Error("the server closed a watcher's connection"));
+    if (!this.#isClosed) this.#herd.failed(error ?? new Error("the server closed a watcher's connection"));
   }
 }
 
 /** Counts what all watchers do, and wakes whoever waits for the last of them. */
-class WatcherCrowd implements Crowd {
+class WatcherHerd implements Herd {
   #left = 0;
   #wake: () => void = () => {};
   #error: Error | undefined;
@@ -108,13 +108,13 @@ class WatcherCrowd implements Crowd {
   }
 }
 
-async function openWatchers(job: WatchersJob, crowd: WatcherCrowd): Promise<WatcherConnection[]> {
+async function openWatchers(job: WatchersJob, herd: WatcherHerd): Promise<WatcherConnection[]> {
   const watchers: WatcherConnection[] = [];
   while (watchers.length < job.watchers) {
     const count = Math.min(OPENING, job.watchers - watchers.length);
-    const open = crowd.expect(count);
+    const open = herd.expect(count);
     for (let i = 0; i < count; i++)
-      watchers.push(new WatcherConnection(job.ports[i % job.ports.length]!, crowd));
+      watchers.push(new WatcherConnection(job.ports[i % job.ports.length]!, herd));
     await open;
   }
   return watchers;
@@ -123,14 +123,14 @@ async function openWatchers(job: WatchersJob, crowd: WatcherCrowd): Promise<Watc
 /** Makes every watcher wait for the creation of `count` znodes that are never created. */
 async function watchOthers(
   watchers: readonly WatcherConnection[],
-  crowd: WatcherCrowd,
+  herd: WatcherHerd,
   count: number,
 ): Promise<void> {
   for (let first = 0; first < count; first += OTHERS_AT_ONCE) {
     const length = Math.min(OTHERS_AT_ONCE, count - first);
     const frames = Array.from({ length }, (_, i) => existsFrame(`${WATCHED_PATH}-${first + i}`, true));
     for (const frame of frames) frame.writeInt32BE(OTHER_XID, XID_AT);
-    const armed = crowd.expect(watchers.length * length);
+    const armed = herd.expect(watchers.length * length);
     for (const watcher of watchers) watcher.arm(Buffer.concat(frames));
     await armed;
   }
@@ -141,9 +141,9 @@ async function watchOthers(
  * event.
  */
 export async function runWatchers(job: WatchersJob): Promise<LoadResult> {
-  const crowd = new WatcherCrowd();
-  const watchers = await openWatchers(job, crowd);
-  await watchOthers(watchers, crowd, job.otherWatches ?? 0);
+  const herd = new WatcherHerd();
+  const watchers = await openWatchers(job, herd);
+  await watchOthers(watchers, herd, job.otherWatches ?? 0);
   const writer = await SetupClient.connect(job.ports[0]!);
   const request = { path: WATCHED_PATH, data: Buffer.alloc(8), version: -1 };
   const frame = encodeFrame(OpCode.setData, (w) => SetDataRequest.write(w, request));
@@ -156,10 +156,10 @@ export async function runWatchers(job: WatchersJob): Promise<LoadResult> {
         interval = new Interval(job.serverPids);
         histogram.reset();
       }
-      const armed = crowd.expect(watchers.length);
+      const armed = herd.expect(watchers.length);
       for (const watcher of watchers) watcher.arm();
       await armed;
-      const notified = crowd.expect(watchers.length);
+      const notified = herd.expect(watchers.length);
       const startedAt = performance.now();
       const [body] = await Promise.all([writer.demand(frame, "the write"), notified]);
       histogram.record((performance.now() - startedAt) * 1000);

@@ -3,7 +3,7 @@ import { WireConnection } from "../load/wire-connection.ts";
 /** A new attempt starts this often, whatever became of those before: it is the resolution of a start-up time. */
 const EVERY_MS = 5;
 /** A server that is still loading may take a connection and forget it, so an attempt does not wait for ever. */
-const PATIENCE_MS = 1000;
+const ATTEMPT_TIMEOUT_MS = 1000;
 const TIMEOUT_MS = 300_000;
 
 /**
@@ -38,7 +38,7 @@ export function awaitHandshake(port: number, isAlive: () => boolean): Promise<nu
       if (!isAlive()) return finish(() => reject(new Error("the process ended")));
       if (now - startedAt > TIMEOUT_MS) return finish(() => reject(new Error("no session within 5 minutes")));
       for (const [connection, since] of attempts) {
-        if (now - since > PATIENCE_MS) connection.destroy();
+        if (now - since > ATTEMPT_TIMEOUT_MS) connection.destroy();
       }
       attempt();
     }, EVERY_MS);

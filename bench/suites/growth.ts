@@ -8,7 +8,7 @@ import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
 import { type Measured, P99, PEAK, RATE, type Workload } from "../workloads.ts";
 import { DEEP } from "./loads.ts";
-import { CROWD_SETTINGS } from "./tails.ts";
+import { HERD_SETTINGS } from "./tails.ts";
 
 const MIX = { kind: "throughput", plan: "mix", ...DEEP } as const;
 /** The descriptors that a server needs for other things than the crowd's connections. */
@@ -53,12 +53,12 @@ const AXES: readonly Axis[] = [
       ...new Set([100, 1000, 10_000, 20_000].map((count) => Math.min(count, openFilesMax() - SPARE_FILES))),
     ],
     async *walk(stage, name, points) {
-      await using cluster = await stage.startPrepared(name, { servers: 1, settings: CROWD_SETTINGS });
-      using crowd = new LoadProcess(false);
+      await using cluster = await stage.startPrepared(name, { servers: 1, settings: HERD_SETTINGS });
+      using herd = new LoadProcess(false);
       for (const sessions of points) {
-        await crowd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
+        await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
         yield { cluster, load: MIX };
-        await crowd.run({ kind: "pingCrowd" });
+        await herd.run({ kind: "pingCrowd" });
       }
     },
   },

@@ -7,7 +7,7 @@ import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
 import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
-import { CROWD_SETTINGS } from "./tails.ts";
+import { HERD_SETTINGS } from "./tails.ts";
 
 /** Before each restart the 1,000 data znodes are set this many times, so that both sides replay the same log. */
 const PASSES_BEFORE_RESTART = 10;
@@ -74,10 +74,10 @@ async function fill(stage: Stage): Promise<Measured> {
 async function idleSessions(stage: Stage): Promise<Measured> {
   const { subjects, rounds, sessions } = stage.options;
   const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
-    await using cluster = await stage.start(name, { servers: 1, settings: CROWD_SETTINGS });
-    using crowd = new LoadProcess(false);
-    await crowd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
-    for (let i = 0; i < PINGS; i++) await crowd.run({ kind: "pingCrowd" });
+    await using cluster = await stage.start(name, { servers: 1, settings: HERD_SETTINGS });
+    using herd = new LoadProcess(false);
+    await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
+    for (let i = 0; i < PINGS; i++) await herd.run({ kind: "pingCrowd" });
     return [cluster.peakMib];
   });
   return { title: `${counted(sessions)} idle sessions`, metrics: [PEAK], figures };

@@ -15,7 +15,7 @@ const WARMUP_LOAD = { ...TRICKLE, depth: 32, rate: 4000 };
 const ROUND_FACTOR = 4;
 const METRICS = [P99, P999, cost("longest stall", "ms")];
 /** With Java's default backlog of 50, a crowd's connections would wait for TCP's retransmissions, not for Apache. */
-export const CROWD_SETTINGS = { clientPortListenBacklog: 4096 };
+export const HERD_SETTINGS = { clientPortListenBacklog: 4096 };
 
 async function warm(stage: Stage, cluster: Cluster): Promise<boolean> {
   const isWarm = await warmUp(cluster.pids, stage.options.warmup, (ms) =>
@@ -88,7 +88,7 @@ function whileRolling(stage: Stage, servers: number, znodes: number, perRound: n
 /** Servers that never roll their log or write a snapshot, so that a crowd is the only disturbance. */
 const calmShape = (servers: number): ClusterShape => ({
   servers,
-  settings: { ...CROWD_SETTINGS, snapCount: 100_000_000 },
+  settings: { ...HERD_SETTINGS, snapCount: 100_000_000 },
   hasStallProbe: true,
 });
 
@@ -100,13 +100,13 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
   let isCold = false;
   for (const name of subjects) {
     const cluster = await stage.cluster(name, calmShape(servers));
-    using crowd = new LoadProcess(false);
+    using herd = new LoadProcess(false);
     if (!(await warm(stage, cluster))) isCold = true;
-    await crowd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
+    await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
     let seconds = 0;
     const reconnect = async (): Promise<void> => {
       const startedAt = performance.now();
-      await crowd.run({ kind: "reconnectCrowd" });
+      await herd.run({ kind: "reconnectCrowd" });
       seconds = (performance.now() - startedAt) / 1000;
     };
     await reconnect(); // a warm-up

@@ -1,7 +1,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../test/support/free-port.ts";
-import { TestAuthority } from "../../test/support/test-authority.ts";
+import { TestCa } from "../../test/support/test-authority.ts";
 import type { SubjectName } from "../options.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
@@ -21,7 +21,7 @@ export interface SecureSubject extends AsyncDisposable {
 /** Starts a server on an empty directory and prepares the load generator for it. */
 export async function startSecure(name: SubjectName, stage: Stage): Promise<SecureSubject> {
   const directory = mkdtempSync(join(stage.scratch, "tls-"));
-  const authority = new TestAuthority();
+  const authority = new TestCa();
   const stores = { keyStore: authority.issue("client"), trustStore: authority.pem };
   writeFileSync(join(directory, "key.pem"), authority.issue("server"));
   writeFileSync(join(directory, "trust.pem"), authority.pem);

@@ -1,6 +1,6 @@
 import { count, plural } from "../values/format.ts";
 import { childOf } from "../values/paths.ts";
-import { type Cell, type Face, first } from "./face.ts";
+import { type Cell, type Viewer, first } from "./face.ts";
 
 const TABLE_FIELDS = ["is_active", "log_pointer", "is_lost", "queue"];
 /** A Replicated database has the same folders as a table. Its replicas point at the last entry that they have run. */
@@ -9,7 +9,7 @@ const DATABASE_FIELDS = ["active", "log_ptr"];
 /**
  * A ReplicatedMergeTree table has a shared `log`. Each of its `replicas` points at the next entry that it will copy.
  */
-export const clickHouseReplicas: Face = {
+export const clickHouseReplicas: Viewer = {
   title: "ClickHouse replicas",
   matches: ({ children }) => ["replicas", "log", "metadata"].every((name) => children.includes(name)),
   async load({ path }, reader) {

@@ -1,11 +1,11 @@
 import { duration, plural } from "../values/format.ts";
-import { type Face, type FaceZnode, first } from "./face.ts";
+import { type Viewer, type ViewerZnode, first } from "./face.ts";
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
-const isInstance = ({ json }: FaceZnode): boolean => "serviceType" in json && "registrationTimeUTC" in json;
+const isInstance = ({ json }: ViewerZnode): boolean => "serviceType" in json && "registrationTimeUTC" in json;
 
 /** Curator's service discovery, which Spring Cloud also uses, stores each instance as JSON at `BASE/SERVICE/ID`. */
-export const curatorServices: Face = {
+export const curatorServices: Viewer = {
   title: "Service instances",
   matches: ({ path, children }) =>
     UUID.test(children[0] ?? "") || /\/(services?|discovery)\/[^/]+$/.test(path),

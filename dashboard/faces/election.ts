@@ -1,9 +1,9 @@
 import { contenderOf } from "../../src/dashboard/shared/contenders.ts";
 import { duration, plural } from "../values/format.ts";
-import { type Face, first } from "./face.ts";
+import { type Viewer, first } from "./face.ts";
 
 /** Curator's LeaderLatch, Apache's election recipe and Solr's elections. The lowest sequence number leads. */
-export const election: Face = {
+export const election: Viewer = {
   title: "Election",
   matches: ({ children }) => first(children).some((name) => contenderOf(name)?.kind === "candidate"),
   async load({ path, children }, reader) {

@@ -1,7 +1,7 @@
 import type { ZnodeStat } from "../../src/dashboard/shared/api.ts";
 
 /** A znode that a face has read. */
-export interface FaceZnode {
+export interface ViewerZnode {
   readonly path: string;
   readonly name: string;
   readonly stat: ZnodeStat;
@@ -22,7 +22,7 @@ export interface Place {
 /** Reads with the visitor's rights. Znodes that are missing or forbidden are left out. */
 export interface Reader {
   /** Reads these relative paths below `parent`. */
-  read(parent: string, names: readonly string[]): Promise<FaceZnode[]>;
+  read(parent: string, names: readonly string[]): Promise<ViewerZnode[]>;
   children(path: string): Promise<readonly string[]>;
 }
 
@@ -34,7 +34,7 @@ export type Cell =
   | { readonly text: string; readonly tone: "good" | "warn" | "bad" | "plain" };
 
 /** What a face shows. */
-export interface FaceTable {
+export interface ViewerTable {
   readonly summary: string;
   readonly columns: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
@@ -43,12 +43,12 @@ export interface FaceTable {
 }
 
 /** A read-only view of znodes whose layout is known. To add one, write a file like lock.ts and list it in index.ts. */
-export interface Face {
+export interface Viewer {
   readonly title: string;
   /** Decides from names alone whether the face may apply. */
   matches(place: Place): boolean;
   /** Runs again every few seconds. A table without rows is not shown. */
-  load(place: Place, reader: Reader): Promise<FaceTable>;
+  load(place: Place, reader: Reader): Promise<ViewerTable>;
 }
 
 /** The most rows for which a face should read znodes. */

@@ -1,11 +1,11 @@
 import { duration, plural } from "../values/format.ts";
 import { childOf } from "../values/paths.ts";
-import { type Cell, type Face, type FaceZnode, first } from "./face.ts";
+import { type Cell, type Viewer, type ViewerZnode, first } from "./face.ts";
 
 /**
  * HBase names region servers and backup masters `host,port,startTime`. The active master is in the data of `master`.
  */
-export const hbase: Face = {
+export const hbase: Viewer = {
   title: "HBase",
   matches: ({ children }) => children.includes("hbaseid") && children.includes("rs"),
   async load({ path }, reader) {
@@ -23,7 +23,7 @@ export const hbase: Face = {
   },
 };
 
-function rowOf({ name, path, bytes, stat }: FaceZnode): Cell[] {
+function rowOf({ name, path, bytes, stat }: ViewerZnode): Cell[] {
   const [folder, server] = name.split("/");
   return [
     server === undefined

@@ -1,7 +1,7 @@
 import { clickHouseReplicas } from "./clickhouse-replicas.ts";
 import { curatorServices } from "./curator-services.ts";
 import { election } from "./election.ts";
-import type { Face } from "./face.ts";
+import type { Viewer } from "./face.ts";
 import { hbase } from "./hbase.ts";
 import { kafkaBrokers } from "./kafka-brokers.ts";
 import { kafkaTopics } from "./kafka-topics.ts";
@@ -9,7 +9,7 @@ import { lock } from "./lock.ts";
 import { solrCollections } from "./solr-collections.ts";
 
 /** All faces. A znode shows each one that matches it. */
-export const FACES: readonly Face[] = [
+export const VIEWERS: readonly Viewer[] = [
   lock,
   election,
   kafkaBrokers,

@@ -1,10 +1,10 @@
 import { plural } from "../values/format.ts";
-import { type Face, first } from "./face.ts";
+import { type Viewer, first } from "./face.ts";
 
 const PLACE = /\/brokers(\/ids)?$/;
 
 /** Kafka registers each running broker at `/brokers/ids/ID`, and its controller at `/controller`. */
-export const kafkaBrokers: Face = {
+export const kafkaBrokers: Viewer = {
   title: "Kafka brokers",
   matches: ({ path }) => PLACE.test(path),
   async load({ path }, reader) {

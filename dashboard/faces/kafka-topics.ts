@@ -1,10 +1,10 @@
 import { count, plural } from "../values/format.ts";
-import { type Face, type FaceTable, first, type Reader } from "./face.ts";
+import { type Viewer, type ViewerTable, first, type Reader } from "./face.ts";
 
 const PLACE = /\/brokers(?:\/topics(?:\/([^/]+))?)?$/;
 
 /** Kafka keeps a topic's replicas at `/brokers/topics/NAME`, and each partition's leader below it. */
-export const kafkaTopics: Face = {
+export const kafkaTopics: Viewer = {
   title: "Kafka topics",
   matches: ({ path }) => PLACE.test(path),
   load({ path }, reader) {
@@ -13,7 +13,7 @@ export const kafkaTopics: Face = {
   },
 };
 
-async function topics(folder: string, reader: Reader): Promise<FaceTable> {
+async function topics(folder: string, reader: Reader): Promise<ViewerTable> {
   const names = await reader.children(folder);
   return {
     summary: plural(names.length, "topic"),
@@ -26,7 +26,7 @@ async function topics(folder: string, reader: Reader): Promise<FaceTable> {
   };
 }
 
-async function partitions(folder: string, name: string, reader: Reader): Promise<FaceTable> {
+async function partitions(folder: string, name: string, reader: Reader): Promise<ViewerTable> {
   const [topic] = await reader.read(folder, [name]);
   const assigned = Object.entries<number[]>(topic?.json.partitions ?? {});
   const states = await reader.read(

@@ -1,9 +1,9 @@
 import { contenderOf, splitQueue } from "../../src/dashboard/shared/contenders.ts";
 import { count, duration } from "../values/format.ts";
-import { type Face, first } from "./face.ts";
+import { type Viewer, first } from "./face.ts";
 
 /** Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. */
-export const lock: Face = {
+export const lock: Viewer = {
   title: "Lock",
   matches: ({ children }) =>
     first(children).some((name) => (contenderOf(name)?.kind ?? "candidate") !== "candidate"),

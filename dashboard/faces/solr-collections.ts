@@ -1,5 +1,5 @@
 import { plural } from "../values/format.ts";
-import { type Cell, type Face, first } from "./face.ts";
+import { type Cell, type Viewer, first } from "./face.ts";
 
 const PLACE = /\/collections(?:\/([^/]+))?$/;
 
@@ -10,7 +10,7 @@ interface Shard {
 }
 
 /** SolrCloud describes a collection in `/collections/NAME/state.json`, and lists running nodes in `/live_nodes`. */
-export const solrCollections: Face = {
+export const solrCollections: Viewer = {
   title: "Solr collections",
   matches: ({ path }) => PLACE.test(path),
   async load({ path, children }, reader) {

@@ -11,13 +11,13 @@ interface Part {
 }
 
 /** Comparing can take the square of the length. After this time the whole text counts as replaced. */
-const PATIENCE = { timeout: 300 };
+const TIMEOUT = { timeout: 300 };
 
 /** The difference between two texts: by line, or by word if both have only one line. */
 export function Diff({ label, before, after }: { label: string; before: string; after: string }) {
   const isByLine = (before + after).includes("\n");
   const parts = useMemo((): readonly Part[] => {
-    const found = isByLine ? diffLines(before, after, PATIENCE) : diffWordsWithSpace(before, after, PATIENCE);
+    const found = isByLine ? diffLines(before, after, TIMEOUT) : diffWordsWithSpace(before, after, TIMEOUT);
     return (
       found ?? [
         { value: before, removed: true },

@@ -2,7 +2,7 @@ import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 
 /** Random choices that are the same for the same seed. */
-export class Dice {
+export class SeededRandom {
   readonly rng: Rng;
 
   constructor(seed: number) {

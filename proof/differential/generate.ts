@@ -1,10 +1,10 @@
-import { Dice } from "./dice.ts";
+import { SeededRandom } from "./dice.ts";
 import { RandomRequests } from "./random-requests.ts";
 import type { Action, Request, Step, Stream } from "./stream.ts";
 
 /** Draws the steps of one stream. It pipelines requests only where their results do not depend on timing. */
 class RandomSteps {
-  readonly #dice: Dice;
+  readonly #rng: SeededRandom;
   readonly #requests: RandomRequests;
   readonly #servers: number;
   readonly #clients: number;
@@ -12,13 +12,13 @@ class RandomSteps {
   readonly #pipelineMax: number;
 
   constructor(seed: number, servers: number) {
-    this.#dice = new Dice(seed);
-    this.#requests = new RandomRequests(this.#dice);
+    this.#rng = new SeededRandom(seed);
+    this.#requests = new RandomRequests(this.#rng);
     this.#servers = servers;
-    this.#clients = 2 + this.#dice.rng.below(4);
+    this.#clients = 2 + this.#rng.rng.below(4);
     // The seed decides this directly, so that even a few consecutive seeds cover every kind of quota.
     this.#quotas = seed % 8 === 2 ? "hard" : seed % 2 === 0 ? "soft" : "none";
-    this.#pipelineMax = this.#dice.pick([40, 120, 240]);
+    this.#pipelineMax = this.#rng.pick([40, 120, 240]);
   }
 
   /** Round trips cost the most time, so streams with longer pipelines get more requests. */
@@ -28,10 +28,10 @@ class RandomSteps {
 
   next(): Step {
     const requests = this.#requests;
-    const client = this.#dice.rng.below(this.#clients);
-    const server = this.#dice.rng.below(this.#servers);
+    const client = this.#rng.rng.below(this.#clients);
+    const server = this.#rng.rng.below(this.#servers);
     const step = (action: Action, ...list: Request[]): Step => ({ client, server, action, requests: list });
-    return this.#dice.weighted(
+    return this.#rng.weighted(
       [this.#quotas === "hard" ? 400 : 200, () => step("sends", ...this.#pipeline())],
       // A login overtakes queued requests, so it is sent alone.
       [20, () => step("sends", requests.login())],
@@ -43,7 +43,7 @@ class RandomSteps {
       [3, () => step("moves and leaves behind", requests.write())],
       [4, () => step("is disconnected for", requests.fatal())],
       [this.#servers === 1 ? 4 : 0, () => step("garbles", requests.truncated(requests.write()))],
-      [3, () => step(this.#dice.pick(["tries a wrong password", "claims a future zxid"]))],
+      [3, () => step(this.#rng.pick(["tries a wrong password", "claims a future zxid"]))],
       [6, () => step("closes its session")],
       [1, () => step("lets its session expire")],
       [1, () => step("outlives", requests.shortLived())],
@@ -54,15 +54,15 @@ class RandomSteps {
   #pipeline(): Request[] {
     const requests = this.#requests;
     const isHard = this.#quotas === "hard";
-    const first = this.#dice.upTo(isHard ? 3 : this.#pipelineMax, () =>
-      this.#dice.weighted(
+    const first = this.#rng.upTo(isHard ? 3 : this.#pipelineMax, () =>
+      this.#rng.weighted(
         [isHard ? 0 : 14, () => requests.write()],
         [12, () => requests.read()],
         [4, () => requests.watch()],
         [this.#quotas === "none" ? 0 : 1, () => requests.quotaUsage()],
       ),
     );
-    const last = this.#dice.weighted(
+    const last = this.#rng.weighted(
       [isHard ? 30 : 0, () => requests.write()],
       [2, () => requests.setAcl()],
       [1, () => requests.oddWrite()],

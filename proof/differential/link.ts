@@ -7,7 +7,7 @@ import {
 import { ping, type WireRequest } from "../../test/interop/support/requests.ts";
 
 /** How long a server may be silent before the run fails. */
-export const PATIENCE_MS = 60_000;
+export const TIMEOUT_MS = 60_000;
 /** Long enough that no session expires unless the stream asks for it. */
 export const SESSION_TIMEOUT_MS = 3_600_000;
 
@@ -52,8 +52,8 @@ export class Link {
 
   async #next(awaited: string): Promise<Buffer | undefined> {
     if (!this.isOpen) return undefined;
-    const arrival = await this.#connection.next(PATIENCE_MS);
-    if (arrival === "silence") throw new Error(`The client waited ${PATIENCE_MS} ms for ${awaited}.`);
+    const arrival = await this.#connection.next(TIMEOUT_MS);
+    if (arrival === "silence") throw new Error(`The client waited ${TIMEOUT_MS} ms for ${awaited}.`);
     if (arrival !== "closed") return arrival;
     this.isOpen = false;
     this.#report({ kind: "closed" });

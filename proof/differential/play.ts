@@ -1,7 +1,7 @@
 import type { HandshakeOptions } from "../../test/interop/support/raw-connection.ts";
 import * as wire from "../../test/interop/support/requests.ts";
 import { until } from "../../test/support/until.ts";
-import { Link, PATIENCE_MS, type Received, type Session } from "./link.ts";
+import { Link, TIMEOUT_MS, type Received, type Session } from "./link.ts";
 import type { Site } from "./site.ts";
 import type { Action, Request, Step, Stream } from "./stream.ts";
 
@@ -143,7 +143,7 @@ class Player {
     await this.#site.settle();
     const isGone = async (): Promise<boolean> =>
       !(await this.#site.paths()).some((path) => path.endsWith("/brief"));
-    await until("the deletion of a container or TTL znode", isGone, PATIENCE_MS);
+    await until("the deletion of a container or TTL znode", isGone, TIMEOUT_MS);
     // A slow server proposes the deletion more than once. This write queues behind all of those attempts.
     await this.#site.ask([FAILING_WRITE]);
     await this.#padTo(DELETION_ZXIDS);
@@ -162,7 +162,7 @@ class Player {
       retryAt = performance.now() + EXPIRY_RETRY_MS;
       return false;
     };
-    await until("the expiry of a session", hasExpired, PATIENCE_MS);
+    await until("the expiry of a session", hasExpired, TIMEOUT_MS);
   }
 
   /** Reads the whole tree, to find effects that no request of the stream happened to look at. */

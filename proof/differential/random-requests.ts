@@ -1,5 +1,5 @@
 import * as wire from "../../test/interop/support/requests.ts";
-import type { Dice } from "./dice.ts";
+import type { SeededRandom } from "./dice.ts";
 import { RandomValues } from "./random-values.ts";
 import type { Request } from "./stream.ts";
 
@@ -22,12 +22,12 @@ function detailed(request: Request, data?: Uint8Array | string | null, acls = wi
 
 /** Draws single requests of every kind. */
 export class RandomRequests {
-  readonly #dice: Dice;
+  readonly #rng: SeededRandom;
   readonly #values: RandomValues;
 
-  constructor(dice: Dice) {
-    this.#dice = dice;
-    this.#values = new RandomValues(dice);
+  constructor(rng: SeededRandom) {
+    this.#rng = rng;
+    this.#values = new RandomValues(rng);
   }
 
   #createAt(path: string, options: wire.CreateOptions): Request {
@@ -38,9 +38,9 @@ export class RandomRequests {
 
   #create(): Request {
     // A "box" never gets children. Otherwise the servers would delete it at a moment that the stream does not control.
-    if (this.#dice.oneIn(15)) return this.#createAt(this.#values.child("box"), { op: 19, flags: 4 });
-    const flags = this.#dice.pick([0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 3, 5, 5, 6]);
-    const op = flags >= 5 ? 21 : this.#dice.pick([1, 15]);
+    if (this.#rng.oneIn(15)) return this.#createAt(this.#values.child("box"), { op: 19, flags: 4 });
+    const flags = this.#rng.pick([0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 3, 5, 5, 6]);
+    const op = flags >= 5 ? 21 : this.#rng.pick([1, 15]);
     return this.#createAt(this.#values.newPath([2, 3, 6].includes(flags)), { op, flags, ttl: DAY_MS });
   }
 
@@ -48,7 +48,7 @@ export class RandomRequests {
     const values = this.#values;
     const setData = (data = values.data()): Request =>
       detailed(wire.setData(values.path(), data, values.version()), data);
-    return this.#dice.weighted(
+    return this.#rng.weighted(
       [4, () => this.#create()],
       [3, () => wire.remove(values.doomedPath(), values.version())],
       [3, setData],
@@ -57,10 +57,10 @@ export class RandomRequests {
 
   /** A write that may be pipelined. */
   write(): Request {
-    if (!this.#dice.oneIn(5)) return this.#change();
+    if (!this.#rng.oneIn(5)) return this.#change();
     const part = (): Request =>
-      this.#dice.oneIn(5) ? wire.check(this.#values.path(), this.#values.version()) : this.#change();
-    return multiOf(14, this.#dice.oneIn(5) ? this.#dependentParts() : this.#dice.upTo(4, part));
+      this.#rng.oneIn(5) ? wire.check(this.#values.path(), this.#values.version()) : this.#change();
+    return multiOf(14, this.#rng.oneIn(5) ? this.#dependentParts() : this.#rng.upTo(4, part));
   }
 
   /** Operations that each depend on the effect of the earlier ones. */
@@ -69,8 +69,8 @@ export class RandomRequests {
     return [
       this.#createAt(path, { op: 15 }),
       wire.setData(path, "y", 0),
-      wire.create(`${path}/a`, { flags: this.#dice.pick([0, 1]) }),
-      wire.check(path, this.#dice.pick([0, 1, 1, 1])),
+      wire.create(`${path}/a`, { flags: this.#rng.pick([0, 1]) }),
+      wire.check(path, this.#rng.pick([0, 1, 1, 1])),
       wire.remove(`${path}/a`),
       wire.remove(path),
     ];
@@ -83,68 +83,68 @@ export class RandomRequests {
 
   /** A write that can be decoded, but that no client library would send. */
   oddWrite(): Request {
-    const dice = this.#dice;
+    const rng = this.#rng;
     const box = this.#values.child("box");
-    const special = dice.pick(["", "/", "/zookeeper", "/zookeeper/config", "/zookeeper/quota", null]);
-    return dice.pick([
-      this.#createAt(box, { op: dice.pick([1, 15, 19]), flags: dice.pick([-1, 0, 1, 2, 4, 5, 6, 7]) }),
+    const special = rng.pick(["", "/", "/zookeeper", "/zookeeper/config", "/zookeeper/quota", null]);
+    return rng.pick([
+      this.#createAt(box, { op: rng.pick([1, 15, 19]), flags: rng.pick([-1, 0, 1, 2, 4, 5, 6, 7]) }),
       this.#createAt(box, {
         op: 21,
-        flags: dice.pick([5, 6]),
-        ttl: dice.pick([0n, -1n, 2n ** 40n - 1n, 2n ** 40n]),
+        flags: rng.pick([5, 6]),
+        ttl: rng.pick([0n, -1n, 2n ** 40n - 1n, 2n ** 40n]),
       }),
-      this.#createAt(box, { op: 21, flags: dice.pick([0, 1, 4, 7]), ttl: DAY_MS }),
+      this.#createAt(box, { op: 21, flags: rng.pick([0, 1, 4, 7]), ttl: DAY_MS }),
       wire.create(special),
       wire.remove(special),
-      wire.setData(dice.pick(["", null])),
+      wire.setData(rng.pick(["", null])),
       wire.setAcl(box, null),
       wire.reconfig(null, "9", null),
     ]);
   }
 
   #readPath(): string {
-    return this.#dice.oneIn(8) ? "/t" : this.#values.path();
+    return this.#rng.oneIn(8) ? "/t" : this.#values.path();
   }
 
   read(): Request {
-    const dice = this.#dice;
-    const path = this.#values.isMistake() && dice.oneIn(4) ? null : this.#readPath();
-    const part = (): Request => dice.pick([wire.getData, wire.getChildren])(this.#readPath(), dice.oneIn(4));
-    const request = dice.weighted<Request>(
+    const rng = this.#rng;
+    const path = this.#values.isMistake() && rng.oneIn(4) ? null : this.#readPath();
+    const part = (): Request => rng.pick([wire.getData, wire.getChildren])(this.#readPath(), rng.oneIn(4));
+    const request = rng.weighted<Request>(
       [
         12,
         () =>
-          dice.pick([wire.getData, wire.exists, wire.getChildren, wire.getChildren2])(path, dice.oneIn(2)),
+          rng.pick([wire.getData, wire.exists, wire.getChildren, wire.getChildren2])(path, rng.oneIn(2)),
       ],
-      [5, () => dice.pick([wire.getAcl, wire.getAllChildrenNumber, wire.getEphemerals, wire.sync])(path)],
-      [2, () => multiOf(22, dice.upTo(4, part))],
-      [1, () => dice.pick([wire.whoAmI, wire.ping])],
+      [5, () => rng.pick([wire.getAcl, wire.getAllChildrenNumber, wire.getEphemerals, wire.sync])(path)],
+      [2, () => multiOf(22, rng.upTo(4, part))],
+      [1, () => rng.pick([wire.whoAmI, wire.ping])],
     );
-    return this.#values.isMistake() && dice.oneIn(3) ? this.truncated(request) : request;
+    return this.#values.isMistake() && rng.oneIn(3) ? this.truncated(request) : request;
   }
 
   /** The request with the end of its body missing. */
   truncated({ op, label, body }: Request): Request {
-    const length = this.#dice.rng.below(body.length);
+    const length = this.#rng.rng.below(body.length);
     return wire.request(op, `${label}, cut to ${length} bytes`, body.subarray(0, length));
   }
 
   watch(): Request {
-    const dice = this.#dice;
-    const path = dice.oneIn(20) ? "/" : this.#readPath();
-    const wrong = this.#values.isMistake() ? dice.pick([-1, 6]) : undefined;
-    return dice.weighted(
-      [2, () => wire.addWatch(path, wrong ?? dice.rng.below(2))],
-      [4, () => dice.pick([wire.removeWatches, wire.checkWatches])(path, wrong ?? 1 + dice.rng.below(5))],
+    const rng = this.#rng;
+    const path = rng.oneIn(20) ? "/" : this.#readPath();
+    const wrong = this.#values.isMistake() ? rng.pick([-1, 6]) : undefined;
+    return rng.weighted(
+      [2, () => wire.addWatch(path, wrong ?? rng.rng.below(2))],
+      [4, () => rng.pick([wire.removeWatches, wire.checkWatches])(path, wrong ?? 1 + rng.rng.below(5))],
       [1, () => this.setWatches()],
     );
   }
 
   /** The zxid in this request counts back from the latest one. The player replaces it with the real value. */
   setWatches(): Request {
-    const paths = (): string[] => this.#dice.upTo(2, () => this.#readPath());
-    const lasting = this.#dice.oneIn(2) ? { persistent: paths(), recursive: paths() } : {};
-    const age = this.#dice.rng.below(this.#dice.pick([3, 50]));
+    const paths = (): string[] => this.#rng.upTo(2, () => this.#readPath());
+    const lasting = this.#rng.oneIn(2) ? { persistent: paths(), recursive: paths() } : {};
+    const age = this.#rng.rng.below(this.#rng.pick([3, 50]));
     const request = wire.setWatches(BigInt(age), {
       data: paths(),
       exist: paths(),
@@ -155,15 +155,15 @@ export class RandomRequests {
   }
 
   login(): Request {
-    return this.#dice.oneIn(8)
-      ? this.#dice.pick([wire.auth("ip", "ignored"), wire.sasl("x")])
-      : wire.auth("digest", this.#dice.pick(["ann:pw", "ann:pw", "ann:wrong", "bob:pw", "super:secret"]));
+    return this.#rng.oneIn(8)
+      ? this.#rng.pick([wire.auth("ip", "ignored"), wire.sasl("x")])
+      : wire.auth("digest", this.#rng.pick(["ann:pw", "ann:pw", "ann:wrong", "bob:pw", "super:secret"]));
   }
 
   /** A request that makes the server close the connection. */
   fatal(): Request {
-    const op = this.#dice.pick([0, 10, 23, 99, -2]);
-    return this.#dice.pick([
+    const op = this.#rng.pick([0, 10, 23, 99, -2]);
+    return this.#rng.pick([
       wire.request(op, `unknownOpcode ${op}`),
       wire.auth("unknown", "x"),
       this.truncated(wire.auth("digest", "ann:pw")),
@@ -174,7 +174,7 @@ export class RandomRequests {
   /** Creates a znode with a TTL of 1 ms, or a container that has lost its last child. */
   shortLived(): Request {
     const path = this.#values.child("brief");
-    if (this.#dice.oneIn(2)) return wire.multi(this.#createAt(path, { op: 21, flags: 5, ttl: 1n }));
+    if (this.#rng.oneIn(2)) return wire.multi(this.#createAt(path, { op: 21, flags: 5, ttl: 1n }));
     return wire.multi(
       wire.create(path, { op: 19, flags: 4 }),
       wire.create(`${path}/a`),
@@ -184,10 +184,10 @@ export class RandomRequests {
 
   /** Sets, changes or removes a quota with the requests that a shell uses. */
   quotaChange(isHard: boolean): Request[] {
-    const quota = this.#dice.pick(QUOTAS);
+    const quota = this.#rng.pick(QUOTAS);
     const [limits, stats] = [`${quota}/zookeeper_limits`, `${quota}/zookeeper_stats`];
-    if (this.#dice.oneIn(5)) return [wire.remove(limits), wire.remove(stats)];
-    const [count, bytes] = [this.#dice.pick([-1, 0, 2, 5, 20]), this.#dice.pick([-1, 0, 10, 40, 400])];
+    if (this.#rng.oneIn(5)) return [wire.remove(limits), wire.remove(stats)];
+    const [count, bytes] = [this.#rng.pick([-1, 0, 2, 5, 20]), this.#rng.pick([-1, 0, 10, 40, 400])];
     const data = isHard
       ? `count=-1,bytes=-1=;byteHardLimit=${bytes};countHardLimit=${count}`
       : `count=${count},bytes=${bytes}`;
@@ -201,6 +201,6 @@ export class RandomRequests {
   }
 
   quotaUsage(): Request {
-    return wire.getData(`${this.#dice.pick(QUOTAS)}/zookeeper_stats`, this.#dice.oneIn(2));
+    return wire.getData(`${this.#rng.pick(QUOTAS)}/zookeeper_stats`, this.#rng.oneIn(2));
   }
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { acl, OPEN, type WireAcl } from "../../test/interop/support/requests.ts";
-import type { Dice } from "./dice.ts";
+import type { SeededRandom } from "./dice.ts";
 
 const BAD_PATHS = [
   "/t/",
@@ -44,37 +44,37 @@ const DEPTH_MAX = 4;
  * grow trees while others compete for a few znodes.
  */
 export class RandomValues {
-  readonly #dice: Dice;
+  readonly #rng: SeededRandom;
   readonly #names: readonly string[];
   readonly #aclOneIn: number;
   readonly #mistakeOneIn: number;
   /** A guess at the znodes that exist. It only steers the choice of paths; Apache decides what is correct. */
   #likely: string[] = [];
 
-  constructor(dice: Dice) {
-    this.#dice = dice;
-    this.#names = dice.pick([
+  constructor(rng: SeededRandom) {
+    this.#rng = rng;
+    this.#names = rng.pick([
       ["a", "b"],
       ["a", "b", "ab"],
       ["a", "b", "ü 木", "...", "zookeeper"],
     ]);
-    this.#aclOneIn = dice.pick([3, 10, 100]);
-    this.#mistakeOneIn = dice.pick([12, 50, 200]);
+    this.#aclOneIn = rng.pick([3, 10, 100]);
+    this.#mistakeOneIn = rng.pick([12, 50, 200]);
   }
 
   isMistake(): boolean {
-    return this.#dice.oneIn(this.#mistakeOneIn);
+    return this.#rng.oneIn(this.#mistakeOneIn);
   }
 
   /** A valid path whose parent probably exists. */
-  child(name: string = this.#dice.pick(this.#names)): string {
-    const parent = this.#dice.oneIn(4) ? "/t" : (this.#dice.pick(this.#likely) ?? "/t");
+  child(name: string = this.#rng.pick(this.#names)): string {
+    const parent = this.#rng.oneIn(4) ? "/t" : (this.#rng.pick(this.#likely) ?? "/t");
     return `${parent.split("/", DEPTH_MAX).join("/")}/${name}`;
   }
 
   /** A path to create. */
   newPath(isSequential: boolean): string {
-    if (this.isMistake()) return this.#dice.pick(BAD_PATHS);
+    if (this.isMistake()) return this.#rng.pick(BAD_PATHS);
     const path = this.child();
     if (!isSequential && !this.#likely.includes(path)) this.#likely.push(path);
     return path;
@@ -82,12 +82,12 @@ export class RandomValues {
 
   /** A path below `/t` that probably exists. */
   path(): string {
-    if (this.isMistake()) return this.#dice.pick(BAD_PATHS);
-    return this.#dice.weighted(
-      [this.#likely.length > 0 ? 20 : 0, () => this.#dice.pick(this.#likely)],
-      [5, () => `/t/${this.#dice.pick(this.#names)}`],
+    if (this.isMistake()) return this.#rng.pick(BAD_PATHS);
+    return this.#rng.weighted(
+      [this.#likely.length > 0 ? 20 : 0, () => this.#rng.pick(this.#likely)],
+      [5, () => `/t/${this.#rng.pick(this.#names)}`],
       [2, () => this.child()],
-      [1, () => this.child(this.#dice.pick(["box", `a000000000${this.#dice.rng.below(4)}`]))],
+      [1, () => this.child(this.#rng.pick(["box", `a000000000${this.#rng.rng.below(4)}`]))],
     );
   }
 
@@ -99,21 +99,21 @@ export class RandomValues {
   }
 
   version(): number {
-    return this.#dice.oneIn(4) ? this.#dice.pick([0, 0, 0, 1, 1, 2, 3, -2, 2 ** 31 - 1]) : -1;
+    return this.#rng.oneIn(4) ? this.#rng.pick([0, 0, 0, 1, 1, 2, 3, -2, 2 ** 31 - 1]) : -1;
   }
 
   data(): Uint8Array | string | null {
-    const { rng } = this.#dice;
-    if (this.#dice.oneIn(20)) return rng.bytes(rng.below(this.#dice.oneIn(50) ? 70_000 : 300));
-    return this.#dice.pick([null, "", String(rng.below(100)), String(rng.uint32())]);
+    const { rng } = this.#rng;
+    if (this.#rng.oneIn(20)) return rng.bytes(rng.below(this.#rng.oneIn(50) ? 70_000 : 300));
+    return this.#rng.pick([null, "", String(rng.below(100)), String(rng.uint32())]);
   }
 
   acls(): readonly WireAcl[] {
-    if (!this.#dice.oneIn(this.#aclOneIn)) return OPEN;
-    const entries = this.#dice.upTo(4, () => {
-      const [scheme, id] = this.isMistake() ? this.#dice.pick(ODD_IDS) : this.#dice.pick(IDS);
-      const permissions = this.isMistake() ? this.#dice.pick([-1, 32]) : this.#dice.rng.below(32);
-      return acl(this.#dice.oneIn(3) ? 31 : permissions, scheme, id);
+    if (!this.#rng.oneIn(this.#aclOneIn)) return OPEN;
+    const entries = this.#rng.upTo(4, () => {
+      const [scheme, id] = this.isMistake() ? this.#rng.pick(ODD_IDS) : this.#rng.pick(IDS);
+      const permissions = this.isMistake() ? this.#rng.pick([-1, 32]) : this.#rng.rng.below(32);
+      return acl(this.#rng.oneIn(3) ? 31 : permissions, scheme, id);
     });
     // Apache fails when it compares a null id with an earlier entry of the same permissions and scheme.
     return entries.map((entry) => {

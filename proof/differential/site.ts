@@ -4,7 +4,7 @@ import * as wire from "../../test/interop/support/requests.ts";
 import { SUPER_DIGEST } from "../../test/interop/support/scenario.ts";
 import { type SubjectKind, type SubjectOptions, startSubject } from "../../test/support/apache.ts";
 import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
-import { Link, PATIENCE_MS, SESSION_TIMEOUT_MS } from "./link.ts";
+import { Link, TIMEOUT_MS, SESSION_TIMEOUT_MS } from "./link.ts";
 
 /** The tick is short so that sessions expire quickly. The limits are long so that a busy machine causes no election. */
 const CONFIG = {
@@ -24,7 +24,7 @@ const CONFIG = {
 const systemProperties = {
   "znode.container.checkIntervalMs": "100",
   "znode.container.maxPerMinute": "120",
-  "zookeeper.nio.sessionlessCnxnTimeout": String(PATIENCE_MS),
+  "zookeeper.nio.sessionlessCnxnTimeout": String(TIMEOUT_MS),
   "org.slf4j.simpleLogger.defaultLogLevel": "off",
 };
 
@@ -39,14 +39,14 @@ export class Site {
   async start(kind: SubjectKind, servers: number, settings: SubjectOptions["config"] = {}): Promise<void> {
     const options = { config: { ...CONFIG, ...settings }, systemProperties };
     if (servers === 1) {
-      const subject = await startSubject(kind, { ...options, readyTimeoutMs: PATIENCE_MS });
+      const subject = await startSubject(kind, { ...options, readyTimeoutMs: TIMEOUT_MS });
       this.#processes = subject;
       this.ports.push(subject.port);
     } else {
       const ensemble = await EnsembleProcesses.create({ ...options, members: Array(servers).fill(kind) });
       this.#processes = ensemble;
       for (const member of ensemble.members) member.launch();
-      await ensemble.awaitServing(undefined, 3 * PATIENCE_MS);
+      await ensemble.awaitServing(undefined, 3 * TIMEOUT_MS);
       const leaderFirst = new Set([await ensemble.leader(), ...ensemble.members]);
       for (const { clientPort } of leaderFirst) this.ports.push(clientPort);
     }
@@ -63,7 +63,7 @@ export class Site {
 
   /** Waits until all servers have applied the same txns, and returns the latest zxid. */
   async settle(): Promise<bigint> {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
       const replies = await Promise.all(this.ports.map((_, server) => this.ask([wire.ping], server)));
       const zxids = replies.map(([reply]) => reply!.readBigInt64BE(4));

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { parentPort, Worker, workerData } from "node:worker_threads";
-import { Crowd } from "./crowd.ts";
+import { Herd } from "./crowd.ts";
 
 type Step = "join" | "write" | "stop" | "leave";
 
-interface CrowdOrder {
+interface HerdOrder {
   readonly servers: string;
   readonly clients: number;
 }
@@ -13,12 +13,12 @@ interface CrowdOrder {
  * Runs the crowd on a thread of its own. Thousands of clients that reconnect stall their thread for seconds, and the
  * probes would report that as time without service.
  */
-export class CrowdThread {
+export class HerdThread {
   readonly #worker: Worker;
   /** Rejects if the thread fails, also while nobody waits for its answer. */
   readonly #failed: Promise<never>;
 
-  constructor(order: CrowdOrder) {
+  constructor(order: HerdOrder) {
     this.#worker = new Worker(new URL(import.meta.url), { workerData: order });
     this.#failed = new Promise((_, reject) => this.#worker.once("error", reject));
     this.#failed.catch(() => {});
@@ -51,10 +51,10 @@ export class CrowdThread {
 }
 
 /** The entry point of the thread. */
-export function serveCrowd(): void {
+export function serveHerd(): void {
   const parent = parentPort!;
-  const { servers, clients } = workerData as CrowdOrder;
-  const crowd = new Crowd();
+  const { servers, clients } = workerData as HerdOrder;
+  const herd = new Herd();
   const ending = new AbortController();
   const acknowledgedAtMs: number[] = [];
   // Each failed connection makes an error, and mapping thousands of stacks would stall the clients.
@@ -62,10 +62,10 @@ export function serveCrowd(): void {
   parent.on("message", async (step: Step) => {
     switch (step) {
       case "join":
-        return parent.postMessage(await crowd.join(servers, clients));
+        return parent.postMessage(await herd.join(servers, clients));
       case "write": {
         const startMs = performance.now();
-        return await crowd.write(ending.signal, () =>
+        return await herd.write(ending.signal, () =>
           acknowledgedAtMs.push(Math.round(performance.now() - startMs)),
         );
       }
@@ -73,7 +73,7 @@ export function serveCrowd(): void {
         ending.abort();
         return parent.postMessage(acknowledgedAtMs);
       case "leave":
-        return parent.postMessage(await crowd.leave());
+        return parent.postMessage(await herd.leave());
     }
   });
 }

@@ -19,7 +19,7 @@ interface Participant {
 }
 
 /** Many clients. Each has a session, owns an ephemeral znode and writes it once a minute. */
-export class Crowd {
+export class Herd {
   readonly #participants: Participant[] = [];
 
   async join(servers: string, count: number): Promise<void> {

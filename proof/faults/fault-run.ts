@@ -11,7 +11,7 @@ import { Workload } from "../../test/support/history/history-workload.ts";
 import { until } from "../../test/support/until.ts";
 import { useObjects } from "../linearizability/object-clients.ts";
 import { saveJson } from "../reports/files.ts";
-import { CrowdThread } from "./crowd-thread.ts";
+import { HerdThread } from "./crowd-thread.ts";
 import { type Fault, sceneOf } from "./faults.ts";
 import { probe } from "./probe.ts";
 import type { Recording, RunOptions } from "./recording.ts";
@@ -27,7 +27,7 @@ export class FaultRun {
   readonly #recording: Recording;
   readonly #rng: Rng;
   readonly #objects = new ObjectHistory();
-  readonly #crowd: CrowdThread;
+  readonly #herd: HerdThread;
   readonly #ending = new AbortController();
   #startMs = 0;
 
@@ -35,7 +35,7 @@ export class FaultRun {
     this.#testbed = testbed;
     this.#folder = folder;
     this.#rng = createPrng(options.seed);
-    this.#crowd = new CrowdThread({ servers: testbed.ensemble.connectString, clients: options.clients });
+    this.#herd = new HerdThread({ servers: testbed.ensemble.connectString, clients: options.clients });
     const network = testbed.namespaces === undefined ? "proxies" : "namespaces";
     const findings = { recovery: [], effects: [], crashes: [] };
     this.#recording = {
@@ -43,7 +43,7 @@ export class FaultRun {
       network,
       faults: [],
       acknowledgedAtMs: [],
-      crowdAcknowledgedAtMs: [],
+      herdAcknowledgedAtMs: [],
       stalls: [],
       findings,
       durationMs: 0,
@@ -71,7 +71,7 @@ export class FaultRun {
     const { ensemble } = this.#testbed;
     const { beatMs, seed } = this.#recording.options;
     const servers = ensemble.members.map(({ address }) => address);
-    await this.#crowd.join();
+    await this.#herd.join();
     const workload = await Workload.start({
       servers,
       depth: 1,
@@ -92,7 +92,7 @@ export class FaultRun {
       this.#recording.durationMs = this.#now();
       this.#ending.abort();
       await Promise.all([load, workload.stop()]);
-      this.#recording.crowdAcknowledgedAtMs = await this.#crowd.stopWriting();
+      this.#recording.herdAcknowledgedAtMs = await this.#herd.stopWriting();
       saveJson(this.#folder, "history", workload.history);
       this.#recording.writes = workload.history.totals;
     }
@@ -104,7 +104,7 @@ export class FaultRun {
     const { beatMs, seed } = this.#recording.options;
     const count = (): void => void this.#recording.acknowledgedAtMs.push(this.#now());
     const rng = createPrng(seed);
-    this.#crowd.startWriting();
+    this.#herd.startWriting();
     return Promise.all([
       useObjects({ servers, history: this.#objects, rng, reads: "fenced", beatMs, signal }),
       ...servers.map((server) => probe(server, beatMs, signal, count)),
@@ -161,7 +161,7 @@ export class FaultRun {
     // An empty history would pass every check of it.
     if (workload.history.totals.acknowledged === 0)
       findings.recovery!.push("no write of the mixed load succeeded");
-    findings.crowd = await this.#crowd.leave();
+    findings.herd = await this.#herd.leave();
     const { evidence, complaints } = await gatherEvidence(this.#testbed.ensemble, workload);
     saveJson(
       this.#folder,

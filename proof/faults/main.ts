@@ -3,7 +3,7 @@ import { isMainThread } from "node:worker_threads";
 import { Option } from "commander";
 import { buildChecker } from "../linearizability/checker.ts";
 import { proofCommand, wholeNumber } from "../reports/command.ts";
-import { serveCrowd } from "./crowd-thread.ts";
+import { serveHerd } from "./crowd-thread.ts";
 import { FaultRun } from "./fault-run.ts";
 import { FAULTS, KINDS } from "./faults.ts";
 import { canIsolate, isIsolated, runIsolated } from "./namespaces.ts";
@@ -49,4 +49,4 @@ async function main(): Promise<never> {
 }
 
 if (isMainThread) await main();
-else serveCrowd();
+else serveHerd();

@@ -22,7 +22,7 @@ export interface Recording {
   /** When each write of the probes was acknowledged. */
   readonly acknowledgedAtMs: number[];
   /** The same for the crowd. A stall of its thread delays these times, so they do not show when there was service. */
-  crowdAcknowledgedAtMs: number[];
+  herdAcknowledgedAtMs: number[];
   /** When the thread of the probes did not run, because the machine was busy. */
   readonly stalls: Span[];
   /** The findings by the name of the check. */

@@ -11,7 +11,7 @@ const CHECKS = {
   recovery: "a majority takes writes during each fault, and all servers serve after it",
   effects: "isolated servers stop serving, a full disk is reported, delays and clock jumps arrive",
   crashes: "no server ends unless it is killed or its disk is full",
-  crowd: "each client of the crowd keeps its session, its ephemeral znode and its writes",
+  herd: "each client of the crowd keeps its session, its ephemeral znode and its writes",
   equalTrees: "all servers have the same znodes, data and Stat fields",
   digests: "the servers' digests agree",
   ephemerals: "the ephemeral znodes are exactly those of the living sessions",
@@ -71,7 +71,7 @@ function chart(run: Recording, windows: readonly Span[]): string {
     durationMs: run.durationMs,
     curves: {
       "acknowledged writes a second (probes and crowd)": throughput(
-        [...run.acknowledgedAtMs, ...run.crowdAcknowledgedAtMs],
+        [...run.acknowledgedAtMs, ...run.herdAcknowledgedAtMs],
         run.durationMs,
         run.options.beatMs,
       ),

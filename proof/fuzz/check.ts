@@ -22,7 +22,7 @@ export async function check(target: Target, input: Uint8Array): Promise<Problem 
   try {
     await target.read(Buffer.from(input));
   } catch (error) {
-    if (!target.refusals?.some((refusal) => error instanceof refusal))
+    if (!target.rejections?.some((rejection) => error instanceof rejection))
       return { kind: "crash", text: (error as Error).stack ?? String(error) };
   }
   const growth = memoryBytes() - before;

@@ -5,7 +5,7 @@ export interface Target {
   /** Valid inputs, from which all others are made. */
   readonly seeds: readonly Uint8Array[];
   /** The errors by which the reader refuses an input. Any other error is a crash. */
-  readonly refusals?: readonly (abstract new (
+  readonly rejections?: readonly (abstract new (
     ...args: never[]
   ) => Error)[];
   read(input: Buffer): unknown;

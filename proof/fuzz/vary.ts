@@ -69,7 +69,7 @@ const changeWord: Change = (input, at, rng, other) => {
   return replace(input, at + (found?.index ?? 0), found?.[0].length ?? 0, by);
 };
 
-const borrowRecord: Change = (input, at, rng, other) => {
+const fetchRecord: Change = (input, at, rng, other) => {
   const records = splitRecords(input);
   if (records.length === 1) return replace(input, at, input.length, other.subarray(rng.below(other.length)));
   return joinRecords(
@@ -90,7 +90,7 @@ const CHANGES: readonly Change[] = [
     replace(input, at, 0, Buffer.allocUnsafe(someLength(rng) * someLength(rng)).fill(pick(WORDS, rng))),
   changeField,
   changeWord,
-  borrowRecord,
+  fetchRecord,
 ];
 
 /** Applies one to four changes to an input of `corpus`. */

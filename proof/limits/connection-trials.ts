@@ -9,13 +9,13 @@ import { LONG_MS, openSessions, reads, SHORT_MS } from "./wire-sessions.ts";
 
 const EPHEMERAL = 1;
 const SNAP_COUNT = 200;
-const REFUSAL_MS_MAX = 5_000;
+const REJECTION_MS_MAX = 5_000;
 
 /** While the connections are open, the server must start new log files and snapshots, for which it needs files. */
 async function staySilent(
   { port, client, logs }: Target,
   connections: number,
-  refusal?: RegExp,
+  rejection?: RegExp,
 ): Promise<string> {
   const helpers = await Promise.all([0, 1].map(() => startHelper("silence", port, connections / 2)));
   await inParallel(3 * SNAP_COUNT, 10, () => client.set("/", ""));
@@ -24,8 +24,8 @@ async function staySilent(
   const slowest = (field: "slowestResetMs" | "slowestCloseMs"): number =>
     Math.max(...results.map((each) => each[field]));
   assert.equal(reset + closed, connections, "some connections did not reach the server");
-  assert(slowest("slowestResetMs") < REFUSAL_MS_MAX, "a refusal was slow");
-  await logs(refusal ?? /nothing was received for more than/);
+  assert(slowest("slowestResetMs") < REJECTION_MS_MAX, "a refusal was slow");
+  await logs(rejection ?? /nothing was received for more than/);
   const refused =
     reset === 0 ? "" : `, ${count(reset)} refused within ${count(slowest("slowestResetMs"))} ms`;
   return `${count(closed)} silent connections closed within ${count(slowest("slowestCloseMs") / 1000)} s${refused}`;
@@ -61,7 +61,7 @@ async function deafReaders({ port, client, size, reaches }: Target): Promise<str
 }
 
 /** No timeout helps here, because the sessions are long. Only the limit on the sum keeps the server small. */
-async function stuckCrowd({ port, client, size, logs }: Target): Promise<string> {
+async function stuckHerd({ port, client, size, logs }: Target): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const requests = [reads("/large", false, 100), frame(Buffer.alloc(FRAME_BYTES_MAX)).subarray(0, -1)];
   const sessions = await openSessions(port, Math.max(100, size(1_000)), LONG_MS, ({ socket }) =>
@@ -132,7 +132,7 @@ export const CONNECTION_TRIALS: readonly Trial[] = [
   },
   { name: "half-frames", run: halfFrames },
   { name: "deaf-readers", peakMibMax: 800, run: deafReaders },
-  { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 600, run: stuckCrowd },
+  { name: "stuck-crowd", config: { maxClientBacklogBytes: 64 * MIB }, peakMibMax: 600, run: stuckHerd },
   { name: "session-flood", run: sessionFlood },
   { name: "no-pings", run: neverPings },
 ];

@@ -36,7 +36,7 @@ export interface Trial extends Pick<SubjectOptions, "config" | "systemProperties
 
 /** What a server may keep: 12 MiB of pooled output buffers, the buffers of the log, and compiled code. */
 const KEPT_MIB_MAX = 24;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const TRIAL_DEADLINE_MS = 600_000;
 /** The trial's own client and the bystander. */
 export const RESIDENTS = 2;
@@ -128,8 +128,8 @@ function targetOf(server: Subject, client: Client, scale: number): Target {
     client,
     size: (full) => Math.ceil(full * scale),
     reaches: (metric, expected) =>
-      until(`${metric} is ${expected}`, () => hasValue(metric, expected), PATIENCE_MS),
-    logs: (pattern) => until(`the log has ${pattern}`, () => pattern.test(server.log()), PATIENCE_MS / 6),
+      until(`${metric} is ${expected}`, () => hasValue(metric, expected), TIMEOUT_MS),
+    logs: (pattern) => until(`the log has ${pattern}`, () => pattern.test(server.log()), TIMEOUT_MS / 6),
   };
 }
 
@@ -150,7 +150,7 @@ async function measure({ pid, configFile }: Subject): Promise<Record<"live" | "r
   const liveBytes = await until(
     "the server measures its memory",
     () => JSON.parse(readFileSync(file, "utf8")),
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
   const { rssBytes, peakRssBytes } = processMemory(pid);
   return { live: liveBytes / MIB, resident: rssBytes / MIB, peak: peakRssBytes / MIB };

@@ -17,7 +17,7 @@ export async function checkSimulated(firstSeed: number, seeds: number, folder: s
     for (const operation of run.operations)
       operations.push({ ...operation, object: `seed-${seed}${operation.object}` });
     for (const times of run.faults.values()) faults += times;
-    if (run.alarm !== undefined) findings.push(`seed ${seed} (${run.mode}): ${JSON.stringify(run.alarm)}`);
+    if (run.violation !== undefined) findings.push(`seed ${seed} (${run.mode}): ${JSON.stringify(run.violation)}`);
   }
   const scope = `${count(seeds)} seeds with ${count(faults)} faults`;
   return [

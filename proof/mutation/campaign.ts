@@ -1,6 +1,6 @@
 // Tries mutants against the tests that reach them: the nearest and cheapest first.
 import type { Mutant } from "./mutants.ts";
-import type { Survey } from "./reach.ts";
+import type { Coverage } from "./reach.ts";
 import { notice, type Trial, type TrialRunner } from "./trial.ts";
 
 /** What is known so far about the mutants of a run. */
@@ -33,7 +33,7 @@ const BATCH_MS = 300;
 const HANG_FACTOR = 10;
 const HANG_MARGIN_MS = 4000;
 
-function batchesOf(mutant: Mutant, { file, version, passed }: Survey): Batch[] {
+function batchesOf(mutant: Mutant, { file, version, passed }: Coverage): Batch[] {
   const left = passed.filter(({ reached }) => reached.includes(mutant.id)).sort((a, b) => a.cpuMs - b.cpuMs);
   const batches: Batch[] = [];
   while (left.length > 0) {
@@ -84,11 +84,11 @@ async function tryMutant(campaign: Campaign, mutant: Mutant, batches: Batch[]): 
 export async function tryCircle(
   campaign: Campaign,
   mutants: readonly Mutant[],
-  surveys: readonly Survey[],
+  coverages: readonly Coverage[],
 ): Promise<void> {
   const { noticed } = campaign.progress;
   for (const mutant of mutants) {
-    const batches = surveys.flatMap((survey) => batchesOf(mutant, survey));
+    const batches = coverages.flatMap((coverage) => batchesOf(mutant, coverage));
     await tryMutant(campaign, mutant, batches);
     campaign.save();
     const by = noticed[mutant.id]?.split(":")[0];

@@ -4,7 +4,7 @@ import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../reports/command.ts";
 import { type Progress, tryCircle } from "./campaign.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
-import { type Survey, surveyOf } from "./reach.ts";
+import { type Coverage, coverageOf } from "./reach.ts";
 import { report, reportUnreached } from "./report.ts";
 import { CIRCLES, filesUnder, possibleMutants } from "./scope.ts";
 import { makeScratchCopy } from "./scratch-copy.ts";
@@ -61,10 +61,10 @@ function chosenCircles(): string[][] {
   return (only === undefined ? CIRCLES : [only]).map((circle) => files.filter((file) => circle.test(file)));
 }
 
-async function surveysOf(files: readonly string[]): Promise<Survey[]> {
-  const surveys: Survey[] = [];
-  for (const file of files) surveys.push(await surveyOf({ runner, tree, directory: reachDirectory }, file));
-  return surveys;
+async function surveysOf(files: readonly string[]): Promise<Coverage[]> {
+  const coverages: Coverage[] = [];
+  for (const file of files) coverages.push(await coverageOf({ runner, tree, directory: reachDirectory }, file));
+  return coverages;
 }
 
 async function tryMutants(): Promise<boolean> {

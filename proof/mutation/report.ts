@@ -1,7 +1,7 @@
 import type { Progress } from "./campaign.ts";
 import type { Mutant } from "./mutants.ts";
 import { OPERATORS } from "./operators.ts";
-import type { Survey } from "./reach.ts";
+import type { Coverage } from "./reach.ts";
 
 const SCORE_MIN = 0.95;
 
@@ -19,8 +19,8 @@ function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: Progress): 
 }
 
 /** Prints the places that none of the surveyed tests runs through. */
-export function reportUnreached(places: readonly Mutant[], surveys: readonly Survey[]): void {
-  const reached = new Set(surveys.flatMap(({ passed }) => passed.flatMap((test) => test.reached)));
+export function reportUnreached(places: readonly Mutant[], coverages: readonly Coverage[]): void {
+  const reached = new Set(coverages.flatMap(({ passed }) => passed.flatMap((test) => test.reached)));
   const unreached = places.filter(({ id }) => !reached.has(id));
   for (const { file, line, original } of unreached) console.log(`${file}:${line}  ${original}`);
   console.log(`No test reaches ${unreached.length} of ${places.length} possible mutants.`);

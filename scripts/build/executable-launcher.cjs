@@ -69,31 +69,31 @@ function redirectWorkers() {
 /** A single executable takes Node's flags only from NODE_OPTIONS, so a server's heap limit has to be passed there. */
 function forwardHeapLimit() {
   const { spawn } = childProcess;
-  childProcess.spawn = (program, words, options) => {
-    if (program !== process.execPath || !HEAP_FLAG.test(words?.[0])) return spawn(program, words, options);
+  childProcess.spawn = (program, args, options) => {
+    if (program !== process.execPath || !HEAP_FLAG.test(args?.[0])) return spawn(program, args, options);
     const env = options?.env ?? process.env;
-    return spawn(program, words, {
+    return spawn(program, args, {
       ...options,
-      env: { ...env, NODE_OPTIONS: `${env.NODE_OPTIONS ?? ""} ${words[0]}` },
+      env: { ...env, NODE_OPTIONS: `${env.NODE_OPTIONS ?? ""} ${args[0]}` },
     });
   };
 }
 
 /** Menagerie starts its servers and helpers as `node FILE` and `node -e CODE`, and here "node" is this executable. */
-function runProgram(words) {
-  if (HEAP_FLAG.test(words[0]) && isEmbedded(words[1])) return runProgram(words.slice(1));
-  if (words[0] === "-e" && process.send !== undefined) {
-    process.argv = [process.execPath, ...words.slice(2)];
-    return evaluate(words[1], join(DIST, "helper"));
+function runProgram(args) {
+  if (HEAP_FLAG.test(args[0]) && isEmbedded(args[1])) return runProgram(args.slice(1));
+  if (args[0] === "-e" && process.send !== undefined) {
+    process.argv = [process.execPath, ...args.slice(2)];
+    return evaluate(args[1], join(DIST, "helper"));
   }
-  if (words[0] === "--licences") return console.log(getAsset("THIRD-PARTY-LICENCES.txt", "utf8"));
+  if (args[0] === "--licences") return console.log(getAsset("THIRD-PARTY-LICENCES.txt", "utf8"));
   const [program, ...command] = COMMANDS.get(basename(process.argv0).replace(/\.(sh|exe)$/, "")) ?? [
     "menagerie.js",
   ];
   process.argv = [
     process.execPath,
-    ...(isEmbedded(words[0]) ? [] : [join(DIST, "bin", program), ...command]),
-    ...words,
+    ...(isEmbedded(args[0]) ? [] : [join(DIST, "bin", program), ...command]),
+    ...args,
   ];
   return load(process.argv[1]);
 }

@@ -1,4 +1,4 @@
-import { BackupRefused } from "../../src/backup/backup-refused.ts";
+import { BackupRejectedError } from "../../src/backup/backup-refused.ts";
 import { checkpointOf } from "../../src/backup/checkpoint.ts";
 import { emptyDatabase, encodeSnapshot } from "../../src/backup/snapshot-stream.ts";
 import type { Source } from "../../src/backup/source.ts";
@@ -12,14 +12,14 @@ import { epochOf, makeZxid, nextZxid, type Zxid } from "../../src/protocol/zxid.
 const ACL = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
 /** One txn, and the data of each znode after it according to a model that shares no code with the tree. */
-export interface PastTxn {
+export interface HistoricalTxn {
   readonly zxid: Zxid;
   readonly timeMs: number;
   readonly bytes: Uint8Array;
   readonly model: Readonly<Record<string, string>>;
 }
 
-/** The znodes of a database in the form of {@link PastTxn.model}. */
+/** The znodes of a database in the form of {@link HistoricalTxn.model}. */
 export function modelOf({ tree }: Database): Record<string, string> {
   const paths = tree
     .childNames(tree.lookup("/"))
@@ -33,7 +33,7 @@ export function modelOf({ tree }: Database): Record<string, string> {
 /** A source whose data and epochs change by a seed, and which remembers every state. */
 export class ChangingSource implements Source {
   readonly name = "the source";
-  readonly past: PastTxn[] = [];
+  readonly past: HistoricalTxn[] = [];
   /** The log has lost the txns up to this one. */
   purgedZxid = 0;
   /** Whether the connection breaks in the middle of an answer. */
@@ -72,7 +72,7 @@ export class ChangingSource implements Source {
   }
 
   async *txns(after: Zxid, through: Zxid) {
-    if (after < this.purgedZxid) throw new BackupRefused("log-gone", "it was purged");
+    if (after < this.purgedZxid) throw new BackupRejectedError("log-gone", "it was purged");
     yield* this.#send(
       this.past.filter(({ zxid }) => zxid > after && zxid <= through).map(({ bytes }) => bytes),
     );
@@ -81,7 +81,7 @@ export class ChangingSource implements Source {
   async *#send(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>) {
     for await (const chunk of chunks) {
       yield chunk;
-      if (this.isBreaking) throw new BackupRefused("unreachable", "the connection broke");
+      if (this.isBreaking) throw new BackupRejectedError("unreachable", "the connection broke");
     }
   }
 }

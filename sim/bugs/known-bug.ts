@@ -9,7 +9,7 @@ export interface KnownBug extends PlantedBug {
    */
   readonly source: string;
   /** The checkers that may be the first to detect the bug. */
-  readonly rings: readonly string[];
+  readonly detectedBy: readonly string[];
   /** A seed at which one of those checkers fails. */
   readonly seed: number;
 }

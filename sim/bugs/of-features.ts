@@ -47,7 +47,7 @@ const countsWithNothing = (): PeerMutation => ({
   }),
 });
 
-const OF_REPAIR = { source: "S27", mode: "damage", rings: ["repair"] } as const;
+const OF_REPAIR = { source: "S27", mode: "damage", detectedBy: ["repair"] } as const;
 
 /** Bugs in the repair of damaged data, SASL, restores and the oracle. */
 export const BUGS_OF_FEATURES: readonly KnownBug[] = [
@@ -74,10 +74,10 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     seed: 2,
     patch: replacing(
       DamagedFiles.prototype,
-      "mend",
-      (mend) =>
+      "repair",
+      (repair) =>
         function (this: DamagedFiles, hole, bytes) {
-          return mend.call(this, hole, Buffer.concat([bytes], hole.remains.length));
+          return repair.call(this, hole, Buffer.concat([bytes], hole.remains.length));
         },
     ),
   },
@@ -90,7 +90,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damage-not-fenced",
-    rings: ["repair", "votes"],
+    detectedBy: ["repair", "votes"],
     seed: 1,
     patch: replacing(EpochFiles.prototype, "fence", () => async () => {}),
   },
@@ -98,7 +98,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     name: "peers-need-no-login",
     source: "quorum-protocol 1.8",
     mode: "sasl",
-    rings: ["logins"],
+    detectedBy: ["logins"],
     seed: 1,
     ignoredSettings: /^quorum\.auth\./,
   },
@@ -106,7 +106,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     name: "oracle-allows-both",
     source: "quorum-protocol 2.9",
     mode: "oracle",
-    rings: ["commit-quorum", "service", "committed-order"],
+    detectedBy: ["commit-quorum", "service", "committed-order"],
     seed: 1,
     patch: replacing(
       Oracle.prototype,
@@ -121,7 +121,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     name: "restore-keeps-old-data",
     source: "S20",
     mode: "restore",
-    rings: ["digest", "same-trees"],
+    detectedBy: ["digest", "same-trees"],
     seed: 1,
     mutate: () => ({
       step: (input, { database }) => {

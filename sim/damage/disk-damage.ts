@@ -8,7 +8,7 @@ import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
 
 const SECTOR_BYTES = 512;
 /** How long the servers have after the last fault, before an operator helps those that no leader can repair. */
-const PATIENCE_MS = 8_000;
+const TIMEOUT_MS = 8_000;
 
 /** Damages the logs and snapshots of any number of servers, each while its power is off. */
 export class DiskDamage implements Feature {
@@ -37,7 +37,7 @@ export class DiskDamage implements Feature {
   async finish(): Promise<void> {
     const { members, world, advanceUntil } = this.#stage;
     const damaged = () => members.filter(({ sid }) => world.durable(sid).isDamaged);
-    await advanceUntil(PATIENCE_MS, () => damaged().every(({ isWanted }) => !isWanted));
+    await advanceUntil(TIMEOUT_MS, () => damaged().every(({ isWanted }) => !isWanted));
     if (!this.#isQuorumLeft()) for (const member of damaged()) this.#putBack(member);
   }
 

@@ -1,5 +1,5 @@
 import { MATRIX_CASES, type MatrixResult, runMatrixCase } from "./matrix.ts";
-import type { TrioOptions } from "./trio.ts";
+import type { ScriptedClusterOptions } from "./trio.ts";
 
 const GROUPS: readonly (readonly [string, (copies: number) => boolean])[] = [
   ["a majority holds each entry", (copies) => copies >= 2],
@@ -8,7 +8,7 @@ const GROUPS: readonly (readonly [string, (copies: number) => boolean])[] = [
 ];
 
 /** Runs all cases of the matrix or `only` one, and prints the outcomes. Returns the exit code. */
-export async function runMatrix(options: TrioOptions, only?: number): Promise<number> {
+export async function runMatrix(options: ScriptedClusterOptions, only?: number): Promise<number> {
   const results: MatrixResult[] = [];
   for (const number of only === undefined ? Array(MATRIX_CASES).keys() : [only]) {
     const result = await runMatrixCase(number, options);

@@ -4,7 +4,7 @@ import { makeZxid } from "../../src/protocol/zxid.ts";
 import { DATA_DIRECTORY } from "../durable-view.ts";
 import { pick } from "../features/feature.ts";
 import { damageRecord, recordsOf } from "./record-damage.ts";
-import { Trio, type TrioOptions } from "./trio.ts";
+import { ScriptedCluster, type ScriptedClusterOptions } from "./trio.ts";
 
 /**
  * The experiment of "Protocol-Aware Recovery for Consensus-Based Storage" (CTRL, FAST 2018): three servers have the
@@ -32,19 +32,19 @@ type Files = ReadonlyMap<string, Uint8Array>;
 let undamaged: Promise<Files[]> | undefined;
 
 /** Runs one case. The seed chooses the kinds of damage, the timing, and a power failure during the repair. */
-export async function runMatrixCase(number: number, options: TrioOptions): Promise<MatrixResult> {
+export async function runMatrixCase(number: number, options: ScriptedClusterOptions): Promise<MatrixResult> {
   const disks = await (undamaged ??= commitEntries());
   const seed = options.seed * MATRIX_CASES + number;
   const copies = Math.min(
     ...ENTRIES.map((entry) => SERVERS.filter((sid) => !isHit(number, sid, entry)).length),
   );
-  return await Trio.run({ ...options, seed }, async (trio) => {
-    startDamaged(trio, disks, number, seed);
-    const isAvailable = await becomesAvailable(trio);
-    const { alarm } = trio.world;
-    if (alarm !== undefined)
-      return { copies, outcome: "unsafe", failure: `${alarm.checker}: ${alarm.message}` };
-    if (copies === 0 && trio.members.some(({ database }) => database !== undefined))
+  return await ScriptedCluster.run({ ...options, seed }, async (cluster) => {
+    startDamaged(cluster, disks, number, seed);
+    const isAvailable = await becomesAvailable(cluster);
+    const { violation } = cluster.world;
+    if (violation !== undefined)
+      return { copies, outcome: "unsafe", failure: `${violation.checker}: ${violation.message}` };
+    if (copies === 0 && cluster.members.some(({ database }) => database !== undefined))
       return { copies, outcome: "unsafe", failure: "a server serves although an entry is lost" };
     const failure = isAvailable || copies === 0 ? undefined : "no service, although every entry has a copy";
     return { copies, outcome: isAvailable ? "available" : "unavailable", failure };
@@ -57,13 +57,13 @@ function isHit(number: number, sid: number, entry: number): boolean {
 
 /** Has a real client write the entries, a session and three znodes, and returns each server's files. */
 function commitEntries(): Promise<Files[]> {
-  return Trio.run({ seed: 1 }, async (trio) => {
-    for (const member of trio.members) member.start();
-    const { client } = trio.client();
+  return ScriptedCluster.run({ seed: 1 }, async (cluster) => {
+    for (const member of cluster.members) member.start();
+    const { client } = cluster.client();
     for (const path of ["/a", "/b", "/shared"])
-      await trio.clock.runUntil(client.create(path, { data: path }));
-    await trio.clock.advance(1000);
-    return trio.members.map(({ disk }) => {
+      await cluster.clock.runUntil(client.create(path, { data: path }));
+    await cluster.clock.advance(1000);
+    return cluster.members.map(({ disk }) => {
       invariant(
         recordsOf(Buffer.from(disk.get(LOG)!)).length === ENTRIES.length,
         "a log without four entries",
@@ -74,7 +74,7 @@ function commitEntries(): Promise<Files[]> {
   });
 }
 
-function startDamaged({ members, world, clock }: Trio, disks: Files[], number: number, seed: number): void {
+function startDamaged({ members, world, clock }: ScriptedCluster, disks: Files[], number: number, seed: number): void {
   const rng = createPrng(seed);
   for (const { sid, disk } of members) {
     for (const [path, bytes] of disks[sid - 1]!) disk.put(path, bytes);
@@ -92,10 +92,10 @@ function startDamaged({ members, world, clock }: Trio, disks: Files[], number: n
   if (rng.below(3) === 0) pick(members, rng)!.powerFailsAt(rng.below(30), "reordered");
 }
 
-async function becomesAvailable(trio: Trio): Promise<boolean> {
-  if (!(await trio.settle(WAIT_MS))) return false;
-  for (const { disk } of trio.members) disk.cutPowerAt(Number.POSITIVE_INFINITY);
-  const writer = trio.client();
+async function becomesAvailable(cluster: ScriptedCluster): Promise<boolean> {
+  if (!(await cluster.settle(WAIT_MS))) return false;
+  for (const { disk } of cluster.members) disk.cutPowerAt(Number.POSITIVE_INFINITY);
+  const writer = cluster.client();
   void writer.repeat(100, () => writer.setShared().then(() => writer.stop()));
-  return (await trio.advanceUntil(WAIT_MS, () => writer.acknowledged > 0)) && (await trio.settle(WAIT_MS));
+  return (await cluster.advanceUntil(WAIT_MS, () => writer.acknowledged > 0)) && (await cluster.settle(WAIT_MS));
 }

@@ -16,7 +16,7 @@ import { World } from "../world.ts";
 const STEP_MS = 50;
 const RESTART_MS = 100;
 
-export interface TrioOptions {
+export interface ScriptedClusterOptions {
   readonly seed: number;
   readonly bug?: PlantedBug | undefined;
   /** Replaces the usual checkers. */
@@ -26,7 +26,7 @@ export interface TrioOptions {
 }
 
 /** Three voters under all checkers, without a nemesis: a script decides what happens to them. */
-export class Trio {
+export class ScriptedCluster {
   readonly clock = new VirtualClock();
   readonly world: World;
   readonly network: VirtualNetwork;
@@ -35,26 +35,26 @@ export class Trio {
   #clients = 0;
 
   /** Runs a script on a new trio. */
-  static async run<T>(options: TrioOptions, script: (trio: Trio) => Promise<T>): Promise<T> {
+  static async run<T>(options: ScriptedClusterOptions, script: (cluster: ScriptedCluster) => Promise<T>): Promise<T> {
     await loadDataRepair();
-    const trio = new Trio(options);
+    const cluster = new ScriptedCluster(options);
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({
       created(peer) {
-        trio.members[peer.sid - 1]!.peer = peer;
+        cluster.members[peer.sid - 1]!.peer = peer;
         return options.bug?.mutate?.(peer.sid);
       },
     });
     try {
-      return await script(trio);
+      return await script(cluster);
     } finally {
-      for (const member of trio.members) member.kill();
+      for (const member of cluster.members) member.kill();
       unhook();
       unpatch?.();
     }
   }
 
-  private constructor({ seed, write, checkers = allCheckers() }: TrioOptions) {
+  private constructor({ seed, write, checkers = allCheckers() }: ScriptedClusterOptions) {
     const { clock } = this;
     const nowMs = (): number => clock.now().elapsedMs;
     const shape = { ...shapeOf(seed, 3, "plain"), observers: [], operator: "none", snapCount: 1000 } as const;
@@ -78,10 +78,10 @@ export class Trio {
 
   /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */
   async advanceUntil(ms: number, isDone: () => boolean): Promise<boolean> {
-    for (let left = ms; left > 0 && this.world.alarm === undefined && !isDone(); left -= STEP_MS) {
+    for (let left = ms; left > 0 && this.world.violation === undefined && !isDone(); left -= STEP_MS) {
       await this.clock.advance(STEP_MS);
     }
-    return this.world.alarm === undefined && isDone();
+    return this.world.violation === undefined && isDone();
   }
 
   /** Waits until these servers serve all committed txns, and has their trees checked. */
@@ -91,6 +91,6 @@ export class Trio {
       database?.lastProcessedZxid === world.history.tip;
     if (!(await this.advanceUntil(ms, () => members.every(isUpToDate)))) return false;
     for (const { sid, database } of members) world.see({ kind: "settled", server: sid, database: database! });
-    return world.alarm === undefined;
+    return world.violation === undefined;
   }
 }

@@ -20,7 +20,7 @@ import { VirtualReader } from "./virtual-reader.ts";
 /** The outcome of one seed. */
 export interface FeedRun {
   /** The first violation, of the feed or of the ensemble. */
-  readonly alarm: string | undefined;
+  readonly violation: string | undefined;
   /** The same seed always gives the same hash. */
   readonly hash: string;
   readonly epochs: number;
@@ -51,8 +51,8 @@ export async function runFeed(seed: number, faultsMs = 15_000): Promise<FeedRun>
   // Small limits make readers fall back on the logs, and cut pages in the middle of txns and states.
   const small = {
     recentBytesMax: 8_000,
-    pastReadBytesMax: 30_000,
-    pastBytesMax: 100_000,
+    historicalReadBytesMax: 30_000,
+    historicalBytesMax: 100_000,
     pageBytesMax: 1_500,
     walksMax: 1,
   };
@@ -79,7 +79,7 @@ async function run(seed: number, faultsMs: number): Promise<FeedRun> {
   for (const [index, reader] of readers.entries())
     reader
       .run(clients[index % 2]!.client, createPrng(seed * 16 + index), clock)
-      .catch((error) => world.ring("feed", String(error)));
+      .catch((error) => world.fail("feed", String(error)));
   nemesis.start();
   await clock.advance(faultsMs);
   nemesis.stop();
@@ -93,13 +93,13 @@ async function run(seed: number, faultsMs: number): Promise<FeedRun> {
     await clock.advance(SETTLE_MS);
     difference = readers.map((reader) => differenceFromLog(reader, log())).find(Boolean);
   }
-  if (difference !== undefined) world.ring("stream equals log", difference);
+  if (difference !== undefined) world.fail("stream equals log", difference);
   // Nothing is purged here, so only a sync by snapshot leaves a gap in a server's logs.
   if (!world.syncs.has("SNAP") && readers.some(({ forcedResets }) => forcedResets > 0))
-    world.ring("stream equals log", "a reader was reset although the logs are complete");
-  const alarm = world.alarm && JSON.stringify(world.alarm);
+    world.fail("stream equals log", "a reader was reset although the logs are complete");
+  const violation = world.violation && JSON.stringify(world.violation);
   for (const each of [...members, ...clients]) each.kill();
-  return { alarm, hash: trace.hash, epochs: world.history.epochs, readers, log: log() };
+  return { violation, hash: trace.hash, epochs: world.history.epochs, readers, log: log() };
 }
 
 function setUp(seed: number) {

@@ -16,7 +16,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "read-only-answers-writes",
     source: "S24, quorum-protocol 4.8",
-    rings: ["read-only"],
+    detectedBy: ["read-only"],
     seed: 1,
     mode: "read-only",
     mutate: readOnlyAnswersWrites,
@@ -24,7 +24,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "read-only-uninvited",
     source: "client-protocol 2.2",
-    rings: ["read-only"],
+    detectedBy: ["read-only"],
     seed: 3,
     mode: "read-only",
     mutate: readOnlyUninvited,
@@ -32,7 +32,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "read-only-shows-past",
     source: "client-protocol 2.2, S22",
-    rings: ["client-order"],
+    detectedBy: ["client-order"],
     seed: 3,
     mode: "read-only",
     mutate: readOnlyShowsPast,
@@ -40,7 +40,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "read-only-accepts-epoch",
     source: "S24",
-    rings: ["read-only"],
+    detectedBy: ["read-only"],
     seed: 2,
     mode: "read-only",
     mutate: readOnlyAcceptsEpoch,
@@ -48,7 +48,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "read-only-session-lives-on",
     source: "client-protocol 8.4",
-    rings: ["read-only"],
+    detectedBy: ["read-only"],
     seed: 6,
     mode: "read-only",
     mutate: readOnlySessionLivesOn,
@@ -56,7 +56,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "local-session-anywhere",
     source: "quorum-protocol 4.7",
-    rings: ["local-sessions"],
+    detectedBy: ["local-sessions"],
     seed: 1,
     mode: "local-sessions",
     mutate: () => revalidatesByItself(),
@@ -64,7 +64,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "upgrade-without-txn",
     source: "quorum-protocol 4.7, S21",
-    rings: ["local-sessions", "sessions"],
+    detectedBy: ["local-sessions", "sessions"],
     seed: 1,
     mode: "local-sessions",
     mutate: upgradeWithoutTxn,
@@ -72,14 +72,14 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "sessions-never-expire",
     source: "L5",
-    rings: ["phantoms"],
+    detectedBy: ["phantoms"],
     seed: 1,
     mutate: sessionsNeverExpire,
   },
   {
     name: "leader-gives-up-at-epoch-end",
     source: "quorum-protocol 3.14",
-    rings: ["steady"],
+    detectedBy: ["steady"],
     seed: 2,
     mode: "epoch-ends",
     mutate: leaderGivesUpAtEpochEnd,
@@ -87,7 +87,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
   {
     name: "next-epoch-acked-before-stored",
     source: "S13, quorum-protocol 3.14",
-    rings: ["newleader-ack"],
+    detectedBy: ["newleader-ack"],
     seed: 1,
     mode: "epoch-ends",
     mutate: nextEpochAckedBeforeStored,

@@ -11,11 +11,11 @@ export interface Call {
 }
 
 /** The errors that tell something about the state of an object. */
-const REFUSALS = ["NONODE", "NODEEXISTS", "BADVERSION"] as const;
+const REJECTIONS = ["NONODE", "NODEEXISTS", "BADVERSION"] as const;
 
 /** The answer to a {@link Call}. Any other failure is reduced to whether the request may have taken effect. */
 export interface Answer {
-  readonly code: "OK" | (typeof REFUSALS)[number] | "unknown" | "not-applied";
+  readonly code: "OK" | (typeof REJECTIONS)[number] | "unknown" | "not-applied";
   readonly data?: string;
   readonly version?: number;
   readonly children?: readonly string[];
@@ -41,6 +41,6 @@ async function perform(client: Client, { type, path, data = "", version = -1, mo
 function failure(error: unknown): Answer {
   if (!(error instanceof ZooKeeperError) || error instanceof MisuseError) throw error;
   return {
-    code: REFUSALS.find((code) => error instanceof KeeperError && error.code === code) ?? error.outcome,
+    code: REJECTIONS.find((code) => error instanceof KeeperError && error.code === code) ?? error.outcome,
   };
 }

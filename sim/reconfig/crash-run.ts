@@ -226,14 +226,14 @@ class CrashRun {
   }
 
   async #until(isDone: () => boolean, ms = RECOVERY_MS): Promise<boolean> {
-    for (let left = ms; left > 0 && this.#world.alarm === undefined && !isDone(); left -= POLL_MS)
+    for (let left = ms; left > 0 && this.#world.violation === undefined && !isDone(); left -= POLL_MS)
       await this.#clock.advance(POLL_MS);
-    return this.#world.alarm === undefined && isDone();
+    return this.#world.violation === undefined && isDone();
   }
 
   #result(failed: string | undefined, isStepReached = false): CrashResult {
-    const { alarm } = this.#world;
-    if (alarm !== undefined) return { isStepReached, failure: `${alarm.checker}: ${alarm.message}` };
+    const { violation } = this.#world;
+    if (violation !== undefined) return { isStepReached, failure: `${violation.checker}: ${violation.message}` };
     const states = this.members.map(({ host, peer }) => `${host} ${peer?.state ?? "down"}`).join(", ");
     return { isStepReached, failure: failed && `the ${failed} failed: ${states}` };
   }

@@ -1,4 +1,4 @@
-import type { TrioOptions } from "../damage/trio.ts";
+import type { ScriptedClusterOptions } from "../damage/trio.ts";
 import { allCaseNames } from "./cases.ts";
 import { runRecoveryCase } from "./recovery-run.ts";
 import { RULES } from "./rules.ts";
@@ -16,7 +16,7 @@ const EXAMPLES_MAX = 12;
 
 /** Runs the selected cases of the recovery matrix, and prints the failures in groups. Returns the exit code. */
 export async function runRecoveryMatrix(
-  options: TrioOptions,
+  options: ScriptedClusterOptions,
   { name, only, every }: Selection,
 ): Promise<number> {
   const matching = name === undefined ? allCaseNames().filter((each) => only.test(each)) : [name];

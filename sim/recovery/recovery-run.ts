@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { Trio, type TrioOptions } from "../damage/trio.ts";
+import { ScriptedCluster, type ScriptedClusterOptions } from "../damage/trio.ts";
 import { DATA_DIRECTORY } from "../durable-view.ts";
 import type { Checker } from "../observation.ts";
 import { CONFIG_FILE } from "../virtual-config.ts";
@@ -24,16 +24,16 @@ export interface RecoveryResult {
 }
 
 /** Runs one case. The seed chooses the timing, and which server gets which disk. */
-export async function runRecoveryCase(name: string, options: TrioOptions): Promise<RecoveryResult> {
+export async function runRecoveryCase(name: string, options: ScriptedClusterOptions): Promise<RecoveryResult> {
   const { states, schedule } = parseCase(name);
   const timeline = await recordTimeline();
   const seed = createHash("sha256").update(`${options.seed} ${name}`).digest().readUIntBE(0, 3);
   const sids = [...SERVER_ORDERS[seed % SERVER_ORDERS.length]!].map(Number);
   const messages = new Messages();
   // The usual checkers assume that no disk forgets what it has acknowledged.
-  return await Trio.run({ ...options, seed, checkers: [messages] }, async (trio) => {
+  return await ScriptedCluster.run({ ...options, seed, checkers: [messages] }, async (cluster) => {
     const disks: StartingDisk[] = [];
-    const members = sids.map((sid) => trio.members[sid - 1]!);
+    const members = sids.map((sid) => cluster.members[sid - 1]!);
     for (const [at, member] of members.entries()) {
       const { files, disk } = buildDisk(states[at]!, timeline, (seed >> (8 + at)) % 2 === 1);
       disks[member.sid - 1] = disk;
@@ -42,7 +42,7 @@ export async function runRecoveryCase(name: string, options: TrioOptions): Promi
         member.configure(`db.autocreate=false\n${Buffer.from(member.disk.get(CONFIG_FILE)!)}`);
       options.write?.(`server ${member.sid} is ${states[at]}: ${disk.records.filter(isWrite).join(" ")}`);
     }
-    const operator = new Operator(trio, members, messages, timeline.txns.map(({ id }) => id).filter(isWrite));
+    const operator = new Operator(cluster, members, messages, timeline.txns.map(({ id }) => id).filter(isWrite));
     const phases: Phase[] = [];
     for (const step of SCHEDULES[schedule]) {
       options.write?.(`=== phase ${phases.length + 1}: ${JSON.stringify(step)}`);
@@ -83,7 +83,7 @@ class Messages implements Checker {
 
 /** Performs the steps of a schedule, and records what a client and a look at the disks show. */
 class Operator {
-  readonly #trio: Trio;
+  readonly #cluster: ScriptedCluster;
   readonly #members: readonly VirtualMember[];
   readonly #messages: Messages;
   readonly #oldWrites: readonly string[];
@@ -92,12 +92,12 @@ class Operator {
   #attempts = 0;
 
   constructor(
-    trio: Trio,
+    cluster: ScriptedCluster,
     members: readonly VirtualMember[],
     messages: Messages,
     oldWrites: readonly string[],
   ) {
-    this.#trio = trio;
+    this.#cluster = cluster;
     this.#members = members;
     this.#messages = messages;
     this.#oldWrites = oldWrites;
@@ -136,7 +136,7 @@ class Operator {
     const servers = this.#services().map(({ server }) => server);
     if (servers.length === 0) return;
     const path = `/new${++this.#attempts}`;
-    const writer = this.#trio.client(servers);
+    const writer = this.#cluster.client(servers);
     let isDone = false;
     const write = async (): Promise<void> => {
       await writer.client.create(path, { data: dataOf(path) });
@@ -145,14 +145,14 @@ class Operator {
       isDone = true;
     };
     write().catch(() => undefined);
-    if (!(await this.#trio.advanceUntil(WRITE_MS, () => isDone)))
+    if (!(await this.#cluster.advanceUntil(WRITE_MS, () => isDone)))
       this.#messages.faults.push(`servers ${servers.join(" and ")} serve, but do not commit a write`);
   }
 
   async #watch(): Promise<Service[]> {
     const seen = new Map<string, Service>();
     for (let ms = 0, stableMs = 0; ms < PHASE_MS && stableMs < STABLE_MS; ms += SAMPLE_MS) {
-      await this.#trio.clock.advance(SAMPLE_MS);
+      await this.#cluster.clock.advance(SAMPLE_MS);
       const services = this.#services();
       for (const service of services) seen.set(`${service.server} ${service.writes}`, service);
       const isAgreed = new Set(services.map(({ writes }) => writes.join())).size === 1;
@@ -171,7 +171,7 @@ class Operator {
 
   #stored(): string[] {
     const files = this.#members
-      .flatMap(({ sid }) => [...filesOf(this.#trio, sid)])
+      .flatMap(({ sid }) => [...filesOf(this.#cluster, sid)])
       .filter(([name]) => /^(log|snapshot)\.[0-9a-f]+$/.test(name));
     return this.#writes.filter((path) => files.some(([, bytes]) => bytes.includes(dataOf(path))));
   }

@@ -1,6 +1,6 @@
 import { invariant } from "../../src/base/invariant.ts";
 import { recordsOf } from "../damage/record-damage.ts";
-import { Trio } from "../damage/trio.ts";
+import { ScriptedCluster } from "../damage/trio.ts";
 import { DATA_DIRECTORY } from "../durable-view.ts";
 
 /** The files of a data directory, by name. */
@@ -50,16 +50,16 @@ export function isAcknowledged(id: string): boolean {
 
 /** Has a client write all batches to a real trio, once per process. */
 export function recordTimeline(): Promise<Timeline> {
-  recorded ??= Trio.run({ seed: 1 }, async (trio) => {
+  recorded ??= ScriptedCluster.run({ seed: 1 }, async (cluster) => {
     const images = new Map<Batch, Files>();
     const ids: string[] = [];
     for (const batches of EPOCHS) {
-      for (const member of trio.members) member.kill();
-      for (const member of trio.members) member.start();
-      invariant(await trio.settle(SETTLE_MS), "the trio does not serve");
+      for (const member of cluster.members) member.kill();
+      for (const member of cluster.members) member.start();
+      invariant(await cluster.settle(SETTLE_MS), "the trio does not serve");
       for (const batch of batches) {
-        ids.push(`open ${batch}`, ...(await writeBatch(trio, batch)), `close ${batch}`);
-        images.set(batch, filesOf(trio, 1));
+        ids.push(`open ${batch}`, ...(await writeBatch(cluster, batch)), `close ${batch}`);
+        images.set(batch, filesOf(cluster, 1));
       }
     }
     const txns = txnsIn(images.get("f")!, ids);
@@ -73,18 +73,18 @@ export function recordTimeline(): Promise<Timeline> {
   return recorded;
 }
 
-export function filesOf({ members }: Trio, sid: number): Files {
+export function filesOf({ members }: ScriptedCluster, sid: number): Files {
   const { disk } = members[sid - 1]!;
   const paths = disk.paths().filter((path) => path.startsWith(DATA_DIRECTORY));
   return new Map(paths.map((path) => [path.slice(DATA_DIRECTORY.length), Buffer.from(disk.get(path)!)]));
 }
 
-async function writeBatch(trio: Trio, batch: Batch): Promise<string[]> {
-  const { client } = trio.client();
+async function writeBatch(cluster: ScriptedCluster, batch: Batch): Promise<string[]> {
+  const { client } = cluster.client();
   const paths = Array.from({ length: WRITES_PER_BATCH }, (_, at) => `/${batch}${at + 1}`);
-  for (const path of paths) await trio.clock.runUntil(client.create(path, { data: dataOf(path) }));
-  await trio.clock.runUntil(client.close());
-  await trio.clock.advance(200);
+  for (const path of paths) await cluster.clock.runUntil(client.create(path, { data: dataOf(path) }));
+  await cluster.clock.runUntil(client.close());
+  await cluster.clock.advance(200);
   return paths;
 }
 

@@ -65,7 +65,7 @@ export class MemberOperator {
     const seen = await readMembership(client);
     if (seen.version < (this.#seen?.version ?? 0)) return;
     this.#learn(seen, rng);
-    this.#mend();
+    this.#repair();
     if (this.#asked === undefined) {
       if (this.#isFinishing) {
         this.#dismissJoiner();
@@ -139,7 +139,7 @@ export class MemberOperator {
   }
 
   /** Writes the current configuration for each server that cannot learn it from its peers. */
-  #mend(): void {
+  #repair(): void {
     for (const sid of [...this.present, ...(this.#joiner === undefined ? [] : [this.#joiner])]) {
       const member = this.#member(sid);
       if (this.#isLost(member)) this.#configureAnew(member);

@@ -5,13 +5,13 @@ import type { LocalAccess } from "./dashboard-host.ts";
 
 /** A reader of the change feed. */
 export interface OpenFeed {
-  /** Waits for the next page. The first comes at once. @throws FeedEnd */
+  /** Waits for the next page. The first comes at once. @throws FeedEndedError */
   next(): Promise<FeedPage>;
   close(): void;
 }
 
 /** Access to this server's data for the callers of its HTTP API. */
-export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "refusal" | "connect"> {
+export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "rejection" | "connect"> {
   /** `admin.httpApi`. With `auto`, a write needs a caller on this machine or a verified identity. */
   readonly mode: "auto" | "on" | "readOnly" | "off";
   /** `admin.httpApiOrigins` */
@@ -25,7 +25,7 @@ export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "refusa
   /**
    * Opens the change feed with the present identities of a session on a connection from {@link connect}.
    *
-   * @throws FeedEnd
+   * @throws FeedEndedError
    */
   follow(session: string, scope: FeedScope, start: FeedStart): OpenFeed;
 }

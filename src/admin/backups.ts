@@ -34,11 +34,11 @@ export interface Restored {
 }
 
 /** What `menagerie backup` asks a server for. docs/backup-format.md describes the answers. */
-export type BackupQuestion =
+export type BackupQuery =
   | { readonly part: "checkpoint" | "snapshot" }
   | { readonly part: "txns"; readonly after: Zxid; readonly through: Zxid };
 
-/** The answer to a {@link BackupQuestion}. */
+/** The answer to a {@link BackupQuery}. */
 export interface BackupAnswer {
   /** Describes the current data, or that of the snapshot. */
   readonly checkpoint: object;
@@ -48,8 +48,8 @@ export interface BackupAnswer {
 /** Performs the commands `snapshot`, `restore` and `backup`. All reject with {@link BackupError}. */
 export interface Backups {
   /** Why a caller whom the ACL of `/` allows everything still must not copy or replace the data; else undefined. */
-  refusal(credential: AdminCredential): string | undefined;
-  read(caller: HttpCaller, question: BackupQuestion): Promise<BackupAnswer>;
+  rejection(credential: AdminCredential): string | undefined;
+  read(caller: HttpCaller, query: BackupQuery): Promise<BackupAnswer>;
   snapshot(caller: HttpCaller): Promise<TakenSnapshot>;
   restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored>;
 }

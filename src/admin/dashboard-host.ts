@@ -52,12 +52,12 @@ export interface LocalAccess {
   /** `admin.dashboardHosts` */
   readonly allowedHosts: readonly string[];
   /** Why the client ports would not admit this caller, as a sentence to show; undefined if they would. */
-  refusal(caller: HttpCaller): string | undefined;
+  rejection(caller: HttpCaller): string | undefined;
   /**
    * Opens a client connection to this server inside the process. The server treats it as a connection from the caller,
    * with the caller's address and certificate. It speaks the client protocol, or one four-letter word.
    *
-   * @throws Error with the {@link refusal}, or if a limit on connections has been reached
+   * @throws Error with the {@link rejection}, or if a limit on connections has been reached
    */
   connect(caller: HttpCaller): Duplex;
   /**

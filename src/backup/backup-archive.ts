@@ -1,4 +1,4 @@
-import { BackupRefused, damaged, isRefusal } from "./backup-refused.ts";
+import { BackupRejectedError, damaged, isRejection } from "./backup-refused.ts";
 import type { Chunks } from "./format/byte-stream.ts";
 import type { BackupPassword } from "./format/frame-seal.ts";
 import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
@@ -13,7 +13,7 @@ export interface Part extends StoredPart, PartHeader {}
 
 /** A stored part that cannot be used. */
 export interface DamagedPart extends StoredPart {
-  readonly problem: BackupRefused;
+  readonly problem: BackupRejectedError;
 }
 
 /** All parts of a location, oldest first. */
@@ -30,8 +30,8 @@ export function isPartial(entry: Part | DamagedPart): boolean {
 }
 
 /** Whether an error says that one stored part is unusable, rather than that the store could not be reached. */
-export function isDamage(error: unknown): error is BackupRefused {
-  return isRefusal(error, "broken", "cut", "foreign", "missing", "archived");
+export function isDamage(error: unknown): error is BackupRejectedError {
+  return isRejection(error, "broken", "cut", "foreign", "missing", "archived");
 }
 
 /** The backups in one location. It has no shared index that a crash could damage: each part describes itself. */
@@ -67,10 +67,10 @@ export class BackupArchive {
   async filledCatalog(): Promise<Catalog> {
     const catalog = await this.catalog();
     if (catalog.length > 0) return catalog;
-    throw new BackupRefused("missing", `There is no backup in ${this.store.location}: check the location`);
+    throw new BackupRejectedError("missing", `There is no backup in ${this.store.location}: check the location`);
   }
 
-  /** Returns the parts that lead to `last`, beginning with their full backup. @throws BackupRefused */
+  /** Returns the parts that lead to `last`, beginning with their full backup. @throws BackupRejectedError */
   chainTo(last: Part | DamagedPart, catalog: Catalog): Part[] {
     const byName = new Map(catalog.map((entry) => [entry.name, entry]));
     const chain: Part[] = [];
@@ -107,12 +107,12 @@ export class BackupArchive {
     return part;
   }
 
-  async #withdraw(name: string, reason: BackupRefused): Promise<void> {
+  async #withdraw(name: string, reason: BackupRejectedError): Promise<void> {
     try {
       await this.store.remove([name]);
     } catch (error) {
-      if (!isRefusal(error, "denied")) throw error;
-      throw new BackupRefused(reason.kind, `${reason.message}. ${error.message}`);
+      if (!isRejection(error, "denied")) throw error;
+      throw new BackupRejectedError(reason.kind, `${reason.message}. ${error.message}`);
     }
   }
 
@@ -121,6 +121,6 @@ export class BackupArchive {
     const start = this.store.read(name, Math.min(bytes, HEADER_BYTES_MAX));
     const header = await decodeHeader(start, where, this.#password);
     if (header.name === name) return header;
-    throw new BackupRefused("foreign", `${where} is foreign: it was written as ${header.name}`);
+    throw new BackupRejectedError("foreign", `${where} is foreign: it was written as ${header.name}`);
   }
 }

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import type { Clock, Disk } from "../base/ports.ts";
-import { TimeMachine } from "../history/time-machine.ts";
+import { HistoryReader } from "../history/time-machine.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../storage/directory/file-names.ts";
-import { BackupRefused } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-refused.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import { loadDirectory, markedDamage } from "./load-directory.ts";
 import { encodeSnapshot } from "./snapshot-stream.ts";
@@ -23,7 +23,7 @@ export interface ServerDirectories {
  * Damage is reported in the checkpoint.
  *
  * @param warn is told why the data may differ from what the clients have seen
- * @throws BackupRefused, StartRefused, DiskError
+ * @throws BackupRejectedError, StartRejectedError, DiskError
  */
 export async function directorySource(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
@@ -32,7 +32,7 @@ export async function directorySource(
 ): Promise<Source> {
   const [snapDir, logDir] = [pathIn(dataDir, "version-2"), pathIn(dataLogDir ?? dataDir, "version-2")];
   const names = await namesIn(disk, snapDir);
-  const refuse = (problem: string) => new BackupRefused("usage", `${snapDir} ${problem}`);
+  const refuse = (problem: string) => new BackupRejectedError("usage", `${snapDir} ${problem}`);
   if (installNames(names).length > 0)
     throw refuse("is being replaced by a snapshot: let its server finish that");
   if (snapshotNames(names).length === 0) throw refuse("has no snapshot: name the dataDir of a server");
@@ -62,7 +62,7 @@ export async function directorySource(
     ...checkpointOf(database, timeMs),
     ...(damage !== undefined && { damage: shortened(damage) }),
   };
-  const past = new TimeMachine({ disk, directory: { snapDir, logDir } });
+  const past = new HistoryReader({ disk, directory: { snapDir, logDir } });
   return {
     name: dataDir,
     checkpoint: async () => checkpoint,

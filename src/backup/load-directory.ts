@@ -10,7 +10,7 @@ import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
 import { findingOf } from "../storage/recovery/recovery-refusals.ts";
 import { loadNewestSnapshot, type SkippedSnapshot } from "../storage/recovery/snapshot-load.ts";
-import { StartRefused } from "../storage/start-refused.ts";
+import { StartRejectedError } from "../storage/start-refused.ts";
 import { damaged } from "./backup-refused.ts";
 import { databaseOptions, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
 
@@ -27,7 +27,7 @@ export interface LoadedDirectory {
  * Loads the newest readable snapshot and as much of the log as is readable. A server may be writing meanwhile.
  *
  * @param warn is told of defects that lose nothing
- * @throws BackupRefused if no snapshot is readable, StartRefused for a newer format, DiskError
+ * @throws BackupRejectedError if no snapshot is readable, StartRejectedError for a newer format, DiskError
  */
 export async function loadDirectory(
   disk: Disk,
@@ -103,7 +103,7 @@ async function replayDamage(
       );
     return undefined;
   } catch (error) {
-    if (!(error instanceof StartRefused && LOG_DAMAGE.includes(error.reason))) throw error;
+    if (!(error instanceof StartRejectedError && LOG_DAMAGE.includes(error.reason))) throw error;
     const isLive =
       error.reason === "log-corrupt" && (await wasBeingWritten(options, error.file, error.offset));
     return isLive ? undefined : findingOf(error);

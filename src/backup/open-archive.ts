@@ -3,7 +3,7 @@ import { decodeText, firstLine } from "../base/decode-text.ts";
 import type { Disk, DiskError, Rng } from "../base/ports.ts";
 import { Secret } from "../base/secret.ts";
 import { BackupArchive } from "./backup-archive.ts";
-import { BackupRefused } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-refused.ts";
 import { BackupPassword } from "./format/frame-seal.ts";
 import { isPartName } from "./format/part-name.ts";
 import type { Progress } from "./progress.ts";
@@ -24,7 +24,7 @@ interface Ports {
   readonly rng: Rng;
 }
 
-/** Opens a backup location without changing it. The caller closes its store. @throws BackupRefused, DiskError */
+/** Opens a backup location without changing it. The caller closes its store. @throws BackupRejectedError, DiskError */
 export async function openArchive(
   settings: ArchiveSettings,
   ports: Ports,
@@ -37,7 +37,7 @@ export async function openArchive(
 
 async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
   const bytes = await disk.readFile(path).catch(({ code }: DiskError) => {
-    throw new BackupRefused(
+    throw new BackupRejectedError(
       "password",
       `The password file "${path}" cannot be read (${code}): check its path`,
     );
@@ -45,7 +45,7 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
   const password = firstLine(bytes);
   // Random bytes can have a line end near their start, which would silently make a very short password.
   if (password === "" || /[^\P{Cc}\t\r\n]/u.test(decodeText(bytes))) {
-    throw new BackupRefused("password", `${path} is empty or not text: write the password on its first line`);
+    throw new BackupRejectedError("password", `${path} is empty or not text: write the password on its first line`);
   }
   return new BackupPassword(new Secret(password));
 }
@@ -56,12 +56,12 @@ async function openStore({ location, s3Endpoint }: ArchiveSettings, { disk, rng 
     return new S3Store(location, s3Endpoint ?? undefined);
   }
   if (location === "" || /^\w{2,}:\//.test(location)) {
-    throw new BackupRefused("usage", `"${location}" is not a file, a directory or s3://bucket/prefix`);
+    throw new BackupRejectedError("usage", `"${location}" is not a file, a directory or s3://bucket/prefix`);
   }
   if (s3Endpoint)
-    throw new BackupRefused("usage", `An S3 endpoint needs s3://bucket/prefix, not "${location}"`);
+    throw new BackupRejectedError("usage", `An S3 endpoint needs s3://bucket/prefix, not "${location}"`);
   if (isPartName(basename(location))) {
-    throw new BackupRefused("usage", `${location} is one part of a backup: name its directory instead`);
+    throw new BackupRejectedError("usage", `${location} is one part of a backup: name its directory instead`);
   }
   const path = resolve(location);
   const isDirectory = await disk.list(path).then(

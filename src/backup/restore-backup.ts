@@ -1,10 +1,10 @@
 import type { Database } from "../core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../core/tree/tree-types.ts";
-import type { Moment } from "../history/moment.ts";
+import type { PointInTime } from "../history/moment.ts";
 import { JuteError } from "../protocol/jute-reader.ts";
 import { decodeTxn } from "../protocol/txn.ts";
 import { counterOf, type Zxid, zxidText } from "../protocol/zxid.ts";
-import { NewerSnapshot } from "../storage/snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError } from "../storage/snapshot/snapshot-decoder.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -14,7 +14,7 @@ import {
   isReadable,
   type Part,
 } from "./backup-archive.ts";
-import { BackupRefused, damaged } from "./backup-refused.ts";
+import { BackupRejectedError, damaged } from "./backup-refused.ts";
 import { mismatchOf, type Position, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
@@ -30,10 +30,10 @@ export interface RestoredData {
   readonly damage: string | undefined;
 }
 
-/** Restores the data as it was at a moment, by default that of the newest backup. @throws BackupRefused */
+/** Restores the data as it was at a moment, by default that of the newest backup. @throws BackupRejectedError */
 export async function restoreBackup(
   archive: BackupArchive,
-  at?: Moment,
+  at?: PointInTime,
   { allowsPartial = false }: { readonly allowsPartial?: boolean | undefined } = {},
 ): Promise<RestoredData> {
   const catalog = await archive.filledCatalog();
@@ -56,10 +56,10 @@ export async function restoreBackup(
   return { ...state, zxidMax, damage };
 }
 
-function partial(where: string, damage: string, catalog: Catalog): BackupRefused {
+function partial(where: string, damage: string, catalog: Catalog): BackupRejectedError {
   const complete = catalog.filter(isReadable).findLast((part) => !isPartial(part));
   const other = complete ? `, or --at ${zxidText(complete.to.zxid)} for the newest complete backup` : "";
-  return new BackupRefused(
+  return new BackupRejectedError(
     "partial",
     `${where} is partial, because its source was damaged: ${damage} Add --allow-partial to restore it${other}`,
   );
@@ -71,18 +71,18 @@ function partial(where: string, damage: string, catalog: Catalog): BackupRefused
  */
 function requireTxn(wanted: Zxid, reached: Position): void {
   if (reached.zxid === wanted || counterOf(wanted) === 0) return;
-  throw new BackupRefused(
+  throw new BackupRejectedError(
     "out-of-range",
     `No txn in the backups has the zxid ${zxidText(wanted)}. The last one before it is ${positionText(reached)}. ` +
       "Correct --at. A plain number is a zxid, so write a time like 2030-01-31T04:00:00Z",
   );
 }
 
-/** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRefused */
+/** Restores a full backup and the incremental ones after it. `at` must lie within the last. @throws BackupRejectedError */
 export async function restoreChain(
   archive: BackupArchive,
   chain: readonly Part[],
-  at?: Moment,
+  at?: PointInTime,
 ): Promise<State> {
   let state: State | undefined;
   for (const part of chain)
@@ -114,7 +114,7 @@ async function restorePart(
   archive: BackupArchive,
   part: Part,
   before: State | undefined,
-  at?: Moment,
+  at?: PointInTime,
 ): Promise<State> {
   const where = archive.store.where(part.name);
   const content = archive.read(part, `Restoring ${zxidText(part.to.zxid)} in memory`);
@@ -126,14 +126,14 @@ async function restorePart(
     const timeMs = at !== undefined && "timeMs" in at ? at.timeMs : (early ?? part.to).timeMs;
     return { database, position: { zxid: database.lastProcessedZxid, timeMs } };
   } catch (error) {
-    if (error instanceof NewerSnapshot)
-      throw new BackupRefused("newer-format", `${where} needs a newer release: ${error.message}`);
+    if (error instanceof NewerSnapshotError)
+      throw new BackupRejectedError("newer-format", `${where} needs a newer release: ${error.message}`);
     throw error instanceof JuteError ? damaged("broken", where, error.message) : error;
   }
 }
 
 /** Applies the txns up to `at`, and reads the others to verify them. Returns where it stopped, if it left any out. */
-async function applyUntil(at: Moment | undefined, state: State, txns: Txns): Promise<Position | undefined> {
+async function applyUntil(at: PointInTime | undefined, state: State, txns: Txns): Promise<Position | undefined> {
   let { position } = state;
   let isPast = false;
   for await (const bytes of txns) {
@@ -148,11 +148,11 @@ async function applyUntil(at: Moment | undefined, state: State, txns: Txns): Pro
   return isPast ? position : undefined;
 }
 
-function compare({ zxid, timeMs }: Position, at: Moment): number {
+function compare({ zxid, timeMs }: Position, at: PointInTime): number {
   return "zxid" in at ? zxid - at.zxid : timeMs - at.timeMs;
 }
 
-function partAt(at: Moment, catalog: Catalog, location: string): Part {
+function partAt(at: PointInTime, catalog: Catalog, location: string): Part {
   const parts = catalog.filter(isReadable);
   const holds = ({ from, to }: Part) => compare(from, at) <= 0 && compare(to, at) >= 0;
   const holding = parts.filter((part) => holds(part) && !isPartial(part));
@@ -171,7 +171,7 @@ function partAt(at: Moment, catalog: Catalog, location: string): Part {
   const advice = parts.every(({ to }) => compare(to, at) < 0)
     ? '\nIf the data has changed since the last backup, run "menagerie backup" first. Otherwise leave out --at.'
     : "";
-  throw new BackupRefused("out-of-range", [problem, ...rangesOf(parts)].join("\n  ") + advice);
+  throw new BackupRejectedError("out-of-range", [problem, ...rangesOf(parts)].join("\n  ") + advice);
 }
 
 /** Describes what each series can restore. A series ends before its first missing part. */

@@ -6,7 +6,7 @@ import {
   isReadable,
   type Part,
 } from "./backup-archive.ts";
-import { type BackupRefused, isRefusal } from "./backup-refused.ts";
+import { type BackupRejectedError, isRejection } from "./backup-refused.ts";
 import { isOfEarlierSeries, seriesOf } from "./format/part-name.ts";
 
 /** Which series stay. */
@@ -60,12 +60,12 @@ async function removeSeries(
 ): Promise<string[]> {
   // The newest parts go first, so that whatever an interruption leaves can still be restored.
   const ordered = names.toSorted().reverse();
-  let denial: BackupRefused | undefined;
+  let denial: BackupRejectedError | undefined;
   for (const series of new Set(ordered.map(seriesOf))) {
     try {
       await store.remove(ordered.filter((name) => seriesOf(name) === series));
     } catch (error) {
-      if (!isRefusal(error, "denied")) throw error;
+      if (!isRejection(error, "denied")) throw error;
       denial = error;
     }
   }

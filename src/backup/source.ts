@@ -1,7 +1,7 @@
-import { PastUnknown } from "../history/past-unknown.ts";
-import type { TimeMachine } from "../history/time-machine.ts";
+import { HistoryUnavailableError } from "../history/past-unknown.ts";
+import type { HistoryReader } from "../history/time-machine.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { BackupRefused } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-refused.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { Chunks } from "./format/byte-stream.ts";
 import type { Txns } from "./format/txn-stream.ts";
@@ -14,16 +14,16 @@ export interface Source {
   checkpoint(): Promise<Checkpoint>;
   /** Copies the current data at exactly one zxid. */
   snapshot(): Promise<{ readonly checkpoint: Checkpoint; readonly chunks: Chunks }>;
-  /** Yields all txns of a range. @throws BackupRefused of the kind `log-gone` if the log does not have them all */
+  /** Yields all txns of a range. @throws BackupRejectedError of the kind `log-gone` if the log does not have them all */
   txns(after: Zxid, through: Zxid): Txns;
 }
 
 /** Implements {@link Source.txns} on a local log. */
-export async function* loggedTxns(past: TimeMachine, after: Zxid, through: Zxid): Txns {
+export async function* loggedTxns(past: HistoryReader, after: Zxid, through: Zxid): Txns {
   if (after === through) return;
   try {
     for await (const records of past.txns(after, through)) for (const { bytes } of records) yield bytes;
   } catch (error) {
-    throw error instanceof PastUnknown ? new BackupRefused("log-gone", error.message) : error;
+    throw error instanceof HistoryUnavailableError ? new BackupRejectedError("log-gone", error.message) : error;
   }
 }

@@ -9,7 +9,7 @@ import {
   isReadable,
   type Part,
 } from "./backup-archive.ts";
-import { BackupRefused, damagedSource, isRefusal } from "./backup-refused.ts";
+import { BackupRejectedError, damagedSource, isRejection } from "./backup-refused.ts";
 import { type Birth, type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
@@ -48,7 +48,7 @@ export interface BackupResult {
  * stored backup has been restored in memory and equals the source. Only then are old backups removed. A partial backup,
  * which the result's `checkpoint.damage` shows, never removes or continues another.
  *
- * @throws BackupRefused, DiskError
+ * @throws BackupRejectedError, DiskError
  */
 export async function takeBackup(
   source: Source,
@@ -105,7 +105,7 @@ class BackupRun {
     const full = await this.#addFull();
     // This closes the gap between the old series and the new one, so that every moment can be restored.
     await this.#extend(series, full).catch((error) => {
-      if (!isRefusal(error, "log-gone", "diverged", "foreign")) throw error;
+      if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
       this.#hasDiverged = error.kind !== "log-gone";
       this.warnings.push(
         `This backup does not continue the one before it (${error.kind}): no moment in between can be restored`,
@@ -140,7 +140,7 @@ class BackupRun {
       if (mismatchOf(series.database, now) !== undefined) await this.#extend(series, now);
       return true;
     } catch (error) {
-      if (!isRefusal(error, "log-gone")) throw error;
+      if (!isRejection(error, "log-gone")) throw error;
       this.warnings.push(
         `A full backup was needed, because the log does not reach back to the last one: ${error.message}`,
       );
@@ -191,7 +191,7 @@ class BackupRun {
       hasAgreed ||= verdict === "agrees";
       // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
       if (hasAgreed && verdict === "differs")
-        throw new BackupRefused(
+        throw new BackupRejectedError(
           "log-gone",
           `Txns before ${zxidText(database.lastProcessedZxid)} are missing`,
         );
@@ -228,11 +228,11 @@ class BackupRun {
     ];
     if (known.some((birth) => birth?.czxid === oldest.czxid && birth.ctime === oldest.ctime)) return;
     const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
-    throw new BackupRefused("foreign", `${problem}: they lack its oldest znode. ${START_ANEW}`);
+    throw new BackupRejectedError("foreign", `${problem}: they lack its oldest znode. ${START_ANEW}`);
   }
 
-  #diverged(detail: string): BackupRefused {
+  #diverged(detail: string): BackupRejectedError {
     const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
-    return new BackupRefused("diverged", `${problem}: ${detail}. ${START_ANEW}`);
+    return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_ANEW}`);
   }
 }

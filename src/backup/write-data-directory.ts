@@ -4,7 +4,7 @@ import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid } from "../protocol/
 import { writeAtomically } from "../storage/directory/atomic-file.ts";
 import { openDataDirectory } from "../storage/directory/data-directory.ts";
 import { isSnapshotLeftover, pathIn, snapshotName } from "../storage/directory/file-names.ts";
-import { BackupRefused } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-refused.ts";
 import type { ServerDirectories } from "./directory-source.ts";
 import { counted, type Progress } from "./progress.ts";
 import type { RestoredData } from "./restore-backup.ts";
@@ -19,7 +19,7 @@ export async function requireNoData(
   for (const directory of [dataDir, dataLogDir].map((path) => pathIn(path, "version-2"))) {
     if ((await namesIn(disk, directory)).every(isSnapshotLeftover)) continue;
     const advice = "Name a new directory, or stop its server and move version-2 aside";
-    throw new BackupRefused(
+    throw new BackupRejectedError(
       "usage",
       `${directory} is not empty, and a restore never overwrites files. ${advice}`,
     );
@@ -31,7 +31,7 @@ export async function requireNoData(
  * That zxid is in an epoch above all backups: servers refuse clients that have seen a higher zxid, and locks use zxids
  * for fencing. It keeps the moment's counter, so members that were given different moments do not seem to agree.
  *
- * @throws BackupRefused, StartRefused, DiskError
+ * @throws BackupRejectedError, StartRejectedError, DiskError
  */
 export async function writeDataDirectory(
   disk: Disk,

@@ -18,9 +18,9 @@ An ensemble of three and one program that uses it:
   menagerie certs client billing
   menagerie certs list`,
     );
-  const add = (verb: CertsVerb, words: string, description: string): Command =>
+  const add = (verb: CertsVerb, args: string, description: string): Command =>
     certs
-      .command(`${verb} ${words}`.trim())
+      .command(`${verb} ${args}`.trim())
       .description(description)
       .option("--dir <directory>", "where authority and certificates are kept", "./certs")
       .action(async (...args: unknown[]) => {

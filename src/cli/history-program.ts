@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { PAST_COMMANDS, type PastName } from "./history/usage.ts";
+import { HISTORY_COMMANDS, type HistoryCommandName } from "./history/usage.ts";
 import { processOutput } from "./output.ts";
 
 const HELP = `  --json      one JSON object a line
@@ -19,7 +19,7 @@ A moment is a zxid or a time: 0x1a, 2030-01-31T04:00:00Z, 04:00, "10m ago".`;
 
 /** Adds the commands that look at the past. They parse their own words, because the shell has them too. */
 export function addHistory(program: Command, exit: (code: number) => never): void {
-  for (const [name, [usage, description]] of Object.entries(PAST_COMMANDS)) {
+  for (const [name, [usage, description]] of Object.entries(HISTORY_COMMANDS)) {
     program
       .command(name)
       .description(description)
@@ -27,9 +27,9 @@ export function addHistory(program: Command, exit: (code: number) => never): voi
       .argument("[words...]")
       .allowUnknownOption()
       .addHelpText("after", HELP)
-      .action(async (words: string[]) => {
+      .action(async (args: string[]) => {
         const { runProgram } = await import("./history/run-program.ts");
-        exit(await runProgram(name as PastName, words, process.env, processOutput));
+        exit(await runProgram(name as HistoryCommandName, args, process.env, processOutput));
       });
   }
 }

@@ -33,9 +33,9 @@ program
     "quickstart: the port of the AdminServer (default: 8080, or a free one if that is in use)",
   )
   .option("-D, --define <property=value>", "a system property; may be given several times", collect, [])
-  .action(async (words: string[], options: ServerFlags) => {
+  .action(async (args: string[], options: ServerFlags) => {
     const { server } = await import("./commands/server.ts");
-    exit(await server(words, options, process.env, processOutput));
+    exit(await server(args, options, process.env, processOutput));
   });
 
 program
@@ -92,9 +92,9 @@ program
   .allowUnknownOption()
   .helpOption(false)
   .argument("[words...]")
-  .action(async (words: string[]) => {
+  .action(async (args: string[]) => {
     const { initialize } = await import("./commands/initialize.ts");
-    exit(await initialize(words, process.env, processOutput));
+    exit(await initialize(args, process.env, processOutput));
   });
 
 program
@@ -104,9 +104,9 @@ program
   .passThroughOptions()
   .helpOption(false)
   .argument("[words...]")
-  .action(async (words: string[]) => {
+  .action(async (args: string[]) => {
     const { runZkCli } = await import("./shell/run-zk-cli.ts");
-    exit(await runZkCli(words, process.env));
+    exit(await runZkCli(args, process.env));
   });
 
 program
@@ -115,9 +115,9 @@ program
   .allowUnknownOption()
   .helpOption(false)
   .argument("[words...]")
-  .action(async (words: string[]) => {
+  .action(async (args: string[]) => {
     const { purge } = await import("./commands/purge.ts");
-    exit(await purge(words, process.env, processOutput));
+    exit(await purge(args, process.env, processOutput));
   });
 
 addBackup(program, exit);

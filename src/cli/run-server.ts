@@ -113,10 +113,10 @@ export async function serve(
   return failure?.exitCode ?? ExitCode.ok;
 }
 
-function sayLast(words: string): void {
+function sayLast(args: string): void {
   const errors = new LogOutput(standardStream(2));
   try {
-    errors.write(words);
+    errors.write(args);
     errors.flush();
   } catch {
     // The write failed, for example on a full disk. The exit code still reports the failure.

@@ -1,7 +1,7 @@
 import { DiskError } from "../base/ports.ts";
 import { ConfigError } from "../config/config-error.ts";
 import { holderOf } from "../storage/directory/directory-holder.ts";
-import { createNodeClaimSystem } from "../storage/node-claim-system.ts";
+import { createNodeLockSystem } from "../storage/node-claim-system.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
 /** A server that has the data directory of a configuration open, however it was started. */
@@ -20,7 +20,7 @@ export interface DirectoryHolder {
 export async function runningServerOf(configFile: string): Promise<DirectoryHolder | undefined> {
   try {
     const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
-    const system = createNodeClaimSystem();
+    const system = createNodeLockSystem();
     for (const directory of [dataDir, dataLogDir]) {
       const holder = directory === null ? undefined : await holderOf(system, directory);
       if (directory === null || holder === undefined) continue;

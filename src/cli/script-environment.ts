@@ -37,10 +37,10 @@ export interface Call {
 }
 
 /** Parses a script's arguments. As in `zkEnv.sh`, `--config` is recognised only if it comes first and has a value. */
-export function parseCall(words: readonly string[]): Call {
-  const hasConfig = words.length > 1 && words[0] === "--config";
-  const rest = hasConfig ? words.slice(2) : words;
-  return { configDir: hasConfig ? words[1] : undefined, verb: rest[0], configName: rest[1] };
+export function parseCall(args: readonly string[]): Call {
+  const hasConfig = args.length > 1 && args[0] === "--config";
+  const rest = hasConfig ? args.slice(2) : args;
+  return { configDir: hasConfig ? args[1] : undefined, verb: rest[0], configName: rest[1] };
 }
 
 /** The `bin` directory of this package, where the scripts are: the bundle is `dist/bin/zk-server.js`. */

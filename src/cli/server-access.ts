@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { ConnectOptions } from "../client/index.ts";
 import type { Member } from "../dashboard/site.ts";
 import { memberAt } from "../dashboard/standalone.ts";
-import { BadInput } from "../tools/doctor/check.ts";
+import { BadInputError } from "../tools/doctor/check.ts";
 import { printable } from "../tools/printable.ts";
 import { remoteServers } from "./commands/dashboard.ts";
 import { fileProblem } from "./file-problems.ts";
@@ -19,7 +19,7 @@ export interface AccessOptions {
 /**
  * The servers of a connect string. An AdminServer is asked only on request, because the usual port may belong to
  * another server of that host.
- * @throws BadInput
+ * @throws BadInputError
  */
 export function accessServers(
   servers: string,
@@ -35,7 +35,7 @@ export function accessServers(
     );
     return { members, client };
   } catch (cause) {
-    throw new BadInput(`Cannot ask ${servers}: ${(cause as Error).message}`, { cause });
+    throw new BadInputError(`Cannot ask ${servers}: ${(cause as Error).message}`, { cause });
   }
 }
 
@@ -44,7 +44,7 @@ export async function tellBadInput(output: Output, tool: () => Promise<number>):
   try {
     return await tool();
   } catch (error) {
-    const problem = error instanceof BadInput ? error.message : fileProblem(error);
+    const problem = error instanceof BadInputError ? error.message : fileProblem(error);
     if (problem === undefined) throw error;
     output.err(`${printable(problem)}\n`);
     return 3;

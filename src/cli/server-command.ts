@@ -24,16 +24,16 @@ export function processLine(environment: ScriptEnvironment): {
 }
 
 /** Returns the arguments that run a server in this environment: flags, main class and configuration file. */
-export function serverWords(environment: ScriptEnvironment): string[] {
+export function serverArgs(environment: ScriptEnvironment): string[] {
   const { flags, args } = processLine(environment);
   return [...flags, SERVER_MAIN, ...args];
 }
 
 /**
- * Returns the command that precedes {@link serverWords}: Node, its flags and the program. The program is always
+ * Returns the command that precedes {@link serverArgs}: Node, its flags and the program. The program is always
  * `dist/bin/zk-server.js`. It is located relative to this code, which is bundled into `dist/bin` or `dist/chunks`.
  */
-export function programWords({ heapMiB }: ScriptEnvironment): string[] {
+export function programArgs({ heapMiB }: ScriptEnvironment): string[] {
   return serverProgram(heapMiB === null ? [] : [`--max-old-space-size=${heapMiB}`]);
 }
 

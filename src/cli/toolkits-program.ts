@@ -56,8 +56,8 @@ export function addToolkits(program: Command, exit: (code: number) => never): vo
     .passThroughOptions()
     .helpOption(false)
     .argument("[words...]")
-    .action(async (words: string[]) => {
+    .action(async (args: string[]) => {
       const { runToolkit } = await import("../tools/toolkits/toolkits.ts");
-      await run((terminal) => runToolkit(words, terminal), { onlyPrints: false });
+      await run((terminal) => runToolkit(args, terminal), { onlyPrints: false });
     });
 }

@@ -22,8 +22,8 @@ const VERBS: Readonly<Record<string, () => Promise<ServerVerb>>> = {
 };
 
 /** Whether a word is a verb of `zkServer.sh`. */
-export function isServerVerb(word: string | undefined): boolean {
-  return word !== undefined && Object.hasOwn(VERBS, word);
+export function isServerVerb(arg: string | undefined): boolean {
+  return arg !== undefined && Object.hasOwn(VERBS, arg);
 }
 
 /** Subcommands that run without first checking that the configuration file and the data exist. */
@@ -34,11 +34,11 @@ const NEEDS_NO_CONFIG = new Set(["version", "print-cmd", "start-foreground"]);
  * and exit codes match Apache's (command-line 1.1).
  */
 export async function callZkServer(
-  words: readonly string[],
+  args: readonly string[],
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  const call = parseCall(words);
+  const call = parseCall(args);
   const environment = scriptEnvironment(call, variables);
   for (const line of [...environment.jmxLines, `Using config: ${environment.configFile}`])
     output.err(`${line}\n`);
@@ -51,9 +51,9 @@ export async function callZkServer(
     return 0;
   }
   return tellFileProblems(output, async () => {
-    const refusal = NEEDS_NO_CONFIG.has(call.verb ?? "") ? undefined : refuseToRun(environment);
-    if (refusal !== undefined) {
-      output[refusal.stream](`${refusal.text}\n`);
+    const rejection = NEEDS_NO_CONFIG.has(call.verb ?? "") ? undefined : refuseToRun(environment);
+    if (rejection !== undefined) {
+      output[rejection.stream](`${rejection.text}\n`);
       return 1;
     }
     const verb = await load();
@@ -61,7 +61,7 @@ export async function callZkServer(
   });
 }
 
-interface Refusal {
+interface Rejection {
   readonly stream: "out" | "err";
   readonly text: string;
 }
@@ -70,7 +70,7 @@ interface Refusal {
  * Returns an error if the configuration file or a required data directory is missing. Without a configuration, Apache's
  * script continues with an empty `dataDir` and writes its pid file to the root of the file system.
  */
-function refuseToRun({ configFile, requiresData }: ScriptEnvironment): Refusal | undefined {
+function refuseToRun({ configFile, requiresData }: ScriptEnvironment): Rejection | undefined {
   if (!existsSync(configFile)) {
     return {
       stream: "err",
@@ -79,7 +79,7 @@ function refuseToRun({ configFile, requiresData }: ScriptEnvironment): Refusal |
   }
   if (!requiresData) return undefined;
   const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
-  const missing = (kind: string, directory: string): Refusal => ({
+  const missing = (kind: string, directory: string): Rejection => ({
     stream: "out",
     text: `ZooKeeper ${kind} directory is missing at ${directory} fix the path or run initialize`,
   });

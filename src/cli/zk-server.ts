@@ -4,14 +4,14 @@ import { processOutput } from "./output.ts";
  * The entry point of `zkServer` and `bin/zkServer.sh`. If the arguments include the name of Apache's main class, it
  * runs the server itself. Otherwise it runs a subcommand of the script.
  */
-async function main(words: readonly string[]): Promise<number> {
-  const mainClass = words.findIndex((word) => word.startsWith("org.apache.zookeeper.server."));
+async function main(args: readonly string[]): Promise<number> {
+  const mainClass = args.findIndex((arg) => arg.startsWith("org.apache.zookeeper.server."));
   if (mainClass >= 0) {
     const { runServer } = await import("./run-server.ts");
-    return runServer(words.slice(0, mainClass), words.slice(mainClass + 1), processOutput);
+    return runServer(args.slice(0, mainClass), args.slice(mainClass + 1), processOutput);
   }
   const { callZkServer } = await import("./zk-server-call.ts");
-  return callZkServer(words, process.env, processOutput);
+  return callZkServer(args, process.env, processOutput);
 }
 
 process.exit(await main(process.argv.slice(2)));

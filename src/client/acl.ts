@@ -1,4 +1,4 @@
-import { integer, type Kind, string } from "../base/arguments/index.ts";
+import { integer, type Schema, string } from "../base/arguments/index.ts";
 import { aclEntries } from "../protocol/argument-kinds.ts";
 import type { ACL } from "../protocol/records/data.ts";
 import { MisuseError } from "./errors.ts";
@@ -26,7 +26,7 @@ const LETTERS: readonly (readonly [string, number])[] = [
   ["a", Perms.admin],
 ];
 
-const bits: Kind<number> = integer();
+const bits: Schema<number> = integer();
 
 /** Formats permission bits as letters, in the order that ZooKeeper's tools use. For example, 31 becomes `cdrwa`. */
 export function formatPerms(perms: number): string {

@@ -13,7 +13,7 @@ import type { Watcher } from "./machine/watch-registry.ts";
 import type { PathRequest } from "./path-request.ts";
 
 /** Submits the application's calls to the client state machine and returns a promise for each reply. */
-export class CallDesk {
+export class CallDispatcher {
   readonly chroot: string;
   readonly #host: Host;
   readonly #deadlineMs: number;
@@ -41,7 +41,7 @@ export class CallDesk {
   ): Promise<T> {
     // Fast path: almost every path is valid, so `znodePath` is consulted only to build the error message.
     if (typeof path !== "string" || validatePath(path) !== undefined)
-      return Promise.reject(misuse(what.call, "path", znodePath.faultOf(path)!));
+      return Promise.reject(misuse(what.call, "path", znodePath.issueOf(path)!));
     let given: WatchableOptions | undefined;
     if (options !== undefined) {
       try {

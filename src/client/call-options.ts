@@ -4,7 +4,7 @@ import {
   duration,
   integer,
   isIntegerText,
-  type Kind,
+  type Schema,
   listOf,
   type OptionsOf,
   oneOf,
@@ -81,7 +81,7 @@ export const ENSURE = options({
 export interface EnsureOptions extends OptionsOf<typeof ENSURE> {}
 
 /** The version that a conditional write expects. */
-export const expectedVersion: Kind<number> = version.tolerating(isIntegerText).defaultText("any");
+export const expectedVersion: Schema<number> = version.tolerating(isIntegerText).defaultText("any");
 
 export const VERSION = options({
   /** The version that the znode must have. Default: any. */

@@ -1,7 +1,7 @@
 import {
   bytes,
   callable,
-  type Kind,
+  type Schema,
   misuse,
   nonEmptyString,
   oneOf,
@@ -16,7 +16,7 @@ import { CONFIG_PATH } from "../protocol/path.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { OPEN_ACL } from "./acl.ts";
-import { CallDesk } from "./call-desk.ts";
+import { CallDispatcher } from "./call-desk.ts";
 import {
   type AclVersionOptions,
   BATCHES,
@@ -59,8 +59,8 @@ import * as requests from "./path-request.ts";
 import { PersistentWatches } from "./persistent-watches.ts";
 import { createProtected, randomGuid } from "./protected-create.ts";
 import { reconfigRequest } from "./reconfig.ts";
-import { SessionDesk } from "./session-desk.ts";
-import { StateDesk } from "./state-desk.ts";
+import { SessionNotifier } from "./session-desk.ts";
+import { StateTracker } from "./state-desk.ts";
 import { createAll, deleteAll, ensureServerPath } from "./subtrees.ts";
 import type {
   AclResult,
@@ -90,11 +90,11 @@ import { WATCH_KINDS, watchKind } from "./watch-kinds.ts";
 export class Client implements AsyncDisposable {
   readonly #machine: ClientMachine;
   readonly #host: Host;
-  readonly #desk: CallDesk;
+  readonly #dispatcher: CallDispatcher;
   readonly #ports: ClientPorts;
   readonly #options: ResolvedOptions;
-  readonly #states: StateDesk;
-  readonly #sessions: SessionDesk;
+  readonly #states: StateTracker;
+  readonly #sessions: SessionNotifier;
   readonly #watches: PersistentWatches;
   readonly #feeds: ClientFeeds;
 
@@ -103,16 +103,16 @@ export class Client implements AsyncDisposable {
     this.#ports = ports;
     this.#options = options;
     this.#machine = new ClientMachine(machineOptionsOf(where, options, ports));
-    this.#states = new StateDesk(ports.timer, () => this.#machine.endError);
-    this.#sessions = new SessionDesk(this.#machine);
+    this.#states = new StateTracker(ports.timer, () => this.#machine.endError);
+    this.#sessions = new SessionNotifier(this.#machine);
     this.#host = new Host(this.#machine, ports, {
       state: (state) => this.#stateChanged(state),
       session: () => this.#sessions.changed(),
     });
     const tracing = new CallTracing(() => this.#machine.session?.id);
-    this.#desk = new CallDesk(this.#host, where.chroot, options.requestDeadlineMs, tracing);
-    this.#watches = new PersistentWatches(this.#desk, this.#host, () => this.#machine.endError !== undefined);
-    this.#feeds = new ClientFeeds(this.#machine, this.#desk, () => this.#connectFeeds());
+    this.#dispatcher = new CallDispatcher(this.#host, where.chroot, options.requestDeadlineMs, tracing);
+    this.#watches = new PersistentWatches(this.#dispatcher, this.#host, () => this.#machine.endError !== undefined);
+    this.#feeds = new ClientFeeds(this.#machine, this.#dispatcher, () => this.#connectFeeds());
     FEEDS_OF.set(this, this.#feeds);
     for (const { scheme, auth } of options.auth ?? []) this.addAuth(scheme, auth, FOR_EVER).catch(ignore);
     this.#host.step({ kind: "tick" });
@@ -149,7 +149,7 @@ export class Client implements AsyncDisposable {
 
   /** The prefix that is added to every path of this client, or "" if there is none. */
   get chroot(): string {
-    return this.#desk.chroot;
+    return this.#dispatcher.chroot;
   }
 
   /**
@@ -193,7 +193,7 @@ export class Client implements AsyncDisposable {
       const given = creationOptions(path, options, "create");
       if (given.protection !== undefined)
         return createProtected(this, randomGuid(this.#ports.rng), path, withOwnData(given));
-      return this.#desk.submit(createCall(withChroot(this.chroot, path), given), given);
+      return this.#dispatcher.submit(createCall(withChroot(this.chroot, path), given), given);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -210,13 +210,13 @@ export class Client implements AsyncDisposable {
     const given = ENSURE.given(options, "ensurePath");
     const fields = { data: dataBytes(undefined), acl: given.acl ?? OPEN_ACL };
     await ensureServerPath(withChroot(this.chroot, path), (at) =>
-      this.#desk.submit(new Call(OpCode.create2, at, fields), given),
+      this.#dispatcher.submit(new Call(OpCode.create2, at, fields), given),
     );
   }
 
   /** Deletes a znode without children. @throws KeeperError NONODE, NOTEMPTY, BADVERSION, NOAUTH */
   delete(path: string, options?: VersionOptions): Promise<void> {
-    return this.#desk.request(requests.DELETE, path, options, options?.version ?? ANY_VERSION);
+    return this.#dispatcher.request(requests.DELETE, path, options, options?.version ?? ANY_VERSION);
   }
 
   /**
@@ -237,7 +237,7 @@ export class Client implements AsyncDisposable {
    *   do not check the permission.
    */
   exists(path: string, options?: WatchableOptions): Promise<Stat | null> {
-    return this.#desk.request(requests.EXISTS, path, options);
+    return this.#dispatcher.request(requests.EXISTS, path, options);
   }
 
   /**
@@ -245,7 +245,7 @@ export class Client implements AsyncDisposable {
    * @throws KeeperError NONODE (no watch is set in that case), NOAUTH
    */
   get(path: string, options?: WatchableOptions): Promise<GetResult> {
-    return this.#desk.request(requests.GET, path, options);
+    return this.#dispatcher.request(requests.GET, path, options);
   }
 
   /**
@@ -253,10 +253,10 @@ export class Client implements AsyncDisposable {
    * @throws KeeperError NONODE, BADVERSION, NOAUTH, QUOTAEXCEEDED
    */
   set(path: string, data: Data, options?: VersionOptions): Promise<Stat> {
-    const fault = znodeData.faultOf(data);
-    if (fault !== undefined) return Promise.reject(misuse("set", "data", fault));
+    const issue = znodeData.issueOf(data);
+    if (issue !== undefined) return Promise.reject(misuse("set", "data", issue));
     const version = options?.version ?? ANY_VERSION;
-    return this.#desk.request(requests.SET, path, options, version, dataBytes(data));
+    return this.#dispatcher.request(requests.SET, path, options, version, dataBytes(data));
   }
 
   /**
@@ -264,7 +264,7 @@ export class Client implements AsyncDisposable {
    * @throws KeeperError NONODE, NOAUTH
    */
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult> {
-    return this.#desk.request(requests.CHILDREN, path, options);
+    return this.#dispatcher.request(requests.CHILDREN, path, options);
   }
 
   /**
@@ -272,7 +272,7 @@ export class Client implements AsyncDisposable {
    * @throws KeeperError NONODE, NOAUTH (since 3.6, servers hide the ACL from clients that may not read the znode)
    */
   getAcl(path: string, options?: CallOptions): Promise<AclResult> {
-    return this.#desk.request(requests.GET_ACL, path, options);
+    return this.#dispatcher.request(requests.GET_ACL, path, options);
   }
 
   /**
@@ -280,17 +280,17 @@ export class Client implements AsyncDisposable {
    * @throws KeeperError NONODE, NOAUTH, BADVERSION, INVALIDACL
    */
   setAcl(path: string, acl: readonly ACL[], options?: AclVersionOptions): Promise<Stat> {
-    const fault = aclEntries.faultOf(acl);
-    if (fault !== undefined) return Promise.reject(misuse("setAcl", "acl", fault));
+    const issue = aclEntries.issueOf(acl);
+    if (issue !== undefined) return Promise.reject(misuse("setAcl", "acl", issue));
     const version = options?.aversion ?? ANY_VERSION;
-    return this.#desk.request(requests.SET_ACL, path, options, version, null, acl);
+    return this.#dispatcher.request(requests.SET_ACL, path, options, version, null, acl);
   }
 
   /**
    * Resolves once the connected server has applied all writes committed before this call, so the next read sees them.
    */
   async sync(path = "/", options?: CallOptions): Promise<void> {
-    await this.#desk.request(requests.SYNC, path, options);
+    await this.#dispatcher.request(requests.SYNC, path, options);
   }
 
   /**
@@ -305,7 +305,7 @@ export class Client implements AsyncDisposable {
     const given = CALL.given(options, "multi");
     const extra = operations.map((operation) => wireOp(operation, this.chroot));
     const call = new Call(OpCode.multi, null, { extra });
-    const results = await this.#desk.submit<readonly MultiResult[]>(call, given);
+    const results = await this.#dispatcher.submit<readonly MultiResult[]>(call, given);
     return writeResults(operations, results, this.chroot, call.zxid) as WriteResults<T>;
   }
 
@@ -334,7 +334,7 @@ export class Client implements AsyncDisposable {
     const given = CALL.given(options, "multiRead");
     const extra = operations.map((operation) => wireOp(operation, this.chroot));
     const call = new Call(OpCode.multiRead, null, { extra });
-    const results = await this.#desk.submit<readonly MultiResult[]>(call, given);
+    const results = await this.#dispatcher.submit<readonly MultiResult[]>(call, given);
     return readResults(operations, results, call.zxid) as ReadResults<T>;
   }
 
@@ -386,7 +386,7 @@ export class Client implements AsyncDisposable {
     const given = CALL.given(options, "removeWatches");
     const { type, tables } = WATCH_KINDS[kind];
     const fields = { number: type, extra: tables };
-    await this.#desk.submit(new Call(OpCode.removeWatches, withChroot(this.chroot, path), fields), given);
+    await this.#dispatcher.submit(new Call(OpCode.removeWatches, withChroot(this.chroot, path), fields), given);
     this.#watches.removed(path, tables);
   }
 
@@ -394,7 +394,7 @@ export class Client implements AsyncDisposable {
   async checkWatches(path: string, kind: WatchKind = "any", options?: CallOptions): Promise<boolean> {
     watchKind.check(kind, "checkWatches", "kind");
     try {
-      await this.#desk.request(requests.CHECK_WATCHES, path, options, WATCH_KINDS[kind].type);
+      await this.#dispatcher.request(requests.CHECK_WATCHES, path, options, WATCH_KINDS[kind].type);
       return true;
     } catch (error) {
       if (error instanceof KeeperError && error.code === "NOWATCHER") return false;
@@ -414,13 +414,13 @@ export class Client implements AsyncDisposable {
     credential.check(auth, "addAuth", "auth");
     const extra = { type: 0, scheme, auth: ownBytes(auth) };
     const call = new Call(OpCode.auth, null, { extra });
-    await this.#desk.submit(call, CALL.given(options, "addAuth"), { kind: "auth", call });
+    await this.#dispatcher.submit(call, CALL.given(options, "addAuth"), { kind: "auth", call });
     this.#feeds.authenticated(scheme, extra.auth);
   }
 
   /** Resolves with the identities that this connection is authenticated as. Requires ZooKeeper 3.7 or later. */
   async whoAmI(options?: CallOptions): Promise<Identity[]> {
-    return this.#desk.submit(new Call(OpCode.whoAmI, null), CALL.given(options, "whoAmI"));
+    return this.#dispatcher.submit(new Call(OpCode.whoAmI, null), CALL.given(options, "whoAmI"));
   }
 
   /**
@@ -430,12 +430,12 @@ export class Client implements AsyncDisposable {
   async ephemerals(prefix = "/", options?: CallOptions): Promise<string[]> {
     string.check(prefix, "ephemerals", "prefix");
     const path = prefix === "/" && this.chroot !== "" ? `${this.chroot}/` : this.chroot + prefix;
-    return this.#desk.submit(new Call(OpCode.getEphemerals, path), CALL.given(options, "ephemerals"));
+    return this.#dispatcher.submit(new Call(OpCode.getEphemerals, path), CALL.given(options, "ephemerals"));
   }
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */
   countDescendants(path: string, options?: CallOptions): Promise<number> {
-    return this.#desk.request(requests.COUNT, path, options);
+    return this.#dispatcher.request(requests.COUNT, path, options);
   }
 
   /** Resolves with the ensemble's current configuration. A `watch` fires when the configuration changes. */
@@ -445,7 +445,7 @@ export class Client implements AsyncDisposable {
     if (given.watch !== undefined) {
       call.watch(given.watch as Watcher, "data");
     }
-    return configOf(await this.#desk.submit<GetResult>(call, given));
+    return configOf(await this.#dispatcher.submit<GetResult>(call, given));
   }
 
   /**
@@ -455,7 +455,7 @@ export class Client implements AsyncDisposable {
   async reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
     const given = RECONFIG.given(options, "reconfig");
     const extra = reconfigRequest(given);
-    return configOf(await this.#desk.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given));
+    return configOf(await this.#dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given));
   }
 
   /**
@@ -516,10 +516,10 @@ const FOR_EVER: CallOptions = { deadlineMs: Number.POSITIVE_INFINITY };
 const ONE_SHOT_TABLES = ["data", "exist", "child"] as const;
 const FINAL_STATES: readonly ClientState[] = ["closed", "authFailed"];
 
-const anEvent: Kind<"state" | "session"> = oneOf("state", "session");
-const aListener: Kind<(...args: never[]) => unknown> = callable();
+const anEvent: Schema<"state" | "session"> = oneOf("state", "session");
+const aListener: Schema<(...args: never[]) => unknown> = callable();
 /** null is allowed and sends no credential at all, which servers reject. */
-const credential: Kind<string | Uint8Array | null> = string.or(bytes).orNull().secret();
+const credential: Schema<string | Uint8Array | null> = string.or(bytes).orNull().secret();
 
 function ignore(): void {}
 

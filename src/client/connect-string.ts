@@ -1,4 +1,4 @@
-import { integer, type Kind, listOf, nonEmptyString, parts, string } from "../base/arguments/index.ts";
+import { integer, type Schema, listOf, nonEmptyString, parts, string } from "../base/arguments/index.ts";
 import { validatePath } from "../protocol/path.ts";
 import { MisuseError } from "./errors.ts";
 
@@ -19,11 +19,11 @@ export interface ConnectString {
 }
 
 /** Validates an address, since applications can build these objects by hand. */
-const address: Kind<ServerAddress> = parts({
+const address: Schema<ServerAddress> = parts({
   host: nonEmptyString.required(),
   port: integer({ from: 1, to: 65535 }).required(),
 });
-export const serverAddresses: Kind<readonly ServerAddress[]> = listOf(address, "servers { host, port }");
+export const serverAddresses: Schema<readonly ServerAddress[]> = listOf(address, "servers { host, port }");
 
 /** ZooKeeper's client port. */
 const PORT_DEFAULT = 2181;
@@ -70,7 +70,7 @@ function parseServer(part: string, text: string): ServerAddress {
   const bracketed = /^\[([^\]]+)\](?::(.*))?$/.exec(part);
   if (bracketed !== null) return { host: bracketed[1]!, port: parsePort(bracketed[2], part) };
   if (isIPv6(part)) return { host: part, port: PORT_DEFAULT };
-  const reason = slipIn(part);
+  const reason = warningIn(part);
   if (reason !== undefined)
     throw new MisuseError(`"${part}" in the connect string "${text}" is not host:port: ${reason}`);
   const [host = "", port] = part.split(":");
@@ -88,7 +88,7 @@ function isIPv6(part: string): boolean {
 }
 
 /** Describes a common typing mistake in one `host:port` entry, or returns undefined if it finds none. */
-function slipIn(part: string): string | undefined {
+function warningIn(part: string): string | undefined {
   if (/[\s;|]/.test(part)) return "commas separate the servers";
   if (part.startsWith(":")) return "the host is missing";
   if (part.split(":").length > 2) return "it has several ports; write IPv6 addresses in brackets";
@@ -100,7 +100,7 @@ function slipIn(part: string): string | undefined {
  * Returns a hint if the chroot appears to contain more servers, or undefined otherwise. For example, `a:1/app,b:2/app`
  * means one server with the chroot `/app,b:2/app`, here as in Apache's client.
  */
-export function chrootSlip(chroot: string): string | undefined {
+export function chrootWarning(chroot: string): string | undefined {
   if (!/,[^,/]+:\d+(\/|,|$)/.test(chroot)) return undefined;
   return `all of "${chroot}" is the chroot: write it once, after the last server, as in a:2181,b:2181/app`;
 }

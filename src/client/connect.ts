@@ -5,7 +5,7 @@ import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import { dial } from "../transport/dialer.ts";
 import { Client } from "./client.ts";
 import type { ClientPorts } from "./client-ports.ts";
-import { chrootSlip, parseConnectString } from "./connect-string.ts";
+import { chrootWarning, parseConnectString } from "./connect-string.ts";
 import { followEnsemble } from "./ensemble-follower.ts";
 import { KerberosLogin } from "./kerberos-login.ts";
 import { openClient } from "./open-client.ts";
@@ -104,8 +104,8 @@ export function connectLazily(servers: string, options?: ConnectOptions): Client
 function open(time: ClientTime, servers: string, resolved: ResolvedOptions, call: string): Client {
   string.check(servers, call, "servers");
   const where = parseConnectString(servers);
-  const slip = chrootSlip(where.chroot);
-  if (slip !== undefined) resolved.log?.warn({}, slip);
+  const warning = chrootWarning(where.chroot);
+  if (warning !== undefined) resolved.log?.warn({}, warning);
   const client = new Client(where, resolved, nodePorts(resolved, time));
   if (resolved.serverList === "followsEnsemble")
     followEnsemble(client, resolved.log ?? SILENT, resolved.tls !== undefined);

@@ -2,7 +2,7 @@ import { misuse } from "../base/arguments/index.ts";
 import { OPEN_ACL } from "./acl.ts";
 import { CREATE, type CreateOptions } from "./call-options.ts";
 import { dataBytes, ownBytes } from "./client-paths.ts";
-import { createKind, creationFault } from "./create-flags.ts";
+import { createKind, creationIssue } from "./create-flags.ts";
 import { Call } from "./machine/call.ts";
 
 /** Validates the path and the options of a create, and returns the options. */
@@ -12,7 +12,7 @@ export function creationOptions(
   call: string,
 ): CreateOptions {
   const given = CREATE.given(options, call);
-  const fault = creationFault(path, given.mode, given.ttlMs);
+  const fault = creationIssue(path, given.mode, given.ttlMs);
   if (fault !== undefined) throw misuse(call, "", fault);
   return given;
 }

@@ -1,4 +1,4 @@
-import type { Fault, Kind } from "../base/arguments/index.ts";
+import type { Issue, Schema } from "../base/arguments/index.ts";
 import { sequentialPath, znodePath } from "../protocol/argument-kinds.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import type { CreateMode } from "./call-options.ts";
@@ -6,7 +6,7 @@ import type { CreateMode } from "./call-options.ts";
 interface CreateKind {
   readonly op: typeof OpCode.create2 | typeof OpCode.createContainer | typeof OpCode.createTTL;
   readonly flags: number;
-  readonly path: Kind<string>;
+  readonly path: Schema<string>;
 }
 
 const KINDS: Readonly<Record<CreateMode, CreateKind>> = {
@@ -27,14 +27,14 @@ export function createKind(mode: CreateMode = "persistent"): CreateKind {
 }
 
 /** Checks that the path and `ttlMs` suit the create mode. Returns the problem, or undefined if there is none. */
-export function creationFault(
+export function creationIssue(
   path: unknown,
   mode: CreateMode = "persistent",
   ttlMs: number | undefined,
-): Fault | undefined {
+): Issue | undefined {
   const kind = KINDS[mode];
-  const fault = kind.path.faultOf(path);
-  if (fault !== undefined) return { at: `.path${fault.at}`, problem: fault.problem };
+  const issue = kind.path.issueOf(path);
+  if (issue !== undefined) return { at: `.path${issue.at}`, problem: issue.problem };
   if ((kind.op === OpCode.createTTL) === (ttlMs !== undefined)) return undefined;
   return ttlMs === undefined
     ? { at: ".ttlMs", problem: `must be given for the mode "${mode}"` }

@@ -20,7 +20,7 @@ export class KerberosLogin implements ExternalLogin {
   step(step: LoginStep): LoginResult | Promise<LoginResult> {
     if (step.kind === "start") return this.#start(step.host).then(resultOf, resultOf);
     const exchange = this.#exchange!;
-    if (step.kind === "refused") return { kind: "failed", message: exchange.explainRefusal(step.token) };
+    if (step.kind === "refused") return { kind: "failed", message: exchange.explainRejection(step.token) };
     if (exchange.isComplete) return { kind: "done" };
     if (step.token === null) return { kind: "failed", message: NO_SASL_TOKEN };
     return exchange.respond(step.token).then(resultOf);

@@ -1,5 +1,5 @@
 import {
-  Kind,
+  Schema,
   mustBe,
   nonEmptyString,
   type OptionsOf,
@@ -10,7 +10,7 @@ import {
 
 const SERVICE = "a principal such as zookeeper/_HOST or zookeeper/zk1.example.com";
 
-const servicePrincipal = new Kind<string>(SERVICE, (value) =>
+const servicePrincipal = new Schema<string>(SERVICE, (value) =>
   typeof value === "string" && /^[^/@\0]+\/[^/@\0]+(@[^/@\0]+)?$/.test(value)
     ? undefined
     : mustBe(SERVICE, value),
@@ -38,9 +38,9 @@ export interface KerberosOptions extends OptionsOf<typeof KERBEROS> {}
 const MECHANISM = parts({ mechanism: oneOf("DIGEST-MD5", "GSSAPI").required() }).secret();
 
 /** Extends the check of the DIGEST-MD5 options. The field `mechanism` selects which options are expected. */
-export function orKerberos<T>(digest: Kind<T>): Kind<T | KerberosOptions> {
-  return new Kind("an object with mechanism, …", (value) => {
+export function orKerberos<T>(digest: Schema<T>): Schema<T | KerberosOptions> {
+  return new Schema("an object with mechanism, …", (value) => {
     const isKerberos = (value as Partial<KerberosOptions> | null | undefined)?.mechanism === "GSSAPI";
-    return MECHANISM.faultOf(value) ?? (isKerberos ? KERBEROS : digest).faultOf(value);
+    return MECHANISM.issueOf(value) ?? (isKerberos ? KERBEROS : digest).issueOf(value);
   });
 }

@@ -5,24 +5,24 @@ import type { ResolvedOptions } from "./options.ts";
 
 /** Waits until the client is connected; closes it when that fails. */
 export async function openClient(client: Client, options: ResolvedOptions, timer: Timer): Promise<Client> {
-  const patience = new AbortController();
+  const deadline = new AbortController();
   const { signal, connectDeadlineMs } = options;
   const cancel =
     connectDeadlineMs === Number.POSITIVE_INFINITY
       ? undefined
-      : timer.after(connectDeadlineMs, () => patience.abort());
-  const giveUp = (): void => patience.abort();
+      : timer.after(connectDeadlineMs, () => deadline.abort());
+  const giveUp = (): void => deadline.abort();
   signal?.addEventListener("abort", giveUp);
   if (signal?.aborted === true) giveUp();
   try {
-    await client.when(CONNECTED, { signal: patience.signal });
+    await client.when(CONNECTED, { signal: deadline.signal });
     return client;
   } catch (error) {
     const failures = client.connectionFailures;
     await client.close();
     if (signal?.aborted === true)
       throw new AbortedError("connecting was aborted", "not-applied", signal.reason);
-    throw patience.signal.aborted ? unreachable(failures, connectDeadlineMs) : error;
+    throw deadline.signal.aborted ? unreachable(failures, connectDeadlineMs) : error;
   } finally {
     cancel?.();
     signal?.removeEventListener("abort", giveUp);

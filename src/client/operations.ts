@@ -1,7 +1,7 @@
 import {
-  type Fault,
+  type Issue,
   type Fields,
-  Kind,
+  Schema,
   listOf,
   mustBe,
   type Options,
@@ -12,7 +12,7 @@ import {
 } from "../base/arguments/index.ts";
 import { type Data, znodeData, znodePath } from "../protocol/argument-kinds.ts";
 import { expectedVersion, ZNODE } from "./call-options.ts";
-import { creationFault } from "./create-flags.ts";
+import { creationIssue } from "./create-flags.ts";
 
 const CREATE_OPTIONS = options({
   ...ZNODE.fields,
@@ -125,12 +125,12 @@ export const op = {
   children: (path: string): ChildrenOp => ({ type: "children", path }),
 } as const;
 
-export const WRITES: Kind<readonly WriteOp[]> = operations(
+export const WRITES: Schema<readonly WriteOp[]> = operations(
   { create: CREATE, set: SET, delete: DELETE, check: CHECK },
   "made with op.create, op.set, op.delete or op.check",
   { types: ["get", "children"], home: "multiRead" },
 );
-export const READS: Kind<readonly ReadOp[]> = operations(
+export const READS: Schema<readonly ReadOp[]> = operations(
   { get: GET, children: CHILDREN },
   "made with op.get or op.children",
   { types: ["create", "set", "delete", "check"], home: "multi" },
@@ -140,19 +140,19 @@ function operations<T>(
   descriptions: Readonly<Record<string, Options<Fields>>>,
   expected: string,
   others: { readonly types: readonly unknown[]; readonly home: string },
-): Kind<readonly T[]> {
+): Schema<readonly T[]> {
   const known = new Map(Object.entries(descriptions));
   const type = oneOf(...known.keys());
-  const operation = new Kind<T>(expected, (value): Fault | undefined => {
+  const operation = new Schema<T>(expected, (value): Issue | undefined => {
     if (typeof value !== "object" || value === null) return mustBe(expected, value);
     const given = value as Partial<CreateOp>;
     const description = known.get(given.type as string);
     if (others.types.includes(given.type))
       return { at: "", problem: `must be ${expected}; op.${given.type} belongs to ${others.home}` };
-    if (description === undefined) return { ...type.faultOf(given.type)!, at: ".type" };
-    const fault = description.faultOf(value);
-    if (fault !== undefined || description !== (CREATE as unknown)) return fault;
-    return creationFault(given.path, given.mode, given.ttlMs);
+    if (description === undefined) return { ...type.issueOf(given.type)!, at: ".type" };
+    const issue = description.issueOf(value);
+    if (issue !== undefined || description !== (CREATE as unknown)) return issue;
+    return creationIssue(given.path, given.mode, given.ttlMs);
   });
   return listOf(operation, "operations");
 }

@@ -5,7 +5,7 @@ import {
   duration,
   integer,
   isBytes,
-  Kind,
+  Schema,
   listOf,
   mustBe,
   nonEmptyString,
@@ -93,14 +93,14 @@ const BACKOFF = options({
 
 /** Checks the shape rather than the class, because the id may come from another copy of this package. */
 const SESSION_ID = "an Int64 that is not 0";
-const sessionId = new Kind<Int64>(SESSION_ID, (value) => {
+const sessionId = new Schema<Int64>(SESSION_ID, (value) => {
   const { hi, lo } = (value ?? {}) as Partial<Int64>;
   const isId = typeof hi === "number" && typeof lo === "number" && (hi !== 0 || lo !== 0);
   return isId ? undefined : mustBe(SESSION_ID, value);
 });
 
 const SESSION_PASSWORD = "the 16 bytes of a session's password";
-const sessionPassword = new Kind<Uint8Array>(SESSION_PASSWORD, (value) => {
+const sessionPassword = new Schema<Uint8Array>(SESSION_PASSWORD, (value) => {
   if (!isBytes(value)) return mustBe(SESSION_PASSWORD, value, true);
   return value.length === 16
     ? undefined
@@ -111,7 +111,7 @@ const sessionPassword = new Kind<Uint8Array>(SESSION_PASSWORD, (value) => {
 export type ClientLog = Pick<Log, "debug" | "info" | "warn">;
 
 const LOG = "a logger with debug, info and warn";
-const logger = new Kind<ClientLog>(LOG, (value) => {
+const logger = new Schema<ClientLog>(LOG, (value) => {
   const { debug, info, warn } = (value ?? {}) as Partial<ClientLog>;
   const isLog = [debug, info, warn].every((method) => typeof method === "function");
   return isLog ? undefined : mustBe(LOG, value);

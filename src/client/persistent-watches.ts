@@ -1,6 +1,6 @@
 import { znodePath } from "../protocol/argument-kinds.ts";
 import { OpCode } from "../protocol/opcode.ts";
-import type { CallDesk } from "./call-desk.ts";
+import type { CallDispatcher } from "./call-desk.ts";
 import { WATCH, type WatchOptions } from "./call-options.ts";
 import { withChroot } from "./client-paths.ts";
 import { ConnectionError } from "./errors.ts";
@@ -11,14 +11,14 @@ import { Watch } from "./watch.ts";
 
 /** Adds persistent watches and tracks them until they are closed. */
 export class PersistentWatches {
-  readonly #desk: CallDesk;
+  readonly #dispatcher: CallDispatcher;
   readonly #host: Host;
   readonly #hasEnded: () => boolean;
   readonly #watches = new Map<Watch, WatchTable>();
 
   /** @param hasEnded returns true once the client has ended */
-  constructor(desk: CallDesk, host: Host, hasEnded: () => boolean) {
-    this.#desk = desk;
+  constructor(dispatcher: CallDispatcher, host: Host, hasEnded: () => boolean) {
+    this.#dispatcher = dispatcher;
     this.#host = host;
     this.#hasEnded = hasEnded;
   }
@@ -33,10 +33,10 @@ export class PersistentWatches {
     // addWatch affects only this connection's watches, so it is safe to retry after a connection loss.
     for (;;) {
       try {
-        const call = new Call(OpCode.addWatch, withChroot(this.#desk.chroot, path));
+        const call = new Call(OpCode.addWatch, withChroot(this.#dispatcher.chroot, path));
         call.number = isRecursive ? 1 : 0;
         call.watch(watcher as Watcher, table);
-        await this.#desk.submit(call, given);
+        await this.#dispatcher.submit(call, given);
         break;
       } catch (error) {
         if (!(error instanceof ConnectionError && error.kind === "lost")) throw error;
@@ -47,7 +47,7 @@ export class PersistentWatches {
   }
 
   #keep(watch: Watch, table: WatchTable, watcher: Watcher, signal: AbortSignal | undefined): void {
-    const path = withChroot(this.#desk.chroot, watch.path);
+    const path = withChroot(this.#dispatcher.chroot, watch.path);
     const end = (): void => watch.end();
     this.#watches.set(watch, table);
     signal?.addEventListener("abort", end, { once: true });

@@ -3,7 +3,7 @@ import type { ClientMachine } from "./machine/client-machine.ts";
 import type { Session } from "./types.ts";
 
 /** Shows the client's session to the application, and notifies the listeners of each new one. */
-export class SessionDesk {
+export class SessionNotifier {
   readonly #machine: ClientMachine;
   readonly #listeners = new Set<(session: Session) => void>();
   #shown: { readonly own: Session; readonly copy: Session } | undefined;

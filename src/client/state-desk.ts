@@ -1,4 +1,4 @@
-import { type Kind, listOf, oneOf } from "../base/arguments/index.ts";
+import { type Schema, listOf, oneOf } from "../base/arguments/index.ts";
 import type { Timer } from "../base/ports.ts";
 import { queueMicrotask } from "../base/real-time.ts";
 import { CALL, type CallOptions } from "./call-options.ts";
@@ -16,10 +16,10 @@ const aState = oneOf(
   "authFailed",
   "closed",
 );
-const someStates: Kind<ClientState | readonly ClientState[]> = aState.or(listOf(aState, "states"));
+const someStates: Schema<ClientState | readonly ClientState[]> = aState.or(listOf(aState, "states"));
 
 /** Holds the client's current state and notifies the listeners and `when` calls that wait for changes. */
-export class StateDesk {
+export class StateTracker {
   readonly #listeners = new Set<(state: ClientState) => void>();
   readonly #timer: Timer;
   readonly #endError: () => ZooKeeperError | undefined;

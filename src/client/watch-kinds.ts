@@ -1,9 +1,9 @@
-import { type Kind, oneOf } from "../base/arguments/index.ts";
+import { type Schema, oneOf } from "../base/arguments/index.ts";
 import { WatcherType } from "./machine/watch-desk.ts";
 import type { WatchTable } from "./machine/watch-registry.ts";
 import type { WatchKind } from "./types.ts";
 
-export const watchKind: Kind<WatchKind> = oneOf(
+export const watchKind: Schema<WatchKind> = oneOf(
   "any",
   "data",
   "children",

@@ -7,7 +7,7 @@ import { fullPath } from "./full-path.ts";
 import { givenSettings } from "./given-settings.ts";
 import { type ConfigSources, resolveConfig } from "./resolve-config.ts";
 import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./settings.ts";
-import { isCasuallyRelative, pathSlip } from "./value-slips.ts";
+import { isCasuallyRelative, pathWarning } from "./value-slips.ts";
 
 /**
  * Reads a configuration file, the dynamic file it names, `myid`, and the system properties among `flags` (the words of
@@ -119,7 +119,7 @@ export function readFileOnDisk(path: string): Uint8Array | undefined {
 /** Warns about relative paths, in Apache's words. A path that looks like a typing mistake gets another notice. */
 function relativePathNotices(file: string, settings: FileSettings): ConfigNotice[] {
   const directories = ["dataDir", "dataLogDir"].map((key) => settings.get(key));
-  const meant = directories.filter((setting) => setting !== undefined && pathSlip(setting) === undefined);
+  const meant = directories.filter((setting) => setting !== undefined && pathWarning(setting) === undefined);
   return [file, ...meant.map((setting) => setting!.value)].filter(isCasuallyRelative).map((path) => ({
     level: "warn",
     key: undefined,

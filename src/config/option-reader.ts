@@ -3,7 +3,7 @@ import { type ConfigProblem, showHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
 import type { Option, Options, ValuesOf } from "./option.ts";
 import type { FileSettings, Setting } from "./settings.ts";
-import { commentSlip, hasComment, pathSlip } from "./value-slips.ts";
+import { commentWarning, hasComment, pathWarning } from "./value-slips.ts";
 
 /** Reads options from the raw settings. It collects all errors and warnings, so that an operator sees them at once. */
 export class OptionReader {
@@ -50,7 +50,7 @@ export class OptionReader {
     if (parsed.correction !== undefined) {
       this.warn(setting.key, `${setting.key}=${setting.value} ${parsed.correction}`);
     }
-    this.#warnOfSlips(option, setting);
+    this.#logValueWarnings(option, setting);
     return parsed.value;
   }
 
@@ -71,7 +71,7 @@ export class OptionReader {
     return undefined;
   }
 
-  refuse(setting: Setting, reason: string, { allowed, advice, isSecret = false }: RefusalDetails = {}): void {
+  refuse(setting: Setting, reason: string, { allowed, advice, isSecret = false }: RejectionDetails = {}): void {
     const now = hasComment(setting.value) ? COMMENT_ADVICE : advice;
     this.problems.push({
       reason,
@@ -101,14 +101,14 @@ export class OptionReader {
   }
 
   /** A suspicious value is used as written, as in Apache, but it gets a warning. */
-  #warnOfSlips({ type }: Option<unknown>, setting: Setting): void {
-    const slips = [
-      type.name === "path" ? pathSlip(setting) : undefined,
-      commentSlip(setting, type.isSecret),
+  #logValueWarnings({ type }: Option<unknown>, setting: Setting): void {
+    const warnings = [
+      type.name === "path" ? pathWarning(setting) : undefined,
+      commentWarning(setting, type.isSecret),
       setting.remark,
     ];
-    for (const slip of slips) {
-      if (slip !== undefined) this.warn(setting.key, showHidden(`${placeOf(setting)}${slip}`));
+    for (const warning of warnings) {
+      if (warning !== undefined) this.warn(setting.key, showHidden(`${placeOf(setting)}${warning}`));
     }
   }
 
@@ -127,7 +127,7 @@ export class OptionReader {
 const COMMENT_ADVICE = "A comment cannot follow a value: write the comment on a line of its own";
 
 /** Optional details of an error about a setting. */
-export interface RefusalDetails {
+export interface RejectionDetails {
   readonly allowed?: string | undefined;
   readonly advice?: string | undefined;
   /** The value must not be shown. */

@@ -5,7 +5,7 @@ import { endsInContinuation } from "./properties.ts";
 import type { Setting } from "./settings.ts";
 
 /** A warning about a value that is accepted as written, as in Apache, but is probably not what the operator meant. */
-type Slip = string;
+type ValueWarning = string;
 
 /**
  * Whether the value seems to end in a comment. Properties files have no trailing comments, so it is part of the value.
@@ -15,7 +15,7 @@ export function hasComment(value: string): boolean {
 }
 
 /** Returns a warning if the value seems to include a trailing comment. Secret values are not shown. */
-export function commentSlip({ key, value }: Setting, isSecret: boolean): Slip | undefined {
+export function commentWarning({ key, value }: Setting, isSecret: boolean): ValueWarning | undefined {
   if (!hasComment(value)) return undefined;
   const what = isSecret ? `${key} includes the comment that follows it` : `${key} is "${value}"`;
   return `a comment after a value is part of the value: ${what}. Write the comment on a line of its own`;
@@ -25,7 +25,7 @@ export function commentSlip({ key, value }: Setting, isSecret: boolean): Slip | 
  * Returns a warning about a suspicious path, such as one with unescaped backslashes, quotes, shell variables, or a
  * Windows drive letter on another system.
  */
-export function pathSlip({ key, value, written = "" }: Setting, isWindows = sep === "\\"): Slip | undefined {
+export function pathWarning({ key, value, written = "" }: Setting, isWindows = sep === "\\"): ValueWarning | undefined {
   if (LOST_BACKSLASH.test(written)) {
     const meant = written.trim().replace(/\\+$/, "").replace(/\\+/g, "/");
     return `a backslash begins an escape in this file: ${key} is "${value}". Write ${meant}`;

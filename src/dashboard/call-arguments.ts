@@ -1,6 +1,6 @@
 import {
   integer,
-  Kind,
+  Schema,
   listOf,
   mustBe,
   nonEmptyString,
@@ -24,20 +24,20 @@ const seen = {
 const countLimit = integer({ from: -1, to: INT_MAX }).default(-1);
 const byteLimit = integer({ from: -1, unit: "bytes" }).default(-1);
 
-function searchText(text: Kind<string>): Kind<string> {
+function searchText(text: Schema<string>): Schema<string> {
   const wanted = `a text of at most ${LIMITS.searchCharsMax} characters`;
-  return new Kind(wanted, (value) =>
+  return new Schema(wanted, (value) =>
     typeof value === "string" && value.length > LIMITS.searchCharsMax
       ? mustBe(wanted, value)
-      : text.faultOf(value),
+      : text.issueOf(value),
   );
 }
 
-function shortListOf<T>(item: Kind<T>, what: string): Kind<readonly T[]> {
+function shortListOf<T>(item: Schema<T>, what: string): Schema<readonly T[]> {
   const list = listOf(item, what);
   const wanted = `a list of at most ${PATHS_MAX} ${what}`;
-  return new Kind(wanted, (value) =>
-    Array.isArray(value) && value.length > PATHS_MAX ? mustBe(wanted, value) : list.faultOf(value),
+  return new Schema(wanted, (value) =>
+    Array.isArray(value) && value.length > PATHS_MAX ? mustBe(wanted, value) : list.issueOf(value),
   );
 }
 

@@ -7,7 +7,7 @@ import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
 import type { Answers, Operator, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
-import { readPast, readStops } from "./tree/past.ts";
+import { readHistorical, readStops } from "./tree/past.ts";
 import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readable, readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { search } from "./tree/search.ts";
@@ -95,7 +95,7 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: Call) => Promise<
   },
   async past({ client, given }) {
     const { path, at, after } = given(ARGUMENTS.past);
-    return readPast(await client(), path, at, after);
+    return readHistorical(await client(), path, at, after);
   },
 
   async create({ client, given }) {

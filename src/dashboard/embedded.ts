@@ -3,7 +3,7 @@ import type { DashboardHost, DashboardPlugin } from "../admin/dashboard-host.ts"
 import type { MemberLocation } from "../admin/insights.ts";
 import { formatAddress } from "../client/index.ts";
 import { askFourLetterWord } from "../transport/four-letter-client.ts";
-import { Refusal } from "./failure.ts";
+import { Rejection } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { localClient } from "./local-client.ts";
 import { shared } from "./pacing.ts";
@@ -37,7 +37,7 @@ function siteOf(host: DashboardHost): Site {
           caller.encryption?.certificate,
         ]),
         hasCertificate: caller.encryption?.certificate !== undefined,
-        refusal: host.refusal(caller),
+        rejection: host.rejection(caller),
         connect: (options) =>
           localClient(() => host.connect(caller), { ...options, requestBytesMax: host.requestBytesMax }),
       };
@@ -45,7 +45,7 @@ function siteOf(host: DashboardHost): Site {
     async changes(client, after) {
       const page = host.changes(String(client.session?.id), after);
       if (page === undefined)
-        throw new Refusal(
+        throw new Rejection(
           "AUTHFAILED",
           "The server shows changes only to a connected, authenticated session. Sign in.",
         );

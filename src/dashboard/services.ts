@@ -1,6 +1,6 @@
 import { SignIn } from "./access/sign-in.ts";
 import { Visitors } from "./access/visitors.ts";
-import { Refusal } from "./failure.ts";
+import { Rejection } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { EnsembleMonitor } from "./members/ensemble-monitor.ts";
 import { readSettings } from "./members/read-settings.ts";
@@ -38,7 +38,7 @@ export function createServices(site: Site): Services {
     ),
     async *limitWalks(walk) {
       if (walks >= LIMITS.walksMax)
-        throw new Refusal(
+        throw new Rejection(
           "BUSY",
           `${walks} searches, exports or deletions are running, which is the limit. Try again in a moment.`,
         );

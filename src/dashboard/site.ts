@@ -21,7 +21,7 @@ export interface Caller {
   /** Whether the browser itself has shown a certificate that the server has verified. */
   readonly hasCertificate: boolean;
   /** Why this caller may not read the tree at all. */
-  readonly refusal: string | undefined;
+  readonly rejection: string | undefined;
   /** Makes a client that connects in the background. */
   connect(options: ConnectOptions): Client;
 }

@@ -63,7 +63,7 @@ function siteOf(options: StandaloneOptions): Site {
       // The servers see this machine, whoever the visitor is.
       key: "",
       hasCertificate: false,
-      refusal: undefined,
+      rejection: undefined,
       connect: (own) => connectLazily(connectString, { ...options.client, ...own }),
     }),
     changes: (client, after) => changes.since(client, after),

@@ -1,6 +1,6 @@
 import { type Disk, DiskError, type DiskReader } from "../base/ports.ts";
 import { pathIn } from "../storage/directory/file-names.ts";
-import { PastUnknown } from "./past-unknown.ts";
+import { HistoryUnavailableError } from "./past-unknown.ts";
 
 /** The files from which history is read. */
 export interface HistoryFiles {
@@ -32,10 +32,10 @@ export function listIfThere(disk: Disk, directory: string): Promise<string[]> {
   });
 }
 
-/** Opens a log file that was listed a moment ago. @throws PastUnknown if it has been purged since */
+/** Opens a log file that was listed a moment ago. @throws HistoryUnavailableError if it has been purged since */
 export function openLog(disk: Disk, path: string): Promise<DiskReader> {
   return disk.openRead(path).catch((error) => {
     if (!(error instanceof DiskError) || error.code !== "ENOENT") throw error;
-    throw new PastUnknown(`${path} was removed while it was being read. Ask again`);
+    throw new HistoryUnavailableError(`${path} was removed while it was being read. Ask again`);
   });
 }

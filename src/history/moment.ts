@@ -1,8 +1,8 @@
 import { isExactZxid, type Zxid } from "../protocol/zxid.ts";
-import { BadQuestion } from "./past-unknown.ts";
+import { InvalidQueryError } from "./past-unknown.ts";
 
 /** A point in history: just after a txn, or a time in milliseconds since 1970. */
-export type Moment = { readonly zxid: Zxid } | { readonly timeMs: number };
+export type PointInTime = { readonly zxid: Zxid } | { readonly timeMs: number };
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 const AGO = /^(\d+(?:\.\d+)?) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?: ago)?$/;
@@ -13,16 +13,16 @@ const DATE = /^(\d{4}-\d\d-\d\d)(?:[t ](\d?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(z|ut
  * Reads a zxid (`0x12` or `18`), a date with an optional time and zone, the latest `04:00`, `10m ago` or `now`. A time
  * without a zone is local.
  *
- * @throws BadQuestion
+ * @throws InvalidQueryError
  */
-export function parseMoment(text: string, nowMs: number): Moment {
+export function parsePointInTime(text: string, nowMs: number): PointInTime {
   const word = text.trim().toLowerCase();
   const zxid = Number(word) as Zxid;
   if (/^(0x[0-9a-f]+|\d+)$/.test(word) && isExactZxid(zxid)) return { zxid };
   const timeMs = word === "now" ? nowMs : (timeAgo(word, nowMs) ?? timeOfDay(word, nowMs) ?? dateTime(word));
   // A zxid without its 0x, such as 10000001d, must not pass for millions of days ago.
   if (timeMs !== undefined && timeMs >= 0) return { timeMs };
-  throw new BadQuestion(
+  throw new InvalidQueryError(
     `${JSON.stringify(text)} is neither a zxid nor a time. Write it like 0x1a, 2030-01-31T04:00:00Z, 04:00 or "10m ago"`,
   );
 }

@@ -1,8 +1,8 @@
 import { HistoryError } from "../protocol/history.ts";
 
 /** The files cannot tell what happened at the moment that was asked for. The message says why. */
-export class PastUnknown extends HistoryError {
-  override readonly name = "PastUnknown";
+export class HistoryUnavailableError extends HistoryError {
+  override readonly name = "HistoryUnavailableError";
 
   constructor(message: string) {
     super("PASTUNKNOWN", message);
@@ -10,8 +10,8 @@ export class PastUnknown extends HistoryError {
 }
 
 /** A question about the past is malformed. The message says what to write instead. */
-export class BadQuestion extends HistoryError {
-  override readonly name = "BadQuestion";
+export class InvalidQueryError extends HistoryError {
+  override readonly name = "InvalidQueryError";
 
   constructor(message: string) {
     super("BADARGUMENTS", message);

@@ -10,7 +10,7 @@ export interface Scope {
 }
 
 /** A znode as it was at one moment. */
-export interface PastZnode {
+export interface HistoricalZnode {
   readonly data: Uint8Array | null;
   readonly acl: readonly ACL[];
   readonly stat: Stat;
@@ -20,7 +20,7 @@ export interface PastZnode {
 }
 
 /** What one operation of a txn did to one znode. */
-export interface PastChange {
+export interface HistoricalChange {
   readonly zxid: Zxid;
   readonly timeMs: number;
   /** Zero if the server itself made the change. */
@@ -29,8 +29,8 @@ export interface PastChange {
   readonly kind: "create" | "delete" | "setData" | "setACL";
   /** Present unless a client asked for exactly this change. `expiry` is the removal of a container or a TTL znode. */
   readonly cause?: "sessionEnd" | "expiry" | "reconfig";
-  readonly before: PastZnode | undefined;
-  readonly after: PastZnode | undefined;
+  readonly before: HistoricalZnode | undefined;
+  readonly after: HistoricalZnode | undefined;
   /** Those within the scope that was asked about are all there. */
   readonly ancestorAcls: readonly AncestorAcl[];
 }

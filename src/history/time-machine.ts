@@ -4,13 +4,13 @@ import type { LogRecord } from "../storage/log/log-format.ts";
 import type { HistoryFiles } from "./history-files.ts";
 import { keysOfScope } from "./index/keys.ts";
 import { LogIndex } from "./index/log-index.ts";
-import type { PastChange, PastZnode, Scope } from "./past.ts";
-import { PastUnknown } from "./past-unknown.ts";
+import type { HistoricalChange, HistoricalZnode, Scope } from "./past.ts";
+import { HistoryUnavailableError } from "./past-unknown.ts";
 import { Archive } from "./replay/archive.ts";
 import { replayAt, wholeSpan, zxidAtTime } from "./replay/reach.ts";
 import { heldFor } from "./replay/replay.ts";
 
-/** What a {@link TimeMachine} reads. */
+/** What a {@link HistoryReader} reads. */
 export interface TimeMachineOptions extends HistoryFiles {
   /** Present inside a running server. */
   readonly server?: {
@@ -25,9 +25,9 @@ const LOG_WAITS_MS = [5, 20, 100, 400, 1500, 3000];
 
 /**
  * Reconstructs the past from snapshots and logs, which a server may be writing meanwhile. It does not check ACLs. Every
- * method throws `PastUnknown` rather than give an answer that the files do not prove.
+ * method throws `HistoryUnavailableError` rather than give an answer that the files do not prove.
  */
-export class TimeMachine {
+export class HistoryReader {
   readonly index: LogIndex;
   readonly #options: TimeMachineOptions;
 
@@ -46,27 +46,27 @@ export class TimeMachine {
       if (server === undefined || stored >= present || counterOf(present) === 0) return archive;
       await new Promise<void>((resolve) => server.timer.after(waitMs, resolve));
     }
-    throw new PastUnknown("This server has not logged the latest txns. Ask again, or ask another server");
+    throw new HistoryUnavailableError("This server has not logged the latest txns. Ask again, or ask another server");
   }
 
   /** The znodes of a scope just after the txn `at`, with parents before their children. */
-  async state(question: Scope & { readonly at: Zxid }): Promise<Map<string, PastZnode>> {
-    const { tree } = await replayAt(await this.open(), heldFor(question, true), question.at, question.at);
-    return new Map(tree.walk(question));
+  async state(query: Scope & { readonly at: Zxid }): Promise<Map<string, HistoricalZnode>> {
+    const { tree } = await replayAt(await this.open(), heldFor(query, true), query.at, query.at);
+    return new Map(tree.walk(query));
   }
 
   /** Yields all changes in a scope, as one array for each txn above `after` up to `through`. */
   async *changes(
-    question: Scope & { readonly after: Zxid; readonly through: Zxid },
-  ): AsyncGenerator<readonly PastChange[]> {
-    const { after, through } = question;
+    query: Scope & { readonly after: Zxid; readonly through: Zxid },
+  ): AsyncGenerator<readonly HistoricalChange[]> {
+    const { after, through } = query;
     const archive = await this.open();
-    const concerned = archive.records(await wholeSpan(archive, after, through), after, keysOfScope(question));
+    const concerned = archive.records(await wholeSpan(archive, after, through), after, keysOfScope(query));
     // Often nothing has changed, and then no snapshot needs to be read.
     if ((await concerned.next()).done) return;
     await concerned.return(undefined);
-    const replay = await replayAt(archive, heldFor(question, true), after, through);
-    yield* replay.changes(question, through);
+    const replay = await replayAt(archive, heldFor(query, true), after, through);
+    yield* replay.changes(query, through);
   }
 
   /** Yields the log records above `after` up to `through`, each exactly once. */

@@ -1,5 +1,5 @@
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
-import { FeedEnd } from "../protocol/feed.ts";
+import { FeedEndedError } from "../protocol/feed.ts";
 
 /** A request that has failed, with all that its caller is told. */
 export class ApiError extends Error {
@@ -36,7 +36,7 @@ const KEEPER_ERRORS: Readonly<Record<string, readonly [status: number, text?: st
 /** What to tell the caller. Undefined for an unexpected error, which belongs in the log. */
 export function apiErrorOf(error: unknown): ApiError | undefined {
   if (error instanceof ApiError) return error;
-  if (error instanceof FeedEnd)
+  if (error instanceof FeedEndedError)
     return new ApiError(
       error.code === "NOAUTH" || error.code === "DISABLED" ? 403 : 503,
       error.code,

@@ -1,12 +1,12 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
-import { askHistory } from "../client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../client/feed/ask-history.ts";
 import {
   type ClosingLine,
   HistoryError,
   type HistoryLine,
-  type HistoryQuestion,
+  type HistoryQuery,
 } from "../protocol/history.ts";
 import type { ApiCall } from "./api-call.ts";
 import { ApiError } from "./api-error.ts";
@@ -24,16 +24,16 @@ const STATUS: Readonly<Record<HistoryError["code"], number>> = {
 
 /** `GET /v1/history/:ask`: the answer to a question about the past, as one JSON object a line. */
 export function history({ request, reply, withClient }: ApiCall): Promise<void> {
-  const question = {
+  const query = {
     path: "/",
     ...(request.query as object),
     ...(request.params as object),
-  } as HistoryQuestion;
+  } as HistoryQuery;
   const gone = new AbortController();
   reply.raw.once("close", () => gone.abort());
   setIdleTimeout(request.raw, SILENCE_MS_MAX);
   return withClient(async (client) => {
-    const lines = askHistory(client, question, gone.signal);
+    const lines = sendHistoryQuery(client, query, gone.signal);
     try {
       // Most errors come before the first line, and can then have a status.
       const first = await lines.next();

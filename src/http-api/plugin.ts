@@ -75,8 +75,8 @@ function admit(request: FastifyRequest, reply: FastifyReply, host: ApiHost): voi
   if (host.mode === "off")
     throw new ApiError(403, "DISABLED", "The HTTP API is turned off. See admin.httpApi.");
   guardAgainstOtherSites(request, reply, host);
-  const refusal = host.refusal(senderOf(request, host));
-  if (refusal !== undefined) throw new ApiError(403, "NOTADMITTED", refusal);
+  const rejection = host.rejection(senderOf(request, host));
+  if (rejection !== undefined) throw new ApiError(403, "NOTADMITTED", rejection);
 }
 
 async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: SharedSessions): Promise<void> {

@@ -7,7 +7,7 @@ import { znodePath } from "../protocol/argument-kinds.ts";
 import {
   type ChangeEvent,
   FEED_START_FORMS,
-  FeedEnd,
+  FeedEndedError,
   type FeedPage,
   feedStartText,
   parseFeedStart,
@@ -55,7 +55,7 @@ export async function watch(call: ApiCall): Promise<void> {
 
 /** The client counts a sync as a write, but one that is lost has changed nothing. */
 function interrupted(error: Error): never {
-  throw apiErrorOf(error)?.code === "UNKNOWN" ? new FeedEnd("UNAVAILABLE", error.message) : error;
+  throw apiErrorOf(error)?.code === "UNKNOWN" ? new FeedEndedError("UNAVAILABLE", error.message) : error;
 }
 
 function beginStream({ request, reply }: ApiCall): ServerResponse {
@@ -79,7 +79,7 @@ async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse)
     for (; ; page = await feed.next())
       if (!response.write(pageText(page))) await once(response, "drain", { signal: gone.signal });
   } catch (error) {
-    if (error instanceof FeedEnd && !gone.signal.aborted) response.end(endText(error, page.from));
+    if (error instanceof FeedEndedError && !gone.signal.aborted) response.end(endText(error, page.from));
     else response.destroy();
   }
 }

@@ -1,10 +1,10 @@
 import {
-  type Fault,
+  type Issue,
   integer,
   isBytes,
   isNullish,
   isText,
-  Kind,
+  Schema,
   listOf,
   mustBe,
   parts,
@@ -16,8 +16,8 @@ import type { ACL } from "./records/data.ts";
 const INT_MIN = -0x8000_0000;
 const INT_MAX = 0x7fff_ffff;
 
-function pathKind(expected: string, validate: (path: string) => string | undefined): Kind<string> {
-  return new Kind<string>(expected, (value): Fault | undefined => {
+function pathKind(expected: string, validate: (path: string) => string | undefined): Schema<string> {
+  return new Schema<string>(expected, (value): Issue | undefined => {
     if (typeof value !== "string") return mustBe(expected, value);
     const reason = validate(value);
     return reason === undefined
@@ -27,10 +27,10 @@ function pathKind(expected: string, validate: (path: string) => string | undefin
 }
 
 /** Path of a znode. */
-export const znodePath: Kind<string> = pathKind("a path such as /name/name", validatePath);
+export const znodePath: Schema<string> = pathKind("a path such as /name/name", validatePath);
 
 /** The path prefix of a sequential znode. The server appends a number, so it may end in `/`. */
-export const sequentialPath: Kind<string> = pathKind("a path such as /name/name- or /name/", (path) =>
+export const sequentialPath: Schema<string> = pathKind("a path such as /name/name- or /name/", (path) =>
   validatePath(`${path}1`),
 );
 
@@ -40,15 +40,15 @@ export type Data = Uint8Array | string | null;
 const DATA = "a Buffer, a Uint8Array or a string";
 
 /** Data of a znode. Undefined is stored as no bytes. */
-export const znodeData: Kind<Data> = new Kind<Data>(DATA, (value) =>
+export const znodeData: Schema<Data> = new Schema<Data>(DATA, (value) =>
   isText(value) || isNullish(value) || isBytes(value) ? undefined : mustBe(DATA, value),
 );
 
 /** An expected version, where -1 matches any. Other negative values are valid: versions wrap after 2^31 changes. */
-export const version: Kind<number> = integer({ from: INT_MIN, to: INT_MAX });
+export const version: Schema<number> = integer({ from: INT_MIN, to: INT_MAX });
 
 /** The entries of an ACL. Only their shape is checked here; the server decides whether an id suits its scheme. */
-export const aclEntries: Kind<readonly ACL[]> = listOf(
+export const aclEntries: Schema<readonly ACL[]> = listOf(
   parts({
     perms: integer({ from: INT_MIN, to: INT_MAX }).required(),
     id: parts({ scheme: string.orNull().required(), id: string.orNull().required() }).required(),

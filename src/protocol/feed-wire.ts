@@ -1,6 +1,6 @@
 // The change feed on the client port. Its frames have the usual headers, with a reserved xid, because their replies do
 // not keep the order of the requests. A client numbers its feeds, and asks each of them for one page at a time.
-import { type ChangeEvent, FEED_OPCODE, FeedEnd, type FeedPage } from "./feed.ts";
+import { type ChangeEvent, FEED_OPCODE, FeedEndedError, type FeedPage } from "./feed.ts";
 import { FRAME_HEADER_BYTES } from "./frame.ts";
 import type { JuteReader } from "./jute-reader.ts";
 import { JuteWriter } from "./jute-writer.ts";
@@ -66,9 +66,9 @@ export function encodeFeedRequest(request: FeedRequest): Uint8Array {
 }
 
 /** Returns the whole frame of a reply. */
-export function encodeFeedReply(feed: number, answer: FeedPage | FeedEnd): Uint8Array {
+export function encodeFeedReply(feed: number, answer: FeedPage | FeedEndedError): Uint8Array {
   const fields =
-    answer instanceof FeedEnd
+    answer instanceof FeedEndedError
       ? { endCode: answer.code, endMessage: answer.message, from: "", events: [] }
       : {
           endCode: "",
@@ -84,9 +84,9 @@ export function encodeFeedReply(feed: number, answer: FeedPage | FeedEnd): Uint8
 }
 
 /** Reads what follows the reply header. The result shares no memory with the frame. @throws JuteError */
-export function readFeedReply(reader: JuteReader): { feed: number; answer: FeedPage | FeedEnd } {
+export function readFeedReply(reader: JuteReader): { feed: number; answer: FeedPage | FeedEndedError } {
   const { feed, endCode, endMessage, from, events } = FeedReply.read(reader);
-  if (endCode !== "") return { feed, answer: new FeedEnd(endCode as FeedEnd["code"], endMessage) };
+  if (endCode !== "") return { feed, answer: new FeedEndedError(endCode as FeedEndedError["code"], endMessage) };
   return { feed, answer: { from, events: (events ?? []).map(eventOf) } };
 }
 

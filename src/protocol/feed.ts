@@ -54,11 +54,11 @@ export interface FeedPage {
 }
 
 /** The server has ended a feed, or has refused to begin it. */
-export class FeedEnd extends Error {
+export class FeedEndedError extends Error {
   override readonly name = "FeedEnd";
   readonly code: "NOAUTH" | "DISABLED" | "BUSY" | "UNAVAILABLE" | "BEHIND" | "TOOSLOW";
 
-  constructor(code: FeedEnd["code"], message: string) {
+  constructor(code: FeedEndedError["code"], message: string) {
     super(message);
     this.code = code;
   }

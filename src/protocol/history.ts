@@ -1,7 +1,7 @@
 // Questions about the past and their answers, as JSON (docs/history.md). They are our own addition to ZooKeeper.
 
 /** A question. Its moments are zxids or times, as text. */
-export interface HistoryQuestion {
+export interface HistoryQuery {
   readonly ask: "changes" | "state" | "diff" | "undo";
   readonly path: string;
   /** How many levels below the path are included, or -1 for all. The default is 0, but -1 for `diff` and `undo`. */
@@ -21,7 +21,7 @@ export interface HistoryQuestion {
 }
 
 /** A Stat with zxids and the owner in hex, and times in ISO 8601. Only a state has all fields about children. */
-export interface PastStatJson {
+export interface HistoricalStatJson {
   readonly czxid: string;
   readonly ctime: string;
   readonly mzxid: string;
@@ -36,19 +36,19 @@ export interface PastStatJson {
 }
 
 /** A znode at one moment. It has `dataBase64` instead of `data` if its data is not UTF-8. */
-export type PastZnodeJson = ({ readonly data: string | null } | { readonly dataBase64: string }) & {
+export type HistoricalZnodeJson = ({ readonly data: string | null } | { readonly dataBase64: string }) & {
   /** Each entry is `scheme:id:perms`. */
   readonly acl: readonly string[];
   readonly mode: "persistent" | "ephemeral" | "container" | "ttl";
   readonly ttlMs?: number;
-  readonly stat: PastStatJson;
+  readonly stat: HistoricalStatJson;
 };
 
 /** A znode at two moments. Null means that it does not exist. */
 export interface BeforeAndAfter {
   readonly path: string;
-  readonly before: PastZnodeJson | null;
-  readonly after: PastZnodeJson | null;
+  readonly before: HistoricalZnodeJson | null;
+  readonly after: HistoricalZnodeJson | null;
 }
 
 /** One change of one znode. */
@@ -69,7 +69,7 @@ export interface StepLine extends BeforeAndAfter {
   readonly type: "step";
   readonly op: "create" | "delete" | "setData" | "setACL";
   /** For a create below an existing znode: the parent whose ACL was found to protect the name. */
-  readonly parent?: Pick<PastStatJson, "czxid" | "aversion">;
+  readonly parent?: Pick<HistoricalStatJson, "czxid" | "aversion">;
 }
 
 /** Tells an undo the sequence counter that a znode had before it was deleted. Older clients print it as a note. */
@@ -94,7 +94,7 @@ export type HistoryLine =
   | StepLine
   | RangeLine
   | CounterNote
-  | ({ readonly type: "znode"; readonly path: string } & PastZnodeJson)
+  | ({ readonly type: "znode"; readonly path: string } & HistoricalZnodeJson)
   | ({ readonly type: "difference" } & BeforeAndAfter)
   /** A znode that the caller may not read. Its subtree is left out. */
   | { readonly type: "hidden"; readonly path: string }
@@ -123,4 +123,4 @@ export class HistoryError extends Error {
  * On the client port, a question travels as a change feed whose `from` is this mark followed by the question's JSON.
  * The data of its events are consecutive pieces of the answer's lines. The mark alone asks for the next piece.
  */
-export const QUESTION_MARK = "?";
+export const QUERY_PREFIX = "?";

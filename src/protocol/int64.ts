@@ -1,7 +1,7 @@
-import { Kind, mustBe } from "../base/arguments/index.ts";
+import { Schema, mustBe } from "../base/arguments/index.ts";
 
 const HEX = "1 to 16 hex digits, with or without 0x in front";
-const hexDigits: Kind<string> = new Kind(HEX, (value) =>
+const hexDigits: Schema<string> = new Schema(HEX, (value) =>
   typeof value === "string" && /^(0x)?[0-9a-f]{1,16}$/i.test(value) ? undefined : mustBe(HEX, value),
 );
 

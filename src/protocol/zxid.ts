@@ -1,4 +1,4 @@
-import { Kind, mustBe } from "../base/arguments/index.ts";
+import { Schema, mustBe } from "../base/arguments/index.ts";
 
 /**
  * This is the only file that knows the layout of a zxid: the epoch in the high 32 bits and a counter in the low 32.
@@ -55,7 +55,7 @@ export function follows(last: Zxid, next: Zxid): boolean {
 }
 
 // Accepts even zxids too large to be exact, because the errors that reject them need to print them.
-const aZxid: Kind<Zxid> = new Kind("a whole number", (value) =>
+const aZxid: Schema<Zxid> = new Schema("a whole number", (value) =>
   Number.isInteger(value) ? undefined : mustBe("a whole number", value),
 );
 

@@ -1,4 +1,4 @@
-import { callable, integer, isBytes, Kind, mustBe, oneOf, options } from "../base/arguments/index.ts";
+import { callable, integer, isBytes, Schema, mustBe, oneOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { type Data, znodePath } from "../protocol/argument-kinds.ts";
 import { validatePath } from "../protocol/path.ts";
@@ -7,7 +7,7 @@ import { validatePath } from "../protocol/path.ts";
  * Accepts any ordinary object: tests pass stubs, and a program may load both the ESM and the CommonJS build. It still
  * rejects the usual mistakes, a connect string and a promise that was not awaited.
  */
-export const aClient: Kind<Client> = new Kind("a client returned by connect", (value) => {
+export const aClient: Schema<Client> = new Schema("a client returned by connect", (value) => {
   const isClient =
     Object.prototype.toString.call(value) === "[object Object]" ||
     typeof (value as Partial<Client> | null | undefined)?.createAll === "function";
@@ -17,7 +17,7 @@ export const aClient: Kind<Client> = new Kind("a client returned by connect", (v
 const NAME = 'a znode\'s name, without "/"';
 
 /** Validates a string that is used as the name of a znode. */
-export const znodeName: Kind<string> = new Kind(NAME, (value) => {
+export const znodeName: Schema<string> = new Schema(NAME, (value) => {
   if (typeof value !== "string") return mustBe(NAME, value);
   const reason =
     value === "" ? "it is empty" : value.includes("/") ? 'it has a "/"' : validatePath(`/${value}`);
@@ -29,22 +29,22 @@ export const znodeName: Kind<string> = new Kind(NAME, (value) => {
 /** The naming scheme for a recipe's znodes: Curator's `_c_<uuid>-<marker><seq>` or kazoo's `<32 hex><marker><seq>`. */
 export type Layout = "curator" | "kazoo";
 
-export const layout: Kind<Layout, "defaulted"> = oneOf("curator", "kazoo").default("curator");
+export const layout: Schema<Layout, "defaulted"> = oneOf("curator", "kazoo").default("curator");
 
 /** Validates a positive integer. */
-export const count: Kind<number> = integer({ from: 1 });
+export const count: Schema<number> = integer({ from: 1 });
 
 /** Validates a bigint. */
-export const bigint: Kind<bigint> = new Kind("a bigint such as 1n", (value) =>
+export const bigint: Schema<bigint> = new Schema("a bigint such as 1n", (value) =>
   typeof value === "bigint" ? undefined : mustBe("a bigint such as 1n", value),
 );
 
-export const number: Kind<number> = new Kind("a number", (value) =>
+export const number: Schema<number> = new Schema("a number", (value) =>
   Number.isFinite(value) ? undefined : mustBe("a number", value),
 );
 
 /** Validates a callback. */
-export const aFunction: Kind<(...args: never[]) => unknown> = callable();
+export const aFunction: Schema<(...args: never[]) => unknown> = callable();
 
 /**
  * Validates the client and path arguments that every recipe takes. `call` names the recipe in error messages.

@@ -2,7 +2,7 @@ import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { aFunction, bigint, checkPlace } from "./argument-kinds.ts";
 import { type Counted, INT64 } from "./counter.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import { SharedValue } from "./shared-value.ts";
 
 export const ATOMIC_LONG = options({
@@ -65,11 +65,11 @@ export class AtomicLong {
   async compareAndSet(expected: bigint, value: bigint, options: WaitOptions = {}): Promise<boolean> {
     bigint.check(expected, "AtomicLong.compareAndSet", "expected");
     bigint.check(value, "AtomicLong.compareAndSet", "value");
-    const patience = new Patience(`setting ${this.path}`, WAIT.given(options, "AtomicLong.compareAndSet"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "AtomicLong.compareAndSet"));
     for (;;) {
-      const found = await this.#value.get(patience.call);
+      const found = await this.#value.get(deadline.options);
       if (found.value !== expected) return false;
-      if (await this.#value.trySet(value, found.version, patience.call)) return true;
+      if (await this.#value.trySet(value, found.version, deadline.options)) return true;
     }
   }
 

@@ -2,8 +2,8 @@ import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-kinds.ts";
 import { checkNoOptions, checkPlace } from "./argument-kinds.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, retryAcrossSessions } from "./persist.ts";
 import { Wakeup } from "./wakeup.ts";
 
 export const BARRIER_CLOSE = options({
@@ -35,10 +35,10 @@ export class Barrier {
   /** Closes the barrier by creating its znode. Does nothing if it is already closed. */
   async close(options: BarrierCloseOptions = {}): Promise<void> {
     const { data, ...wait } = BARRIER_CLOSE.read(options, "Barrier.close");
-    const patience = new Patience(`closing the barrier ${this.path}`, wait);
+    const deadline = new Deadline(`closing the barrier ${this.path}`, wait);
     try {
-      await persistAcrossSessions(this.#client, () =>
-        this.#client.createAll(this.path, { data, ...patience.call }),
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.createAll(this.path, { data, ...deadline.options }),
       );
     } catch (error) {
       if (!isCode(error, "NODEEXISTS")) throw error;
@@ -47,9 +47,9 @@ export class Barrier {
 
   /** Opens the barrier by deleting its znode. Does nothing if it is already open. */
   async open(options: WaitOptions = {}): Promise<void> {
-    const patience = new Patience(`opening the barrier ${this.path}`, WAIT.given(options, "Barrier.open"));
+    const deadline = new Deadline(`opening the barrier ${this.path}`, WAIT.given(options, "Barrier.open"));
     try {
-      await persistAcrossSessions(this.#client, () => this.#client.delete(this.path, patience.call));
+      await retryAcrossSessions(this.#client, () => this.#client.delete(this.path, deadline.options));
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
     }
@@ -57,20 +57,20 @@ export class Barrier {
 
   /** Resolves once the barrier is open. */
   async wait(options: WaitOptions = {}): Promise<void> {
-    const patience = new Patience(`waiting at the barrier ${this.path}`, WAIT.given(options, "Barrier.wait"));
+    const deadline = new Deadline(`waiting at the barrier ${this.path}`, WAIT.given(options, "Barrier.wait"));
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
         try {
-          await persistAcrossSessions(this.#client, () =>
-            this.#client.get(this.path, { watch: wakeup.at(this.path), ...patience.call }),
+          await retryAcrossSessions(this.#client, () =>
+            this.#client.get(this.path, { watch: wakeup.at(this.path), ...deadline.options }),
           );
         } catch (error) {
           if (isCode(error, "NONODE")) return;
           throw error;
         }
-        await wakeup.wait(patience);
+        await wakeup.wait(deadline);
       }
     } finally {
       stop();

@@ -1,11 +1,11 @@
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { Contention, type ContentionRules, PlaceLost } from "./contention.ts";
+import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
 import { Hold, type HoldOptions } from "./hold.ts";
 import { inBatches } from "./in-batches.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { Patience } from "./patience.ts";
-import { BUSY_PAUSE_MS, isCode, isPassing, isSessionExpired, persist } from "./persist.ts";
+import { Deadline } from "./patience.ts";
+import { BUSY_PAUSE_MS, isCode, isTransient, isSessionExpired, retry } from "./persist.ts";
 import { textOf } from "./znode-path.ts";
 
 export interface CampaignOptions extends HoldOptions {
@@ -47,11 +47,11 @@ export class Campaign {
    * - "end": release leadership and stop.
    */
   async run(serve: (hold: Hold) => Promise<"again" | "resign" | "end">): Promise<void> {
-    const patience = new Patience(`the election ${this.#base}`, { signal: this.#stop.signal });
+    const deadline = new Deadline(`the election ${this.#base}`, { signal: this.#stop.signal });
     let place: OwnedZnode | undefined;
     try {
       while (!this.isStopped) {
-        place = await this.#elected(place, patience);
+        place = await this.#elected(place, deadline);
         const hold = new Hold(this.#client, place, this.#options);
         hold.watchNow();
         const verdict = await serve(hold);
@@ -69,25 +69,25 @@ export class Campaign {
   }
 
   /** Waits until this process is elected. Reuses the previous term's znode if it is still in the queue. */
-  async #elected(before: OwnedZnode | undefined, patience: Patience): Promise<OwnedZnode> {
+  async #elected(before: OwnedZnode | undefined, deadline: Deadline): Promise<OwnedZnode> {
     for (;;) {
       try {
-        await patience.until(connectedAgain(this.#client));
-        if (before !== undefined && (await this.#isThere(before, patience)))
-          return await this.#contention.waitTurn(before, patience);
-        return await this.#contention.acquire(patience);
+        await deadline.until(connectedAgain(this.#client));
+        if (before !== undefined && (await this.#isThere(before, deadline)))
+          return await this.#contention.waitTurn(before, deadline);
+        return await this.#contention.acquire(deadline);
       } catch (error) {
         if (error instanceof ClientOver) throw error.cause;
         if (this.isStopped) throw error;
-        if (isPassing(error)) await patience.pause(BUSY_PAUSE_MS);
-        else if (isSessionExpired(error) || error instanceof PlaceLost) before = undefined;
+        if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
+        else if (isSessionExpired(error) || error instanceof PositionLostError) before = undefined;
         else throw error;
       }
     }
   }
 
-  async #isThere(place: OwnedZnode, patience: Patience): Promise<boolean> {
-    const stat = await persist(() => this.#client.exists(place.path, patience.call));
+  async #isThere(place: OwnedZnode, deadline: Deadline): Promise<boolean> {
+    const stat = await retry(() => this.#client.exists(place.path, deadline.options));
     return (
       stat !== null &&
       stat.czxid === place.stat.czxid &&
@@ -97,11 +97,11 @@ export class Campaign {
 
   /** Resolves with the ids of all candidates, the leader first. */
   async participants(): Promise<string[]> {
-    const patience = new Patience(`the participants of ${this.#base}`, { deadlineMs: 60_000 });
-    const names = await this.#contention.contenders(patience);
+    const deadline = new Deadline(`the participants of ${this.#base}`, { deadlineMs: 60_000 });
+    const names = await this.#contention.contenders(deadline);
     const ids = await inBatches(names, async (name) => {
       try {
-        return textOf((await persist(() => this.#client.get(childOf(this.#base, name), patience.call))).data);
+        return textOf((await retry(() => this.#client.get(childOf(this.#base, name), deadline.options))).data);
       } catch (error) {
         if (isCode(error, "NONODE")) return undefined;
         throw error;

@@ -1,8 +1,8 @@
 import { type Client, ZooKeeperError } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { Patience } from "./patience.ts";
-import { deleteEphemeral, isCode, isConnectionLost, persist } from "./persist.ts";
+import { Deadline } from "./patience.ts";
+import { deleteEphemeral, isCode, isConnectionLost, retry } from "./persist.ts";
 import { textOf } from "./znode-path.ts";
 
 /**
@@ -13,15 +13,15 @@ export async function claim(
   client: Client,
   path: string,
   id: string,
-  patience: Patience,
+  deadline: Deadline,
 ): Promise<OwnedZnode | undefined> {
   try {
     for (;;) {
       try {
-        const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...patience.call });
+        const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...deadline.options });
         return { path, name: nameOf(path), stat };
       } catch (error) {
-        if (isCode(error, "NODEEXISTS")) return await ours(client, path, id, patience);
+        if (isCode(error, "NODEEXISTS")) return await ours(client, path, id, deadline);
         if (!isConnectionLost(error)) throw error;
       }
     }
@@ -35,10 +35,10 @@ async function ours(
   client: Client,
   path: string,
   id: string,
-  patience: Patience,
+  deadline: Deadline,
 ): Promise<OwnedZnode | undefined> {
   try {
-    const { data, stat } = await persist(() => client.get(path, patience.call));
+    const { data, stat } = await retry(() => client.get(path, deadline.options));
     return textOf(data) === id ? { path, name: nameOf(path), stat } : undefined;
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;
@@ -49,9 +49,9 @@ async function ours(
 /** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
 async function giveUp(client: Client, path: string, id: string): Promise<void> {
   try {
-    const patience = new Patience(`giving ${path} back`);
-    await persist(() => client.sync(path, patience.call));
-    const znode = await ours(client, path, id, patience);
+    const deadline = new Deadline(`giving ${path} back`);
+    await retry(() => client.sync(path, deadline.options));
+    const znode = await ours(client, path, id, deadline);
     if (znode !== undefined) await deleteEphemeral(client, path, znode.stat.ephemeralOwner);
   } catch {
     // If the cleanup fails, the znode is still deleted when the session ends.

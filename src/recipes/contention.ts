@@ -2,8 +2,8 @@ import type { Client, Data } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import type { Layout } from "./argument-kinds.ts";
 import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import type { Patience } from "./patience.ts";
-import { deleteEphemeral, isCode, isSessionExpired, persist } from "./persist.ts";
+import type { Deadline } from "./patience.ts";
+import { deleteEphemeral, isCode, isSessionExpired, retry } from "./persist.ts";
 import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hexGuid, sequenceOf } from "./znode-path.ts";
@@ -30,7 +30,7 @@ export function contenderPrefix(layout: Layout, marker: string): string {
 }
 
 /** Our znode has vanished from the queue: the session expired, or somebody deleted it. */
-export class PlaceLost extends Error {}
+export class PositionLostError extends Error {}
 
 /** A queue of ephemeral sequential znodes, on which locks, read/write locks and elections are built. */
 export class Contention {
@@ -50,26 +50,26 @@ export class Contention {
    * Joins the queue and waits for our turn. Nothing is held while waiting, so if the session expires or our znode is
    * deleted, it simply joins again.
    */
-  async acquire(patience: Patience): Promise<OwnedZnode> {
+  async acquire(deadline: Deadline): Promise<OwnedZnode> {
     for (;;) {
       try {
-        const joined = this.join(patience);
-        const listed = this.#listEarly(patience);
-        return await this.waitTurn(await joined, patience, listed);
+        const joined = this.join(deadline);
+        const listed = this.#listEarly(deadline);
+        return await this.waitTurn(await joined, deadline, listed);
       } catch (error) {
-        if (!isSessionExpired(error) && !(error instanceof PlaceLost)) throw error;
-        await patience.until(this.#client.when("connected"));
+        if (!isSessionExpired(error) && !(error instanceof PositionLostError)) throw error;
+        await deadline.until(this.#client.when("connected"));
       }
     }
   }
 
   /** Joins the queue. If another contender blocks us, leaves again and resolves with undefined. */
-  async tryAcquire(patience: Patience): Promise<OwnedZnode | undefined> {
-    const joined = this.join(patience);
-    const listed = this.#listEarly(patience);
+  async tryAcquire(deadline: Deadline): Promise<OwnedZnode | undefined> {
+    const joined = this.join(deadline);
+    const listed = this.#listEarly(deadline);
     const place = await joined;
     try {
-      if ((await this.#blocker(place, patience, listed)) === undefined) return place;
+      if ((await this.#blocker(place, deadline, listed)) === undefined) return place;
     } catch (error) {
       void this.leave(place).catch(() => {});
       throw error;
@@ -82,14 +82,14 @@ export class Contention {
    * Joins the queue by creating our ephemeral sequential znode.
    * @throws MisuseError if the parent's sequence counter has reached its end
    */
-  async join(patience: Patience): Promise<OwnedZnode> {
+  async join(deadline: Deadline): Promise<OwnedZnode> {
     const { layout, marker } = this.#rules;
     const prefix = contenderPrefix(layout, marker);
     const parentMode = layout === "kazoo" ? "persistent" : "container";
     const options = { prefix, mode: "ephemeral-sequential", data: this.#data, parentMode } as const;
-    const place = await createOwned(this.#client, this.#base, options, patience);
+    const place = await createOwned(this.#client, this.#base, options, deadline);
     if (!isEndSuffix(place.name.slice(prefix.length))) return place;
-    await patience.until(this.leave(place));
+    await deadline.until(this.leave(place));
     throw sequenceEndError(this.#base);
   }
 
@@ -97,28 +97,28 @@ export class Contention {
    * Lists the contenders right behind our create, without waiting for its reply. A session's requests run in order, so
    * the list normally has our znode, and a free lock costs one round trip instead of two.
    */
-  #listEarly(patience: Patience): Promise<string[]> {
+  #listEarly(deadline: Deadline): Promise<string[]> {
     // An empty list makes `#blocker` ask again, which reports the error if it lasts.
-    return this.contenders(patience).catch(() => []);
+    return this.contenders(deadline).catch(() => []);
   }
 
   /**
    * Waits until no contender blocks `place`. Leaves the queue if the wait fails, times out or is aborted.
    * @param listed a list of the contenders that was requested together with the create
    */
-  async waitTurn(place: OwnedZnode, patience: Patience, listed?: Promise<string[]>): Promise<OwnedZnode> {
+  async waitTurn(place: OwnedZnode, deadline: Deadline, listed?: Promise<string[]>): Promise<OwnedZnode> {
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
-      let blocker = await this.#blocker(place, patience, listed);
+      let blocker = await this.#blocker(place, deadline, listed);
       while (blocker !== undefined) {
-        if (await this.#watch(blocker, wakeup, patience)) await wakeup.wait(patience);
-        blocker = await this.#blocker(place, patience);
+        if (await this.#watch(blocker, wakeup, deadline)) await wakeup.wait(deadline);
+        blocker = await this.#blocker(place, deadline);
       }
       return place;
     } catch (error) {
       // Delete the znode in the background, so that a timeout or abort reaches the caller immediately.
-      if (!(error instanceof PlaceLost)) void this.leave(place).catch(() => {});
+      if (!(error instanceof PositionLostError)) void this.leave(place).catch(() => {});
       throw error;
     } finally {
       stop();
@@ -130,9 +130,9 @@ export class Contention {
   }
 
   /** Resolves with the names of all contenders in queue order. */
-  async contenders(patience: Patience): Promise<string[]> {
+  async contenders(deadline: Deadline): Promise<string[]> {
     try {
-      const { children } = await persist(() => this.#client.children(this.#base, patience.call));
+      const { children } = await retry(() => this.#client.children(this.#base, deadline.options));
       return bySequence(children.filter(this.#rules.isContender));
     } catch (error) {
       if (isCode(error, "NONODE")) return [];
@@ -142,13 +142,13 @@ export class Contention {
 
   async #blocker(
     place: OwnedZnode,
-    patience: Patience,
+    deadline: Deadline,
     listed?: Promise<string[]>,
   ): Promise<string | undefined> {
     // An early list without our znode was made before a repeated create, so it may also miss contenders ahead of us.
     const early = await listed;
-    const sorted = early?.includes(place.name) ? early : await this.contenders(patience);
-    if (!sorted.includes(place.name)) throw new PlaceLost(`${place.path} is gone`);
+    const sorted = early?.includes(place.name) ? early : await this.contenders(deadline);
+    if (!sorted.includes(place.name)) throw new PositionLostError(`${place.path} is gone`);
     return this.#rules.blockerOf(place.name, sorted);
   }
 
@@ -156,10 +156,10 @@ export class Contention {
    * Watches the blocker's znode, or returns false if it is already gone. It uses `get` because `exists` would leave a
    * watch on a name that is never created again.
    */
-  async #watch(blocker: string, wakeup: Wakeup, patience: Patience): Promise<boolean> {
+  async #watch(blocker: string, wakeup: Wakeup, deadline: Deadline): Promise<boolean> {
     const path = childOf(this.#base, blocker);
     try {
-      await persist(() => this.#client.get(path, { watch: wakeup.at(path), ...patience.call }));
+      await retry(() => this.#client.get(path, { watch: wakeup.at(path), ...deadline.options }));
       return true;
     } catch (error) {
       if (isCode(error, "NONODE")) return false;

@@ -1,6 +1,6 @@
 import type { Client } from "../client/index.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { isCode, persist } from "./persist.ts";
+import { isCode, retry } from "./persist.ts";
 
 /** A watch costs a request and an event. Holds that are released within this time do without one. */
 const START_DELAY_MS = 10;
@@ -48,7 +48,7 @@ export class DeletionWatch {
     // `exists` would leave a watch on a name that is never created again.
     const options = { watch: this.#check, deadlineMs: Number.POSITIVE_INFINITY };
     try {
-      return await persist(async () => {
+      return await retry(async () => {
         if (this.#state !== "watching") return false;
         return (await this.#client.get(path, options)).stat.czxid !== stat.czxid;
       });

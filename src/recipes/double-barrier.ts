@@ -4,14 +4,14 @@ import { znodeData } from "../protocol/argument-kinds.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, count, layout } from "./argument-kinds.ts";
 import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import {
   deleteEphemeral,
   deleteOnce,
   isCode,
   isSession,
   isSessionRenewed,
-  persistAcrossSessions,
+  retryAcrossSessions,
 } from "./persist.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hexGuid } from "./znode-path.ts";
@@ -58,12 +58,12 @@ export class DoubleBarrier {
    * @throws MisuseError if this member has already entered
    */
   async enter(options: WaitOptions = {}): Promise<void> {
-    const patience = new Patience(`entering ${this.path}`, WAIT.given(options, "DoubleBarrier.enter"));
+    const deadline = new Deadline(`entering ${this.path}`, WAIT.given(options, "DoubleBarrier.enter"));
     if (this.#own !== undefined) throw new MisuseError(`this member has entered ${this.path} already`);
     // A waiting member holds nothing yet, so after a session expiry it can simply enter again.
     while (this.#own === undefined) {
       try {
-        this.#own = await this.#enterOnce(patience);
+        this.#own = await this.#enterOnce(deadline);
       } catch (error) {
         if (!isSessionRenewed(this.#client, error)) throw error;
       }
@@ -71,7 +71,7 @@ export class DoubleBarrier {
   }
 
   /** Makes one attempt to enter. Resolves with undefined if the session expired, which deletes our znode. */
-  async #enterOnce(patience: Patience): Promise<OwnedZnode | undefined> {
+  async #enterOnce(deadline: Deadline): Promise<OwnedZnode | undefined> {
     const { layout, data } = this.#options;
     const create =
       layout === "curator"
@@ -86,16 +86,16 @@ export class DoubleBarrier {
     };
     try {
       // Set the watch before creating our znode, so that we cannot miss `ready` when our znode completes the group.
-      await this.#isReady(watch, patience);
-      const own = await createOwned(this.#client, this.path, create, patience);
+      await this.#isReady(watch, deadline);
+      const own = await createOwned(this.#client, this.path, create, deadline);
       const stop = wakeup.ringOnEnd(this.#client);
       try {
         while (
           !isOpen &&
-          !(await this.#isReady(watch, patience)) &&
-          !(await this.#complete(patience, () => isOpen))
+          !(await this.#isReady(watch, deadline)) &&
+          !(await this.#complete(deadline, () => isOpen))
         ) {
-          await wakeup.wait(patience);
+          await wakeup.wait(deadline);
           if (!isOpen && !isSession(this.#client, own.stat.ephemeralOwner)) return undefined;
         }
       } catch (error) {
@@ -110,26 +110,26 @@ export class DoubleBarrier {
     }
   }
 
-  async #isReady(watch: WatchCallback, patience: Patience): Promise<boolean> {
+  async #isReady(watch: WatchCallback, deadline: Deadline): Promise<boolean> {
     const ready = childOf(this.path, READY);
     return (
-      (await persistAcrossSessions(this.#client, () =>
-        this.#client.exists(ready, { watch, ...patience.call }),
+      (await retryAcrossSessions(this.#client, () =>
+        this.#client.exists(ready, { watch, ...deadline.options }),
       )) !== null
     );
   }
 
   /** If enough members have entered, creates `ready` to notify the others and returns true. */
-  async #complete(patience: Patience, isOpen: () => boolean): Promise<boolean> {
-    if ((await this.#members(patience)).length < this.#options.members) return false;
+  async #complete(deadline: Deadline, isOpen: () => boolean): Promise<boolean> {
+    if ((await this.#members(deadline)).length < this.#options.members) return false;
     if (isOpen()) return true;
-    await this.#createReady(childOf(this.path, READY), patience);
+    await this.#createReady(childOf(this.path, READY), deadline);
     return true;
   }
 
-  async #createReady(ready: string, patience: Patience): Promise<void> {
+  async #createReady(ready: string, deadline: Deadline): Promise<void> {
     try {
-      await persistAcrossSessions(this.#client, () => this.#client.create(ready, patience.call));
+      await retryAcrossSessions(this.#client, () => this.#client.create(ready, deadline.options));
     } catch (error) {
       if (!isCode(error, "NODEEXISTS")) throw error;
     }
@@ -143,11 +143,11 @@ export class DoubleBarrier {
     const given = WAIT.given(options, "DoubleBarrier.leave");
     const own = this.#own;
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);
-    const patience = new Patience(`leaving ${this.path}`, given);
+    const deadline = new Deadline(`leaving ${this.path}`, given);
     const ready = childOf(this.path, READY);
     let isThere = true;
-    await this.#looping(patience, async (wakeup) => {
-      const members = await this.#members(patience);
+    await this.#looping(deadline, async (wakeup) => {
+      const members = await this.#members(deadline);
       if (members.length === 0) return true;
       const lowest = members[0]!;
       const isLast = members.length === 1 && lowest === own.name;
@@ -158,30 +158,30 @@ export class DoubleBarrier {
       }
       const other = lowest === own.name ? members.at(-1)! : lowest;
       // If that member has already left, check again without waiting.
-      if (!(await this.#watch(other, wakeup, patience))) wakeup.ring();
+      if (!(await this.#watch(other, wakeup, deadline))) wakeup.ring();
       return false;
     });
     // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in its
     // count of the children.
-    await deleteOnce(this.#client, ready, () => patience.call);
+    await deleteOnce(this.#client, ready, () => deadline.options);
     this.#own = undefined;
   }
 
-  async #looping(patience: Patience, isDone: (wakeup: Wakeup) => Promise<boolean>): Promise<void> {
+  async #looping(deadline: Deadline, isDone: (wakeup: Wakeup) => Promise<boolean>): Promise<void> {
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
-      while (!(await isDone(wakeup))) await wakeup.wait(patience);
+      while (!(await isDone(wakeup))) await wakeup.wait(deadline);
     } finally {
       stop();
     }
   }
 
-  async #watch(name: string, wakeup: Wakeup, patience: Patience): Promise<boolean> {
+  async #watch(name: string, wakeup: Wakeup, deadline: Deadline): Promise<boolean> {
     const path = childOf(this.path, name);
     try {
-      await persistAcrossSessions(this.#client, () =>
-        this.#client.get(path, { watch: wakeup.at(path), ...patience.call }),
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.get(path, { watch: wakeup.at(path), ...deadline.options }),
       );
       return true;
     } catch (error) {
@@ -190,10 +190,10 @@ export class DoubleBarrier {
     }
   }
 
-  async #members(patience: Patience): Promise<string[]> {
+  async #members(deadline: Deadline): Promise<string[]> {
     try {
-      const { children } = await persistAcrossSessions(this.#client, () =>
-        this.#client.children(this.path, patience.call),
+      const { children } = await retryAcrossSessions(this.#client, () =>
+        this.#client.children(this.path, deadline.options),
       );
       return children.filter((name) => name !== READY).sort();
     } catch (error) {

@@ -1,4 +1,4 @@
-import { type Kind, nonEmptyString, oneOf } from "../base/arguments/index.ts";
+import { type Schema, nonEmptyString, oneOf } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { aFunction, checkPlace, znodeName } from "./argument-kinds.ts";
@@ -7,7 +7,7 @@ import { WAIT, type WaitOptions } from "./patience.ts";
 import { PersistentNode } from "./persistent-node.ts";
 import { ERRORS, type ErrorOptions } from "./report.ts";
 
-const category: Kind<DubboCategory> = oneOf("providers", "consumers", "routers", "configurators");
+const category: Schema<DubboCategory> = oneOf("providers", "consumers", "routers", "configurators");
 /** The kinds of URLs below a service. */
 export type DubboCategory = "providers" | "consumers" | "routers" | "configurators";
 

@@ -4,7 +4,7 @@ import { znodeData } from "../protocol/argument-kinds.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, znodeName } from "./argument-kinds.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import { PersistentNode } from "./persistent-node.ts";
 import { ERRORS } from "./report.ts";
 import type { CacheEvent } from "./tree-cache.ts";
@@ -51,9 +51,9 @@ export class GroupMember implements AsyncDisposable {
 
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */
   async start(options: WaitOptions = {}): Promise<this> {
-    const patience = new Patience(`joining ${this.path}`, WAIT.given(options, "GroupMember.start"));
-    if (this.#isMember) await this.#node.start(patience.call);
-    await this.#cache.start(patience.call);
+    const deadline = new Deadline(`joining ${this.path}`, WAIT.given(options, "GroupMember.start"));
+    if (this.#isMember) await this.#node.start(deadline.options);
+    await this.#cache.start(deadline.options);
     return this;
   }
 

@@ -2,7 +2,7 @@ import {
   isBytes,
   isNullish,
   isText,
-  Kind,
+  Schema,
   mustBe,
   type OptionsOf,
   oneOf,
@@ -12,14 +12,14 @@ import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { ownData } from "./argument-kinds.ts";
 import { ensurePersistent } from "./owned-znode.ts";
-import { Patience, WAIT } from "./patience.ts";
+import { Deadline, WAIT } from "./patience.ts";
 import {
   deleteOnce,
   isCode,
   isConnectionLost,
   isSessionRenewed,
   outcomeOf,
-  persistAcrossSessions,
+  retryAcrossSessions,
 } from "./persist.ts";
 import { itemBytes, type QueueLayout } from "./queue-layout.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
@@ -51,7 +51,7 @@ export interface TakeOptions extends OptionsOf<typeof TAKE> {}
 const ITEM = "a Buffer, a Uint8Array or a string";
 
 /** Validates the data of a queue item. */
-export const itemData: Kind<Uint8Array | string> = new Kind(ITEM, (value) =>
+export const itemData: Schema<Uint8Array | string> = new Schema(ITEM, (value) =>
   isText(value) || isBytes(value) || isNullish(value) ? undefined : mustBe(ITEM, value),
 );
 
@@ -74,32 +74,32 @@ export class ItemStore {
    * @throws MisuseError if the queue's sequence counter has reached its end
    */
   async put(data: Uint8Array | string, priority: number, options: PutOptions): Promise<string> {
-    const patience = new Patience(`putting into ${this.path}`, options);
+    const deadline = new Deadline(`putting into ${this.path}`, options);
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
-    const created = await this.#create(path, bytes, patience, options);
+    const created = await this.#create(path, bytes, deadline, options);
     if (!isEndSuffix(created.slice(path.length))) return created;
-    await deleteOnce(this.#client, created, () => patience.call);
+    await deleteOnce(this.#client, created, () => deadline.options);
     throw sequenceEndError(this.path);
   }
 
-  async #create(path: string, bytes: Uint8Array, patience: Patience, options: PutOptions): Promise<string> {
+  async #create(path: string, bytes: Uint8Array, deadline: Deadline, options: PutOptions): Promise<string> {
     for (;;) {
       try {
-        const create = { data: bytes, mode: "persistent-sequential", ...patience.call } as const;
+        const create = { data: bytes, mode: "persistent-sequential", ...deadline.options } as const;
         return (await this.#client.create(path, create)).path;
       } catch (error) {
-        if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, patience);
-        else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(patience)))
+        if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, deadline);
+        else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
           throw sequenceEndError(this.path);
         else if (!this.#mayAskAgain(error, options)) throw error;
       }
     }
   }
 
-  async #isAtEnd(patience: Patience): Promise<boolean> {
-    const stat = await persistAcrossSessions(this.#client, () =>
-      this.#client.exists(this.path, patience.call),
+  async #isAtEnd(deadline: Deadline): Promise<boolean> {
+    const stat = await retryAcrossSessions(this.#client, () =>
+      this.#client.exists(this.path, deadline.options),
     );
     return stat !== null && isCounterAtEnd(stat);
   }
@@ -112,14 +112,14 @@ export class ItemStore {
 
   /** Removes and returns the first item, waiting for one if the queue is empty. */
   async take(options: TakeOptions): Promise<Uint8Array> {
-    const patience = new Patience(`taking from ${this.path}`, options);
+    const deadline = new Deadline(`taking from ${this.path}`, options);
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
-        const item = await this.#takeNow(patience, options, wakeup);
+        const item = await this.#takeNow(deadline, options, wakeup);
         if (item !== undefined) return item;
-        await wakeup.wait(patience);
+        await wakeup.wait(deadline);
       }
     } finally {
       stop();
@@ -128,20 +128,20 @@ export class ItemStore {
 
   /** Removes and returns the first item, or undefined if the queue is empty. */
   poll(options: TakeOptions): Promise<Uint8Array | undefined> {
-    return this.#takeNow(new Patience(`taking from ${this.path}`, options), options);
+    return this.#takeNow(new Deadline(`taking from ${this.path}`, options), options);
   }
 
   /** Lists the names of the items in queue order. */
-  async names(patience: Patience): Promise<string[]> {
-    return this.#itemsOf(await this.#children(patience));
+  async names(deadline: Deadline): Promise<string[]> {
+    return this.#itemsOf(await this.#children(deadline));
   }
 
   /**
    * Like {@link names}, for a consumer. With `wakeup`, also watches the list.
    * @throws MisuseError if only items from after the end of the sequence counter are left
    */
-  async namesToTake(patience: Patience, wakeup?: Wakeup): Promise<string[]> {
-    const children = await this.#children(patience, wakeup);
+  async namesToTake(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
+    const children = await this.#children(deadline, wakeup);
     const names = this.#itemsOf(children);
     if (names.length === 0 && children.some((name) => this.#isPastEnd(name)))
       throw sequenceEndError(this.path);
@@ -158,28 +158,28 @@ export class ItemStore {
     return isItem(name) ? isEndSuffix(name.slice(-10)) : isItem(name.replace(/-(\d{10})$/, "$1"));
   }
 
-  async #children(patience: Patience, wakeup?: Wakeup): Promise<readonly string[]> {
+  async #children(deadline: Deadline, wakeup?: Wakeup): Promise<readonly string[]> {
     for (;;) {
       try {
-        const options = { ...patience.call, watch: wakeup?.at(this.path) };
-        const { children } = await persistAcrossSessions(this.#client, () =>
+        const options = { ...deadline.options, watch: wakeup?.at(this.path) };
+        const { children } = await retryAcrossSessions(this.#client, () =>
           this.#client.children(this.path, options),
         );
         return children;
       } catch (error) {
         if (!isCode(error, "NONODE")) throw error;
         if (wakeup === undefined) return [];
-        await ensurePersistent(this.#client, this.path, patience);
+        await ensurePersistent(this.#client, this.path, deadline);
       }
     }
   }
 
-  async #takeNow(patience: Patience, options: TakeOptions, wakeup?: Wakeup): Promise<Uint8Array | undefined> {
+  async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<Uint8Array | undefined> {
     const rest = this.#rest.shift();
     if (rest !== undefined) return rest;
     // Other consumers may take every listed item first. The watch then wakes the caller to list the queue again.
-    for (const name of await this.namesToTake(patience, wakeup)) {
-      const data = await this.#remove(childOf(this.path, name), patience, options);
+    for (const name of await this.namesToTake(deadline, wakeup)) {
+      const data = await this.#remove(childOf(this.path, name), deadline, options);
       if (data === undefined) continue;
       const [first, ...others] = this.#layout.decode(data);
       this.#rest.push(...others);
@@ -189,13 +189,13 @@ export class ItemStore {
   }
 
   /** Reads and deletes an item. Resolves with its data, or with undefined if another consumer took it. */
-  async #remove(path: string, patience: Patience, options: TakeOptions): Promise<Uint8Array | undefined> {
+  async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<Uint8Array | undefined> {
     let isUnsure = false;
     try {
-      const { data } = await persistAcrossSessions(this.#client, () => this.#client.get(path, patience.call));
+      const { data } = await retryAcrossSessions(this.#client, () => this.#client.get(path, deadline.options));
       for (;;) {
         try {
-          await this.#client.delete(path, patience.call);
+          await this.#client.delete(path, deadline.options);
           return data ?? new Uint8Array(0);
         } catch (error) {
           if (isCode(error, "NONODE") && isUnsure && options.onLoss !== "drop")

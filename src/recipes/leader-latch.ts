@@ -5,7 +5,7 @@ import { Campaign } from "./campaign.ts";
 import { nextLower } from "./contention.ts";
 import { Emitter } from "./emitter.ts";
 import { HOLD, type Hold } from "./hold.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import { ERRORS, report } from "./report.ts";
 
 export const LEADER_LATCH = options({
@@ -109,12 +109,12 @@ export class LeaderLatch implements AsyncDisposable {
    * @throws MisuseError if the latch was closed
    */
   async lead(options: WaitOptions = {}): Promise<Hold> {
-    const patience = new Patience("the leadership", WAIT.given(options, "LeaderLatch.lead"));
+    const deadline = new Deadline("the leadership", WAIT.given(options, "LeaderLatch.lead"));
     for (;;) {
       if (this.#hold?.isHeld === true) return this.#hold;
       if (this.#failure !== undefined) throw this.#failure.error;
       if (this.#campaign.isStopped) throw new MisuseError("the leader latch was closed");
-      await patience.until(new Promise<void>((resolve) => this.#wake.push(resolve)));
+      await deadline.until(new Promise<void>((resolve) => this.#wake.push(resolve)));
     }
   }
 

@@ -1,4 +1,4 @@
-import { isNumber, Kind, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { isNumber, Schema, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { aFunction, checkPlace, layout } from "./argument-kinds.ts";
 import { Campaign } from "./campaign.ts";
@@ -18,7 +18,7 @@ export interface LeaderSelectorOptions extends OptionsOf<typeof LEADER_SELECTOR>
 
 const TERMS = "a whole number, 1 …, or Infinity";
 /** A run has at least one term, so smaller numbers mean 1. Fractions are rounded up. */
-const termCount: Kind<number> = new Kind(TERMS, (value) =>
+const termCount: Schema<number> = new Schema(TERMS, (value) =>
   isNumber(value) ? undefined : mustBe(TERMS, value),
 );
 

@@ -1,11 +1,11 @@
-import { callable, Kind, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { callable, Schema, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, count, number } from "./argument-kinds.ts";
 import { Lock } from "./lock.ts";
 import { LostError } from "./lost-error.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, persist } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, isConnectionLost, isSessionRenewed, retry } from "./persist.ts";
 import { textOf } from "./znode-path.ts";
 
 const DURATION = "a number of ms from 1000";
@@ -16,7 +16,7 @@ export const LEASE = options({
    */
   holder: string.required(),
   /** How long the lease lasts. Its end time is rounded down to a whole second, as in kazoo. */
-  durationMs: new Kind<number>(DURATION, (value) =>
+  durationMs: new Schema<number>(DURATION, (value) =>
     Number.isFinite(value) && (value as number) >= 1000 ? undefined : mustBe(DURATION, value),
   ).required(),
   /**
@@ -70,14 +70,14 @@ export class Lease {
    * holder has it.
    */
   async obtain(options: WaitOptions = {}): Promise<number | undefined> {
-    const patience = new Patience(`the lease ${this.path}`, WAIT.given(options, "Lease.obtain"));
+    const deadline = new Deadline(`the lease ${this.path}`, WAIT.given(options, "Lease.obtain"));
     const lock = new Lock(this.#client, this.path, { layout: "kazoo", data: this.#options.holder });
     for (;;) {
       try {
         return await lock.run((hold) => {
           hold.signal.throwIfAborted();
-          return this.#obtainLocked(patience);
-        }, patience.call);
+          return this.#obtainLocked(deadline);
+        }, deadline.options);
       } catch (error) {
         // Retrying is safe even if the lost write succeeded, because the same holder just renews the lease.
         if (!this.#isLoss(error)) throw error;
@@ -90,12 +90,12 @@ export class Lease {
     return isConnectionLost(error) || isSessionRenewed(this.#client, error);
   }
 
-  async #obtainLocked(patience: Patience): Promise<number | undefined> {
+  async #obtainLocked(deadline: Deadline): Promise<number | undefined> {
     const { holder, durationMs, wallClock = Date.now } = this.#options;
     const path = childOf(this.path, HOLDER);
     const now = wallClock();
     number.check(now, "Lease", "what `wallClock` returns");
-    const found = await this.#read(path, patience);
+    const found = await this.#read(path, deadline);
     if (found !== undefined) {
       // An unknown format version was written by a newer program that may be using the lease, so treat it as taken.
       if (found.record.version !== FORMAT_VERSION) return undefined;
@@ -105,8 +105,8 @@ export class Lease {
     const text = `{"version": ${FORMAT_VERSION}, "holder": ${JSON.stringify(holder)}, "end": "${end}"}`;
     try {
       // Both writes are conditional, so if we have lost the lock in the meantime we cannot overwrite a newer holder.
-      if (found === undefined) await this.#client.create(path, { data: text, ...patience.call });
-      else await this.#client.set(path, text, { version: found.version, ...patience.call });
+      if (found === undefined) await this.#client.create(path, { data: text, ...deadline.options });
+      else await this.#client.set(path, text, { version: found.version, ...deadline.options });
     } catch (error) {
       if (isCode(error, "NODEEXISTS") || isCode(error, "BADVERSION") || isCode(error, "NONODE"))
         return undefined;
@@ -117,10 +117,10 @@ export class Lease {
 
   async #read(
     path: string,
-    patience: Patience,
+    deadline: Deadline,
   ): Promise<{ readonly record: HolderRecord; readonly version: number } | undefined> {
     try {
-      const { data, stat } = await persist(() => this.#client.get(path, patience.call));
+      const { data, stat } = await retry(() => this.#client.get(path, deadline.options));
       return { record: JSON.parse(textOf(data)) as HolderRecord, version: stat.version };
     } catch (error) {
       if (isCode(error, "NONODE")) return undefined;
@@ -150,9 +150,9 @@ export class MultiLease {
   async obtain(
     options: WaitOptions = {},
   ): Promise<{ readonly path: string; readonly endMs: number } | undefined> {
-    const patience = new Patience("one of several leases", WAIT.given(options, "MultiLease.obtain"));
+    const deadline = new Deadline("one of several leases", WAIT.given(options, "MultiLease.obtain"));
     for (const lease of this.#leases) {
-      const endMs = await lease.obtain(patience.call);
+      const endMs = await lease.obtain(deadline.options);
       if (endMs !== undefined) return { path: lease.path, endMs };
     }
     return undefined;

@@ -6,8 +6,8 @@ import { aFunction, checkPlace, type Layout, layout } from "./argument-kinds.ts"
 import { Contention, type ContentionRules, nextLower } from "./contention.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { inBatches } from "./in-batches.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, persist } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, retry } from "./persist.ts";
 import { textOf } from "./znode-path.ts";
 
 export const LOCK = options({
@@ -83,19 +83,19 @@ export class Lock {
    */
   async acquire(options: AcquireOptions = {}): Promise<Hold> {
     const { owner, ...wait } = ACQUIRE.given(options, "Lock.acquire");
-    const patience = new Patience(`the lock ${this.path}`, wait);
-    return owner === undefined ? this.#acquire(patience) : this.#reenter(owner, patience);
+    const deadline = new Deadline(`the lock ${this.path}`, wait);
+    return owner === undefined ? this.#acquire(deadline) : this.#reenter(owner, deadline);
   }
 
-  async #reenter(owner: unknown, patience: Patience): Promise<Hold> {
+  async #reenter(owner: unknown, deadline: Deadline): Promise<Hold> {
     for (;;) {
       const before = this.#owned.get(owner);
       if (before === undefined) break;
-      const hold = await patience.until(before.catch(() => undefined));
+      const hold = await deadline.until(before.catch(() => undefined));
       if (hold?.isHeld === true) return hold.reenter();
       if (this.#owned.get(owner) === before) this.#owned.delete(owner);
     }
-    const pending = this.#acquire(patience);
+    const pending = this.#acquire(deadline);
     this.#owned.set(owner, pending);
     // There may be a new owner for every task, so remove the entry on release to avoid a memory leak.
     const forget = (): void => {
@@ -111,14 +111,14 @@ export class Lock {
     }
   }
 
-  async #acquire(patience: Patience): Promise<Hold> {
-    return new Hold(this.#client, await this.#contention.acquire(patience), this.#hold);
+  async #acquire(deadline: Deadline): Promise<Hold> {
+    return new Hold(this.#client, await this.#contention.acquire(deadline), this.#hold);
   }
 
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const patience = new Patience(`the lock ${this.path}`, WAIT.given(options, "Lock.tryAcquire"));
-    const place = await this.#contention.tryAcquire(patience);
+    const deadline = new Deadline(`the lock ${this.path}`, WAIT.given(options, "Lock.tryAcquire"));
+    const place = await this.#contention.tryAcquire(deadline);
     return place === undefined ? undefined : new Hold(this.#client, place, this.#hold);
   }
 
@@ -138,15 +138,15 @@ export class Lock {
 
   /** Resolves with each contender's `data` as a string: first the holder's, then the waiters' in order. */
   async contenders(options: WaitOptions = {}): Promise<string[]> {
-    const patience = new Patience(`the contenders of ${this.path}`, WAIT.given(options, "Lock.contenders"));
-    const names = await this.#contention.contenders(patience);
-    const texts = await inBatches(names, (name) => this.#textOf(name, patience));
+    const deadline = new Deadline(`the contenders of ${this.path}`, WAIT.given(options, "Lock.contenders"));
+    const names = await this.#contention.contenders(deadline);
+    const texts = await inBatches(names, (name) => this.#textOf(name, deadline));
     return texts.filter((text) => text !== undefined);
   }
 
-  async #textOf(name: string, patience: Patience): Promise<string | undefined> {
+  async #textOf(name: string, deadline: Deadline): Promise<string | undefined> {
     try {
-      const { data } = await persist(() => this.#client.get(childOf(this.path, name), patience.call));
+      const { data } = await retry(() => this.#client.get(childOf(this.path, name), deadline.options));
       return textOf(data);
     } catch (error) {
       if (isCode(error, "NONODE")) return undefined;

@@ -6,15 +6,15 @@ import { claim } from "./claim.ts";
 import { Hold } from "./hold.ts";
 import { ItemStore, itemData, PUT } from "./item-store.ts";
 import { ensurePersistent, type OwnedZnode } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import {
   deleteEphemeral,
   isCode,
   isConnectionLost,
   isSessionRenewed,
   outcomeOf,
-  persist,
-  persistAcrossSessions,
+  retry,
+  retryAcrossSessions,
 } from "./persist.ts";
 import { kazooPriorities, kazooQueue } from "./queue-layout.ts";
 import { Wakeup } from "./wakeup.ts";
@@ -62,22 +62,22 @@ export class LockingQueue {
 
   /** Locks the first available item and resolves with it, waiting for one if there is none. */
   async take(options: WaitOptions = {}): Promise<TakenItem> {
-    const patience = new Patience(`taking from ${this.path}`, WAIT.given(options, "LockingQueue.take"));
-    await ensurePersistent(this.#client, this.#taken, patience);
+    const deadline = new Deadline(`taking from ${this.path}`, WAIT.given(options, "LockingQueue.take"));
+    await ensurePersistent(this.#client, this.#taken, deadline);
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
-        const names = await this.#items.namesToTake(patience, wakeup);
-        const call = { watch: wakeup.at(this.#taken), ...patience.call };
+        const names = await this.#items.namesToTake(deadline, wakeup);
+        const call = { watch: wakeup.at(this.#taken), ...deadline.options };
         const list = () => this.#client.children(this.#taken, call);
-        const { children } = await persistAcrossSessions(this.#client, list);
+        const { children } = await retryAcrossSessions(this.#client, list);
         const isTaken = new Set(children);
         for (const name of names) {
-          const item = isTaken.has(name) ? undefined : await this.#lock(name, patience);
+          const item = isTaken.has(name) ? undefined : await this.#lock(name, deadline);
           if (item !== undefined) return item;
         }
-        await wakeup.wait(patience);
+        await wakeup.wait(deadline);
       }
     } finally {
       stop();
@@ -86,17 +86,17 @@ export class LockingQueue {
 
   /** Resolves with the number of items, including those that are locked. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const patience = new Patience(`the size of ${this.path}`, WAIT.given(options, "LockingQueue.size"));
-    return (await this.#items.names(patience)).length;
+    const deadline = new Deadline(`the size of ${this.path}`, WAIT.given(options, "LockingQueue.size"));
+    return (await this.#items.names(deadline)).length;
   }
 
-  async #lock(name: string, patience: Patience): Promise<TakenItem | undefined> {
+  async #lock(name: string, deadline: Deadline): Promise<TakenItem | undefined> {
     let lock: OwnedZnode | undefined;
     try {
-      lock = await claim(this.#client, childOf(this.#taken, name), hexGuid(), patience);
+      lock = await claim(this.#client, childOf(this.#taken, name), hexGuid(), deadline);
       if (lock === undefined) return undefined;
       const entry = childOf(this.#entries, name);
-      const { data } = await persist(() => this.#client.get(entry, patience.call));
+      const { data } = await retry(() => this.#client.get(entry, deadline.options));
       return new TakenItem(this.#client, entry, lock, data ?? new Uint8Array(0));
     } catch (error) {
       if (lock !== undefined) await deleteEphemeral(this.#client, lock.path, lock.stat.ephemeralOwner);
@@ -141,7 +141,7 @@ export class TakenItem implements AsyncDisposable {
    *   gone. Either this call or another consumer removed it.
    */
   async consume(options: WaitOptions = {}): Promise<boolean> {
-    const patience = new Patience(`consuming ${this.path}`, WAIT.given(options, "TakenItem.consume"));
+    const deadline = new Deadline(`consuming ${this.path}`, WAIT.given(options, "TakenItem.consume"));
     if (this.#hold.isDeleted) {
       await this.#hold.release();
       return false;
@@ -150,13 +150,13 @@ export class TakenItem implements AsyncDisposable {
     for (;;) {
       // Our lock ended with its session. A lock znode with the same name now belongs to another consumer.
       if (!this.#hold.isOurSession) {
-        if (unsure === undefined || (await this.#isThere(patience))) return false;
+        if (unsure === undefined || (await this.#isThere(deadline))) return false;
         throw unsure;
       }
       try {
         await this.#client.multi(
           [op.delete(this.#hold.path, { version: 0 }), op.delete(this.path)],
-          patience.call,
+          deadline.options,
         );
         await this.#hold.release();
         return true;
@@ -164,7 +164,7 @@ export class TakenItem implements AsyncDisposable {
         if (isCode(error, "NONODE") && (error as KeeperError).index !== undefined) {
           await this.#hold.release();
           // If an earlier reply was lost and the item is gone too, that earlier attempt succeeded.
-          return unsure !== undefined && !(await this.#isThere(patience));
+          return unsure !== undefined && !(await this.#isThere(deadline));
         }
         if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
         if (outcomeOf(error) === "unknown") unsure = error;
@@ -172,9 +172,9 @@ export class TakenItem implements AsyncDisposable {
     }
   }
 
-  async #isThere(patience: Patience): Promise<boolean> {
-    const look = () => this.#client.exists(this.path, patience.call);
-    return (await persistAcrossSessions(this.#client, look)) !== null;
+  async #isThere(deadline: Deadline): Promise<boolean> {
+    const look = () => this.#client.exists(this.path, deadline.options);
+    return (await retryAcrossSessions(this.#client, look)) !== null;
   }
 
   /** Unlocks the item without removing it, so that another consumer can take it. */

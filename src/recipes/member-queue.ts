@@ -4,8 +4,8 @@ import { znodeData } from "../protocol/argument-kinds.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, count } from "./argument-kinds.ts";
 import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { deleteEphemeral, isCode, isSession, isSessionRenewed, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { deleteEphemeral, isCode, isSession, isSessionRenewed, retryAcrossSessions } from "./persist.ts";
 import { Wakeup } from "./wakeup.ts";
 
 export const MEMBER_QUEUE = options({
@@ -52,14 +52,14 @@ export class MemberQueue {
     options: MemberQueueJoinOptions = {},
   ): Promise<{ readonly path: string; leave(): Promise<void> } & AsyncDisposable> {
     const { data, ...wait } = MEMBER_QUEUE_JOIN.read(options, "MemberQueue.join");
-    const patience = new Patience(`gathering at ${this.path}`, wait);
+    const deadline = new Deadline(`gathering at ${this.path}`, wait);
     const prefix = `member-${crypto.randomUUID()}-`;
     const create = { prefix, mode: "ephemeral-sequential", data } as const;
     for (;;) {
       try {
-        const own = await createOwned(this.#client, this.path, create, patience);
+        const own = await createOwned(this.#client, this.path, create, deadline);
         const leave = (): Promise<void> => deleteEphemeral(this.#client, own.path, own.stat.ephemeralOwner);
-        if (await this.#gathered(own, leave, patience))
+        if (await this.#gathered(own, leave, deadline))
           return { path: own.path, leave, [Symbol.asyncDispose]: leave };
       } catch (error) {
         // If the session expired during the wait, join again with the new session.
@@ -70,10 +70,10 @@ export class MemberQueue {
 
   /** Deletes the `start` znode so that the queue can be used again. Call it after all members have left. */
   async reset(options: WaitOptions = {}): Promise<void> {
-    const patience = new Patience(`resetting ${this.path}`, WAIT.given(options, "MemberQueue.reset"));
+    const deadline = new Deadline(`resetting ${this.path}`, WAIT.given(options, "MemberQueue.reset"));
     try {
-      await persistAcrossSessions(this.#client, () =>
-        this.#client.delete(childOf(this.path, START), patience.call),
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.delete(childOf(this.path, START), deadline.options),
       );
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
@@ -81,20 +81,20 @@ export class MemberQueue {
   }
 
   /** Waits until enough members have joined. Returns false if the session expired, which deletes our znode. */
-  async #gathered(own: OwnedZnode, leave: () => Promise<void>, patience: Patience): Promise<boolean> {
+  async #gathered(own: OwnedZnode, leave: () => Promise<void>, deadline: Deadline): Promise<boolean> {
     const start = childOf(this.path, START);
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
         // Set the watch before counting, so that we are notified if a later member completes the group.
-        const call = { watch: wakeup.at(start), ...patience.call };
+        const call = { watch: wakeup.at(start), ...deadline.options };
         const isStarted = () => this.#client.exists(start, call);
-        if ((await persistAcrossSessions(this.#client, isStarted)) !== null) return true;
-        const list = () => this.#client.children(this.path, patience.call);
-        const { children } = await persistAcrossSessions(this.#client, list);
+        if ((await retryAcrossSessions(this.#client, isStarted)) !== null) return true;
+        const list = () => this.#client.children(this.path, deadline.options);
+        const { children } = await retryAcrossSessions(this.#client, list);
         if (children.filter((name) => name !== START).length >= this.#members) break;
-        await wakeup.wait(patience);
+        await wakeup.wait(deadline);
         if (!isSession(this.#client, own.stat.ephemeralOwner)) return false;
       }
     } catch (error) {
@@ -104,7 +104,7 @@ export class MemberQueue {
       stop();
     }
     try {
-      await persistAcrossSessions(this.#client, () => this.#client.create(start, patience.call));
+      await retryAcrossSessions(this.#client, () => this.#client.create(start, deadline.options));
     } catch (error) {
       if (!isCode(error, "NODEEXISTS")) throw error;
     }

@@ -1,13 +1,13 @@
-import { type Kind, listOf } from "../base/arguments/index.ts";
+import { type Schema, listOf } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodePath } from "../protocol/argument-kinds.ts";
 import { aClient } from "./argument-kinds.ts";
 import type { Hold } from "./hold.ts";
 import { LOCK, Lock, type LockOptions } from "./lock.ts";
 import { lookingSignal } from "./looking-signal.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 
-const paths: Kind<readonly string[]> = listOf(znodePath, "paths such as /name/name");
+const paths: Schema<readonly string[]> = listOf(znodePath, "paths such as /name/name");
 
 /**
  * Acquires several locks together: either all or none. The locks are always acquired in sorted path order, so two
@@ -27,19 +27,19 @@ export class MultiLock {
 
   /** Resolves with a {@link MultiHold} once all locks are held. On failure, the locks acquired so far are released. */
   async acquire(options: WaitOptions = {}): Promise<MultiHold> {
-    const patience = new Patience("the multi-lock", WAIT.given(options, "MultiLock.acquire"));
+    const deadline = new Deadline("the multi-lock", WAIT.given(options, "MultiLock.acquire"));
     for (;;) {
-      const holds = await this.#acquireEach(patience);
+      const holds = await this.#acquireEach(deadline);
       if (holds.every((hold) => hold.isHeld)) return new MultiHold(holds);
       // A lock was lost while we waited for a later one. Release them all and start over.
-      await patience.until(releaseAll(holds));
+      await deadline.until(releaseAll(holds));
     }
   }
 
-  async #acquireEach(patience: Patience): Promise<Hold[]> {
+  async #acquireEach(deadline: Deadline): Promise<Hold[]> {
     const holds: Hold[] = [];
     try {
-      for (const lock of this.#locks) holds.push(await lock.acquire(patience.call));
+      for (const lock of this.#locks) holds.push(await lock.acquire(deadline.options));
       return holds;
     } catch (error) {
       for (const hold of holds) hold.abandon();
@@ -49,13 +49,13 @@ export class MultiLock {
 
   /** Acquires all locks if all are free. Otherwise resolves with undefined, without waiting. */
   async tryAcquire(options: WaitOptions = {}): Promise<MultiHold | undefined> {
-    const patience = new Patience("the multi-lock", WAIT.given(options, "MultiLock.tryAcquire"));
+    const deadline = new Deadline("the multi-lock", WAIT.given(options, "MultiLock.tryAcquire"));
     const holds: Hold[] = [];
     try {
       for (const lock of this.#locks) {
-        const hold = await lock.tryAcquire(patience.call);
+        const hold = await lock.tryAcquire(deadline.options);
         if (hold === undefined) {
-          await patience.until(releaseAll(holds));
+          await deadline.until(releaseAll(holds));
           return undefined;
         }
         holds.push(hold);

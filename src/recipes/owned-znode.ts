@@ -8,15 +8,15 @@ import {
 } from "../client/index.ts";
 import { childOf, nameOf } from "../protocol/path.ts";
 import { inBatches } from "./in-batches.ts";
-import type { Patience } from "./patience.ts";
+import type { Deadline } from "./patience.ts";
 import {
   deleteOnce,
   isCode,
   isConnectionLost,
   isEnded,
   isSessionExpired,
-  persist,
-  persistAcrossSessions,
+  retry,
+  retryAcrossSessions,
 } from "./persist.ts";
 import { parentPath } from "./znode-path.ts";
 
@@ -48,7 +48,7 @@ export async function createOwned(
   client: Client,
   parent: string,
   options: OwnedZnodeOptions,
-  patience: Patience,
+  deadline: Deadline,
 ): Promise<OwnedZnode> {
   const { prefix, parentMode, mode, data, acl } = options;
   const ensureParent = parentMode === "persistent" ? ensurePersistent : ensureContainer;
@@ -56,13 +56,13 @@ export async function createOwned(
   try {
     for (;;) {
       try {
-        const made = await client.create(path, { mode, data, acl, ...patience.call });
+        const made = await client.create(path, { mode, data, acl, ...deadline.options });
         return { path: made.path, name: nameOf(made.path), stat: made.stat };
       } catch (error) {
-        if (isCode(error, "NONODE")) await ensureParent(client, parent, patience);
+        if (isCode(error, "NONODE")) await ensureParent(client, parent, deadline);
         else if (!isConnectionLost(error) && !isCode(error, "NODEEXISTS")) throw error;
       }
-      const found = await findOwned(client, parent, prefix, patience);
+      const found = await findOwned(client, parent, prefix, deadline);
       if (found !== undefined) return found;
     }
   } catch (error) {
@@ -77,16 +77,16 @@ async function findOwned(
   client: Client,
   parent: string,
   prefix: string,
-  patience: Patience,
+  deadline: Deadline,
 ): Promise<OwnedZnode | undefined> {
   // Sync first, because the new server may not yet have applied a create that the previous server accepted.
-  await persist(() => client.sync(parent, patience.call));
+  await retry(() => client.sync(parent, deadline.options));
   try {
-    const { children } = await persist(() => client.children(parent, patience.call));
+    const { children } = await retry(() => client.children(parent, deadline.options));
     const name = children.find((child) => child.startsWith(prefix));
     if (name === undefined) return undefined;
     const path = childOf(parent, name);
-    const stat = await persist(() => client.exists(path, patience.call));
+    const stat = await retry(() => client.exists(path, deadline.options));
     return stat === null ? undefined : { path, name, stat };
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;
@@ -97,8 +97,8 @@ async function findOwned(
 async function abandon(client: Client, parent: string, prefix: string): Promise<void> {
   // A znode left in a queue would block the other contenders, so the cleanup has no deadline.
   const call = { deadlineMs: Number.POSITIVE_INFINITY };
-  await persist(() => client.sync(parent, call));
-  const { children } = await persist(() => client.children(parent, call));
+  await retry(() => client.sync(parent, call));
+  const { children } = await retry(() => client.children(parent, call));
   const names = children.filter((child) => child.startsWith(prefix));
   await inBatches(names, (name) => deleteOnce(client, childOf(parent, name), () => call));
 }
@@ -107,19 +107,19 @@ async function abandon(client: Client, parent: string, prefix: string): Promise<
  * Creates `path` and its ancestors if they are missing. `path` becomes a container if the server supports them, so that
  * it is deleted when the recipe is no longer used.
  */
-export async function ensureContainer(client: Client, path: string, patience: Patience): Promise<void> {
+export async function ensureContainer(client: Client, path: string, deadline: Deadline): Promise<void> {
   if (path === "/") {
-    await persist(() => client.ensurePath("/", patience.call));
+    await retry(() => client.ensurePath("/", deadline.options));
     return;
   }
   let mode: CreateMode = "container";
   for (;;) {
     try {
-      await client.create(path, { mode, ...patience.call });
+      await client.create(path, { mode, ...deadline.options });
       return;
     } catch (error) {
       if (isCode(error, "NODEEXISTS")) return;
-      if (isCode(error, "NONODE")) await persist(() => client.ensurePath(parentPath(path), patience.call));
+      if (isCode(error, "NONODE")) await retry(() => client.ensurePath(parentPath(path), deadline.options));
       else if (isCode(error, "UNIMPLEMENTED")) mode = "persistent";
       else if (!isConnectionLost(error)) throw error;
     }
@@ -127,8 +127,8 @@ export async function ensureContainer(client: Client, path: string, patience: Pa
 }
 
 /** Creates `path` and its ancestors as persistent znodes if they are missing, as kazoo does. */
-export async function ensurePersistent(client: Client, path: string, patience: Patience): Promise<void> {
-  await persistAcrossSessions(client, () => client.ensurePath(path, patience.call));
+export async function ensurePersistent(client: Client, path: string, deadline: Deadline): Promise<void> {
+  await retryAcrossSessions(client, () => client.ensurePath(path, deadline.options));
 }
 
 function ignore(): void {}

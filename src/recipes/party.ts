@@ -3,8 +3,8 @@ import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, znodeName } from "./argument-kinds.ts";
 import { inBatches } from "./in-batches.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, retryAcrossSessions } from "./persist.ts";
 import { PersistentNode } from "./persistent-node.ts";
 import { ERRORS } from "./report.ts";
 import { hexGuid, textOf } from "./znode-path.ts";
@@ -72,20 +72,20 @@ export class Party implements AsyncDisposable {
 
   /** Resolves with the identifiers of all members, in no particular order. */
   async members(options: WaitOptions = {}): Promise<string[]> {
-    const patience = new Patience(`the party ${this.path}`, WAIT.given(options, "Party.members"));
-    const names = await this.#names(patience);
+    const deadline = new Deadline(`the party ${this.path}`, WAIT.given(options, "Party.members"));
+    const names = await this.#names(deadline);
     if (this.#isShallow) return names.map((name) => name.slice(GUID_LENGTH + 1));
     const found = await inBatches(
       names.filter((name) => name.includes(MARK)),
-      (name) => this.#identifierOf(name, patience),
+      (name) => this.#identifierOf(name, deadline),
     );
     return found.filter((identifier) => identifier !== undefined);
   }
 
-  async #names(patience: Patience): Promise<string[]> {
+  async #names(deadline: Deadline): Promise<string[]> {
     try {
       return (
-        await persistAcrossSessions(this.#client, () => this.#client.children(this.path, patience.call))
+        await retryAcrossSessions(this.#client, () => this.#client.children(this.path, deadline.options))
       ).children;
     } catch (error) {
       if (isCode(error, "NONODE")) return [];
@@ -93,12 +93,12 @@ export class Party implements AsyncDisposable {
     }
   }
 
-  async #identifierOf(name: string, patience: Patience): Promise<string | undefined> {
+  async #identifierOf(name: string, deadline: Deadline): Promise<string | undefined> {
     try {
       return textOf(
         (
-          await persistAcrossSessions(this.#client, () =>
-            this.#client.get(childOf(this.path, name), patience.call),
+          await retryAcrossSessions(this.#client, () =>
+            this.#client.get(childOf(this.path, name), deadline.options),
           )
         ).data,
       );

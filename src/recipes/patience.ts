@@ -1,11 +1,11 @@
-import { abortSignal, Kind, mustBe, type OptionsOf, options } from "../base/arguments/index.ts";
+import { abortSignal, Schema, mustBe, type OptionsOf, options } from "../base/arguments/index.ts";
 import { TIMEOUT_MS_MAX } from "../base/real-time.ts";
 import { AbortedError, type CallOptions, DeadlineError } from "../client/index.ts";
 
 const TIME = "a number of ms (Infinity for no end)";
 
 /** Callers often pass the time they have left, so zero and negative values are allowed and time out immediately. */
-const timeLeft = new Kind<number>(TIME, (value) =>
+const timeLeft = new Schema<number>(TIME, (value) =>
   typeof value === "number" && !Number.isNaN(value) ? undefined : mustBe(TIME, value),
 );
 
@@ -22,7 +22,7 @@ export const WAIT = options({
 export interface WaitOptions extends OptionsOf<typeof WAIT> {}
 
 /** Applies one deadline and one AbortSignal to all the client calls and waits that make up a recipe operation. */
-export class Patience {
+export class Deadline {
   readonly #what: string;
   readonly #signal: AbortSignal | undefined;
   readonly #untilMs: number;
@@ -38,7 +38,7 @@ export class Patience {
    * The options for the next client call: the signal and the remaining time.
    * @throws DeadlineError if the deadline has passed, or AbortedError if the signal was aborted
    */
-  get call(): CallOptions {
+  get options(): CallOptions {
     return { signal: this.#signal, deadlineMs: this.#check() };
   }
 

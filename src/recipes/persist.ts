@@ -30,7 +30,7 @@ export function isCode(error: unknown, code: string): boolean {
 }
 
 /** Whether the error is transient: the server was overloaded or had no quorum, did nothing, and a retry may succeed. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   return error instanceof KeeperError && (error.retryable || error.code === "NOTREADONLY");
 }
 
@@ -46,7 +46,7 @@ export const BUSY_PAUSE_MS = 500;
  * Retries an idempotent call after a connection loss or throttling. This is not a busy loop, because each attempt waits
  * for a connection.
  */
-export async function persist<T>(call: () => Promise<T>): Promise<T> {
+export async function retry<T>(call: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await call();
@@ -63,12 +63,12 @@ export function isSessionRenewed(client: Client, error: unknown): boolean {
 }
 
 /**
- * Like {@link persist}, but also retries after a session expiry. Use it for calls that do not depend on the session.
+ * Like {@link retry}, but also retries after a session expiry. Use it for calls that do not depend on the session.
  */
-export async function persistAcrossSessions<T>(client: Client, call: () => Promise<T>): Promise<T> {
+export async function retryAcrossSessions<T>(client: Client, call: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
-      return await persist(call);
+      return await retry(call);
     } catch (error) {
       if (!isSessionRenewed(client, error)) throw error;
     }
@@ -81,7 +81,7 @@ export async function persistAcrossSessions<T>(client: Client, call: () => Promi
  */
 export async function deleteOnce(client: Client, path: string, call: () => CallOptions): Promise<void> {
   try {
-    await persist(() => client.delete(path, call()));
+    await retry(() => client.delete(path, call()));
   } catch (error) {
     if (!isCode(error, "NONODE")) throw error;
   }
@@ -116,7 +116,7 @@ export function deleteEphemeral(client: Client, path: string, owner: Int64): Pro
 
 async function deletedWithSession(client: Client, path: string, owner: Int64): Promise<void> {
   try {
-    await persist(async () => {
+    await retry(async () => {
       if (!isSession(client, owner)) return;
       await client.delete(path, { deadlineMs: Number.POSITIVE_INFINITY });
     });

@@ -2,17 +2,17 @@ import { type Complete, type OptionsOf, oneOf, options } from "../base/arguments
 import { type Client, type Data, MisuseError, type Stat } from "../client/index.ts";
 import { aclEntries, znodeData } from "../protocol/argument-kinds.ts";
 import { checkPlace, ownData } from "./argument-kinds.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import {
   BUSY_PAUSE_MS,
   deleteEphemeral,
   deleteOnce,
   isCode,
   isEnded,
-  isPassing,
+  isTransient,
   isSession,
   isSessionExpired,
-  persist,
+  retry,
   withinSession,
 } from "./persist.ts";
 import { ERRORS, report } from "./report.ts";
@@ -51,7 +51,7 @@ export class PersistentNode implements AsyncDisposable {
   readonly #options: Complete<typeof PERSISTENT_NODE.fields>;
   readonly #wakeup = new Wakeup();
   readonly #stop = new AbortController();
-  readonly #patience: Patience;
+  readonly #deadline: Deadline;
   #data: Data;
   #running: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
@@ -65,7 +65,7 @@ export class PersistentNode implements AsyncDisposable {
     this.#client = client;
     this.#options = PERSISTENT_NODE.read(options, "PersistentNode");
     this.#data = this.#options.data;
-    this.#patience = new Patience(`keeping ${path}`, { signal: this.#stop.signal });
+    this.#deadline = new Deadline(`keeping ${path}`, { signal: this.#stop.signal });
   }
 
   /**
@@ -83,23 +83,23 @@ export class PersistentNode implements AsyncDisposable {
 
   /** Resolves once the znode exists, as far as this process knows. */
   async created(options: WaitOptions = {}): Promise<void> {
-    const patience = new Patience(`creating ${this.path}`, WAIT.given(options, "PersistentNode.created"));
+    const deadline = new Deadline(`creating ${this.path}`, WAIT.given(options, "PersistentNode.created"));
     while (!this.#isThere) {
       if (this.#failure !== undefined) throw this.#failure.error;
-      await patience.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
+      await deadline.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
     }
   }
 
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
   async setData(data: Data, options: WaitOptions = {}): Promise<void> {
     znodeData.check(data, "PersistentNode.setData", "data");
-    const patience = new Patience(`setting ${this.path}`, WAIT.given(options, "PersistentNode.setData"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "PersistentNode.setData"));
     const own = ownData(data);
     this.#data = own;
     for (;;) {
-      await this.created(patience.call);
+      await this.created(deadline.options);
       try {
-        await persist(() => this.#client.set(this.path, own, patience.call));
+        await retry(() => this.#client.set(this.path, own, deadline.options));
         return;
       } catch (error) {
         if (!isCode(error, "NONODE") && !isSessionExpired(error)) throw error;
@@ -132,12 +132,12 @@ export class PersistentNode implements AsyncDisposable {
         try {
           this.#isThere = await this.#ensure();
           if (this.#isThere) this.#notify();
-          await this.#wakeup.wait(this.#patience);
+          await this.#wakeup.wait(this.#deadline);
         } catch (error) {
-          if (!isSessionExpired(error) && !isPassing(error)) throw error;
+          if (!isSessionExpired(error) && !isTransient(error)) throw error;
           this.#isThere = false;
-          if (isPassing(error)) await this.#patience.pause(BUSY_PAUSE_MS);
-          await this.#patience.until(this.#client.when("connected"));
+          if (isTransient(error)) await this.#deadline.pause(BUSY_PAUSE_MS);
+          await this.#deadline.until(this.#client.when("connected"));
         }
       }
     } catch (error) {
@@ -164,22 +164,22 @@ export class PersistentNode implements AsyncDisposable {
         return true;
       }
       if (stat !== null && this.#options.onForeign !== "replace") return false;
-      if (stat !== null) await deleteOnce(this.#client, this.path, () => this.#patience.call);
+      if (stat !== null) await deleteOnce(this.#client, this.path, () => this.#deadline.options);
       await this.#create();
     }
   }
 
   #look(): Promise<Stat | null> {
-    const call = { watch: this.#wakeup.at(this.path), ...this.#patience.call };
-    return persist(() => this.#client.exists(this.path, call));
+    const call = { watch: this.#wakeup.at(this.path), ...this.#deadline.options };
+    return retry(() => this.#client.exists(this.path, call));
   }
 
   async #create(): Promise<void> {
     this.#mayExist = true;
     const { mode, acl } = this.#options;
-    const options = { data: this.#data, mode, acl, ...this.#patience.call };
+    const options = { data: this.#data, mode, acl, ...this.#deadline.options };
     try {
-      await persist(() => this.#client.createAll(this.path, options));
+      await retry(() => this.#client.createAll(this.path, options));
     } catch (error) {
       // Either an attempt whose reply was lost or another client created it. The caller checks the owner next.
       if (!isCode(error, "NODEEXISTS")) throw error;
@@ -193,7 +193,7 @@ export class PersistentNode implements AsyncDisposable {
 
   async #deleteOurs(): Promise<void> {
     try {
-      const stat = await persist(() =>
+      const stat = await retry(() =>
         this.#client.exists(this.path, { deadlineMs: Number.POSITIVE_INFINITY }),
       );
       if (stat !== null) await deleteEphemeral(this.#client, this.path, stat.ephemeralOwner);

@@ -1,7 +1,7 @@
 import {
   type Complete,
   integer,
-  type Kind,
+  type Schema,
   type OptionsOf,
   oneOf,
   options,
@@ -12,8 +12,8 @@ import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace } from "./argument-kinds.ts";
 import { ensureContainer } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, retryAcrossSessions } from "./persist.ts";
 import { ERRORS, report } from "./report.ts";
 
 export const PERSISTENT_TTL_NODE = options({
@@ -26,7 +26,7 @@ export const PERSISTENT_TTL_NODE = options({
 /** Options for {@link PersistentTtlNode}. */
 export interface PersistentTtlNodeOptions extends OptionsOf<typeof PERSISTENT_TTL_NODE> {}
 
-const REMOVAL: Kind<"byTtl" | "now"> = oneOf("byTtl", "now");
+const REMOVAL: Schema<"byTtl" | "now"> = oneOf("byTtl", "now");
 
 const TOUCH = "touch";
 
@@ -59,10 +59,10 @@ export class PersistentTtlNode implements AsyncDisposable {
    * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
    */
   async start(options: WaitOptions = {}): Promise<this> {
-    const patience = new Patience(`creating ${this.path}`, WAIT.given(options, "PersistentTtlNode.start"));
-    await this.#touch(patience);
-    await persistAcrossSessions(this.#client, () =>
-      this.#client.set(this.path, this.#options.data, patience.call),
+    const deadline = new Deadline(`creating ${this.path}`, WAIT.given(options, "PersistentTtlNode.start"));
+    await this.#touch(deadline);
+    await retryAcrossSessions(this.#client, () =>
+      this.#client.set(this.path, this.#options.data, deadline.options),
     );
     this.#plan();
     return this;
@@ -76,7 +76,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     await this.#touching;
     if (removal === "byTtl") return;
     try {
-      await persistAcrossSessions(this.#client, () => this.#client.deleteAll(this.path));
+      await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path));
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
     }
@@ -90,35 +90,35 @@ export class PersistentTtlNode implements AsyncDisposable {
     if (this.#isClosed) return;
     const { ttlMs } = this.#options;
     this.#timer = setTimeout(() => {
-      const patience = new Patience(`touching ${this.path}`, { deadlineMs: ttlMs });
+      const deadline = new Deadline(`touching ${this.path}`, { deadlineMs: ttlMs });
       // A failed refresh is not fatal: it is reported and retried after another half TTL.
-      this.#touching = this.#touch(patience)
+      this.#touching = this.#touch(deadline)
         .catch((error) => report(`${this.path} could not be refreshed`, error, this.#options))
         .finally(() => this.#plan());
     }, ttlMs / 2);
   }
 
-  async #touch(patience: Patience): Promise<void> {
+  async #touch(deadline: Deadline): Promise<void> {
     const touch = childOf(this.path, TOUCH);
     for (;;) {
       try {
-        await persistAcrossSessions(this.#client, () => this.#client.set(touch, "", patience.call));
+        await retryAcrossSessions(this.#client, () => this.#client.set(touch, "", deadline.options));
         return;
       } catch (error) {
         if (!isCode(error, "NONODE")) throw error;
       }
-      await this.#create(touch, patience);
+      await this.#create(touch, deadline);
     }
   }
 
-  async #create(touch: string, patience: Patience): Promise<void> {
+  async #create(touch: string, deadline: Deadline): Promise<void> {
     const { ttlMs, data } = this.#options;
-    await ensureContainer(this.#client, this.path, patience);
+    await ensureContainer(this.#client, this.path, deadline);
     try {
-      await persistAcrossSessions(this.#client, () =>
-        this.#client.create(touch, { mode: "persistent-ttl", ttlMs, ...patience.call }),
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.create(touch, { mode: "persistent-ttl", ttlMs, ...deadline.options }),
       );
-      await persistAcrossSessions(this.#client, () => this.#client.set(this.path, data, patience.call));
+      await retryAcrossSessions(this.#client, () => this.#client.set(this.path, data, deadline.options));
     } catch (error) {
       if (!isCode(error, "NODEEXISTS") && !isCode(error, "NONODE")) throw error;
     }

@@ -1,4 +1,4 @@
-import { integer, type Kind } from "../base/arguments/index.ts";
+import { integer, type Schema } from "../base/arguments/index.ts";
 import { MisuseError } from "../client/index.ts";
 import { utf8 } from "./znode-path.ts";
 
@@ -16,7 +16,7 @@ export interface QueueLayout {
 export type QueueLayoutName = "zookeeper" | "kazoo" | "curator";
 
 /** kazoo writes a priority as three decimal digits. */
-export const kazooPriorities: Kind<number> = integer({ from: 0, to: 999 });
+export const kazooPriorities: Schema<number> = integer({ from: 0, to: 999 });
 const same = (data: Uint8Array): Uint8Array => data;
 const alone = (data: Uint8Array): Uint8Array[] => [data];
 

@@ -1,8 +1,8 @@
-import { integer, type Kind, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import { integer, type Schema, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { checkPlace } from "./argument-kinds.ts";
 import { ItemStore, itemData, PUT, type PutOptions, TAKE, type TakeOptions } from "./item-store.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 import {
   curatorPriorityQueue,
   curatorQueue,
@@ -62,8 +62,8 @@ export class Queue {
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const patience = new Patience(`the size of ${this.path}`, WAIT.given(options, "Queue.size"));
-    return (await this.#items.names(patience)).length;
+    const deadline = new Deadline(`the size of ${this.path}`, WAIT.given(options, "Queue.size"));
+    return (await this.#items.names(deadline)).length;
   }
 }
 
@@ -90,7 +90,7 @@ const PRIORITIES = {
 export class PriorityQueue {
   /** The parent path of the items' znodes. */
   readonly path: string;
-  readonly #priorities: Kind<number>;
+  readonly #priorities: Schema<number>;
   readonly #items: ItemStore;
 
   constructor(client: Client, path: string, options: PriorityQueueOptions = {}) {
@@ -123,7 +123,7 @@ export class PriorityQueue {
 
   /** Resolves with the number of items in the queue. */
   async size(options: WaitOptions = {}): Promise<number> {
-    const patience = new Patience(`the size of ${this.path}`, WAIT.given(options, "PriorityQueue.size"));
-    return (await this.#items.names(patience)).length;
+    const deadline = new Deadline(`the size of ${this.path}`, WAIT.given(options, "PriorityQueue.size"));
+    return (await this.#items.names(deadline)).length;
   }
 }

@@ -1,4 +1,4 @@
-import { type Complete, Kind, mustBe } from "../base/arguments/index.ts";
+import { type Complete, Schema, mustBe } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { parentOf } from "../protocol/path.ts";
 import { checkPlace } from "./argument-kinds.ts";
@@ -7,8 +7,8 @@ import { Hold } from "./hold.ts";
 import { LOCK, type LockOptions } from "./lock.ts";
 import { LostError } from "./lost-error.ts";
 import { createOwned } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { persist } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { retry } from "./persist.ts";
 
 const MARKERS = {
   curator: { read: "__READ__", write: "__WRIT__" },
@@ -20,7 +20,7 @@ const SEQUENCE = /-?\d{10}$/;
 const WRITER = /(?:__WRIT__|__lock__)-?\d{10}$/;
 
 const HELD = "the Hold returned by acquireWrite";
-const aHold: Kind<Hold> = new Kind(HELD, (value) =>
+const aHold: Schema<Hold> = new Schema(HELD, (value) =>
   value instanceof Hold ? undefined : mustBe(HELD, value),
 );
 
@@ -66,16 +66,16 @@ export class ReadWriteLock {
     write.signal.throwIfAborted();
     if (!write.isHeld || parentOf(write.path) !== this.path) return this.#acquireRead(given);
     const { layout, data, onSuspended } = this.#options;
-    const patience = new Patience(`the read lock ${this.path}`, given);
+    const deadline = new Deadline(`the read lock ${this.path}`, given);
     // The reader takes the writer's sequence number. At the end of the queue it would wait for other writers, which
     // in turn wait for `write`.
     const prefix = contenderPrefix(layout, MARKERS[layout].read) + SEQUENCE.exec(write.path)![0];
-    const place = await createOwned(this.#client, this.path, { prefix, mode: "ephemeral", data }, patience);
+    const place = await createOwned(this.#client, this.path, { prefix, mode: "ephemeral", data }, deadline);
     // It keeps the writer's fencing token too, because the tokens of those who wait must be higher.
     const read = new Hold(this.#client, place, { onSuspended }, write.fencingToken);
     try {
       // If the writer's znode went before the reader's came, the next writer may already have the lock.
-      const writer = await persist(() => this.#client.exists(write.path, patience.call));
+      const writer = await retry(() => this.#client.exists(write.path, deadline.options));
       if (writer === null) throw new LostError(write.path, "deleted");
       return read;
     } catch (error) {
@@ -102,7 +102,7 @@ export class ReadWriteLock {
     const isContender = (name: string): boolean => READER.test(name) || WRITER.test(name);
     const rules = { layout, marker: MARKERS[layout][kind], blockerOf, isContender };
     const contention = new Contention(this.#client, this.path, rules, data);
-    const place = await contention.acquire(new Patience(`the ${kind} lock ${this.path}`, options));
+    const place = await contention.acquire(new Deadline(`the ${kind} lock ${this.path}`, options));
     return new Hold(this.#client, place, { onSuspended });
   }
 }

@@ -5,8 +5,8 @@ import { checkPlace, count } from "./argument-kinds.ts";
 import { Hold } from "./hold.ts";
 import { LOCK, Lock } from "./lock.ts";
 import { createOwned, ensurePersistent, type OwnedZnode } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { deleteEphemeral, isCode, isSessionExpired, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { deleteEphemeral, isCode, isSessionExpired, retryAcrossSessions } from "./persist.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hexGuid, textOf } from "./znode-path.ts";
 
@@ -58,28 +58,28 @@ export class Semaphore {
 
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
-    const patience = new Patience(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.acquire"));
-    await this.#check(patience);
+    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.acquire"));
+    await this.#check(deadline);
     for (;;) {
       try {
-        const guard = await this.#guard.acquire(patience.call);
-        const lease = await this.#under(guard, patience, () => this.#lease(patience, guard));
+        const guard = await this.#guard.acquire(deadline.options);
+        const lease = await this.#under(guard, deadline, () => this.#lease(deadline, guard));
         if (lease !== undefined) return new Hold(this.#client, lease, this.#options);
       } catch (error) {
         if (!isSessionExpired(error)) throw error;
       }
-      await patience.until(this.#client.when("connected"));
+      await deadline.until(this.#client.when("connected"));
     }
   }
 
   /** Acquires a lease if one is free and no other process is waiting. Otherwise resolves with undefined. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
-    const patience = new Patience(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.tryAcquire"));
-    await this.#check(patience);
-    const guard = await this.#guard.tryAcquire(patience.call);
+    const deadline = new Deadline(`the semaphore ${this.path}`, WAIT.given(options, "Semaphore.tryAcquire"));
+    await this.#check(deadline);
+    const guard = await this.#guard.tryAcquire(deadline.options);
     if (guard === undefined) return undefined;
-    const lease = await this.#under(guard, patience, async () =>
-      (await this.#count(patience)) < this.#options.maxLeases ? this.#create(patience) : undefined,
+    const lease = await this.#under(guard, deadline, async () =>
+      (await this.#count(deadline)) < this.#options.maxLeases ? this.#create(deadline) : undefined,
     );
     return lease === undefined ? undefined : new Hold(this.#client, lease, this.#options);
   }
@@ -87,13 +87,13 @@ export class Semaphore {
   /** Calls `take` and then releases the guard lock. If either step fails, both the guard and the lease are released. */
   async #under(
     guard: Hold,
-    patience: Patience,
+    deadline: Deadline,
     take: () => Promise<OwnedZnode | undefined>,
   ): Promise<OwnedZnode | undefined> {
     let lease: OwnedZnode | undefined;
     try {
       lease = await take();
-      await patience.until(guard.release());
+      await deadline.until(guard.release());
       return lease;
     } catch (error) {
       guard.abandon();
@@ -104,57 +104,57 @@ export class Semaphore {
 
   /** Resolves with the number of leases currently held. */
   async held(options: WaitOptions = {}): Promise<number> {
-    return this.#count(new Patience(`the leases of ${this.path}`, WAIT.given(options, "Semaphore.held")));
+    return this.#count(new Deadline(`the leases of ${this.path}`, WAIT.given(options, "Semaphore.held")));
   }
 
   /** Waits for a free lease and takes it, while holding the guard. Resolves with undefined if the guard is lost. */
-  async #lease(patience: Patience, guard: Hold): Promise<OwnedZnode | undefined> {
+  async #lease(deadline: Deadline, guard: Hold): Promise<OwnedZnode | undefined> {
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
         if (!guard.isHeld) return undefined;
-        if ((await this.#count(patience, wakeup)) < this.#options.maxLeases) break;
-        await wakeup.wait(patience);
+        if ((await this.#count(deadline, wakeup)) < this.#options.maxLeases) break;
+        await wakeup.wait(deadline);
       }
     } finally {
       stop();
     }
-    const lease = await this.#create(patience);
+    const lease = await this.#create(deadline);
     if (guard.isHeld) return lease;
     // We lost the guard, so another process may have taken the same free slot. Give our lease back.
     await deleteEphemeral(this.#client, lease.path, lease.stat.ephemeralOwner);
     return undefined;
   }
 
-  async #count(patience: Patience, wakeup?: Wakeup): Promise<number> {
-    const options = { ...patience.call, watch: wakeup?.at(this.#places.leases) };
+  async #count(deadline: Deadline, wakeup?: Wakeup): Promise<number> {
+    const options = { ...deadline.options, watch: wakeup?.at(this.#places.leases) };
     try {
       const list = () => this.#client.children(this.#places.leases, options);
-      return (await persistAcrossSessions(this.#client, list)).children.length;
+      return (await retryAcrossSessions(this.#client, list)).children.length;
     } catch (error) {
       if (isCode(error, "NONODE")) return 0;
       throw error;
     }
   }
 
-  #create(patience: Patience): Promise<OwnedZnode> {
+  #create(deadline: Deadline): Promise<OwnedZnode> {
     const { layout, data } = this.#options;
     const options =
       layout === "curator"
         ? ({ prefix: `_c_${crypto.randomUUID()}-lease-`, mode: "ephemeral-sequential", data } as const)
         : ({ prefix: hexGuid(), mode: "ephemeral", data, parentMode: "persistent" } as const);
-    return createOwned(this.#client, this.#places.leases, options, patience);
+    return createOwned(this.#client, this.#places.leases, options, deadline);
   }
 
   /** In kazoo's layout, stores `maxLeases` if it is not stored yet, and otherwise checks that it matches. */
-  async #check(patience: Patience): Promise<void> {
+  async #check(deadline: Deadline): Promise<void> {
     if (this.#options.layout !== "kazoo") return;
     const wanted = String(this.#options.maxLeases);
-    await ensurePersistent(this.#client, this.path, patience);
+    await ensurePersistent(this.#client, this.path, deadline);
     for (;;) {
-      const { data, stat } = await persistAcrossSessions(this.#client, () =>
-        this.#client.get(this.path, patience.call),
+      const { data, stat } = await retryAcrossSessions(this.#client, () =>
+        this.#client.get(this.path, deadline.options),
       );
       const found = textOf(data);
       if (found === wanted) return;
@@ -163,8 +163,8 @@ export class Semaphore {
           `${this.path} has ${found} leases, not ${wanted}: all participants must use the same maxLeases`,
         );
       try {
-        await persistAcrossSessions(this.#client, () =>
-          this.#client.set(this.path, wanted, { version: stat.version, ...patience.call }),
+        await retryAcrossSessions(this.#client, () =>
+          this.#client.set(this.path, wanted, { version: stat.version, ...deadline.options }),
         );
       } catch (error) {
         if (!isCode(error, "BADVERSION")) throw error;

@@ -4,7 +4,7 @@ import {
   integer,
   isIntegerText,
   isNullish,
-  type Kind,
+  type Schema,
   listOf,
   type OptionsOf,
   oneOf,
@@ -57,7 +57,7 @@ export interface UriSpec {
   readonly parts: readonly { readonly value: string; readonly variable: boolean }[];
 }
 
-const uriSpec: Kind<UriSpec> = parts({
+const uriSpec: Schema<UriSpec> = parts({
   parts: listOf(
     parts({ value: string.required(), variable: boolean.required() }),
     "parts { value, variable }",

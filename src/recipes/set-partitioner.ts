@@ -2,7 +2,7 @@ import {
   type Complete,
   callable,
   isNumber,
-  Kind,
+  Schema,
   listOf,
   mustBe,
   type OptionsOf,
@@ -18,8 +18,8 @@ import { Lock } from "./lock.ts";
 import { lookingSignal } from "./looking-signal.ts";
 import { ensurePersistent } from "./owned-znode.ts";
 import { Party } from "./party.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { BUSY_PAUSE_MS, isCode, isPassing, isSessionExpired, persist } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { BUSY_PAUSE_MS, isCode, isTransient, isSessionExpired, retry } from "./persist.ts";
 import { ERRORS, report } from "./report.ts";
 import { Wakeup } from "./wakeup.ts";
 
@@ -30,10 +30,10 @@ export type PartitionRule = (
   items: readonly string[],
 ) => string[];
 
-const strings: Kind<readonly string[]> = listOf(string, "strings");
+const strings: Schema<readonly string[]> = listOf(string, "strings");
 
 const DELAY = "a number of ms, 0 …";
-const delay: Kind<number> = new Kind(DELAY, (value) => (isNumber(value) ? undefined : mustBe(DELAY, value)));
+const delay: Schema<number> = new Schema(DELAY, (value) => (isNumber(value) ? undefined : mustBe(DELAY, value)));
 
 export const SET_PARTITIONER = options({
   /** The items to divide, as names without "/". All members must pass the same items. */
@@ -141,7 +141,7 @@ export class SetPartitioner implements AsyncDisposable {
 
   /** Resolves with this member's partition, which may be empty, once all its items are locked. */
   async acquired(options: WaitOptions = {}): Promise<Partition> {
-    const patience = new Patience(
+    const deadline = new Deadline(
       `the partition of ${this.path}`,
       WAIT.given(options, "SetPartitioner.acquired"),
     );
@@ -149,7 +149,7 @@ export class SetPartitioner implements AsyncDisposable {
       const { current } = this;
       if (current !== undefined) return current;
       if (this.#failure !== undefined) throw this.#failure.error;
-      await patience.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
+      await deadline.until(new Promise<void>((resolve) => this.#waiters.push(resolve)));
     }
   }
 
@@ -164,20 +164,20 @@ export class SetPartitioner implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const patience = new Patience(`partitioning ${this.path}`, { signal: this.#stop.signal });
-    await ensurePersistent(this.#client, this.#partyPath, patience);
-    await this.#party.join(patience.call);
+    const deadline = new Deadline(`partitioning ${this.path}`, { signal: this.#stop.signal });
+    await ensurePersistent(this.#client, this.#partyPath, deadline);
+    await this.#party.join(deadline.options);
     // Wake up on every state change, not only on final ones: a suspended connection also invalidates the partition.
     const off = this.#client.on("state", () => this.#changed.ring());
     const stop = this.#changed.ringOnEnd(this.#client);
     try {
       while (!this.#stop.signal.aborted) {
         try {
-          await this.#round(patience);
+          await this.#round(deadline);
         } catch (error) {
-          if (isPassing(error)) await patience.pause(BUSY_PAUSE_MS);
+          if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
           else if (!isSessionExpired(error)) throw error;
-          await patience.until(this.#client.when("connected"));
+          await deadline.until(this.#client.when("connected"));
         }
       }
     } finally {
@@ -195,14 +195,14 @@ export class SetPartitioner implements AsyncDisposable {
   }
 
   /** Runs one round: waits for a stable membership, locks our items, and holds them until the membership changes. */
-  async #round(patience: Patience): Promise<void> {
-    const members = await this.#settled(patience);
+  async #round(deadline: Deadline): Promise<void> {
+    const members = await this.#settled(deadline);
     const controller = new AbortController();
     const share = this.#options.partition(this.identifier, members, this.#options.items);
     strings.check(share, "SetPartitioner", "what `partition` returns");
     const signal = AbortSignal.any([controller.signal, this.#stop.signal]);
     // This wait uses the round's signal, because a lost lock ends the round even if the membership is unchanged.
-    const isStale = this.#whenStale(members, new Patience(`a round of ${this.path}`, { signal }));
+    const isStale = this.#whenStale(members, new Deadline(`a round of ${this.path}`, { signal }));
     void isStale.catch(() => {}).finally(() => controller.abort());
     const holds: Hold[] = [];
     try {
@@ -232,17 +232,17 @@ export class SetPartitioner implements AsyncDisposable {
   }
 
   /** Resolves with the members once none has joined or left for `settleMs`. */
-  async #settled(patience: Patience): Promise<string[]> {
+  async #settled(deadline: Deadline): Promise<string[]> {
     const { settleMs } = this.#options;
     for (;;) {
-      const members = await this.#members(patience);
+      const members = await this.#members(deadline);
       if (!members.includes(this.identifier)) {
-        await this.#changed.wait(patience);
+        await this.#changed.wait(deadline);
         continue;
       }
       try {
         await this.#changed.wait(
-          new Patience("settling", { signal: this.#stop.signal, deadlineMs: settleMs }),
+          new Deadline("settling", { signal: this.#stop.signal, deadlineMs: settleMs }),
         );
       } catch (error) {
         if ((error as Error).name !== "DeadlineError") throw error;
@@ -251,24 +251,24 @@ export class SetPartitioner implements AsyncDisposable {
     }
   }
 
-  async #whenStale(members: readonly string[], patience: Patience): Promise<void> {
+  async #whenStale(members: readonly string[], deadline: Deadline): Promise<void> {
     const before = [...members].sort().join("/");
     for (;;) {
-      await this.#changed.wait(patience);
+      await this.#changed.wait(deadline);
       if (this.#client.state !== "connected") return;
-      if ((await this.#members(patience)).sort().join("/") !== before) return;
+      if ((await this.#members(deadline)).sort().join("/") !== before) return;
     }
   }
 
-  async #members(patience: Patience): Promise<string[]> {
-    const call = { watch: this.#changed.at(this.#partyPath), ...patience.call };
+  async #members(deadline: Deadline): Promise<string[]> {
+    const call = { watch: this.#changed.at(this.#partyPath), ...deadline.options };
     try {
-      const { children } = await persist(() => this.#client.children(this.#partyPath, call));
+      const { children } = await retry(() => this.#client.children(this.#partyPath, call));
       return children.map((name) => name.slice(name.indexOf("-") + 1));
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
-      await ensurePersistent(this.#client, this.#partyPath, patience);
-      return this.#members(patience);
+      await ensurePersistent(this.#client, this.#partyPath, deadline);
+      return this.#members(deadline);
     }
   }
 

@@ -1,4 +1,4 @@
-import { bytes, callable, isText, type Kind, parts } from "../base/arguments/index.ts";
+import { bytes, callable, isText, type Schema, parts } from "../base/arguments/index.ts";
 import { queueMicrotask } from "../base/real-time.ts";
 import {
   type Client,
@@ -11,8 +11,8 @@ import {
 } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-kinds.ts";
 import { aFunction, checkPlace, ownData } from "./argument-kinds.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, outcomeOf, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./persist.ts";
 import { ERRORS, type ErrorOptions, report } from "./report.ts";
 
 /** A value together with its version. */
@@ -31,10 +31,10 @@ export interface ValueCodec<T> {
   readonly decode: (data: Uint8Array) => T;
 }
 
-const aCodec: Kind<object> = parts({ encode: callable().required(), decode: callable().required() });
+const aCodec: Schema<object> = parts({ encode: callable().required(), decode: callable().required() });
 
 /** A codec may return text, such as that of `JSON.stringify`. Undefined is rejected, because it would erase the value. */
-const encoded: Kind<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
+const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
 export type Change<T> = (value: T) => T;
@@ -70,22 +70,22 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
 
   /** Resolves with the value and version as the connected server sees them. Creates the znode if it is missing. */
   async get(options: WaitOptions = {}): Promise<Versioned<T>> {
-    return this.#read(new Patience(`reading ${this.path}`, WAIT.given(options, "SharedValue.get")));
+    return this.#read(new Deadline(`reading ${this.path}`, WAIT.given(options, "SharedValue.get")));
   }
 
   /** Sets the value if the znode still has the version `expected`. Resolves with whether it was set. */
   async trySet(value: T, expected: number, options: WaitOptions = {}): Promise<boolean> {
     version.check(expected, "SharedValue.trySet", "version");
-    const patience = new Patience(`setting ${this.path}`, WAIT.given(options, "SharedValue.trySet"));
-    return (await this.#write(this.#encoded(value), expected, patience)) !== undefined;
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "SharedValue.trySet"));
+    return (await this.#write(this.#encoded(value), expected, deadline)) !== undefined;
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: T, options: WaitOptions = {}): Promise<Versioned<T>> {
-    const patience = new Patience(`setting ${this.path}`, WAIT.given(options, "SharedValue.set"));
+    const deadline = new Deadline(`setting ${this.path}`, WAIT.given(options, "SharedValue.set"));
     this.#encoded(value);
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as T) : value;
-    return (await this.#update(() => own, patience)).after;
+    return (await this.#update(() => own, deadline)).after;
   }
 
   /**
@@ -98,22 +98,22 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     options: WaitOptions = {},
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     aFunction.check(change, "SharedValue.update", "change");
-    const patience = new Patience(`changing ${this.path}`, WAIT.given(options, "SharedValue.update"));
-    return this.#update(change, patience);
+    const deadline = new Deadline(`changing ${this.path}`, WAIT.given(options, "SharedValue.update"));
+    return this.#update(change, deadline);
   }
 
   async #update(
     change: Change<T>,
-    patience: Patience,
+    deadline: Deadline,
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     for (;;) {
-      const before = await this.#read(patience);
+      const before = await this.#read(deadline);
       const value = change(before.value);
       if (typeof (value as Partial<PromiseLike<T>> | null | undefined)?.then === "function")
         throw new MisuseError(
           `SharedValue ${this.path}: what \`change\` returns must be the value, not a Promise`,
         );
-      const stat = await this.#write(this.#encoded(value), before.version, patience);
+      const stat = await this.#write(this.#encoded(value), before.version, deadline);
       if (stat !== undefined) return { before, after: { value, version: stat.version } };
     }
   }
@@ -131,7 +131,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     const given = ERRORS.given(options, "SharedValue.watch");
     let seen: Zxid | undefined;
     const look = async (): Promise<void> => {
-      const { data, stat } = await this.#load(new Patience(`watching ${this.path}`));
+      const { data, stat } = await this.#load(new Deadline(`watching ${this.path}`));
       if (stat.mzxid === seen || watch.isClosed) return;
       seen = stat.mzxid;
       const value = this.#decoded(data, stat);
@@ -175,8 +175,8 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     return this.close();
   }
 
-  async #read(patience: Patience): Promise<Versioned<T>> {
-    const { data, stat } = await this.#load(patience);
+  async #read(deadline: Deadline): Promise<Versioned<T>> {
+    const { data, stat } = await this.#load(deadline);
     return this.#decoded(data, stat);
   }
 
@@ -193,22 +193,22 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     return data;
   }
 
-  async #load(patience: Patience): Promise<{ readonly data: Uint8Array | null; readonly stat: Stat }> {
+  async #load(deadline: Deadline): Promise<{ readonly data: Uint8Array | null; readonly stat: Stat }> {
     for (;;) {
       try {
-        return await persistAcrossSessions(this.#client, () => this.#client.get(this.path, patience.call));
+        return await retryAcrossSessions(this.#client, () => this.#client.get(this.path, deadline.options));
       } catch (error) {
         if (!isCode(error, "NONODE")) throw error;
       }
-      await this.#create(patience);
+      await this.#create(deadline);
     }
   }
 
-  async #create(patience: Patience): Promise<void> {
+  async #create(deadline: Deadline): Promise<void> {
     const data = this.#encoded(this.#initial);
     try {
-      await persistAcrossSessions(this.#client, () =>
-        this.#client.createAll(this.path, { data, ...patience.call }),
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.createAll(this.path, { data, ...deadline.options }),
       );
     } catch (error) {
       if (!isCode(error, "NODEEXISTS")) throw error;
@@ -216,24 +216,24 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   }
 
   /** Writes if the version matches. Resolves with undefined if the write certainly did not happen. */
-  async #write(data: Data, version: number, patience: Patience): Promise<Stat | undefined> {
+  async #write(data: Data, version: number, deadline: Deadline): Promise<Stat | undefined> {
     try {
-      return await this.#client.set(this.path, data, { version, ...patience.call });
+      return await this.#client.set(this.path, data, { version, ...deadline.options });
     } catch (error) {
       if (isCode(error, "BADVERSION") || isCode(error, "NONODE")) return undefined;
       if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return undefined;
       if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
-      if ((await this.#versionNow(patience)) === version) return undefined;
+      if ((await this.#versionNow(deadline)) === version) return undefined;
       // The version has changed, but we cannot tell whether our write or another client's changed it.
       throw error;
     }
   }
 
   /** Reads the version after a lost reply. If this read fails too, the outcome of the write remains unknown. */
-  async #versionNow(patience: Patience): Promise<number | undefined> {
+  async #versionNow(deadline: Deadline): Promise<number | undefined> {
     try {
-      await persistAcrossSessions(this.#client, () => this.#client.sync(this.path, patience.call));
-      return (await persistAcrossSessions(this.#client, () => this.#client.exists(this.path, patience.call)))
+      await retryAcrossSessions(this.#client, () => this.#client.sync(this.path, deadline.options));
+      return (await retryAcrossSessions(this.#client, () => this.#client.exists(this.path, deadline.options)))
         ?.version;
     } catch (error) {
       throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;

@@ -1,4 +1,4 @@
-import { isNumber, Kind, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { isNumber, Schema, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
 import {
   type Client,
   type GapEvent,
@@ -11,8 +11,8 @@ import { childOf } from "../protocol/path.ts";
 import { checkPlace } from "./argument-kinds.ts";
 import { Emitter } from "./emitter.ts";
 import { inBatches } from "./in-batches.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, retryAcrossSessions } from "./persist.ts";
 
 /** A znode as the cache knows it. */
 export interface CachedNode {
@@ -41,7 +41,7 @@ export const TREE_CACHE = options({
   /**
    * How many levels below the root to cache: 0 for only the root, 1 to include its children, and so on. Default: all.
    */
-  depth: new Kind<number>(levels, (value) => (isNumber(value) ? undefined : mustBe(levels, value))).default(
+  depth: new Schema<number>(levels, (value) => (isNumber(value) ? undefined : mustBe(levels, value))).default(
     Number.POSITIVE_INFINITY,
     "all",
   ),
@@ -84,13 +84,13 @@ export class TreeCache implements AsyncDisposable {
   async start(options: WaitOptions = {}): Promise<this> {
     if (this.#watch !== undefined)
       throw new MisuseError(`the cache of ${this.path} has been started already`);
-    const patience = new Patience(`filling the cache of ${this.path}`, WAIT.given(options, "start"));
+    const deadline = new Deadline(`filling the cache of ${this.path}`, WAIT.given(options, "start"));
     // Add the watch before reading, so that no change during the initial load is missed.
     const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
     // Do not pass the caller's signal: aborting it later would close the watch of a running cache.
     const watching = this.#client.watch(this.path, { mode, ...FOR_EVER });
     try {
-      this.#watch = await patience.until(watching);
+      this.#watch = await deadline.until(watching);
     } catch (error) {
       void watching.then((watch) => watch.close()).catch(() => {});
       throw error;
@@ -99,7 +99,7 @@ export class TreeCache implements AsyncDisposable {
     this.#work = this.#work.then(() => this.#walk(this.path, 0));
     const first = this.#work;
     this.#work = first.catch(() => {});
-    await patience.until(first);
+    await deadline.until(first);
     return this;
   }
 
@@ -173,7 +173,7 @@ export class TreeCache implements AsyncDisposable {
   /** Reloads one znode. Its descendants are refreshed by their own events. */
   async #refresh(path: string): Promise<void> {
     try {
-      const { data, stat } = await persistAcrossSessions(this.#client, () =>
+      const { data, stat } = await retryAcrossSessions(this.#client, () =>
         this.#client.get(path, FOR_EVER),
       );
       this.#keep({ path, data, stat });
@@ -200,7 +200,7 @@ export class TreeCache implements AsyncDisposable {
 
   async #list(path: string): Promise<string[]> {
     try {
-      return (await persistAcrossSessions(this.#client, () => this.#client.children(path, FOR_EVER)))
+      return (await retryAcrossSessions(this.#client, () => this.#client.children(path, FOR_EVER)))
         .children;
     } catch (error) {
       if (isCode(error, "NONODE")) return [];
@@ -212,7 +212,7 @@ export class TreeCache implements AsyncDisposable {
     const before = [...this.#nodes.values()];
     let read = 0;
     const repair = async (node: CachedNode): Promise<void> => {
-      const stat = await persistAcrossSessions(this.#client, () => this.#client.exists(node.path, FOR_EVER));
+      const stat = await retryAcrossSessions(this.#client, () => this.#client.exists(node.path, FOR_EVER));
       if (stat === null) {
         this.#forget(node.path);
         return;

@@ -1,19 +1,19 @@
-import { type Kind, listOf, oneOf } from "../base/arguments/index.ts";
+import { type Schema, listOf, oneOf } from "../base/arguments/index.ts";
 import { AbortedError, type Client, type Data, DeadlineError, MisuseError, op } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-kinds.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkNoOptions, checkPlace, znodeName } from "./argument-kinds.ts";
 import { inBatches } from "./in-batches.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, persistAcrossSessions } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isCode, isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./persist.ts";
 import { Wakeup } from "./wakeup.ts";
 import { textOf } from "./znode-path.ts";
 
 /** A site's vote, or the final decision. */
 export type Vote = "commit" | "abort";
 
-const aVote: Kind<Vote> = oneOf("commit", "abort");
-const sitesKind: Kind<readonly string[]> = listOf(znodeName, "names");
+const aVote: Schema<Vote> = oneOf("commit", "abort");
+const sitesKind: Schema<readonly string[]> = listOf(znodeName, "names");
 
 /**
  * A two-phase commit: either all participants ("sites") commit or none does. The coordinator begins the transaction for
@@ -47,21 +47,21 @@ export class TwoPhaseCommit {
     if (sites.length === 0)
       throw new MisuseError("TwoPhaseCommit.begin: a transaction needs at least one site");
     znodeData.check(data, "TwoPhaseCommit.begin", "data");
-    const patience = new Patience(`beginning ${this.path}`, WAIT.given(options, "TwoPhaseCommit.begin"));
+    const deadline = new Deadline(`beginning ${this.path}`, WAIT.given(options, "TwoPhaseCommit.begin"));
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
     if (parent !== "")
-      await persistAcrossSessions(this.#client, () => this.#client.ensurePath(parent, patience.call));
+      await retryAcrossSessions(this.#client, () => this.#client.ensurePath(parent, deadline.options));
     await this.#client.multi(
       [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))],
-      patience.call,
+      deadline.options,
     );
   }
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
   async proposal(options: WaitOptions = {}): Promise<Uint8Array> {
-    const patience = new Patience(`reading ${this.path}`, WAIT.given(options, "TwoPhaseCommit.proposal"));
+    const deadline = new Deadline(`reading ${this.path}`, WAIT.given(options, "TwoPhaseCommit.proposal"));
     return (
-      (await persistAcrossSessions(this.#client, () => this.#client.get(this.path, patience.call))).data ??
+      (await retryAcrossSessions(this.#client, () => this.#client.get(this.path, deadline.options))).data ??
       new Uint8Array(0)
     );
   }
@@ -73,18 +73,18 @@ export class TwoPhaseCommit {
   async vote(site: string, vote: Vote, options: WaitOptions = {}): Promise<void> {
     znodeName.check(site, "TwoPhaseCommit.vote", "site");
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
-    const patience = new Patience(`voting in ${this.path}`, WAIT.given(options, "TwoPhaseCommit.vote"));
+    const deadline = new Deadline(`voting in ${this.path}`, WAIT.given(options, "TwoPhaseCommit.vote"));
     const path = this.#siteOf(site);
     for (;;) {
       try {
-        await this.#client.set(path, vote, { version: 0, ...patience.call });
+        await this.#client.set(path, vote, { version: 0, ...deadline.options });
         return;
       } catch (error) {
         if (isConnectionLost(error) || isSessionRenewed(this.#client, error)) continue;
         if (!isCode(error, "BADVERSION")) throw error;
       }
       const found = textOf(
-        (await persistAcrossSessions(this.#client, () => this.#client.get(path, patience.call))).data,
+        (await retryAcrossSessions(this.#client, () => this.#client.get(path, deadline.options))).data,
       );
       if (found === vote) return;
       throw new MisuseError(`${site} has voted ${found} already`);
@@ -96,35 +96,35 @@ export class TwoPhaseCommit {
    * its signal is aborted, the decision is `abort`.
    */
   async decide(options: WaitOptions = {}): Promise<Vote> {
-    const patience = new Patience(`the votes of ${this.path}`, WAIT.given(options, "TwoPhaseCommit.decide"));
+    const deadline = new Deadline(`the votes of ${this.path}`, WAIT.given(options, "TwoPhaseCommit.decide"));
     try {
-      return await this.#write(await this.#count(patience), patience);
+      return await this.#write(await this.#count(deadline), deadline);
     } catch (error) {
       if (!(error instanceof DeadlineError || error instanceof AbortedError)) throw error;
-      return this.#write("abort", new Patience(`aborting ${this.path}`, { deadlineMs: ABORT_DEADLINE_MS }));
+      return this.#write("abort", new Deadline(`aborting ${this.path}`, { deadlineMs: ABORT_DEADLINE_MS }));
     }
   }
 
   /** Waits for the coordinator's decision and resolves with it. A site calls this after voting. */
   async outcome(options: WaitOptions = {}): Promise<Vote> {
-    const patience = new Patience(
+    const deadline = new Deadline(
       `the outcome of ${this.path}`,
       WAIT.given(options, "TwoPhaseCommit.outcome"),
     );
     return this.#looping(async (wakeup) => {
       const decision = childOf(this.path, DECISION);
-      const call = { watch: wakeup.at(decision), ...patience.call };
-      if ((await persistAcrossSessions(this.#client, () => this.#client.exists(decision, call))) === null)
+      const call = { watch: wakeup.at(decision), ...deadline.options };
+      if ((await retryAcrossSessions(this.#client, () => this.#client.exists(decision, call))) === null)
         return undefined;
-      return this.#read(patience);
-    }, patience);
+      return this.#read(deadline);
+    }, deadline);
   }
 
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
-    const patience = new Patience(`forgetting ${this.path}`, WAIT.given(options, "TwoPhaseCommit.forget"));
+    const deadline = new Deadline(`forgetting ${this.path}`, WAIT.given(options, "TwoPhaseCommit.forget"));
     try {
-      await persistAcrossSessions(this.#client, () => this.#client.deleteAll(this.path, patience.call));
+      await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path, deadline.options));
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
     }
@@ -134,9 +134,9 @@ export class TwoPhaseCommit {
     return childOf(this.path, `s_${site}`);
   }
 
-  async #read(patience: Patience): Promise<Vote> {
-    const { data } = await persistAcrossSessions(this.#client, () =>
-      this.#client.get(childOf(this.path, DECISION), patience.call),
+  async #read(deadline: Deadline): Promise<Vote> {
+    const { data } = await retryAcrossSessions(this.#client, () =>
+      this.#client.get(childOf(this.path, DECISION), deadline.options),
     );
     const text = textOf(data);
     aVote.check(text, this.path, DECISION);
@@ -144,44 +144,44 @@ export class TwoPhaseCommit {
   }
 
   /** Stores the decision and returns it. If a decision already exists, returns that one instead. */
-  async #write(vote: Vote, patience: Patience): Promise<Vote> {
+  async #write(vote: Vote, deadline: Deadline): Promise<Vote> {
     try {
-      await persistAcrossSessions(this.#client, () =>
-        this.#client.create(childOf(this.path, DECISION), { data: vote, ...patience.call }),
+      await retryAcrossSessions(this.#client, () =>
+        this.#client.create(childOf(this.path, DECISION), { data: vote, ...deadline.options }),
       );
       return vote;
     } catch (error) {
       if (!isCode(error, "NODEEXISTS")) throw error;
-      return this.#read(patience);
+      return this.#read(deadline);
     }
   }
 
-  async #count(patience: Patience): Promise<Vote> {
-    const { children } = await persistAcrossSessions(this.#client, () =>
-      this.#client.children(this.path, patience.call),
+  async #count(deadline: Deadline): Promise<Vote> {
+    const { children } = await retryAcrossSessions(this.#client, () =>
+      this.#client.children(this.path, deadline.options),
     );
     const sites = children.filter((name) => name.startsWith("s_")).map((name) => name.slice(2));
     return this.#looping(async (wakeup) => {
       const read = async (site: string): Promise<string> => {
         const path = this.#siteOf(site);
-        const call = { watch: wakeup.at(path), ...patience.call };
-        const { data } = await persistAcrossSessions(this.#client, () => this.#client.get(path, call));
+        const call = { watch: wakeup.at(path), ...deadline.options };
+        const { data } = await retryAcrossSessions(this.#client, () => this.#client.get(path, call));
         return textOf(data);
       };
       const votes = await inBatches(sites, read);
       if (votes.includes("abort")) return "abort";
       return votes.every((vote) => vote === "commit") ? "commit" : undefined;
-    }, patience);
+    }, deadline);
   }
 
-  async #looping<T>(look: (wakeup: Wakeup) => Promise<T | undefined>, patience: Patience): Promise<T> {
+  async #looping<T>(look: (wakeup: Wakeup) => Promise<T | undefined>, deadline: Deadline): Promise<T> {
     const wakeup = new Wakeup();
     const stop = wakeup.ringOnEnd(this.#client);
     try {
       for (;;) {
         const found = await look(wakeup);
         if (found !== undefined) return found;
-        await wakeup.wait(patience);
+        await wakeup.wait(deadline);
       }
     } finally {
       stop();

@@ -6,8 +6,8 @@ import { claim } from "./claim.ts";
 import { INT64 } from "./counter.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { createOwned, ensurePersistent } from "./owned-znode.ts";
-import { Patience, WAIT, type WaitOptions } from "./patience.ts";
-import { isConnectionLost, isSessionRenewed, persist } from "./persist.ts";
+import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { isConnectionLost, isSessionRenewed, retry } from "./persist.ts";
 import { SharedValue } from "./shared-value.ts";
 import { hexGuid } from "./znode-path.ts";
 
@@ -45,8 +45,8 @@ export class UniqueIds {
 
   /** Resolves with the next id. A timeout or abort affects only this call, not others that wait for the same block. */
   async next(options: WaitOptions = {}): Promise<bigint> {
-    const patience = new Patience(`an id of ${this.path}`, WAIT.given(options, "UniqueIds.next"));
-    while (this.#next >= this.#end) await patience.until(this.#reserved());
+    const deadline = new Deadline(`an id of ${this.path}`, WAIT.given(options, "UniqueIds.next"));
+    while (this.#next >= this.#end) await deadline.until(this.#reserved());
     return this.#next++;
   }
 
@@ -113,14 +113,14 @@ export class WorkerIds {
    * @throws MisuseError if all ids are taken
    */
   async claim(options: WaitOptions = {}): Promise<{ readonly id: number; readonly hold: Hold }> {
-    const patience = new Patience(`a worker id of ${this.path}`, WAIT.given(options, "WorkerIds.claim"));
-    await ensurePersistent(this.#client, this.path, patience);
+    const deadline = new Deadline(`a worker id of ${this.path}`, WAIT.given(options, "WorkerIds.claim"));
+    await ensurePersistent(this.#client, this.path, deadline);
     const guid = hexGuid();
-    const { children } = await persist(() => this.#client.children(this.path, patience.call));
+    const { children } = await retry(() => this.#client.children(this.path, deadline.options));
     const taken = new Set(children);
     for (let id = 0; id < this.#count; id++) {
       if (taken.has(String(id))) continue;
-      const znode = await claim(this.#client, childOf(this.path, String(id)), guid, patience);
+      const znode = await claim(this.#client, childOf(this.path, String(id)), guid, deadline);
       if (znode !== undefined) return { id, hold: new Hold(this.#client, znode, this.#hold) };
     }
     throw new MisuseError(`all ${this.#count} worker ids of ${this.path} are taken`);
@@ -139,7 +139,7 @@ export async function uniqueName(
 ): Promise<Hold> {
   checkPlace("uniqueName", client, path);
   if (prefix !== "") znodeName.check(prefix, "uniqueName", "prefix");
-  const patience = new Patience(`a unique name in ${path}`, WAIT.given(options, "uniqueName"));
+  const deadline = new Deadline(`a unique name in ${path}`, WAIT.given(options, "uniqueName"));
   const create = { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" } as const;
-  return new Hold(client, await createOwned(client, path, create, patience));
+  return new Hold(client, await createOwned(client, path, create, deadline));
 }

@@ -1,5 +1,5 @@
 import type { Client } from "../client/index.ts";
-import type { Patience } from "./patience.ts";
+import type { Deadline } from "./patience.ts";
 
 /**
  * Wakes a loop that waits for a condition. A `ring` is remembered until the next `wait`, so an event between checking
@@ -23,10 +23,10 @@ export class Wakeup {
   };
 
   /** Resolves at the next ring, or at once if it has rung since the last wait. */
-  async wait(patience: Patience): Promise<void> {
+  async wait(deadline: Deadline): Promise<void> {
     if (!this.#isRung) {
       try {
-        await patience.until(
+        await deadline.until(
           new Promise<void>((resolve) => {
             this.#answer = resolve;
           }),

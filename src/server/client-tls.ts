@@ -28,7 +28,7 @@ export async function prepareClientTls(
     return undefined;
   }
   if (tls.authProvider !== "x509") {
-    throw refusal(
+    throw rejection(
       `ssl.authProvider=${tls.authProvider} names a Java provider, which cannot run here: ` +
         "remove the key, and choose the identity with ssl.x509.clientCertIdType",
     );
@@ -54,10 +54,10 @@ async function openClientTls(
       log,
     });
   } catch (error) {
-    throw refusal(`TLS for clients cannot be set up: ${(error as Error).message}`, error);
+    throw rejection(`TLS for clients cannot be set up: ${(error as Error).message}`, error);
   }
 }
 
-function refusal(message: string, cause?: unknown): ServerFailure {
+function rejection(message: string, cause?: unknown): ServerFailure {
   return new ServerFailure(ExitCode.unexpected, message, cause);
 }

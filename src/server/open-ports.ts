@@ -15,7 +15,7 @@ export interface BoundPorts {
 
 type Encryption = "plain" | "TLS" | "plain or TLS";
 
-interface Entrance {
+interface Endpoint {
   readonly name: string;
   readonly host: string | null;
   readonly port: number | null | undefined;
@@ -28,16 +28,16 @@ interface Entrance {
 
 /** The line of each start that says which ports are open to whom, encrypted or not, authenticated or not. */
 export function openPortsLine(config: Config, bound: BoundPorts): string {
-  const entrances = [
-    ...clientEntrances(config, bound),
-    ...peerEntrances(config),
-    ...httpEntrances(config, bound),
+  const endpoints = [
+    ...clientEndpoints(config, bound),
+    ...peerEndpoints(config),
+    ...httpEndpoints(config, bound),
   ];
-  const open = entrances.filter(({ port }) => typeof port === "number");
+  const open = endpoints.filter(({ port }) => typeof port === "number");
   return `open ports: ${open.map(describe).join("; ") || "none"}`;
 }
 
-function describe({ name, host, port, encryption, needsCertificate, login }: Entrance): string {
+function describe({ name, host, port, encryption, needsCertificate, login }: Endpoint): string {
   // A port that also takes plain connections lets everybody in without a certificate.
   const needs = [encryption === "TLS" && needsCertificate ? "certificate" : undefined, login].filter(Boolean);
   const authentication = needs.length === 0 ? "no authentication" : `${needs.join(" and ")} required`;
@@ -46,7 +46,7 @@ function describe({ name, host, port, encryption, needsCertificate, login }: Ent
   return `${name} ${endpointText(address, port!)} (${reach}, ${encryption}, ${authentication})`;
 }
 
-function clientEntrances({ clients, auth, tls }: Config, bound: BoundPorts): Entrance[] {
+function clientEndpoints({ clients, auth, tls }: Config, bound: BoundPorts): Endpoint[] {
   const login = auth.requiredSchemes.length === 0 ? undefined : `${auth.requiredSchemes.join(" or ")} login`;
   const rules = { needsCertificate: needsCertificate(tls.client), login };
   const encryption = clients.isPortUnified && tls.client.keyStoreLocation !== null ? "plain or TLS" : "plain";
@@ -62,7 +62,7 @@ function clientEntrances({ clients, auth, tls }: Config, bound: BoundPorts): Ent
   ];
 }
 
-function peerEntrances({ ensemble, files, tls }: Config): Entrance[] {
+function peerEndpoints({ ensemble, files, tls }: Config): Endpoint[] {
   const own = ensemble.isDistributed ? memberOf(ensemble.membership!, files.serverId) : undefined;
   if (own === undefined) return [];
   const isUnified = ensemble.isPortUnified && tls.quorum.keyStoreLocation !== null;
@@ -83,7 +83,7 @@ function peerEntrances({ ensemble, files, tls }: Config): Entrance[] {
   });
 }
 
-function httpEntrances({ admin, metrics }: Config, bound: BoundPorts): Entrance[] {
+function httpEndpoints({ admin, metrics }: Config, bound: BoundPorts): Endpoint[] {
   const encryption = admin.forcesHttps ? "TLS" : admin.isPortUnified ? "plain or TLS" : "plain";
   const exporter = { name: "metrics", host: metrics.httpHost, needsCertificate: metrics.needsClientAuth };
   return [

@@ -12,13 +12,13 @@ import type { SnapshotPolicy } from "../storage/snapshot/snapshot-policy.ts";
 import type { SnapshotStore } from "../storage/snapshot/snapshot-store.ts";
 import type { DataRepair } from "./ensemble/repair/data-repair.ts";
 import { recoverMember } from "./ensemble/repair/recover-member.ts";
-import { StorageKit, type StorageObserver, type StoragePorts } from "./storage-kit.ts";
+import { StorageFactory, type StorageObserver, type StoragePorts } from "./storage-kit.ts";
 
 export type { StorageObserver, StoragePorts } from "./storage-kit.ts";
 
 /** A server's data, recovered and open for writing. */
 export interface OpenStorage {
-  readonly kit: StorageKit;
+  readonly storageFactory: StorageFactory;
   readonly directory: DataDirectory;
   readonly recovered: Recovered<Database>;
   readonly database: Database;
@@ -33,28 +33,28 @@ export interface OpenStorage {
  * Locks the data directory, recovers its data and opens the log for appending. Nothing on disk is changed before it has
  * been validated.
  *
- * @throws {@link StartRefused} if this data must not be served
+ * @throws {@link StartRejectedError} if this data must not be served
  */
 export async function openStorage(
   config: Config,
   ports: StoragePorts,
   observer: StorageObserver,
 ): Promise<OpenStorage> {
-  const kit = new StorageKit(config, ports, observer);
+  const storageFactory = new StorageFactory(config, ports, observer);
   const directory = await openDataDirectory(directoryOptionsOf(config, ports.disk));
   try {
     const { recovered, repair } = config.ensemble.isDistributed
-      ? await recoverMember(config, ports, kit, directory)
-      : { recovered: await kit.recover(directory), repair: undefined };
+      ? await recoverMember(config, ports, storageFactory, directory)
+      : { recovered: await storageFactory.recover(directory), repair: undefined };
     return {
-      kit,
+      storageFactory,
       directory,
       recovered,
       repair,
       database: recovered.target,
-      log: kit.openLog(directory, recovered.logTail),
-      snapshots: kit.openSnapshots(directory),
-      policy: kit.createPolicy(recovered.recordsReplayed),
+      log: storageFactory.openLog(directory, recovered.logTail),
+      snapshots: storageFactory.openSnapshots(directory),
+      policy: storageFactory.createPolicy(recovered.recordsReplayed),
     };
   } catch (error) {
     await directory.release();

@@ -12,7 +12,7 @@ export interface Machine<In = Input, Out extends Ready = Ready> {
 }
 
 /** The functions that perform the I/O of a `Ready`. Each returns at once, and none may throw. */
-export interface Performers<Out extends Ready = Ready> {
+export interface IoHandlers<Out extends Ready = Ready> {
   append(entries: readonly LogEntry[]): void;
   /** Performs the parts of a Ready that only an ensemble member has. */
   performMember?(ready: Out): void;
@@ -34,7 +34,7 @@ export interface ReplicaOptions<In = Input, Out extends Ready = Ready> {
   readonly machine: Machine<In, Out>;
   readonly clock: Clock;
   readonly timer: Timer;
-  readonly performers: Performers<Out>;
+  readonly handlers: IoHandlers<Out>;
   /** The machine has thrown: it must not be used any more. Called once. */
   readonly failed: (error: unknown) => void;
   readonly observe: TurnObserver;
@@ -50,7 +50,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #machine: Machine<In, Out>;
   readonly #clock: Clock;
   readonly #timer: Timer;
-  readonly #performers: Performers<Out>;
+  readonly #handlers: IoHandlers<Out>;
   readonly #failed: (error: unknown) => void;
   readonly #observe: TurnObserver;
   readonly #late: ((delayMs: number) => void) | undefined;
@@ -66,7 +66,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#machine = options.machine;
     this.#clock = options.clock;
     this.#timer = options.timer;
-    this.#performers = options.performers;
+    this.#handlers = options.handlers;
     this.#failed = options.failed;
     this.#observe = options.observe;
     this.#late = options.late;
@@ -120,18 +120,18 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   }
 
   #perform(ready: Out): void {
-    const performers = this.#performers;
+    const handlers = this.#handlers;
     // Packets for other servers go first, because their answers take longest.
-    performers.performMember?.(ready);
-    if (ready.append.length > 0) performers.append(ready.append);
+    handlers.performMember?.(ready);
+    if (ready.append.length > 0) handlers.append(ready.append);
     for (const output of ready.output) {
-      if (performers.send(output)) this.#machine.reuse(output);
+      if (handlers.send(output)) this.#machine.reuse(output);
     }
-    for (const connection of ready.pauseReading) performers.pauseReading(connection);
-    for (const event of ready.events) performers.report(event);
+    for (const connection of ready.pauseReading) handlers.pauseReading(connection);
+    for (const event of ready.events) handlers.report(event);
     // These come last because they can step the machine at once, which begins the next turn.
-    for (const connection of ready.reportTaken) performers.reportTaken(connection);
-    for (const connection of ready.resumeReading) performers.resumeReading(connection);
+    for (const connection of ready.reportTaken) handlers.reportTaken(connection);
+    for (const connection of ready.resumeReading) handlers.resumeReading(connection);
   }
 
   /**

@@ -7,7 +7,7 @@ import { diskAdvice } from "../storage/disk-advice.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
 import type { AdminPorts } from "./admin/admin-foundation.ts";
-import type { ClientEntrance } from "./admin/client-admission.ts";
+import type { ClientEndpoint } from "./admin/client-admission.ts";
 import { BackgroundServices } from "./background-services.ts";
 import { ClientPort } from "./client-port.ts";
 import type { prepareMember } from "./ensemble/member-start.ts";
@@ -64,7 +64,7 @@ export class ServerRun implements RunningServer {
   /**
    * Locks the data directory and recovers the data.
    *
-   * @throws {@link StartRefused}, {@link ServerFailure} or DiskError, after releasing the directory
+   * @throws {@link StartRejectedError}, {@link ServerFailure} or DiskError, after releasing the directory
    */
   static async recover(config: Config, system: ServerSystem): Promise<ServerRun> {
     const metrics = new ServerMetrics();
@@ -136,7 +136,7 @@ export class ServerRun implements RunningServer {
       storage,
       metrics,
       parts: this.#parts,
-      entrances: () => this.#entrances(),
+      endpoints: () => this.#endpoints(),
       isRunning: () => this.#state === "serving",
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
     });
@@ -257,7 +257,7 @@ export class ServerRun implements RunningServer {
     this.#end(undefined);
   }
 
-  #entrances(): ClientEntrance[] {
+  #endpoints(): ClientEndpoint[] {
     return [this.#clientPort, this.#securePort].flatMap((port) =>
       port.bound === null ? [] : [{ host: port.bound.host, isSecure: port === this.#securePort }],
     );

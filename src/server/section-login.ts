@@ -102,7 +102,7 @@ function asAsync(exchange: SaslInitiator, username: string): AsyncSaslInitiator 
     get isComplete() {
       return isComplete;
     },
-    explainRefusal: () =>
+    explainRejection: () =>
       `the server refused the user ${JSON.stringify(username)}: wrong password or unknown user`,
     close() {},
   };

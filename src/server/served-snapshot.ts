@@ -10,12 +10,12 @@ export interface DatabaseServer {
 }
 
 /** The tree is no longer served, so the unfinished snapshot must be discarded. */
-export class SnapshotAbandoned extends Error {
+export class SnapshotAbandonedError extends Error {
   override readonly name = "SnapshotAbandoned";
 }
 
 /**
- * A snapshot source that throws {@link SnapshotAbandoned} once `server` stops serving. A member that loses its leader
+ * A snapshot source that throws {@link SnapshotAbandonedError} once `server` stops serving. A member that loses its leader
  * applies the rest of its log, and the next leader may truncate those txns. A snapshot that held some of them under an
  * earlier zxid would survive the truncation (as in ZOOKEEPER-4837).
  */
@@ -47,6 +47,6 @@ export class ServedSnapshot implements SnapshotSource {
   #checked(): TreeSnapshotSource {
     if (this.#served() === this.#server) return this.#source;
     this.#source.abandon();
-    throw new SnapshotAbandoned("the tree is not served any more");
+    throw new SnapshotAbandonedError("the tree is not served any more");
   }
 }

@@ -14,10 +14,10 @@ import { Gateway } from "./gateway.ts";
 import { LogWorker } from "./log-worker.ts";
 import { reportEvent } from "./machine-log.ts";
 import type { OpenStorage, StoragePorts } from "./open-storage.ts";
-import type { Performers } from "./replica.ts";
+import type { IoHandlers } from "./replica.ts";
 import { type DatabaseServer, ServedSnapshot } from "./served-snapshot.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
-import { countLocality, ServerView, type ServerViewParts } from "./server-view.ts";
+import { countLocality, ServerView, type ServerViewDeps } from "./server-view.ts";
 import { SnapshotWorker } from "./snapshot-worker.ts";
 import { TicketChecker } from "./ticket-checker.ts";
 import type { Timeline } from "./timeline.ts";
@@ -79,12 +79,12 @@ export interface ClientSide {
   readonly feed: LazyFeed;
   readonly timeline: Timeline;
   /** The current machine. Each role and each restore has a new one. */
-  readonly machine: ServerViewParts["machine"];
+  readonly machine: ServerViewDeps["machine"];
 }
 
 /** What the client side sees of the machine. */
 export interface ServedMachine
-  extends Pick<ServerViewParts, "machine" | "serverState" | "quorum" | "isServing"> {
+  extends Pick<ServerViewDeps, "machine" | "serverState" | "quorum" | "isServing"> {
   readonly stats: ServerStats;
   readonly step: (input: Input) => void;
 }
@@ -135,10 +135,10 @@ export function connectClientSide(
 }
 
 /** Returns the functions that send a Ready's output to clients and report its events. */
-export function clientPerformers(
+export function clientHandlers(
   { gateway, audit, tickets, feed, timeline }: ClientSide,
   log: Log,
-): Omit<Performers, "append"> {
+): Omit<IoHandlers, "append"> {
   return {
     send: (output) => gateway.send(output),
     pauseReading: (connection) => gateway.pauseReading(connection),

@@ -43,7 +43,7 @@ import type { SnapshotWorker } from "./snapshot-worker.ts";
 /** Apache's initial trace mask (operations 1.4). We only store and show it, because our log uses levels. */
 const TRACE_MASK_DEFAULT = new Int64(0, 306);
 
-export interface ServerViewParts {
+export interface ServerViewDeps {
   readonly config: Config;
   /** Text of the configuration file as it was read at start. */
   readonly configText: string | null;
@@ -73,11 +73,11 @@ export interface ServerViewParts {
 export class ServerView implements AdminView {
   /** How often {@link resetServerStatistics} has been called. */
   statisticsResets = 0;
-  readonly #parts: ServerViewParts;
+  readonly #parts: ServerViewDeps;
   readonly #servesSinceMs: number;
   #traceMask = TRACE_MASK_DEFAULT;
 
-  constructor(parts: ServerViewParts) {
+  constructor(parts: ServerViewDeps) {
     this.#parts = parts;
     this.#servesSinceMs = parts.clock.now().elapsedMs;
   }

@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../base/ports.ts";
 /** How soon a snapshot that has waited is tried again, if it could not begin. */
 const RETRY_MS = 1000;
 
-export interface SnapshotRestOptions {
+export interface SnapshotIntervalOptions {
   /** `snapshot.restTime`. With 0, no snapshot is put off. */
   readonly restMs: number;
   readonly clock: Clock;
@@ -18,8 +18,8 @@ export interface SnapshotRestOptions {
  * A snapshot that is due waits until the rest after the previous one is over, or until the log since then is as large
  * as that snapshot. So a burst writes about as many bytes of snapshots as of logs, however large the tree is.
  */
-export class SnapshotRest {
-  readonly #options: SnapshotRestOptions;
+export class SnapshotInterval {
+  readonly #options: SnapshotIntervalOptions;
   #endsAtMs = Number.NEGATIVE_INFINITY;
   #snapshotBytes = 0;
   /** The size of the txns that were logged since the last snapshot began. */
@@ -28,7 +28,7 @@ export class SnapshotRest {
   #cancelTimer: (() => void) | undefined;
   #isStopped = false;
 
-  constructor(options: SnapshotRestOptions) {
+  constructor(options: SnapshotIntervalOptions) {
     this.#options = options;
   }
 

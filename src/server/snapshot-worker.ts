@@ -2,8 +2,8 @@ import type { Clock, Log, Timer } from "../base/ports.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { SnapshotSource } from "../storage/snapshot/snapshot-port.ts";
 import type { SnapshotFile } from "../storage/snapshot/snapshot-store.ts";
-import { SnapshotAbandoned } from "./served-snapshot.ts";
-import { SnapshotRest } from "./snapshot-rest.ts";
+import { SnapshotAbandonedError } from "./served-snapshot.ts";
+import { SnapshotInterval } from "./snapshot-rest.ts";
 
 /** Where snapshots go (`storage/snapshot/snapshot-store.ts`). */
 export interface SnapshotTarget {
@@ -38,7 +38,7 @@ export interface LastSnapshot {
  */
 export class SnapshotWorker {
   readonly #options: SnapshotWorkerOptions;
-  readonly #rest: SnapshotRest;
+  readonly #rest: SnapshotInterval;
   #running: Promise<void> | undefined;
   #last: LastSnapshot | undefined;
 
@@ -46,7 +46,7 @@ export class SnapshotWorker {
     this.#options = options;
     this.#last = options.newest;
     const { restMs, clock, timer } = options;
-    this.#rest = new SnapshotRest({ restMs, clock, timer, tryStart: () => this.#tryStart() });
+    this.#rest = new SnapshotInterval({ restMs, clock, timer, tryStart: () => this.#tryStart() });
   }
 
   /** The newest snapshot that is known to be good. */
@@ -120,7 +120,7 @@ export class SnapshotWorker {
     try {
       await this.#measured(() => store.write(source));
     } catch (error) {
-      if (error instanceof SnapshotAbandoned) log.info({}, `no snapshot was written: ${error.message}`);
+      if (error instanceof SnapshotAbandonedError) log.info({}, `no snapshot was written: ${error.message}`);
       else failed(error);
     }
   }

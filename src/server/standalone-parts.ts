@@ -4,13 +4,13 @@ import type { Database } from "../core/tree/database.ts";
 import { CONFIG_PATH } from "../core/tree/path.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
 import { ClientLogin } from "./client-login.ts";
-import { StorageDesk } from "./ensemble/storage-desk.ts";
+import { StorageManager } from "./ensemble/storage-desk.ts";
 import { ExitCode } from "./exit-code.ts";
 import { Replica } from "./replica.ts";
 import { serverOptionsOf } from "./server-options.ts";
 import {
   type ClientSide,
-  clientPerformers,
+  clientHandlers,
   connectClientSide,
   createLogWorker,
   createSnapshotWorker,
@@ -28,7 +28,7 @@ class Standalone {
   readonly parts: ServerParts;
   readonly #foundation: ServerFoundation;
   readonly #stats = new ServerStats();
-  readonly #desk: StorageDesk;
+  readonly #storageManager: StorageManager;
   readonly #clients: ClientSide;
   #machine: ServerMachine;
   #replica: Replica;
@@ -39,7 +39,7 @@ class Standalone {
     this.#foundation = foundation;
     this.#machine = this.#createMachine(storage.database);
     const snapshots = createSnapshotWorker(foundation, () => this.#machine);
-    const desk = new StorageDesk({
+    const storageManager = new StorageManager({
       storage,
       disk: ports.disk,
       log: ports.log,
@@ -49,7 +49,7 @@ class Standalone {
           this.#replica.step({ kind: "persisted", zxid }),
         ),
     });
-    this.#desk = desk;
+    this.#storageManager = storageManager;
     this.#clients = connectClientSide(
       foundation,
       {
@@ -69,10 +69,10 @@ class Standalone {
       replica: { start: () => this.#replica.start(), stop: () => this.#replica.stop() },
       worker: {
         get waiting() {
-          return desk.waiting;
+          return storageManager.waiting;
         },
-        drained: () => desk.drained(),
-        close: () => this.#restoring?.then(() => desk.close()) ?? desk.close(),
+        drained: () => storageManager.drained(),
+        close: () => this.#restoring?.then(() => storageManager.close()) ?? storageManager.close(),
       },
       restorer: {
         obstacle: () => undefined,
@@ -101,9 +101,9 @@ class Standalone {
       machine: this.#machine,
       clock,
       timer,
-      performers: {
-        append: (entries) => this.#desk.append(entries),
-        ...clientPerformers(this.#clients, log),
+      handlers: {
+        append: (entries) => this.#storageManager.append(entries),
+        ...clientHandlers(this.#clients, log),
       },
       failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
       observe: metrics.turn,
@@ -127,7 +127,7 @@ class Standalone {
     // The new machine would do this without a txn, and the snapshot would then not match the log.
     database.removeDeadEphemerals();
     try {
-      await this.#desk.perform({ kind: "installSnapshot", zxid, database });
+      await this.#storageManager.perform({ kind: "installSnapshot", zxid, database });
     } catch (error) {
       this.#foundation.failed(ExitCode.snapshotFailed, "the restored snapshot could not be written", error);
       throw error;

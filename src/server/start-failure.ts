@@ -2,10 +2,10 @@ import { DiskError } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import { ConfigError } from "../config/config-error.ts";
 import { refuseInaccessible } from "../storage/recovery/recovery-refusals.ts";
-import { StartRefused } from "../storage/start-refused.ts";
+import { StartRejectedError } from "../storage/start-refused.ts";
 import { ExitCode, ServerFailure } from "./exit-code.ts";
 
-/** The {@link StartRefused} reasons that concern access to the data rather than its contents. */
+/** The {@link StartRejectedError} reasons that concern access to the data rather than its contents. */
 const DIRECTORY_REASONS = new Set([
   "directory-missing",
   "directory-inaccessible",
@@ -18,7 +18,7 @@ export function startFailure(error: unknown, config: Config): ServerFailure {
   if (error instanceof ServerFailure) return error;
   if (error instanceof ConfigError)
     return new ServerFailure(ExitCode.invalidInvocation, error.message, error);
-  if (error instanceof StartRefused) {
+  if (error instanceof StartRejectedError) {
     const isDirectory = DIRECTORY_REASONS.has(error.reason);
     return new ServerFailure(
       isDirectory ? ExitCode.dataDirInaccessible : ExitCode.unexpected,

@@ -59,7 +59,7 @@ class TimedDatabase extends Database {
 const RECORD_EXTRA_BYTES = 1024 * 1024;
 
 /** Recovers and opens a server's data: at startup, and whenever the data is truncated or replaced. */
-export class StorageKit {
+export class StorageFactory {
   /** Longest string or buffer of a request, in bytes. */
   readonly fieldBytesMax: number;
   /** Longest record of the log, in bytes. */
@@ -91,7 +91,7 @@ export class StorageKit {
    * Recovers the data, after completing the installation of a snapshot if a crash interrupted one.
    *
    * @param canRepair whether the caller discards a tree that lacks txns between two epochs, and reports that itself
-   * @throws StartRefused if this data must not be served
+   * @throws StartRejectedError if this data must not be served
    */
   async recover(directory: DataDirectory, canRepair = false): Promise<Recovered<Database>> {
     const { storage } = this.#config;

@@ -4,13 +4,13 @@ import { connect, createServer, type Server } from "node:net";
 import { hostname, uptime } from "node:os";
 import { DiskError } from "../base/ports.ts";
 import { clearInterval, setInterval, sleep, wallMs } from "../base/real-time.ts";
-import { BEAT_MS, type ClaimSystem } from "./directory/directory-claim.ts";
+import { BEAT_MS, type LockSystem } from "./directory/directory-claim.ts";
 import { attempt, codeOf } from "./node-errors.ts";
 
 const IS_WINDOWS = process.platform === "win32";
 
-/** Implements {@link ClaimSystem} with Node's APIs. */
-export function createNodeClaimSystem(): ClaimSystem {
+/** Implements {@link LockSystem} with Node's APIs. */
+export function createNodeLockSystem(): LockSystem {
   const boot = procText("/proc/sys/kernel/random/boot_id", readText);
   const namespace = procText("/proc/self/ns/pid", (path) => fs.readlinkSync(path));
   const ownTicks = processStat(procText("/proc/self/stat", readText)).startTicks;

@@ -8,8 +8,8 @@ import {
   type DiskReader,
   type Log,
 } from "../base/ports.ts";
-import { claimDirectory } from "./directory/directory-claim.ts";
-import { createNodeClaimSystem } from "./node-claim-system.ts";
+import { lockDirectory } from "./directory/directory-claim.ts";
+import { createNodeLockSystem } from "./node-claim-system.ts";
 import { explained, makeDirectory } from "./node-directory.ts";
 import { attempt, codeOf, diskError } from "./node-errors.ts";
 
@@ -35,7 +35,7 @@ const NO_DIRECTORY_SYNC = new Set(["EINVAL", "EPERM", "ENOTSUP", "EOPNOTSUPP", "
 
 class NodeDisk implements Disk {
   readonly #log: DiskLog;
-  #isSyncRefusalTold = false;
+  #isSyncRejectionReported = false;
 
   constructor(log: DiskLog) {
     this.#log = log;
@@ -124,14 +124,14 @@ class NodeDisk implements Disk {
       const code = codeOf(error);
       const isUnopened = process.platform === "win32" && code === "EACCES";
       if (!isUnopened && !NO_DIRECTORY_SYNC.has(code)) throw error;
-      this.#tellSyncRefusal(directory, code);
+      this.#reportSyncRejection(directory, code);
     }
   }
 
   /** Warns that directories cannot be synced. It warns only once, because every new file would trigger it again. */
-  #tellSyncRefusal(directory: string, code: string): void {
-    if (this.#isSyncRefusalTold) return;
-    this.#isSyncRefusalTold = true;
+  #reportSyncRejection(directory: string, code: string): void {
+    if (this.#isSyncRejectionReported) return;
+    this.#isSyncRejectionReported = true;
     this.#log.warn(
       { directory, code },
       `${directory} is on a file system that cannot sync directories (${code}): the server goes on, but files that were created or ` +
@@ -140,7 +140,7 @@ class NodeDisk implements Disk {
   }
 
   lock(directory: string): Promise<DiskLock> {
-    return claimDirectory(createNodeClaimSystem(), directory, this.#log);
+    return lockDirectory(createNodeLockSystem(), directory, this.#log);
   }
 }
 

@@ -4,7 +4,7 @@ import type { DataDirectory } from "./directory/data-directory.ts";
 import { logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
 import { type KeptHistory, oldestForHistory } from "./kept-history.ts";
 import { filesFrom } from "./log/log-reader.ts";
-import { NewerSnapshot } from "./snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError } from "./snapshot/snapshot-decoder.ts";
 import { verifySnapshot } from "./snapshot/snapshot-reader.ts";
 
 /** The minimum number of snapshots to keep, whatever the configuration says. */
@@ -95,7 +95,7 @@ async function isGood(disk: Disk, directory: string, snapshot: SnapshotName): Pr
       (await verifySnapshot(snapshot, { disk, directory, chunkBytes: VERIFY_CHUNK_BYTES })) === undefined
     );
   } catch (error) {
-    if (error instanceof DiskError || error instanceof NewerSnapshot) return false;
+    if (error instanceof DiskError || error instanceof NewerSnapshotError) return false;
     throw error;
   }
 }

@@ -4,8 +4,8 @@ import type { Zxid } from "../protocol/zxid.ts";
  * Thrown when the server must not start with the data it found. Nothing on disk has been changed. The message tells the
  * operator what is wrong, where, and what to do. The fields are for tests and tools.
  */
-export class StartRefused extends Error {
-  override readonly name = "StartRefused";
+export class StartRejectedError extends Error {
+  override readonly name = "StartRejectedError";
   /** A stable identifier of the problem for tests and docs, such as "log-corrupt", "log-gap" or "directory-in-use". */
   readonly reason: string;
   readonly file: string | undefined;

@@ -75,7 +75,7 @@ export function parseExport(text: string, name: string): SubtreeExport {
     throw new ImportError(`${name}: unreadable must be a number`);
   const paths = new Set<string>();
   for (const [index, znode] of znodes.entries()) {
-    const fault = faultOf(znode ?? {}) ?? (paths.has(znode.path) ? "the path occurs twice" : undefined);
+    const fault = issueOf(znode ?? {}) ?? (paths.has(znode.path) ? "the path occurs twice" : undefined);
     const path = typeof znode?.path === "string" ? ` (${JSON.stringify(znode.path)})` : "";
     if (fault !== undefined) throw new ImportError(`${name}, znode ${index + 1}${path}: ${fault}`);
     paths.add(znode.path);
@@ -83,13 +83,13 @@ export function parseExport(text: string, name: string): SubtreeExport {
   return { root, unreadable, znodes: sortedByPath(znodes) };
 }
 
-function faultOf({ path, data, dataBase64, acl }: Record<string, unknown>): string | undefined {
+function issueOf({ path, data, dataBase64, acl }: Record<string, unknown>): string | undefined {
   if (typeof path !== "string" || path === "/") return 'path must be "" for the root, or a path below it';
-  return (path === "" ? undefined : validatePath(path)) ?? dataFault(data, dataBase64) ?? aclFault(acl);
+  return (path === "" ? undefined : validatePath(path)) ?? dataIssue(data, dataBase64) ?? aclIssue(acl);
 }
 
 /** Says why the data fields of a znode cannot be decoded without loss, or returns undefined if they can. */
-export function dataFault(data: unknown, dataBase64: unknown): string | undefined {
+export function dataIssue(data: unknown, dataBase64: unknown): string | undefined {
   if (typeof dataBase64 === "string") {
     // Node.js skips characters that it cannot decode, so other bytes would be written.
     const digits = /^([\w+/-]*)={0,2}$/.exec(dataBase64.replace(/\s/g, ""))?.[1];
@@ -100,7 +100,7 @@ export function dataFault(data: unknown, dataBase64: unknown): string | undefine
   return data !== null && /\p{Surrogate}/u.test(data) ? "data has an unpaired surrogate" : undefined;
 }
 
-function aclFault(acl: unknown): string | undefined {
+function aclIssue(acl: unknown): string | undefined {
   if (acl === undefined) return undefined;
   const wanted = "acl must be a list of scheme:id:perms, with perms from cdrwa";
   if (!Array.isArray(acl) || acl.length === 0) return wanted;

@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { type ACL, formatAcl, MisuseError, parsePerms } from "../client/index.ts";
 import { splitAclEntry } from "./acl-entry.ts";
-import { dataFault, type ExportedZnode } from "./export-format.ts";
+import { dataIssue, type ExportedZnode } from "./export-format.ts";
 
 /** Builds a znode of an export. Null data stays distinct from empty data. */
 export function exportedZnode(path: string, data: Uint8Array | null, acl: readonly ACL[]): ExportedZnode {
@@ -15,7 +15,7 @@ export function exportedZnode(path: string, data: Uint8Array | null, acl: readon
 
 /** @throws {@link MisuseError} if the data cannot be decoded */
 export function dataOf({ path, data = null, dataBase64 }: ExportedZnode): Uint8Array | null {
-  const fault = dataFault(data, dataBase64);
+  const fault = dataIssue(data, dataBase64);
   if (fault !== undefined) throw new MisuseError(`${path}: ${fault}`);
   if (dataBase64 !== undefined) return Buffer.from(dataBase64, "base64");
   return data === null ? null : Buffer.from(data);

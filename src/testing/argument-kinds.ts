@@ -1,11 +1,11 @@
-import { integer, isBytes, isIntegerText, Kind, mustBe, oneOf, parts } from "../base/arguments/index.ts";
+import { integer, isBytes, isIntegerText, Schema, mustBe, oneOf, parts } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import type { Int64 } from "../protocol/int64.ts";
 
-export const storage: Kind<"memory" | "disk", "defaulted"> = oneOf("memory", "disk").default("memory");
+export const storage: Schema<"memory" | "disk", "defaulted"> = oneOf("memory", "disk").default("memory");
 
 /** A port to listen on at 127.0.0.1. */
-export const port: Kind<number, "defaulted"> = integer({ from: 0, to: 65_535 })
+export const port: Schema<number, "defaulted"> = integer({ from: 0, to: 65_535 })
   .tolerating(isIntegerText)
   .default(0, "the system chooses");
 
@@ -13,7 +13,7 @@ const LOG = "a logger with debug, info, warn, error and fatal";
 const LEVELS = ["debug", "info", "warn", "error", "fatal"] as const;
 
 /** Some levels may be missing: `console` has no `fatal`. Use it through {@link withAllLevels}. */
-export const aLog: Kind<Log> = new Kind(LOG, (value) => {
+export const aLog: Schema<Log> = new Schema(LOG, (value) => {
   const log = value as Partial<Log> | null | undefined;
   return LEVELS.some((level) => typeof log?.[level] === "function") ? undefined : mustBe(LOG, value);
 });
@@ -35,9 +35,9 @@ export type Settings = Readonly<Record<string, string | number | boolean>>;
 
 const SETTINGS = 'an object such as { maxClientCnxns: "1" }';
 
-export const settings: Kind<Settings> = new Kind(SETTINGS, (value) => {
-  const fault = parts({}).faultOf(value);
-  if (fault !== undefined) return mustBe(SETTINGS, value);
+export const settings: Schema<Settings> = new Schema(SETTINGS, (value) => {
+  const issue = parts({}).issueOf(value);
+  if (issue !== undefined) return mustBe(SETTINGS, value);
   for (const [key, setting] of Object.entries(value as object)) {
     if (!["string", "number", "boolean"].includes(typeof setting))
       return { at: `.${key}`, problem: mustBe("a string, a number, true or false", setting).problem };
@@ -51,7 +51,7 @@ export type SessionId = Int64 | bigint | Uint8Array;
 const SESSION_ID = "client.session.id, a bigint or 8 bytes";
 
 /** Recognises an Int64 by its fields, because a program may load both the ESM and the CommonJS build of the class. */
-export const sessionId: Kind<SessionId> = new Kind(SESSION_ID, (value) => {
+export const sessionId: Schema<SessionId> = new Schema(SESSION_ID, (value) => {
   const isOurs = typeof (value as Partial<Int64> | null | undefined)?.hi === "number";
   if (isOurs || typeof value === "bigint") return undefined;
   if (!isBytes(value)) return mustBe(SESSION_ID, value);

@@ -1,4 +1,4 @@
-import { Kind, mustBe } from "../base/arguments/index.ts";
+import { Schema, mustBe } from "../base/arguments/index.ts";
 
 const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -13,7 +13,7 @@ export type Duration = number | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
 
 const DURATION = 'milliseconds, or a number with ms, s, m, h or d such as "30s"';
 
-const aDuration: Kind<Duration> = new Kind(DURATION, (value) => {
+const aDuration: Schema<Duration> = new Schema(DURATION, (value) => {
   const ms = typeof value === "number" ? value : typeof value === "string" ? parsed(value) : Number.NaN;
   return Number.isFinite(ms) && ms >= 0 ? undefined : mustBe(DURATION, value);
 });

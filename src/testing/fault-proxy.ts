@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { isNullish, Kind, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import { isNullish, Schema, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { cannotListen } from "../transport/listen.ts";
 import { port } from "./argument-kinds.ts";
 import { type Duration, durationMs } from "./duration.ts";
@@ -10,7 +10,7 @@ import { Lifetime } from "./lifetime.ts";
 /** The direction of the traffic that a fault applies to. */
 export type Direction = "toServer" | "toClient" | "both";
 
-const direction: Kind<Direction> = oneOf("toServer", "toClient", "both").tolerating(isNullish);
+const direction: Schema<Direction> = oneOf("toServer", "toClient", "both").tolerating(isNullish);
 
 const HOST = "127.0.0.1";
 const TARGET = 'a text such as "127.0.0.1:2181"';
@@ -18,7 +18,7 @@ const ADDRESS = /^(\[[^\]]+\]|[^:,/[\]]+):(\d+)(?:[,/]|$)/;
 
 export const FAULT_PROXY = options({
   /** The `host:port` of the server to forward to. Given a connect string, the proxy uses its first server. */
-  target: new Kind<string>(TARGET, (value) =>
+  target: new Schema<string>(TARGET, (value) =>
     typeof value === "string" && ADDRESS.test(value) ? undefined : mustBe(TARGET, value),
   ).required(),
   /** The port to listen on at 127.0.0.1. Default: the system chooses. */

@@ -1,4 +1,4 @@
-import { integer, Kind, listOf, mustBe } from "../base/arguments/index.ts";
+import { integer, Schema, listOf, mustBe } from "../base/arguments/index.ts";
 import { MisuseError } from "../base/misuse-error.ts";
 import { sleep } from "../base/real-time.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
@@ -14,16 +14,16 @@ import { settle } from "./settle.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 import { TestClients } from "./test-clients.ts";
 import { hostOf, TEST_ENSEMBLE, type TestEnsembleOptions, tickMsOf } from "./test-ensemble-options.ts";
-import { type MemberSurroundings, TestMember } from "./test-member.ts";
+import { type MemberEnvironment, TestMember } from "./test-member.ts";
 import { TestTime } from "./test-time.ts";
 import { Turns } from "./turns.ts";
 
-const allGroups: Kind<readonly (readonly number[])[]> = listOf(
+const allGroups: Schema<readonly (readonly number[])[]> = listOf(
   listOf(integer(), "server ids"),
   "groups such as [1, 2]",
 );
 const SERVER_NUMBER = "a server id";
-const serverNumber: Kind<number> = new Kind(SERVER_NUMBER, (value) =>
+const serverNumber: Schema<number> = new Schema(SERVER_NUMBER, (value) =>
   Number.isInteger(value) ? undefined : mustBe(SERVER_NUMBER, value),
 );
 const HOST = "127.0.0.1";
@@ -61,7 +61,7 @@ export class TestEnsemble implements AsyncDisposable {
     this.#time = new TestTime(nodeClock, tickMsOf(options) / 2);
     this.#network = new MemoryNetwork(this.#time);
     this.#removeData = removeData;
-    const surroundings: MemberSurroundings = {
+    const environment: MemberEnvironment = {
       options,
       time: this.#time,
       network: this.#network,
@@ -70,7 +70,7 @@ export class TestEnsemble implements AsyncDisposable {
       clients: this.#clients,
     };
     for (const sid of ports.keys())
-      this.#members.set(sid, new TestMember(sid, `${root}/${sid}`, surroundings));
+      this.#members.set(sid, new TestMember(sid, `${root}/${sid}`, environment));
   }
 
   /** Ids of all servers, voters first. */

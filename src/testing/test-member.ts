@@ -20,7 +20,7 @@ import type { TestTime } from "./test-time.ts";
 import { Turns } from "./turns.ts";
 
 /** What the members of a test ensemble share. */
-export interface MemberSurroundings {
+export interface MemberEnvironment {
   readonly options: TestEnsembleOptions;
   readonly time: TestTime;
   readonly network: MemoryNetwork;
@@ -37,25 +37,25 @@ export class TestMember {
   readonly #dataDir: string;
   /** @internal */
   readonly disk: ObservedDisk;
-  readonly #surroundings: MemberSurroundings;
+  readonly #environment: MemberEnvironment;
   readonly #side = new ClientSide();
   readonly #turns = new Turns();
   #server: RunningServer | undefined;
   #oraclePath: string | null = null;
 
   /** @internal */
-  constructor(sid: number, dataDir: string, surroundings: MemberSurroundings) {
+  constructor(sid: number, dataDir: string, environment: MemberEnvironment) {
     this.sid = sid;
     this.#dataDir = dataDir;
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.disk = new ObservedDisk(
-      surroundings.options.storage === "disk" ? createNodeDisk() : new MemoryDisk(),
+      environment.options.storage === "disk" ? createNodeDisk() : new MemoryDisk(),
     );
   }
 
   /** The client port on 127.0.0.1; the same through all restarts. */
   get port(): number {
-    return this.#surroundings.ports.get(this.sid)!;
+    return this.#environment.ports.get(this.sid)!;
   }
 
   /** The connect string for only this server: `127.0.0.1:port`. */
@@ -93,7 +93,7 @@ export class TestMember {
 
   /** Resolves with a client that connects only to this server. Closing the ensemble also closes the client. */
   connect(options?: ConnectOptions): Promise<Client> {
-    return this.#surroundings.clients.connect(this.connectString, options);
+    return this.#environment.clients.connect(this.connectString, options);
   }
 
   /** Drops all client connections. Clients keep their sessions if they reconnect in time, to any server. */
@@ -116,7 +116,7 @@ export class TestMember {
 
   /** @internal Starts the server with the data on its disk. */
   start(): Promise<void> {
-    return this.#surroundings.life.begin(() => this.#turns.take(() => this.#start()));
+    return this.#environment.life.begin(() => this.#turns.take(() => this.#start()));
   }
 
   /** @internal Stops the server gracefully. */
@@ -126,7 +126,7 @@ export class TestMember {
 
   /** @internal Stops the server gracefully if it is running, then starts it. */
   restart(): Promise<void> {
-    return this.#surroundings.life.begin(() =>
+    return this.#environment.life.begin(() =>
       this.#turns.take(async () => {
         await this.#stop();
         await this.#start();
@@ -141,7 +141,7 @@ export class TestMember {
 
   async #start(): Promise<void> {
     if (this.#server !== undefined) return;
-    const { options, ports, network, time } = this.#surroundings;
+    const { options, ports, network, time } = this.#environment;
     const entries = ensembleEntriesOf(options, this.#dataDir, ports);
     const config = testConfig(entries, (path) =>
       path.endsWith("/myid") ? Buffer.from(`${this.sid}\n`) : readFileOnDisk(path),
@@ -170,7 +170,7 @@ export class TestMember {
     if (server === undefined) return;
     this.#server = undefined;
     const abandoned = server.abandon();
-    this.#surroundings.network.crash(hostOf(this.sid));
+    this.#environment.network.crash(hostOf(this.sid));
     await this.#side.dropAll();
     await abandoned;
   }

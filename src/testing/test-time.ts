@@ -7,7 +7,7 @@ const LATE_MS = 50;
 /** The resolution of the clock. */
 const CLOCK_MS = 1;
 
-interface Alarm {
+interface Violation {
   /** When the alarm is due, in elapsed milliseconds of the test clock. */
   readonly dueMs: number;
   readonly callback: () => void;
@@ -24,7 +24,7 @@ interface Alarm {
 export class TestTime implements Clock, Timer {
   readonly #base: Clock;
   readonly #lateMs: number;
-  readonly #alarms = new Set<Alarm>();
+  readonly #alarms = new Set<Violation>();
   readonly #held: (() => void)[] = [];
   #soonCount = 0;
   #offsetMs = 0;
@@ -58,7 +58,7 @@ export class TestTime implements Clock, Timer {
   }
 
   after(delayMs: number, callback: () => void): () => void {
-    const alarm: Alarm = { dueMs: this.now().elapsedMs + delayMs, callback, timeout: undefined };
+    const alarm: Violation = { dueMs: this.now().elapsedMs + delayMs, callback, timeout: undefined };
     this.#alarms.add(alarm);
     this.#arm(alarm, delayMs);
     return () => {
@@ -121,7 +121,7 @@ export class TestTime implements Clock, Timer {
     return new Promise((resolve) => setImmediate(resolve));
   }
 
-  #arm(alarm: Alarm, delayMs: number): void {
+  #arm(alarm: Violation, delayMs: number): void {
     alarm.timeout = setTimeout(() => this.#rang(alarm), Math.min(Math.max(0, delayMs), TIMEOUT_MS_MAX));
   }
 
@@ -129,7 +129,7 @@ export class TestTime implements Clock, Timer {
    * Fires the alarm, or re-arms it if it is not due yet. The system timer also counts stalls that our clock leaves out,
    * and it may fire a millisecond early.
    */
-  #rang(alarm: Alarm): void {
+  #rang(alarm: Violation): void {
     const leftMs = alarm.dueMs - this.now().elapsedMs;
     if (leftMs > 1) this.#arm(alarm, leftMs);
     else this.#fire(alarm);
@@ -153,7 +153,7 @@ export class TestTime implements Clock, Timer {
     }
   }
 
-  #fire(alarm: Alarm): void {
+  #fire(alarm: Violation): void {
     if (this.#isStopped) return;
     clearTimeout(alarm.timeout);
     this.#alarms.delete(alarm);

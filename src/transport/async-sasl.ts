@@ -15,7 +15,7 @@ export interface AsyncSaslInitiator {
   /** Whether the server has proved its identity. Until then, its report of success must not be believed. */
   readonly isComplete: boolean;
   /** Describes the server's refusal, given the token that came with it. */
-  explainRefusal(token: Uint8Array | null): string;
+  explainRejection(token: Uint8Array | null): string;
   /** Frees the exchange, finished or not. */
   close(): void;
 }

@@ -9,7 +9,7 @@ import type { ClientSocket } from "./client-socket.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
 import { FrameRecords } from "./frame-records.ts";
 import type { LeanSocket } from "./lean-socket.ts";
-import { readRefusalNote } from "./tls/refusal-note.ts";
+import { readRejectionNote } from "./tls/refusal-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
 const FRAMES_PER_TURN_MAX = 64;
@@ -265,7 +265,7 @@ export class ClientConnection implements BacklogHolder {
   #isTlsMismatch(bytes: Buffer): boolean {
     const first = this.#frames.peekInt() ?? 0;
     const isHello = first >>> 16 === TLS_HELLO && first > this.#context.frameBytesMax;
-    const reason = this.encryption ? readRefusalNote(bytes) : isHello ? SPEAKS_TLS : undefined;
+    const reason = this.encryption ? readRejectionNote(bytes) : isHello ? SPEAKS_TLS : undefined;
     if (reason === undefined) return false;
     this.#log("warn", {}, `a TLS client cannot connect: ${reason}`);
     this.destroy();

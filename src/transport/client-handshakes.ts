@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Encryption } from "./client-connection.ts";
-import type { Refusal } from "./tls/refusal.ts";
-import { refusalNote } from "./tls/refusal-note.ts";
+import type { Rejection } from "./tls/refusal.ts";
+import { rejectionNote } from "./tls/refusal-note.ts";
 import type { TlsAcceptor } from "./tls/tls-acceptor.ts";
 
 /** The TLS handshakes of clients on both client ports, for the metrics. */
@@ -35,7 +35,7 @@ export interface ClientOutcome {
   readonly refused: (reason: string, isRoutine: boolean) => void;
 }
 
-const NOT_SERVING: Refusal = { code: "NOT_SERVING", reason: "the server is not serving at the moment" };
+const NOT_SERVING: Rejection = { code: "NOT_SERVING", reason: "the server is not serving at the moment" };
 const TOO_MANY = "TOO_MANY";
 
 /** Does the handshake of one client within the port's limits, and counts it. */
@@ -44,12 +44,12 @@ export function shakeHands(socket: Socket, tls: ClientPortTls, { opened, refused
   let isOutstanding = false;
   tls.acceptor.accept(socket, {
     plain: tls.isUnified ? opened : undefined,
-    farewell: refusalNote,
+    farewell: rejectionNote,
     admit() {
-      const refusal = limitRefusal(tls);
-      isOutstanding = refusal === undefined;
+      const rejection = limitRejection(tls);
+      isOutstanding = rejection === undefined;
       if (isOutstanding) counts.outstanding++;
-      return refusal;
+      return rejection;
     },
     succeeded(secure, encryption) {
       counts.outstanding--;
@@ -65,7 +65,7 @@ export function shakeHands(socket: Socket, tls: ClientPortTls, { opened, refused
   });
 }
 
-function limitRefusal({ counts, outstandingMax, dropsEarly }: ClientPortTls): Refusal | undefined {
+function limitRejection({ counts, outstandingMax, dropsEarly }: ClientPortTls): Rejection | undefined {
   if (dropsEarly()) return NOT_SERVING;
   if (outstandingMax <= 0 || counts.outstanding < outstandingMax) return undefined;
   const reason = `too many handshakes at once: netty.server.outstandingHandshake.limit = ${outstandingMax}`;

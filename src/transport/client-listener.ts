@@ -128,9 +128,9 @@ function accept(
   // The peer may have gone while the connection waited in the backlog.
   if (remoteAddress === undefined) return void socket.destroy();
   const peerAddress = peerAddressText(remoteAddress);
-  const refusal = counts.admit(peerAddress);
-  if (refusal !== undefined) {
-    options.log.warn({ peer: peerAddress }, `refused a connection: ${refusal}`);
+  const rejection = counts.admit(peerAddress);
+  if (rejection !== undefined) {
+    options.log.warn({ peer: peerAddress }, `refused a connection: ${rejection}`);
     socket.on("error", () => {});
     socket.resetAndDestroy();
     options.rejected();

@@ -34,8 +34,8 @@ export class ConnectionCounts {
     if (perAddressMax > 0 && ofAddress >= perAddressMax) {
       return `too many connections from ${address}: maxClientCnxns = ${perAddressMax}`;
     }
-    const refusal = this.#limits.sockets?.take();
-    if (refusal !== undefined) return refusal;
+    const rejection = this.#limits.sockets?.take();
+    if (rejection !== undefined) return rejection;
     this.#byAddress.set(address, ofAddress + 1);
     this.#total++;
     return undefined;

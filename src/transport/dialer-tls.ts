@@ -17,8 +17,8 @@ import { negotiationOf } from "./tls/negotiation.ts";
 import { peerVerdict } from "./tls/peer-verdict.ts";
 import { pemBlocks } from "./tls/pem.ts";
 import { expiryWarnings } from "./tls/read-store.ts";
-import { CLOSED, handshakeRefusal, type Refusal } from "./tls/refusal.ts";
-import { readRefusalNote, refusalNote } from "./tls/refusal-note.ts";
+import { CLOSED, handshakeRejection, type Rejection } from "./tls/refusal.ts";
+import { readRejectionNote, rejectionNote } from "./tls/refusal-note.ts";
 import { readRevocationLists } from "./tls/revocation.ts";
 import { RevocationList } from "./tls/revocation-status.ts";
 
@@ -76,11 +76,11 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
     secureContext: tls.context,
     ...(lookup === undefined ? {} : { lookup }),
     ...(isIP(name) === 0 ? { servername: name } : {}),
-    // serverRefusal() makes both checks, so that it can say what is wrong.
+    // serverRejection() makes both checks, so that it can say what is wrong.
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   });
-  const fail = ({ reason }: Pick<Refusal, "reason">, cause?: unknown): void => {
+  const fail = ({ reason }: Pick<Rejection, "reason">, cause?: unknown): void => {
     const hint =
       reason === CLOSED.reason || reason.includes("not speak TLS") ? ". Is it the secure port?" : "";
     // Apache's alerts do not say what is wrong with our certificate, but its dates are known here.
@@ -88,28 +88,28 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
     link.failed({ kind: "tls", message: `does not complete the TLS handshake: ${reasons}${hint}`, cause });
   };
   const broke = (error: Error): void => {
-    const refusal = handshakeRefusal(error);
+    const rejection = handshakeRejection(error);
     // With TLS 1.3 the server's alert arrives after our part of the handshake is over.
-    if (!link.isOpen || (socket.bytesRead === 0 && refusal !== CLOSED)) fail(refusal, error);
+    if (!link.isOpen || (socket.bytesRead === 0 && rejection !== CLOSED)) fail(rejection, error);
     socket.destroy();
   };
   socket.setNoDelay(true).setKeepAlive(true);
   socket.once("connect", () => socket.on("error", broke));
   socket.once("secureConnect", async () => {
-    const refusal = await serverRefusal(socket, name, tls);
-    if (refusal === undefined) return serve(socket, link, fail);
-    closeWith(socket, refusalNote(refusal.code));
-    const code = refusal.code === "WRONG_HOST" ? "ERR_TLS_CERT_ALTNAME_INVALID" : refusal.code;
-    fail(refusal, Object.assign(new Error(refusal.reason), { code }));
+    const rejection = await serverRejection(socket, name, tls);
+    if (rejection === undefined) return serve(socket, link, fail);
+    closeWith(socket, rejectionNote(rejection.code));
+    const code = rejection.code === "WRONG_HOST" ? "ERR_TLS_CERT_ALTNAME_INVALID" : rejection.code;
+    fail(rejection, Object.assign(new Error(rejection.reason), { code }));
   });
   return socket;
 }
 
-async function serverRefusal(
+async function serverRejection(
   socket: TLSSocket,
   host: string,
   { options: { server = "verified" }, trust }: ClientTls,
-): Promise<Refusal | undefined> {
+): Promise<Rejection | undefined> {
   if (server === "unverified") return undefined;
   // A certificate that fits by Node's rules or by Apache's is accepted. They differ in when the CN counts.
   const fits = server === "anyName" || checkServerIdentity(host, socket.getPeerCertificate()) === undefined;
@@ -125,9 +125,9 @@ async function serverRefusal(
   return "code" in verdict ? verdict : undefined;
 }
 
-function serve(socket: TLSSocket, link: SocketLink, fail: (refusal: Pick<Refusal, "reason">) => void): void {
+function serve(socket: TLSSocket, link: SocketLink, fail: (rejection: Pick<Rejection, "reason">) => void): void {
   socket.once("data", (first: Buffer) => {
-    const reason = readRefusalNote(first);
+    const reason = readRejectionNote(first);
     if (reason === undefined) return;
     fail({ reason });
     socket.destroy();

@@ -3,9 +3,9 @@ import { lookup } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { certificateMatchesHost } from "../base/certificate-hosts.ts";
 import type { CertificateNames } from "../base/certificate-names.ts";
-import { hostRefusal } from "./tls/host-verification.ts";
-import { handshakeRefusal } from "./tls/refusal.ts";
-import { readRefusalNote, refusalNote } from "./tls/refusal-note.ts";
+import { hostRejection } from "./tls/host-verification.ts";
+import { handshakeRejection } from "./tls/refusal.ts";
+import { readRejectionNote, rejectionNote } from "./tls/refusal-note.ts";
 import type { TlsEndpoint } from "./tls/tls-endpoint.ts";
 
 /** How the links between servers use TLS (quorum-protocol 1.7). */
@@ -17,7 +17,7 @@ export interface LinkEncryptionOptions {
   readonly acceptsPlain: boolean;
   /** The hosts of all configured servers. */
   readonly knownHosts: () => readonly string[];
-  readonly refusals: {
+  readonly rejections: {
     refused(remote: string, reason: string): void;
     interrupted(remote: string, reason: string): void;
     wasRefused(remote: string, reason: string): void;
@@ -44,7 +44,7 @@ export class LinkEncryption {
 
   /** @param unfinished holds a function that cancels the handshake, for each one that is running on this port */
   accept(socket: Socket, remote: string, unfinished: Set<() => void>, ready: SocketReady): void {
-    const { endpoint, acceptsPlain, knownHosts, refusals } = this.#options;
+    const { endpoint, acceptsPlain, knownHosts, rejections } = this.#options;
     const [oldest] = unfinished;
     if (oldest !== undefined && unfinished.size >= HANDSHAKES_MAX) {
       unfinished.delete(oldest);
@@ -56,14 +56,14 @@ export class LinkEncryption {
     };
     const cancel = endpoint.accept(socket, {
       knownHosts: knownHosts(),
-      farewell: refusalNote,
+      farewell: rejectionNote,
       plain: acceptsPlain ? finish : undefined,
       succeeded: (secure, { certificate }) => finish(secure, certificate),
       failed(reason, { code }) {
         unfinished.delete(cancel);
         const advice = code === "NOT_TLS" ? ". Set sslQuorum=true there, or portUnification=true here" : "";
-        if (code === "CLOSED") refusals.interrupted(remote, reason);
-        else if (code !== "NO_BYTES") refusals.refused(remote, reason + advice);
+        if (code === "CLOSED") rejections.interrupted(remote, reason);
+        else if (code !== "NO_BYTES") rejections.refused(remote, reason + advice);
       },
     });
     unfinished.add(cancel);
@@ -78,7 +78,7 @@ export class LinkEncryption {
   ): () => void {
     return this.#options.endpoint.connect(socket, host, {
       succeeded: (secure, { certificate }) => {
-        this.#watchForRefusal(secure, remote);
+        this.#watchForRejection(secure, remote);
         ready(secure, certificate);
       },
       failed: (reason) => failed(`TLS with ${remote} failed: ${reason}`),
@@ -88,16 +88,16 @@ export class LinkEncryption {
   /**
    * With TLS 1.3 the other side checks our certificate after our handshake is over. Its first bytes tell the result.
    */
-  #watchForRefusal(secure: Socket, remote: string): void {
-    const { refusals } = this.#options;
+  #watchForRejection(secure: Socket, remote: string): void {
+    const { rejections } = this.#options;
     const alerted = (error: Error): void => {
-      if (error.message.includes("alert")) refusals.wasRefused(remote, handshakeRefusal(error).reason);
+      if (error.message.includes("alert")) rejections.wasRefused(remote, handshakeRejection(error).reason);
     };
     secure.once("error", alerted).once("data", (bytes: Buffer) => {
       secure.off("error", alerted);
-      const reason = readRefusalNote(bytes);
+      const reason = readRejectionNote(bytes);
       if (reason === undefined) return;
-      refusals.wasRefused(remote, reason);
+      rejections.wasRefused(remote, reason);
       secure.destroy(new Error(reason));
     });
   }
@@ -111,7 +111,7 @@ export async function certifiesAny(names: CertificateNames, hosts: readonly stri
   if (hosts.some((host) => certificateMatchesHost(names, host))) return true;
   for (const host of hosts) {
     for (const { address } of await lookup(host, { all: true }).catch(() => []))
-      if ((await hostRefusal(names, { address })) === undefined) return true;
+      if ((await hostRejection(names, { address })) === undefined) return true;
   }
   return false;
 }

@@ -41,8 +41,8 @@ export class LocalConnections {
   open(address: string, port: number, encryption: Encryption | undefined): Duplex {
     const context = this.#context;
     const peerAddress = peerAddressText(address);
-    const refusal = this.#counts.admit(peerAddress);
-    if (refusal !== undefined) throw new Error(refusal);
+    const rejection = this.#counts.admit(peerAddress);
+    if (rejection !== undefined) throw new Error(rejection);
     const client: PipeEnd = new PipeEnd(0, () => server, context.timer);
     const server: PipeEnd = new PipeEnd(port, () => client, context.timer);
     const id = context.nextConnectionId();

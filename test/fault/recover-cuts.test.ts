@@ -5,7 +5,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { openEpochs } from "../../src/storage/directory/epoch-rules.ts";
 import { recover } from "../../src/storage/recovery/recovery.ts";
-import { StartRefused } from "../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../src/storage/start-refused.ts";
 import { inspectMember } from "../../src/tools/recover/inspect-member.ts";
 import { MemberFiles } from "../../src/tools/recover/member-files.ts";
 import { makeSeed } from "../../src/tools/recover/seed.ts";
@@ -42,7 +42,7 @@ async function start(disk: VirtualDisk): Promise<number | "no vote" | "refused">
     await openEpochs(new EpochFiles(disk, DIR), DIR, lastZxid);
     return origin === "untrusted-empty" ? "no vote" : target.tree.nodeCount;
   } catch (error) {
-    if (error instanceof StartRefused) return "refused";
+    if (error instanceof StartRejectedError) return "refused";
     throw error;
   }
 }

@@ -227,7 +227,7 @@ describe("other errors", () => {
     await log.close();
     disk.inject({ operation, path, code: "EIO" });
     const error = await failure(recoverZxids(disk, { directory }));
-    expect(error).toMatchObject({ name: "StartRefused", reason: "data-inaccessible" });
+    expect(error).toMatchObject({ name: "StartRejectedError", reason: "data-inaccessible" });
     expect(error.message).toMatch(/EIO.*Check the disk/s);
   });
 });

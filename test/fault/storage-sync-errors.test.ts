@@ -4,7 +4,7 @@ import { fstatSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { createNodeClaimSystem } from "../../src/storage/node-claim-system.ts";
+import { createNodeLockSystem } from "../../src/storage/node-claim-system.ts";
 
 let copies = 0;
 
@@ -92,7 +92,7 @@ test("a write of which the system takes nothing fails, unless it is empty", asyn
 test("on macOS, a lock goes without a socket if the system would cut its path short", async () => {
   const directory = newDirectory();
   pretendPlatform("darwin");
-  const stop = await createNodeClaimSystem().listen(
+  const stop = await createNodeLockSystem().listen(
     directory,
     "s".repeat(Math.max(1, 100 - directory.length)),
   );

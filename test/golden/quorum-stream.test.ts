@@ -114,7 +114,7 @@ describe("what is no learner link", () => {
     write(writer);
     return Buffer.from(writer.bytes());
   }
-  const refusals: [string, Buffer, string][] = [
+  const rejections: [string, Buffer, string][] = [
     ["data that is too long", packet((w) => w.writeInt(packetDataBytesMax() + 1)), "Unreasonable length"],
     ["data of negative length", packet((w) => w.writeInt(-2)), "Unreasonable length = -2"],
     [
@@ -138,7 +138,7 @@ describe("what is no learner link", () => {
     ["F63: SASL", Buffer.from("5f2435013501edcc0000000000000000", "hex"), "it authenticates by SASL"],
   ];
 
-  it.each(refusals)("%s is refused as soon as it is announced", (_, bytes, message) => {
+  it.each(rejections)("%s is refused as soon as it is announced", (_, bytes, message) => {
     const stream = new QuorumStream();
     stream.push(bytes);
     expect(() => stream.next()).toThrow(message);

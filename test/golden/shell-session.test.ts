@@ -173,14 +173,14 @@ describe("what 3.9 added (command-line, T10)", () => {
 
   it("events carry the zxid where the server sends it", async () => {
     await plant({ "/x": "1" });
-    const typist = new Typist([]);
-    await typist.sees("SyncConnected");
-    typist.type("get -w /x");
-    await typist.sees("1\n");
+    const scriptedInput = new ScriptedInput([]);
+    await scriptedInput.sees("SyncConnected");
+    scriptedInput.type("get -w /x");
+    await scriptedInput.sees("1\n");
     const { mzxid } = await zk.set("/x", "2");
-    await typist.sees(`WatchedEvent state:SyncConnected type:NodeDataChanged path:/x zxid: ${mzxid}\n`);
-    typist.end();
-    await typist.exitCode;
+    await scriptedInput.sees(`WatchedEvent state:SyncConnected type:NodeDataChanged path:/x zxid: ${mzxid}\n`);
+    scriptedInput.end();
+    await scriptedInput.exitCode;
   });
 });
 
@@ -305,7 +305,7 @@ describe("export, import and diff", () => {
 });
 
 /** A session of lines typed one after the other, each when the one before has been seen to work. */
-class Typist {
+class ScriptedInput {
   readonly #input = new PassThrough();
   readonly exitCode: Promise<number>;
   readonly #text = new GrowingText();
@@ -331,79 +331,79 @@ class Typist {
 
 describe("watch", () => {
   it("prints changes as they happen, and ends after as many as were asked for", async () => {
-    const typist = new Typist(["watch", "-d", "-n", "3", "/"]);
-    await typist.sees("SyncConnected");
+    const scriptedInput = new ScriptedInput(["watch", "-d", "-n", "3", "/"]);
+    await scriptedInput.sees("SyncConnected");
     // Changes are made until the first one is seen: then the watch is set.
     const change = (): Promise<unknown> => zk.create("/w-", { mode: "persistent-sequential", data: "v" });
     let isSeen = false;
-    const seen = typist.sees("created          /w-").then(() => (isSeen = true));
+    const seen = scriptedInput.sees("created          /w-").then(() => (isSeen = true));
     while (!isSeen) await Promise.race([seen, change()]);
     for (let at = 0; at < 2; at++) await change();
-    await typist.sees(" v zxid 0x");
-    expect(await typist.exitCode).toBe(0);
+    await scriptedInput.sees(" v zxid 0x");
+    expect(await scriptedInput.exitCode).toBe(0);
   });
 });
 
 describe("when the server goes", () => {
   it("says so, fails commands with the reason, and goes on when it is back", async () => {
-    const typist = new Typist([]);
-    await typist.sees("state:SyncConnected");
-    typist.type("create -e /mine x");
-    await typist.sees("Created /mine");
+    const scriptedInput = new ScriptedInput([]);
+    await scriptedInput.sees("state:SyncConnected");
+    scriptedInput.type("create -e /mine x");
+    await scriptedInput.sees("Created /mine");
     await server.stop();
-    await typist.sees("WatchedEvent state:Disconnected type:None path:null");
-    typist.type("whoami");
-    await typist.sees("Auth scheme: User\n");
-    typist.type("ls /");
-    await typist.sees("KeeperErrorCode = ConnectionLoss for /\n");
-    await typist.sees("refuses connections");
+    await scriptedInput.sees("WatchedEvent state:Disconnected type:None path:null");
+    scriptedInput.type("whoami");
+    await scriptedInput.sees("Auth scheme: User\n");
+    scriptedInput.type("ls /");
+    await scriptedInput.sees("KeeperErrorCode = ConnectionLoss for /\n");
+    await scriptedInput.sees("refuses connections");
     await server.start();
-    await typist.sees("WatchedEvent state:SyncConnected type:None path:null");
-    typist.type("getEphemerals");
-    await typist.sees("[/mine]");
-    typist.end();
-    expect(await typist.exitCode).toBe(0);
+    await scriptedInput.sees("WatchedEvent state:SyncConnected type:None path:null");
+    scriptedInput.type("getEphemerals");
+    await scriptedInput.sees("[/mine]");
+    scriptedInput.end();
+    expect(await scriptedInput.exitCode).toBe(0);
   });
 
   it("does nothing behind the user's back: a command that failed for want of a server is not carried out later", async () => {
-    const typist = new Typist([]);
-    await typist.sees("state:SyncConnected");
+    const scriptedInput = new ScriptedInput([]);
+    await scriptedInput.sees("state:SyncConnected");
     await server.stop();
-    await typist.sees("Disconnected");
-    typist.type("create /late x");
-    await typist.sees("KeeperErrorCode = ConnectionLoss for /late");
+    await scriptedInput.sees("Disconnected");
+    scriptedInput.type("create /late x");
+    await scriptedInput.sees("KeeperErrorCode = ConnectionLoss for /late");
     await server.start();
-    await typist.sees("SyncConnected");
-    typist.type("stat /late");
-    await typist.sees("Node does not exist: /late");
-    typist.type("quit");
-    await typist.sees("state:Closed");
-    expect(await typist.exitCode).toBe(1);
+    await scriptedInput.sees("SyncConnected");
+    scriptedInput.type("stat /late");
+    await scriptedInput.sees("Node does not exist: /late");
+    scriptedInput.type("quit");
+    await scriptedInput.sees("state:Closed");
+    expect(await scriptedInput.exitCode).toBe(1);
   });
 
   it("tells of an expired session, after which only connect helps", async () => {
     await using zk = await startTestServer();
     await using proxy = await startFaultProxy({ target: zk.connectString });
     const observer = await zk.connect();
-    const typist = new Typist([], proxy.connectString);
-    await typist.sees("state:SyncConnected");
-    typist.type("create -e /mine x");
-    await typist.sees("Created /mine");
+    const scriptedInput = new ScriptedInput([], proxy.connectString);
+    await scriptedInput.sees("state:SyncConnected");
+    scriptedInput.type("create -e /mine x");
+    await scriptedInput.sees("Created /mine");
     const { ephemeralOwner } = (await observer.exists("/mine"))!;
     proxy.refuse();
     proxy.cut();
-    await typist.sees("WatchedEvent state:Disconnected type:None path:null");
+    await scriptedInput.sees("WatchedEvent state:Disconnected type:None path:null");
     await zk.expireSession(ephemeralOwner);
     proxy.heal();
-    await typist.sees("WatchedEvent state:Expired type:None path:null");
-    typist.type("ls /");
-    await typist.sees("Not connected");
-    typist.type("connect");
-    await typist.sees("WatchedEvent state:SyncConnected type:None path:null");
-    typist.type("ls /mine");
-    await typist.sees("Node does not exist: /mine");
-    typist.end();
-    expect(await typist.exitCode).toBe(1);
+    await scriptedInput.sees("WatchedEvent state:Expired type:None path:null");
+    scriptedInput.type("ls /");
+    await scriptedInput.sees("Not connected");
+    scriptedInput.type("connect");
+    await scriptedInput.sees("WatchedEvent state:SyncConnected type:None path:null");
+    scriptedInput.type("ls /mine");
+    await scriptedInput.sees("Node does not exist: /mine");
+    scriptedInput.end();
+    expect(await scriptedInput.exitCode).toBe(1);
   });
 });
 
@@ -441,13 +441,13 @@ describe("bad input", () => {
   });
 
   it("a connect string that is none leaves the session as it is", async () => {
-    const typist = new Typist([]);
-    await typist.sees("state:SyncConnected");
-    typist.type("connect localhost:99999");
-    await typist.sees("must be 1 … 65535");
-    typist.type("ls /");
-    await typist.sees("zookeeper]");
-    typist.end();
-    expect(await typist.exitCode).toBe(0);
+    const scriptedInput = new ScriptedInput([]);
+    await scriptedInput.sees("state:SyncConnected");
+    scriptedInput.type("connect localhost:99999");
+    await scriptedInput.sees("must be 1 … 65535");
+    scriptedInput.type("ls /");
+    await scriptedInput.sees("zookeeper]");
+    scriptedInput.end();
+    expect(await scriptedInput.exitCode).toBe(0);
   });
 });

@@ -19,7 +19,7 @@ const SETTINGS = {
   "DigestAuthenticationProvider.superDigest": "super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
 };
 /** Of a command for its server. */
-const PATIENCE_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 /** Of this test for an event that is on its way. */
 const EVENT_DEADLINE_MS = 20_000;
 
@@ -33,7 +33,7 @@ class RecordedShell {
   constructor(address: string) {
     this.shell = new Shell({
       server: address,
-      timeoutMs: PATIENCE_MS,
+      timeoutMs: TIMEOUT_MS,
       isJson: false,
       console: {
         out: (text) => {

@@ -4,7 +4,7 @@ import type { Database } from "../../src/core/tree/database.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
 import { zxidText } from "../../src/protocol/zxid.ts";
 import { recover } from "../../src/storage/recovery/recovery.ts";
-import { StartRefused } from "../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../src/storage/start-refused.ts";
 import { contentsOf, openDirectory, vectorDisk } from "../support/storage.ts";
 import { dump, newDatabase, sessionsOf } from "../support/tree.ts";
 import { vectorBytes, vectorJson } from "../support/vectors.ts";
@@ -83,7 +83,7 @@ describe("directories of Apache 3.8.0", () => {
   it("without its usable snapshot s1 has a gap that Apache would not see", async () => {
     const disk = vectorDisk("ensemble/s1");
     await disk.remove("/data/version-2/snapshot.100000020");
-    const refused = await refusal(disk);
+    const refused = await rejection(disk);
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain("0x0 is followed by 0x100000021");
     expect(refused.message).toContain("snapshot.0");
@@ -98,15 +98,15 @@ describe("directories of Apache 3.8.0", () => {
   });
 });
 
-async function refusal(disk: VirtualDisk): Promise<StartRefused> {
+async function rejection(disk: VirtualDisk): Promise<StartRejectedError> {
   const before = contentsOf(disk);
   const error = await open(disk).then(
     () => undefined,
     (reason: unknown) => reason,
   );
-  expect(error).toBeInstanceOf(StartRefused);
+  expect(error).toBeInstanceOf(StartRejectedError);
   expect(contentsOf(disk)).toEqual(before);
-  return error as StartRefused;
+  return error as StartRejectedError;
 }
 
 describe("damaged logs", () => {
@@ -139,7 +139,7 @@ describe("damaged logs", () => {
     ["badlen-mid", "log-corrupt", "Unreasonable length = -16777120"],
     ["badmagic", "log-corrupt", "a log starts with 0x5a4b4c4700000002"],
   ])("%s: refused, and nothing is changed", async (name, reason, detail) => {
-    const refused = await refusal(withLog(name));
+    const refused = await rejection(withLog(name));
     expect(refused.reason).toBe(reason);
     expect(refused.message).toContain(detail);
     expect(refused.message).toContain("/data/version-2/log.1");
@@ -183,7 +183,7 @@ describe("damaged snapshots", () => {
     const first = Buffer.from(disk.get("/data/version-2/snapshot.0")!);
     first[40]! ^= 1;
     disk.put("/data/version-2/snapshot.0", first);
-    const refused = await refusal(disk);
+    const refused = await rejection(disk);
     expect(refused.reason).toBe("snapshots-unreadable");
     expect(refused.message).toContain("/data/version-2/snapshot.2b: the first seal does not match");
     expect(refused.message).toContain("/data/version-2/snapshot.0: ");

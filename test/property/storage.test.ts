@@ -5,7 +5,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import { JuteError } from "../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import { TxnLog } from "../../src/storage/log/txn-log.ts";
-import { NewerSnapshot, SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError, SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
 import { SnapshotEncoder } from "../../src/storage/snapshot/snapshot-format.ts";
 import {
   cleanTail,
@@ -166,7 +166,7 @@ describe("a snapshot", () => {
             expect(decode(bytes, portion).txns).toEqual(database.txns);
             expect(Buffer.from(bytes).equals(sound)).toBe(true);
           } catch (error) {
-            if (!(error instanceof NewerSnapshot)) expect(error).toBeInstanceOf(JuteError);
+            if (!(error instanceof NewerSnapshotError)) expect(error).toBeInstanceOf(JuteError);
           }
         },
       ),
@@ -203,7 +203,7 @@ describe("recovery", () => {
           disk.put(path, bytes.subarray(0, cut % bytes.length));
           const recovered = await recoverZxids(disk).catch((error: { name: string }) => error);
           if (!("target" in recovered)) {
-            expect(recovered.name).toBe("StartRefused");
+            expect(recovered.name).toBe("StartRejectedError");
             expect(name).toBe("log.1");
             return;
           }

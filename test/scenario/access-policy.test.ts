@@ -4,19 +4,19 @@ import { get as secureGet } from "node:https";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { VirtualDisk } from "../../sim/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { askHistory } from "../../src/client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../../src/client/feed/ask-history.ts";
 import { type Client, type ConnectOptions, connectLazily, parseAcl } from "../../src/client/index.ts";
 import { configFromEntries } from "../../src/config/load.ts";
 import { whyNotAdmitted } from "../../src/core/access/admission-policy.ts";
 import { portRules } from "../../src/server/admin/client-admission.ts";
 import { SILENT_LOG, startServer } from "../../src/server/start-server.ts";
 import { ApiCaller } from "../support/dashboard/api-caller.ts";
-import { TestAuthority } from "../support/test-authority.ts";
+import { TestCa } from "../support/test-authority.ts";
 import { until } from "../support/until.ts";
 
 /** Every access setting against every way to the data: all of them must give the same answer. */
 
-const authority = new TestAuthority();
+const authority = new TestCa();
 const CERTIFICATE = authority.issue("ann", { hosts: [], use: "client" });
 const hash = (algorithm: string, text: string) => createHash(algorithm).update(text);
 const digestOf = (user: string) => `${user}:${hash("sha1", `${user}:pw`).digest("base64")}`;
@@ -197,7 +197,7 @@ const WAYS: Record<string, (fixture: Fixture, caller: Caller) => Promise<unknown
   },
   async history({ connect }, caller) {
     const lines = [];
-    for await (const line of askHistory(await connect(caller), { ask: "changes", path: "/z" }))
+    for await (const line of sendHistoryQuery(await connect(caller), { ask: "changes", path: "/z" }))
       lines.push(line);
     return lines;
   },

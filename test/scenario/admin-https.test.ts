@@ -9,10 +9,10 @@ import { nodeTimer } from "../../src/server/node-ports.ts";
 import { SILENT_LOG } from "../../src/server/start-server.ts";
 import { MemoryNetwork } from "../../src/testing/memory-network.ts";
 import { AS_ROOT, localClient, startWithAdmin } from "../support/admin-server.ts";
-import { badKeyStores, TestAuthority } from "../support/test-authority.ts";
+import { badKeyStores, TestCa } from "../support/test-authority.ts";
 import { until } from "../support/until.ts";
 
-const authority = new TestAuthority();
+const authority = new TestCa();
 const ann = authority.issue("ann", { hosts: [], use: "client" });
 const stores = (prefix: string) => ({
   [`${prefix}keyStore.location`]: "/key.pem",

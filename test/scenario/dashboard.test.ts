@@ -10,7 +10,7 @@ import { TOKEN_HEADER } from "../../src/dashboard/shared/api.ts";
 import { startDashboard } from "../../src/dashboard/standalone.ts";
 import { SILENT_LOG, startServer } from "../../src/server/start-server.ts";
 import { ApiCaller } from "../support/dashboard/api-caller.ts";
-import { TestAuthority } from "../support/test-authority.ts";
+import { TestCa } from "../support/test-authority.ts";
 import { until } from "../support/until.ts";
 
 /** The dashboard's back end on a real server. The pages are tested in test/interop/dashboard. */
@@ -19,7 +19,7 @@ const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
 const THROUGH_PROXY = { via: "1.1 proxy" };
 const NEW = { path: "/new", data: "", acl: ["world:anyone:cdrwa"] };
 const WAIT_MS = 30_000;
-const authority = new TestAuthority();
+const authority = new TestCa();
 
 const FILES = new Map([
   ["/key.pem", Buffer.from(authority.issue("server"))],

@@ -6,12 +6,12 @@ import { HEALTH_CHECKS } from "../../src/admin/http/health.ts";
 import { encodeNotification } from "../../src/core/election/notification.ts";
 import { encodeElectionFrame, encodeInitialMessage } from "../../src/protocol/election-wire.ts";
 import { ZXID_ZERO } from "../../src/protocol/zxid.ts";
-import { refusalNote } from "../../src/transport/tls/refusal-note.ts";
+import { rejectionNote } from "../../src/transport/tls/refusal-note.ts";
 import { readDocs, tableRows } from "../docs/generated-section.ts";
 import { connectPayload } from "../support/core-harness.ts";
 import { QuorumSecrets } from "../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../support/free-port.ts";
-import { TestAuthority } from "../support/test-authority.ts";
+import { TestCa } from "../support/test-authority.ts";
 import { TestEnsemble } from "../support/test-ensemble.ts";
 import { frame } from "../support/wire-client.ts";
 
@@ -22,7 +22,7 @@ const HOST = "127.0.0.1";
 const PAGE = readDocs("entrances.md");
 const secrets = new QuorumSecrets();
 const trusted = secrets.authority.issue("server");
-const foreign = new TestAuthority("Other").issue("stranger");
+const foreign = new TestCa("Other").issue("stranger");
 let ensemble: TestEnsemble;
 let observerMasterPort: number;
 
@@ -61,13 +61,13 @@ afterAll(async () => {
 
 const UNKNOWN_AUTHORITY = ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"];
 /** All that a stranger may receive: nothing, a TLS alert, or the reason why its certificate was refused. */
-const REFUSALS = [
+const REJECTIONS = [
   "",
   "\x15\x03\x03\0\x02\x02F",
-  ...UNKNOWN_AUTHORITY.map((code) => refusalNote(code).toString("latin1")),
+  ...UNKNOWN_AUTHORITY.map((code) => rejectionNote(code).toString("latin1")),
 ];
 
-interface Entrance {
+interface Endpoint {
   port(): number | null;
   /** A stranger tries all of them. A trusted caller gets `answer` to the first. */
   readonly requests: readonly (string | Uint8Array)[];
@@ -95,7 +95,7 @@ const LEARNER = {
   answer: "\0\0\0\x11\0\0\0\x01",
 };
 
-const ENTRANCES: Readonly<Record<string, Entrance>> = {
+const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   client: {
     port: () => ensemble.server(2).secureClientPort,
     requests: [frame(connectPayload({ timeoutMs: 0x1_0203 }))],
@@ -140,7 +140,7 @@ const ENTRANCES: Readonly<Record<string, Entrance>> = {
 
 /** Returns all that the server sends until it closes the connection or has given the entrance's answer. */
 function call(
-  { port, answer }: Entrance,
+  { port, answer }: Endpoint,
   request: string | Uint8Array,
   tls?: ConnectionOptions,
 ): Promise<string> {
@@ -162,7 +162,7 @@ function state(): unknown {
 
 it("the page lists every port that the server says it has opened", () => {
   const listed = tableRows(PAGE).map(([name]) => name);
-  expect(listed).toEqual(Object.keys(ENTRANCES));
+  expect(listed).toEqual(Object.keys(ENDPOINTS));
   const line = ensemble
     .member(2)
     .log.messages("info")
@@ -171,22 +171,22 @@ it("the page lists every port that the server says it has opened", () => {
   expect(opened).toEqual(listed.filter((name) => name !== "four-letter words"));
 });
 
-describe.each(Object.entries(ENTRANCES))("%s", (_, entrance) => {
+describe.each(Object.entries(ENDPOINTS))("%s", (_, endpoint) => {
   it.each([
     ["without TLS", undefined],
     ["without a certificate", {}],
     ["with a certificate from another authority", { key: foreign, cert: foreign }],
   ])("a caller %s learns nothing and changes nothing", async (_, tls) => {
     const before = state();
-    const answers = await Promise.all(entrance.requests.map((request) => call(entrance, request, tls)));
-    for (const answer of answers) expect(REFUSALS).toContain(answer);
+    const answers = await Promise.all(endpoint.requests.map((request) => call(endpoint, request, tls)));
+    for (const answer of answers) expect(REJECTIONS).toContain(answer);
     expect(state()).toEqual(before);
   });
 });
 
 // These come last, because a trusted client changes the state.
-it.each(Object.entries(ENTRANCES))("%s answers the same request of a trusted caller", async (_, entrance) => {
-  expect(await call(entrance, entrance.requests[0]!, { key: trusted, cert: trusted })).toContain(
-    entrance.answer,
+it.each(Object.entries(ENDPOINTS))("%s answers the same request of a trusted caller", async (_, endpoint) => {
+  expect(await call(endpoint, endpoint.requests[0]!, { key: trusted, cert: trusted })).toContain(
+    endpoint.answer,
   );
 });

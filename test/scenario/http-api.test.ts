@@ -10,7 +10,7 @@ import { createNodeDisk } from "../../src/storage/node-disk.ts";
 import { AS_ROOT, AS_SUPER, startWithAdmin } from "../support/admin-server.ts";
 import { apiClient, expectDescribed } from "../support/api-client.ts";
 import { eventStream, take } from "../support/event-stream.ts";
-import { TestAuthority } from "../support/test-authority.ts";
+import { TestCa } from "../support/test-authority.ts";
 
 async function start(entries: Record<string, string> = {}, ports: ServerPorts = {}) {
   const fixture = await startWithAdmin(entries, ports);
@@ -200,7 +200,7 @@ describe("access", () => {
     ["need", "with a certificate"],
     ["none", "over TLS"],
   ])("needs TLS where clients do (clientAuth=%s)", async (clientAuth, text) => {
-    const authority = new TestAuthority("Test");
+    const authority = new TestCa("Test");
     const { api } = await start(
       {
         secureClientPort: "0",

@@ -153,9 +153,9 @@ describe("caches", () => {
   it("the signal of start ends the start only", async () => {
     await using world = await RecipeWorld.start();
     const zk = await world.client();
-    const patience = new AbortController();
-    await using cache = await new TreeCache(zk, "/").start({ signal: patience.signal });
-    patience.abort();
+    const deadline = new AbortController();
+    await using cache = await new TreeCache(zk, "/").start({ signal: deadline.signal });
+    deadline.abort();
     await zk.create("/later");
     await eventually(() => cache.get("/later") !== undefined);
   });

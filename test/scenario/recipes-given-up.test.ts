@@ -23,7 +23,7 @@ import {
 import { eventually, RecipeWorld } from "../support/recipe-world.ts";
 import { StandingTime } from "../support/standing-time.ts";
 
-type Wait = (zk: Client, patience: { deadlineMs: number }) => Promise<unknown>;
+type Wait = (zk: Client, deadline: { deadlineMs: number }) => Promise<unknown>;
 type Blocker = (zk: Client) => Promise<{ readonly path: string } | undefined>;
 
 const WAITS: readonly (readonly [name: string, block: Blocker, wait: Wait, watched: string | undefined])[] = [
@@ -75,9 +75,9 @@ const WAITS: readonly (readonly [name: string, block: Blocker, wait: Wait, watch
   ],
 ];
 
-async function leading(zk: Client, patience: { deadlineMs: number }): Promise<void> {
+async function leading(zk: Client, deadline: { deadlineMs: number }): Promise<void> {
   await using latch = new LeaderLatch(zk, "/r").start();
-  await latch.lead(patience);
+  await latch.lead(deadline);
 }
 
 describe("a wait that is given up", () => {

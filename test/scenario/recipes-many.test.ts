@@ -6,7 +6,7 @@ import { RecipeWorld } from "../support/recipe-world.ts";
 const COUNT = 600;
 
 /** COUNT znodes of others, and a client that may have fewer calls under way. */
-async function crowd(world: RecipeWorld, nameOf: (i: number) => string, data = "other"): Promise<Client> {
+async function herd(world: RecipeWorld, nameOf: (i: number) => string, data = "other"): Promise<Client> {
   const zk = await world.client();
   await Promise.all(Array.from({ length: COUNT }, (_, i) => zk.createAll(nameOf(i), { data })));
   return world.client({ pendingCallsMax: COUNT - 50 });
@@ -17,16 +17,16 @@ const guid = (i: number): string => `00000000-0000-0000-0000-00${digits(i)}`;
 
 it("recipes ask a crowd in batches", async () => {
   await using world = await RecipeWorld.start();
-  const locks = await crowd(world, (i) => `/lock/_c_${guid(i)}-lock-${digits(i)}`);
+  const locks = await herd(world, (i) => `/lock/_c_${guid(i)}-lock-${digits(i)}`);
   expect(await new Lock(locks, "/lock").contenders()).toHaveLength(COUNT);
 
-  const parties = await crowd(world, (i) => `/party/${guid(i).replaceAll("-", "")}__party__${digits(i)}`);
+  const parties = await herd(world, (i) => `/party/${guid(i).replaceAll("-", "")}__party__${digits(i)}`);
   expect(await new Party(parties, "/party").members()).toHaveLength(COUNT);
 
-  const latches = await crowd(world, (i) => `/latch/_c_${guid(i)}-latch-${digits(i)}`);
+  const latches = await herd(world, (i) => `/latch/_c_${guid(i)}-latch-${digits(i)}`);
   const latch = new LeaderLatch(latches, "/latch");
   expect(await latch.participants()).toHaveLength(COUNT);
 
-  const sites = await crowd(world, (i) => `/commit/s_${i}`, "abort");
+  const sites = await herd(world, (i) => `/commit/s_${i}`, "abort");
   expect(await new TwoPhaseCommit(sites, "/commit").decide()).toBe("abort");
 });

@@ -11,7 +11,7 @@ import { createNodeDisk } from "../../src/storage/node-disk.ts";
 import { startWithAdmin } from "../support/admin-server.ts";
 import { ApiCaller } from "../support/dashboard/api-caller.ts";
 import { eventStream } from "../support/event-stream.ts";
-import { runPastCommand } from "../support/past/run-command.ts";
+import { runHistoricalCommand } from "../support/past/run-command.ts";
 import { TestEnsemble } from "../support/test-ensemble.ts";
 import { temporaryDirectory } from "../support/test-server.ts";
 
@@ -76,7 +76,7 @@ async function waysToRead(server: RunningServer, leaks: readonly Leak[], auth = 
   const [user, password] = auth.split(":");
   await dashboard.signIn({ user, password });
   const run = async (way: string, line: string) =>
-    add(way, (await runPastCommand(`${line} --json --server ${addressOf(server)} --auth ${auth}`)).out);
+    add(way, (await runHistoricalCommand(`${line} --json --server ${addressOf(server)} --auth ${auth}`)).out);
   await run("history", "history / -R");
   for (const { path, zxid, removedBy } of leaks) {
     const at = String(zxid);
@@ -135,7 +135,7 @@ describe("redact", () => {
     await redact(addressOf(server), "/db");
     const from = `0x${(removedBy - 1).toString(16)}`;
     const where = `--data-dir ${dataDir} --server ${addressOf(server)}`;
-    const { code, out } = await runPastCommand(`undo --from ${from} /db --yes ${where}`);
+    const { code, out } = await runHistoricalCommand(`undo --from ${from} /db --yes ${where}`);
     expect(out).toContain("has been redacted");
     expect(code).toBe(1);
     expect(Buffer.from((await zk.get("/db")).data!).toString()).toBe("harmless");
@@ -208,7 +208,7 @@ describe("redact", () => {
     const third = await start();
     await (await third.client()).close();
     for (const name of lost) rmSync(join(dataDir, "version-2", name));
-    const get = (source: string) => runPastCommand(`get /k --at ${zxid} ${source}`);
+    const get = (source: string) => runHistoricalCommand(`get /k --at ${zxid} ${source}`);
     expect(await get(`--server ${addressOf(third.server)}`)).toMatchObject({
       code: 1,
       err: expect.stringContaining("has been redacted"),
@@ -231,7 +231,7 @@ describe("redact", () => {
       if (zxid === mzxid) break;
     }
     expect(events).toEqual(["/app null", "/app null", "/app harmless", "/app mistake"]);
-    const run = (line: string) => runPastCommand(`${line} --server ${addressOf(server)}`);
+    const run = (line: string) => runHistoricalCommand(`${line} --server ${addressOf(server)}`);
     for (const zxid of [mzxid, childChange])
       expect(await run(`undo ${zxid} --yes`)).toMatchObject({ code: 0 });
     expect(String((await zk.get("/app")).data)).toBe("harmless");
@@ -248,7 +248,7 @@ describe("redact", () => {
     const zk = await clientOf(server, SUPER);
     await redact(addressOf(server), "/k");
     await zk.create("/later");
-    expect(await runPastCommand(`undo --from 1 / --yes --server ${addressOf(server)}`)).toMatchObject({
+    expect(await runHistoricalCommand(`undo --from 1 / --yes --server ${addressOf(server)}`)).toMatchObject({
       code: 0,
     });
     expect(await zk.exists("/later")).toBeNull();

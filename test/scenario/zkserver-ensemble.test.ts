@@ -133,7 +133,7 @@ describe("the tutorial's three servers on one machine", () => {
 });
 
 describe("what cannot be right is refused, with the reason and the way out", () => {
-  async function refusal(sid = 1): Promise<string> {
+  async function rejection(sid = 1): Promise<string> {
     const { code, stdout, stderr } = await zkServer("start", `zk${sid}.cfg`);
     expect([code, stdout], stderr).toEqual([1, "Starting zookeeper ... FAILED TO START\n"]);
     expect(existsSync(checkout.path(`zk${sid}/zookeeper_server.pid`))).toBe(false);
@@ -143,7 +143,7 @@ describe("what cannot be right is refused, with the reason and the way out", () 
   test("no myid", async () => {
     await tutorial();
     checkout.remove("zk1/myid");
-    expect(await refusal()).toContain(
+    expect(await rejection()).toContain(
       `myid file is missing: write the id of this server, one of 1, 2, 3, into ${checkout.path("zk1/myid")}\n`,
     );
   });
@@ -151,11 +151,11 @@ describe("what cannot be right is refused, with the reason and the way out", () 
   test("a myid that is no number, and one that no server line has", async () => {
     await tutorial();
     checkout.write("zk1/myid", "one\n");
-    expect(await refusal()).toContain(
+    expect(await rejection()).toContain(
       `zk1/myid line 1: serverid one is not a number. Write the N of this server's line server.N into the file, and nothing else\nsee`,
     );
     checkout.write("zk1/myid", "7\n");
-    expect(await refusal()).toContain(
+    expect(await rejection()).toContain(
       `My id 7 not in the peer list: ${checkout.path("zk1/myid")} says 7, and ${checkout.path("conf/zk1.cfg")} lists server.1, server.2, server.3. Correct myid, or add a line server.7`,
     );
   });
@@ -174,7 +174,7 @@ describe("what cannot be right is refused, with the reason and the way out", () 
 
   test("weights that make no quorum", async () => {
     await tutorial({ more: "group.1=1:2:3\nweight.1=0\nweight.2=0\nweight.3=0" });
-    expect(await refusal()).toContain(`Give servers of more than half of the groups a weight above 0`);
+    expect(await rejection()).toContain(`Give servers of more than half of the groups a weight above 0`);
   });
 
   test("data ahead of the epoch files: of another ensemble, or of another time", async () => {
@@ -183,7 +183,7 @@ describe("what cannot be right is refused, with the reason and the way out", () 
     await Promise.all([1, 2, 3].map(modeOf));
     for (const sid of [1, 2, 3]) await zkServer("stop", `zk${sid}.cfg`);
     checkout.write("zk1/version-2/currentEpoch", "9");
-    expect(await refusal()).toContain(
+    expect(await rejection()).toContain(
       `currentEpoch is 9, but acceptedEpoch is 1: these are data and epoch files of different ensembles or times`,
     );
   }, 60_000);
@@ -197,6 +197,6 @@ describe("what cannot be right is refused, with the reason and the way out", () 
       cfg.replace(/zk1/g, "zk2").replace(/^clientPort=.*$/m, `clientPort=${await freePort()}`),
     );
     checkout.write("zk2/myid", "1\n");
-    expect(await refusal(2)).toContain(`cannot listen on localhost:`);
+    expect(await rejection(2)).toContain(`cannot listen on localhost:`);
   }, 60_000);
 });

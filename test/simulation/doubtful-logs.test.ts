@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../sim/damage/record-damage.ts";
-import { Trio } from "../../sim/damage/trio.ts";
+import { ScriptedCluster } from "../../sim/damage/trio.ts";
 import { DATA_DIRECTORY } from "../../sim/durable-view.ts";
 import type { VirtualMember } from "../../sim/virtual-member.ts";
 
@@ -9,26 +9,26 @@ const WAIT_MS = 10_000;
 const SECTOR_BYTES = 512;
 
 /** Runs a script on three serving members. No checker may fail. */
-function scenario(script: (trio: Trio, ...members: VirtualMember[]) => Promise<void>): Promise<void> {
-  return Trio.run({ seed: 1 }, async (trio) => {
-    await restart(trio, trio.members);
-    await script(trio, ...trio.members).finally(() => expect(trio.world.alarm).toBeUndefined());
+function scenario(script: (cluster: ScriptedCluster, ...members: VirtualMember[]) => Promise<void>): Promise<void> {
+  return ScriptedCluster.run({ seed: 1 }, async (cluster) => {
+    await restart(cluster, cluster.members);
+    await script(cluster, ...cluster.members).finally(() => expect(cluster.world.violation).toBeUndefined());
   });
 }
 
-async function restart(trio: Trio, members: readonly VirtualMember[]): Promise<void> {
+async function restart(cluster: ScriptedCluster, members: readonly VirtualMember[]): Promise<void> {
   for (const member of members) member.kill();
   for (const member of members) member.start();
-  expect(await trio.settle(WAIT_MS, members)).toBe(true);
+  expect(await cluster.settle(WAIT_MS, members)).toBe(true);
 }
 
-async function write(trio: Trio, bytes = 400): Promise<void> {
-  const { client } = trio.client();
+async function write(cluster: ScriptedCluster, bytes = 400): Promise<void> {
+  const { client } = cluster.client();
   for (let count = 0; count < 4; count++)
-    await trio.clock.runUntil(
+    await cluster.clock.runUntil(
       client.create("/n", { data: "x".repeat(bytes), mode: "persistent-sequential" }),
     );
-  await trio.clock.advance(200);
+  await cluster.clock.advance(200);
 }
 
 function changeLog(member: VirtualMember, change: (log: Buffer) => Buffer): void {
@@ -47,34 +47,34 @@ function tear(log: Buffer): Buffer {
 
 describe("members whose zeros nobody can fill", { timeout: 60_000 }, () => {
   it("keep the txns that one of them can still read", async () => {
-    await scenario(async (trio, lagging, holder, damaged) => {
+    await scenario(async (cluster, lagging, holder, damaged) => {
       lagging.kill();
       // More follows the zeros than a write cache can lose, so they cannot pass for a torn write.
-      await write(trio, 20_000);
+      await write(cluster, 20_000);
       for (const member of [holder, damaged]) member.kill();
       changeLog(holder, tear);
-      trio.world.damaged(damaged.sid);
+      cluster.world.damaged(damaged.sid);
       changeLog(damaged, (log) => tear(log).fill(0, SECTOR_BYTES, 8 * SECTOR_BYTES));
-      for (const member of trio.members) member.start();
-      await trio.clock.advance(700);
+      for (const member of cluster.members) member.start();
+      await cluster.clock.advance(700);
       holder.kill();
-      await trio.clock.advance(WAIT_MS);
+      await cluster.clock.advance(WAIT_MS);
       holder.start();
-      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(await cluster.settle(WAIT_MS)).toBe(true);
     });
   });
 
   it("serve after a torn write although the undamaged voter has left again", async () => {
-    await scenario(async (trio, undamaged, ...others) => {
-      await write(trio);
-      for (const member of trio.members) member.kill();
+    await scenario(async (cluster, undamaged, ...others) => {
+      await write(cluster);
+      for (const member of cluster.members) member.kill();
       for (const member of others) changeLog(member, tear);
-      for (const member of trio.members) member.start();
-      await trio.clock.advance(700);
+      for (const member of cluster.members) member.start();
+      await cluster.clock.advance(700);
       undamaged.kill();
-      expect(await trio.settle(WAIT_MS, others)).toBe(true);
+      expect(await cluster.settle(WAIT_MS, others)).toBe(true);
       undamaged.start();
-      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(await cluster.settle(WAIT_MS)).toBe(true);
     });
   });
 });
@@ -84,16 +84,16 @@ describe("a member that has lost the end of an earlier epoch", { timeout: 60_000
     ["left with only its header", (log) => log.subarray(0, 16)],
     ["cut between records", (log) => log.subarray(0, recordsOf(log)[2]!.byteOffset - log.byteOffset)],
   ])("gets the txns back if the file was %s", async (_, harm) => {
-    await scenario(async (trio, ...members) => {
-      await write(trio);
-      await restart(trio, members);
-      await write(trio);
+    await scenario(async (cluster, ...members) => {
+      await write(cluster);
+      await restart(cluster, members);
+      await write(cluster);
       for (const member of members) member.kill();
       // The highest id wins an election among equal logs.
       const damaged = members.at(-1)!;
-      trio.world.damaged(damaged.sid);
+      cluster.world.damaged(damaged.sid);
       changeLog(damaged, harm);
-      await restart(trio, members);
+      await restart(cluster, members);
     });
   });
 });
@@ -101,16 +101,16 @@ describe("a member that has lost the end of an earlier epoch", { timeout: 60_000
 it("an ensemble goes on if the digest is wrong on every member", { timeout: 60_000 }, async () => {
   const lines: string[] = [];
   // The checkers rightly object to this run, so only the servers are asked.
-  await Trio.run({ seed: 1, write: (line) => lines.push(line) }, async (trio) => {
-    const { members } = trio;
+  await ScriptedCluster.run({ seed: 1, write: (line) => lines.push(line) }, async (cluster) => {
+    const { members } = cluster;
     for (let epoch = 1; epoch <= 2; epoch++) {
-      await restart(trio, members);
-      await write(trio);
+      await restart(cluster, members);
+      await write(cluster);
     }
     for (const member of members) member.kill();
     for (const member of members) changeLog(member, (log) => log.subarray(0, 16));
     for (const member of members) member.start();
-    await trio.clock.advance(WAIT_MS);
+    await cluster.clock.advance(WAIT_MS);
     expect(members.map(({ database }) => database !== undefined)).toEqual([true, true, true]);
   });
   expect(lines.join("\n")).toContain("goes on with the data that it has");

@@ -24,10 +24,10 @@ describe("an ensemble of production servers under faults, and without them", { t
   });
 
   it("servers that put snapshots off write fewer of them", async () => {
-    const snapshotsWith = async (hasSnapshotRest: boolean): Promise<number> => {
+    const snapshotsWith = async (hasSnapshotInterval: boolean): Promise<number> => {
       let count = 0;
       const write = (line: string): void => void (count += Number(line.includes("snapshot written")));
-      await expectQuiet({ seed: 6, mode: "plain", hasSnapshotRest, write });
+      await expectQuiet({ seed: 6, mode: "plain", hasSnapshotInterval, write });
       return count;
     };
     const [eager, resting] = [await snapshotsWith(false), await snapshotsWith(true)];
@@ -36,7 +36,7 @@ describe("an ensemble of production servers under faults, and without them", { t
   });
 
   it("a snapshot whose rest ends on a read-only server is not written", async () => {
-    await expectQuiet({ seed: 43, mode: "read-only", faultsMs: 10_000, hasSnapshotRest: true });
+    await expectQuiet({ seed: 43, mode: "read-only", faultsMs: 10_000, hasSnapshotInterval: true });
   });
 
   it("leaders that take all learners for servers of Apache", async () => {

@@ -9,14 +9,14 @@ const [first = 1, last = first] = (process.env.FEED_SEEDS ?? "2").split("-").map
 test.each(Array.from({ length: last - first + 1 }, (_, at) => first + at))(
   "each reader's stream equals the log under the faults of seed %i",
   async (seed) => {
-    expect((await runFeed(seed)).alarm).toBeUndefined();
+    expect((await runFeed(seed)).violation).toBeUndefined();
   },
   120_000,
 );
 
 test("a seed replays, and the checker notices a stream that differs from the log", async () => {
-  const { readers, log, hash, alarm } = await runFeed(1, 2_000);
-  expect([alarm, (await runFeed(1, 2_000)).hash]).toEqual([undefined, hash]);
+  const { readers, log, hash, violation } = await runFeed(1, 2_000);
+  expect([violation, (await runFeed(1, 2_000)).hash]).toEqual([undefined, hash]);
   const { events } = readers[0]!;
   const [a, b, ...rest] = events as [ChangeEvent, ChangeEvent];
   const wrong = {

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { Trio } from "../../sim/damage/trio.ts";
+import { ScriptedCluster } from "../../sim/damage/trio.ts";
 import { runEnsemble } from "../../sim/ensemble-run.ts";
 import { WorkloadClient } from "../../sim/ensemble-workload.ts";
 import { MemberOperator } from "../../sim/shapes/member-operator.ts";
@@ -23,8 +23,8 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
     async (isForeign) => {
       const set = vi.spyOn(WorkloadClient.prototype, "set").mockReturnValue(new Promise(() => {}));
       onTestFinished(() => set.mockRestore());
-      const { alarm } = await runEnsemble({ ...unlucky, isForeign });
-      expect(alarm?.message).toMatch(/^no service at s1,s2,s3/);
+      const { violation } = await runEnsemble({ ...unlucky, isForeign });
+      expect(violation?.message).toMatch(/^no service at s1,s2,s3/);
     },
   );
 
@@ -35,13 +35,13 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
   });
 
   it("lets the operator configure voters that refuse to start, but only if a quorum needs them", async () => {
-    await Trio.run({ seed: 1 }, async (trio) => {
-      const { members, clock } = trio;
+    await ScriptedCluster.run({ seed: 1 }, async (cluster) => {
+      const { members, clock } = cluster;
       const shape = { ...shapeOf(1, 3, "plain"), observers: [], operator: "none" } as const;
       const operator = new MemberOperator({ members, shape, say: () => {} });
       for (const member of members) member.start();
       operator.finish();
-      await clock.runUntil(operator.step(trio.client().client, createPrng(1)));
+      await clock.runUntil(operator.step(cluster.client().client, createPrng(1)));
       const [first, second] = members;
       const omit = (member: VirtualMember): void => {
         const voters = shape.voters.filter((sid) => sid !== member.sid);
@@ -52,7 +52,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
       expect(operator.restoreQuorum()).toBe(false);
       omit(second!);
       expect(operator.restoreQuorum()).toBe(true);
-      expect(await trio.settle(10_000)).toBe(true);
+      expect(await cluster.settle(10_000)).toBe(true);
     });
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../sim/damage/record-damage.ts";
-import { Trio } from "../../sim/damage/trio.ts";
+import { ScriptedCluster } from "../../sim/damage/trio.ts";
 import { DATA_DIRECTORY } from "../../sim/durable-view.ts";
 import type { VirtualMember } from "../../sim/virtual-member.ts";
 
@@ -20,26 +20,26 @@ const zeroSector: Harm = (log) => void log.fill(0, 512, 1024);
 const scramble: Harm = (snapshot) => void snapshot.fill(0x55, 40, 60);
 
 /** Runs a script on three serving members, and returns the trace. No checker may fail. */
-async function scenario(script: (trio: Trio, ...members: VirtualMember[]) => Promise<void>): Promise<string> {
+async function scenario(script: (cluster: ScriptedCluster, ...members: VirtualMember[]) => Promise<void>): Promise<string> {
   const lines: string[] = [];
-  await Trio.run({ seed: 1, write: (line) => lines.push(line) }, async (trio) => {
-    for (const member of trio.members) member.start();
-    await trio.settle(WAIT_MS);
-    await script(trio, ...trio.members).finally(() => expect(trio.world.alarm).toBeUndefined());
+  await ScriptedCluster.run({ seed: 1, write: (line) => lines.push(line) }, async (cluster) => {
+    for (const member of cluster.members) member.start();
+    await cluster.settle(WAIT_MS);
+    await script(cluster, ...cluster.members).finally(() => expect(cluster.world.violation).toBeUndefined());
   });
   return lines.join("\n");
 }
 
-async function write(trio: Trio, sizes = [400, 400, 400, 400]): Promise<void> {
-  const { client } = trio.client();
+async function write(cluster: ScriptedCluster, sizes = [400, 400, 400, 400]): Promise<void> {
+  const { client } = cluster.client();
   for (const size of sizes) {
-    await trio.clock.runUntil(client.create("/n", { data: "x".repeat(size), mode: "persistent-sequential" }));
+    await cluster.clock.runUntil(client.create("/n", { data: "x".repeat(size), mode: "persistent-sequential" }));
   }
-  await trio.clock.advance(200);
+  await cluster.clock.advance(200);
 }
 
 /** Stops a member and damages one of its files. Returns the damaged bytes. */
-function damage({ world }: Trio, member: VirtualMember, path: string, harm: Harm): Buffer {
+function damage({ world }: ScriptedCluster, member: VirtualMember, path: string, harm: Harm): Buffer {
   member.kill();
   const bytes = Buffer.from(member.disk.get(path)!);
   harm(bytes);
@@ -58,16 +58,16 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     ["the last record", flipIn(-1)],
     ["a zeroed sector before more than a write cache can lose", zeroSector],
   ])("forms no quorum with a server that never had the txn: %s", async (_, harm) => {
-    await scenario(async (trio, lagging, damaged, holder) => {
+    await scenario(async (cluster, lagging, damaged, holder) => {
       lagging.kill();
-      await write(trio, [400, 400, 400, 40_000]);
+      await write(cluster, [400, 400, 400, 40_000]);
       holder.kill();
       const original = Buffer.from(damaged.disk.get(LOG)!);
-      const bytes = damage(trio, damaged, LOG, harm);
+      const bytes = damage(cluster, damaged, LOG, harm);
       for (const member of [lagging, damaged]) member.start();
-      expect(await trio.advanceUntil(WAIT_MS, () => lagging.database !== undefined)).toBe(false);
+      expect(await cluster.advanceUntil(WAIT_MS, () => lagging.database !== undefined)).toBe(false);
       holder.start();
-      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(await cluster.settle(WAIT_MS)).toBe(true);
       expect(original.equals(damaged.disk.get(LOG)!)).toBe(true);
       expect(keeps(damaged, bytes)).toBe(true);
     });
@@ -80,12 +80,12 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     let cuts = 0;
     let trace = "";
     for (let wasCut = true; wasCut; cuts += CUT_STEP) {
-      trace = await scenario(async (trio, member) => {
-        await write(trio, [20, 20, 20]);
-        const bytes = damage(trio, member, path, harm);
+      trace = await scenario(async (cluster, member) => {
+        await write(cluster, [20, 20, 20]);
+        const bytes = damage(cluster, member, path, harm);
         member.powerFailsAt(cuts, (cuts / CUT_STEP) % 2 === 0 ? "reordered" : "kept");
         member.start();
-        expect(await trio.settle(WAIT_MS)).toBe(true);
+        expect(await cluster.settle(WAIT_MS)).toBe(true);
         expect(keeps(member, bytes)).toBe(true);
         wasCut = member.lives > 2;
       });
@@ -95,63 +95,63 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   });
 
   it("fetches a record that is larger than a notification", async () => {
-    await scenario(async (trio, damaged, holder, absent) => {
-      await write(trio, [600_000, 10]);
+    await scenario(async (cluster, damaged, holder, absent) => {
+      await write(cluster, [600_000, 10]);
       absent.kill();
-      damage(trio, damaged, LOG, flipIn(1));
+      damage(cluster, damaged, LOG, flipIn(1));
       damaged.start();
-      expect(await trio.settle(WAIT_MS, [damaged, holder])).toBe(true);
+      expect(await cluster.settle(WAIT_MS, [damaged, holder])).toBe(true);
     });
   });
 
   it("notices that the log of an earlier epoch was cut off inside a record", async () => {
-    const trace = await scenario(async (trio, member) => {
-      await write(trio);
-      for (const each of trio.members) each.kill();
-      for (const each of trio.members) each.start();
-      await write(trio);
-      damage(trio, member, LOG, (log) => void log.fill(0, 1024));
+    const trace = await scenario(async (cluster, member) => {
+      await write(cluster);
+      for (const each of cluster.members) each.kill();
+      for (const each of cluster.members) each.start();
+      await write(cluster);
+      damage(cluster, member, LOG, (log) => void log.fill(0, 1024));
       member.start();
-      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(await cluster.settle(WAIT_MS)).toBe(true);
     });
     expect(trace).toContain("is damaged: txns are missing");
   });
 
   it("does not lead the servers that still follow its previous process", async () => {
-    const trace = await scenario(async (trio) => {
-      await write(trio);
-      const leader = trio.members.find(({ peer }) => peer?.state === "leading")!;
+    const trace = await scenario(async (cluster) => {
+      await write(cluster);
+      const leader = cluster.members.find(({ peer }) => peer?.state === "leading")!;
       leader.powerFailed("kept");
-      damage(trio, leader, SNAPSHOT, scramble);
+      damage(cluster, leader, SNAPSHOT, scramble);
       leader.start();
-      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(await cluster.settle(WAIT_MS)).toBe(true);
     });
     expect(trace).toContain("has taken the leader's data");
   });
 
   it("lets an intact and a lagging server elect a leader from different rounds", async () => {
-    await scenario(async (trio, intact, lagging, damaged) => {
-      const { network, clock } = trio;
+    await scenario(async (cluster, intact, lagging, damaged) => {
+      const { network, clock } = cluster;
       for (const other of [intact, damaged]) {
         network.cut(lagging.host, other.host);
         network.cut(other.host, lagging.host);
       }
       await clock.advance(2_000);
-      await write(trio);
+      await write(cluster);
       intact.kill();
       // Neither records nor a vote of its own can help this member. The lagging server is in its second round.
-      damage(trio, damaged, LOG, flipIn(-1));
-      damage(trio, damaged, SNAPSHOT, scramble);
+      damage(cluster, damaged, LOG, flipIn(-1));
+      damage(cluster, damaged, SNAPSHOT, scramble);
       for (const member of [damaged, intact]) member.start();
       await clock.advance(500);
       network.healAll();
-      expect(await trio.settle(2 * WAIT_MS)).toBe(true);
+      expect(await cluster.settle(2 * WAIT_MS)).toBe(true);
     });
   });
 
   it("drops a write that a power failure has torn on every server", async () => {
-    const trace = await scenario(async (trio, ...members) => {
-      await write(trio, [10]);
+    const trace = await scenario(async (cluster, ...members) => {
+      await write(cluster, [10]);
       for (const member of members) member.kill();
       for (const member of members) {
         // The first sector of a later write is missing, and a record behind it has reached the disk.
@@ -160,26 +160,26 @@ describe("a damaged member", { timeout: 120_000 }, () => {
         member.disk.put(LOG, log);
         member.start();
       }
-      expect(await trio.settle(WAIT_MS)).toBe(true);
+      expect(await cluster.settle(WAIT_MS)).toBe(true);
     });
     expect(trace).toContain("the log is cut there");
   });
 
   it("says what it waits for, and accepts the file from a backup", async () => {
-    const trace = await scenario(async (trio, member, ...others) => {
-      await write(trio);
+    const trace = await scenario(async (cluster, member, ...others) => {
+      await write(cluster);
       for (const other of others) other.kill();
       const original = member.disk.get(LOG)!;
-      damage(trio, member, LOG, flipIn(1));
+      damage(cluster, member, LOG, flipIn(1));
       member.start();
-      await trio.clock.advance(62_000);
-      expect(trio.world.durable(member.sid).isFenced).toBe(true);
+      await cluster.clock.advance(62_000);
+      expect(cluster.world.durable(member.sid).isFenced).toBe(true);
       member.kill();
       member.disk.put(LOG, original);
-      trio.world.putBack(member.sid);
+      cluster.world.putBack(member.sid);
       member.start();
-      await trio.clock.advance(100);
-      expect(trio.world.durable(member.sid).isFenced).toBe(false);
+      await cluster.clock.advance(100);
+      expect(cluster.world.durable(member.sid).isFenced).toBe(false);
     });
     expect(trace).toMatch(
       /still damaged: .*log\.100000001 is damaged at offset 77.*reconnect server 2 and 3/,
@@ -187,13 +187,13 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   });
 
   it("refuses to start if it has lost its epochs too", async () => {
-    const alarm = await Trio.run({ seed: 1 }, async (trio) => {
-      const member = trio.members[0]!;
+    const violation = await ScriptedCluster.run({ seed: 1 }, async (cluster) => {
+      const member = cluster.members[0]!;
       member.disk.put(`${DATA_DIRECTORY}snapshot.5`, Buffer.from("no snapshot"));
       member.start();
-      await trio.clock.advance(50);
-      return trio.world.alarm;
+      await cluster.clock.advance(50);
+      return cluster.world.violation;
     });
-    expect(alarm?.message).toMatch(/does not start from its own data: .*snapshot\.5/);
+    expect(violation?.message).toMatch(/does not start from its own data: .*snapshot\.5/);
   });
 });

@@ -86,17 +86,17 @@ process.once("exit", () => {
 
 /**
  * Sends a four-letter word and returns the whole answer; rejects when nobody listens or the server says nothing for
- * `patienceMs` (Apache forgets a connection that arrives while it is starting).
+ * `timeoutMs` (Apache forgets a connection that arrives while it is starting).
  */
 export function fourLetterWord(
   port: number,
   word: string | Uint8Array,
-  patienceMs = 10_000,
+  timeoutMs = 10_000,
   host = "127.0.0.1",
 ): Promise<string> {
   return new Promise((resolveAnswer, reject) => {
     const socket = connect(port, host);
-    socket.setTimeout(patienceMs, () => socket.destroy(new Error(`no answer from port ${port}`)));
+    socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer from port ${port}`)));
     let answer = "";
     socket.setEncoding("utf8");
     socket.on("connect", () => socket.write(word));

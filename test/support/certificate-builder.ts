@@ -16,7 +16,7 @@ export interface Built {
   readonly intermediates: string;
 }
 
-export interface Blueprint {
+export interface CertificateSpec {
   /** Self-signed without one. */
   readonly issuer?: Built;
   readonly days?: readonly [from: number, to: number];
@@ -54,7 +54,7 @@ export const EXTENSIONS = {
 };
 
 /** Builds a certificate without key identifiers, including kinds that `menagerie certs` would never issue. */
-export function build(commonName: string, blueprint: Blueprint = {}): Built {
+export function build(commonName: string, spec: CertificateSpec = {}): Built {
   const {
     issuer,
     days = [-1, 90],
@@ -62,9 +62,9 @@ export function build(commonName: string, blueprint: Blueprint = {}): Built {
     hash = "sha256",
     rsaBits,
     host = "localhost",
-  } = blueprint;
-  const { privateKey: key, publicKey } = blueprint.keyOf
-    ? { privateKey: blueprint.keyOf.key, publicKey: blueprint.keyOf.certificate.publicKey }
+  } = spec;
+  const { privateKey: key, publicKey } = spec.keyOf
+    ? { privateKey: spec.keyOf.key, publicKey: spec.keyOf.certificate.publicKey }
     : rsaBits
       ? generateKeyPairSync("rsa", { modulusLength: rsaBits })
       : generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -93,9 +93,9 @@ export function build(commonName: string, blueprint: Blueprint = {}): Built {
 }
 
 /** Builds a certificate that may issue others. */
-export function buildAuthority(commonName: string, blueprint: Blueprint = {}): Built {
+export function buildCa(commonName: string, spec: CertificateSpec = {}): Built {
   return build(commonName, {
-    ...blueprint,
-    extensions: [EXTENSIONS.authority, ...(blueprint.extensions ?? [])],
+    ...spec,
+    extensions: [EXTENSIONS.authority, ...(spec.extensions ?? [])],
   });
 }

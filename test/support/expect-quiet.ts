@@ -4,11 +4,11 @@ import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../../si
 /** Nothing rang, or the message says what did and how to see it again. */
 export async function expectQuiet(options: EnsembleRunOptions): Promise<EnsembleRun> {
   const run = await runEnsemble(options);
-  const { alarm } = run;
+  const { violation } = run;
   const shape = options.shape === undefined ? "" : ` --shape ${options.shape}`;
   const mode = options.mode === undefined ? "" : ` --mode ${options.mode}`;
   const foreign = options.isForeign ? " --foreign" : "";
   const command = `npm run sim -- --seed ${options.seed} --servers ${options.servers ?? 3}${shape}${mode}${foreign}`;
-  expect(alarm && `${command}: ${alarm.checker} rang: ${alarm.message}`).toBeUndefined();
+  expect(violation && `${command}: ${violation.checker} rang: ${violation.message}`).toBeUndefined();
   return run;
 }

@@ -13,7 +13,7 @@ import {
   COUNTERS,
   counterPath,
   dataOf,
-  type History,
+  type OperationLog,
   LOAD_ROOT,
   QUEUE,
   type WriteRecord,
@@ -35,7 +35,7 @@ export class LoadSession {
   /** Hex id. */
   readonly id: string;
   readonly #home: string;
-  readonly #history: History;
+  readonly #history: OperationLog;
   readonly #rng: Rng;
   /** Created, acknowledged, and not asked to be deleted. */
   readonly #deletable: string[] = [];
@@ -45,7 +45,7 @@ export class LoadSession {
   /** It has been ended, or left to its timeout. */
   isLeft = false;
 
-  constructor(client: Client, home: string, history: History, rng: Rng) {
+  constructor(client: Client, home: string, history: OperationLog, rng: Rng) {
     this.client = client;
     this.id = client.session!.id.key;
     this.#home = home;

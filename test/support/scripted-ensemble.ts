@@ -103,8 +103,8 @@ export class ScriptedEnsemble {
   async until(what: string, condition: () => boolean, limitMs = 30_000): Promise<void> {
     const endMs = this.clock.now().elapsedMs + limitMs;
     for (;;) {
-      const { alarm } = this.world;
-      if (alarm !== undefined) throw new Error(`${alarm.checker} rang: ${alarm.message}`);
+      const { violation } = this.world;
+      if (violation !== undefined) throw new Error(`${violation.checker} rang: ${violation.message}`);
       if (condition()) return;
       if (this.clock.now().elapsedMs >= endMs) throw new Error(`not within ${limitMs} ms: ${what}`);
       await this.clock.advance(10);

@@ -6,13 +6,13 @@ import { connectLazily, type TlsOptions } from "../../src/client/index.ts";
 import { configFromEntries } from "../../src/config/load.ts";
 import { startServer } from "../../src/server/start-server.ts";
 import { askFourLetterWord } from "../../src/transport/four-letter-client.ts";
-import { TestAuthority } from "./test-authority.ts";
+import { TestCa } from "./test-authority.ts";
 import { until } from "./until.ts";
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** The authority that {@link secureServer} and {@link tlsAs} trust. */
-export const authority = new TestAuthority();
+export const authority = new TestCa();
 
 /** The TLS options of a client with this key store, or without a certificate. */
 export function tlsAs(keyStore?: string): TlsOptions {
@@ -59,8 +59,8 @@ export async function secureServer(
     log: { debug() {}, info: note, warn: note, error: note, fatal: note },
   });
   onTestFinished(() => server.close());
-  const ask = (word: string) => askFourLetterWord("127.0.0.1", server.clientPort!, word, PATIENCE_MS);
-  const patience = { timeout: PATIENCE_MS, interval: 5 };
+  const ask = (word: string) => askFourLetterWord("127.0.0.1", server.clientPort!, word, TIMEOUT_MS);
+  const deadline = { timeout: TIMEOUT_MS, interval: 5 };
   return {
     server,
     paths,
@@ -69,14 +69,14 @@ export async function secureServer(
     ask,
     plain: `127.0.0.1:${server.clientPort}`,
     secure: `127.0.0.1:${server.secureClientPort}`,
-    expectLine: (line: RegExp) => expect.poll(() => lines.join("\n"), patience).toMatch(line),
+    expectLine: (line: RegExp) => expect.poll(() => lines.join("\n"), deadline).toMatch(line),
     expectMetric: (name: string, value: number) =>
-      expect.poll(() => ask("mntr"), patience).toContain(`zk_${name}\t${value}\n`),
+      expect.poll(() => ask("mntr"), deadline).toContain(`zk_${name}\t${value}\n`),
   };
 }
 
 /** The message with which our client reports its first failed attempt. */
 export async function firstFailure(address: string, tls?: TlsOptions): Promise<string> {
   await using zk = connectLazily(address, { tls });
-  return (await until("a failed attempt", () => zk.connectionFailures[0], PATIENCE_MS)).message;
+  return (await until("a failed attempt", () => zk.connectionFailures[0], TIMEOUT_MS)).message;
 }

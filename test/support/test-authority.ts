@@ -10,7 +10,7 @@ export function validDays(from: number, to: number): { validFromMs: number; vali
 }
 
 /** An authority in memory that issues good and bad certificates, as PEM. It needs no openssl. */
-export class TestAuthority {
+export class TestCa {
   readonly #issuer: Required<Issuer>;
 
   constructor(name = "Test Authority") {
@@ -48,11 +48,11 @@ function make(
 }
 
 /** One key store for each way in which a certificate can be bad, with the words that must name the reason. */
-export function badKeyStores(authority: TestAuthority) {
+export function badKeyStores(authority: TestCa) {
   return {
     expired: { pem: authority.issue("old", validDays(-3, -1)), words: "has expired" },
     "clock off": { pem: authority.issue("early", validDays(1, 3)), words: "is not valid yet" },
-    "unknown authority": { pem: new TestAuthority("Other").issue("stranger"), words: "unknown authority" },
+    "unknown authority": { pem: new TestCa("Other").issue("stranger"), words: "unknown authority" },
     "wrong host": {
       pem: authority.issue("elsewhere", { hosts: ["192.0.2.1"] }),
       words: "issued for another host",

@@ -43,7 +43,7 @@ export function given(fields: Argument["fields"] = {}, right: object = {}): Argu
 export type Call = (...args: unknown[]) => unknown;
 
 /** The refusal, or whatever came instead. */
-async function refusalOf(call: () => unknown): Promise<unknown> {
+async function rejectionOf(call: () => unknown): Promise<unknown> {
   try {
     return await call();
   } catch (error) {
@@ -51,7 +51,7 @@ async function refusalOf(call: () => unknown): Promise<unknown> {
   }
 }
 
-function expectRefusal(error: unknown, name: string, what: string): void {
+function expectRejection(error: unknown, name: string, what: string): void {
   expect(error, what).toBeInstanceOf(MisuseError);
   // In words, and with the name of what is wrong.
   expect((error as Error).message, what).toContain(name);
@@ -68,8 +68,8 @@ export async function refuses(
     const withArgument = (value: unknown): unknown[] => right.with(i, value);
     for (const sample of ALL.filter((sample) => !takes.includes(sample))) {
       // A listener may be any function, and options any object with the right names.
-      const error = await refusalOf(() => call(...withArgument(VALUES[sample])));
-      expectRefusal(error, fields === undefined ? name : "", `${name || "options"} = ${sample}`);
+      const error = await rejectionOf(() => call(...withArgument(VALUES[sample])));
+      expectRejection(error, fields === undefined ? name : "", `${name || "options"} = ${sample}`);
     }
     if (fields === undefined) continue;
     const base = right[i] as object;
@@ -77,12 +77,12 @@ export async function refuses(
       // An optional field that is null counts as omitted.
       const omitted = field in base ? ["undefined"] : ["undefined", "null"];
       for (const sample of ALL.filter((s) => !omitted.includes(s) && !fits.includes(s))) {
-        const error = await refusalOf(() => call(...withArgument({ ...base, [field]: VALUES[sample] })));
-        expectRefusal(error, field, `${field}: ${sample}`);
+        const error = await rejectionOf(() => call(...withArgument({ ...base, [field]: VALUES[sample] })));
+        expectRejection(error, field, `${field}: ${sample}`);
       }
       const misspelt = `${field.slice(0, -1)}x`;
-      const error = await refusalOf(() => call(...withArgument({ ...base, [misspelt]: 1 })));
-      expectRefusal(error, `"${misspelt}"`, misspelt);
+      const error = await rejectionOf(() => call(...withArgument({ ...base, [misspelt]: 1 })));
+      expectRejection(error, `"${misspelt}"`, misspelt);
     }
   }
   expect(asked).toEqual([]);

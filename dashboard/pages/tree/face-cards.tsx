@@ -1,6 +1,6 @@
 import { useMemo } from "preact/hooks";
-import type { Cell, Face, Place } from "../../faces/face.ts";
-import { FACES } from "../../faces/index.ts";
+import type { Cell, Viewer, Place } from "../../faces/face.ts";
+import { VIEWERS } from "../../faces/index.ts";
 import { Badge, Card, Table } from "../../parts/layout.tsx";
 import { SessionLink, Text } from "../../parts/links.tsx";
 import { Notice } from "../../parts/states.tsx";
@@ -8,37 +8,37 @@ import { hrefOf } from "../../state/route.ts";
 import { useAddresses } from "../../state/use-addresses.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { DASH } from "../../values/format.ts";
-import { faceReader } from "./face-reader.ts";
+import { viewerReader } from "./face-reader.ts";
 
 /** A card for each face that recognises this znode. */
-export function FaceCards({ path, names }: { path: string; names: readonly string[] | undefined }) {
+export function ViewerCards({ path, names }: { path: string; names: readonly string[] | undefined }) {
   const place = useMemo(() => ({ path, children: names ?? [] }), [path, names]);
-  const faces = useMemo(() => FACES.filter((face) => face.matches(place)), [place]);
+  const viewers = useMemo(() => VIEWERS.filter((viewer) => viewer.matches(place)), [place]);
   return (
     <>
-      {faces.map((face) => (
-        <FaceCard key={face.title} face={face} place={place} />
+      {viewers.map((viewer) => (
+        <ViewerCard key={viewer.title} viewer={viewer} place={place} />
       ))}
     </>
   );
 }
 
-function FaceCard({ face, place }: { face: Face; place: Place }) {
-  const { value: table, failure } = usePoll(async () => face.load(place, faceReader), 4000, [place]);
+function ViewerCard({ viewer, place }: { viewer: Viewer; place: Place }) {
+  const { value: table, failure } = usePoll(async () => viewer.load(place, viewerReader), 4000, [place]);
   const addresses = useAddresses(
     table?.rows.flat().map((cell) => (typeof cell === "object" && "session" in cell ? cell.session : null)) ??
       [],
   );
   if (failure && !["OFFLINE", "UNAVAILABLE"].includes(failure.code))
     return (
-      <Notice tone="info">{`This looks like "${face.title}" but cannot be shown as such: ${failure.message}`}</Notice>
+      <Notice tone="info">{`This looks like "${viewer.title}" but cannot be shown as such: ${failure.message}`}</Notice>
     );
   if (!table?.rows.length) return null;
   return (
-    <Card title={face.title} note={table.summary}>
-      <Table label={face.title} columns={table.columns}>
+    <Card title={viewer.title} note={table.summary}>
+      <Table label={viewer.title} columns={table.columns}>
         {table.rows.map((row, index) => (
-          <tr key={index} class="face">
+          <tr key={index} class="viewer">
             {row.map((cell, column) => (
               <td key={column} data-label={table.columns[column]}>
                 <CellView cell={cell} addresses={addresses} />

@@ -1,5 +1,5 @@
 import type { Znode } from "../../../src/dashboard/shared/api.ts";
-import type { FaceZnode, Reader } from "../../faces/face.ts";
+import type { ViewerZnode, Reader } from "../../faces/face.ts";
 import { call, childrenOf, failureOf } from "../../state/api.ts";
 import { fromBase64 } from "../../values/bytes.ts";
 import { decompress } from "../../values/decompress.ts";
@@ -7,7 +7,7 @@ import { isJson } from "../../values/indent.ts";
 import { childOf } from "../../values/paths.ts";
 
 /** What faces read with. It has no way to write. */
-export const faceReader: Reader = {
+export const viewerReader: Reader = {
   async read(parent, names) {
     const paths = names.map((name) => childOf(parent, name));
     const znodes = await call("read", { paths });
@@ -22,7 +22,7 @@ export const faceReader: Reader = {
     }),
 };
 
-async function decoded(path: string, name: string, { stat, data }: Znode): Promise<FaceZnode> {
+async function decoded(path: string, name: string, { stat, data }: Znode): Promise<ViewerZnode> {
   const stored = fromBase64(data);
   const bytes = await decompress(stored).catch(() => stored);
   const text = new TextDecoder().decode(bytes);

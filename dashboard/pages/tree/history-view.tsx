@@ -35,7 +35,7 @@ function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]
   const last = stops.length - 1;
   const position = useSignal(last);
   const stop = stops[position.value] ?? stops[last]!;
-  const polled = usePast(path, stop);
+  const polled = useHistory(path, stop);
   const step = (label: string, to: number) => (
     <button type="button" disabled={to < 0 || to > last} onClick={() => (position.value = to)}>
       {label}
@@ -85,7 +85,7 @@ function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]
 }
 
 /** Loads one moment at a time, and skips those that the slider has passed meanwhile, because each costs a replay. */
-function usePast(path: string, stop: Stop) {
+function useHistory(path: string, stop: Stop) {
   const queue = useRef({ wanted: stop, done: Promise.resolve<unknown>(undefined) }).current;
   queue.wanted = stop;
   const load = async (): Promise<Answers["past"] & { stop: Stop }> => {

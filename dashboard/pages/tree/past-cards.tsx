@@ -1,5 +1,5 @@
 import type { Answers } from "../../../src/dashboard/shared/api.ts";
-import type { ChangeLine, PastZnodeJson } from "../../../src/protocol/history.ts";
+import type { ChangeLine, HistoricalZnodeJson } from "../../../src/protocol/history.ts";
 import { Diff } from "../../parts/diff.tsx";
 import { Badge, Card, Table } from "../../parts/layout.tsx";
 import { PathLink, Text } from "../../parts/links.tsx";
@@ -91,14 +91,14 @@ function authorOf({ session, cause, users = [], addresses = [] }: ChangeLine): s
   return cause === "sessionEnd" ? `at the end of ${who}` : `by ${who}`;
 }
 
-function textOf(znode: PastZnodeJson | null): string {
+function textOf(znode: HistoricalZnodeJson | null): string {
   if (znode === null) return "";
   return (
     ("data" in znode ? (znode.data ?? "") : hexDump(fromBase64(znode.dataBase64))) + (isCut(znode) ? "…" : "")
   );
 }
 
-function isCut(znode: PastZnodeJson | null): boolean {
+function isCut(znode: HistoricalZnodeJson | null): boolean {
   if (znode === null) return false;
   const data = "data" in znode ? new TextEncoder().encode(znode.data ?? "") : fromBase64(znode.dataBase64);
   return data.length < znode.stat.dataLength;

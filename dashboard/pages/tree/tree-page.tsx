@@ -7,13 +7,13 @@ import { openZnode, route } from "../../state/route.ts";
 import { SearchResults } from "./search-results.tsx";
 import { TreeModel } from "./tree-model.ts";
 import { TreeView } from "./tree-view.tsx";
-import { PastView, ZnodeView } from "./znode-view.tsx";
+import { HistoricalView, ZnodeView } from "./znode-view.tsx";
 
 /** The tree or the results of a search, beside the selected znode. */
 export function TreePage() {
   const model = useMemo(() => new TreeModel(), []);
   const [typed, searched] = [useSignal(""), useSignal("")];
-  const isInPast = useSignal(false);
+  const isHistoricalView = useSignal(false);
   const { path } = route.value;
   useSignalEffect(() => {
     if (typed.value === "") searched.value = "";
@@ -41,14 +41,14 @@ export function TreePage() {
           {searched.value && <SearchResults text={searched.value} />}
           <TreeView model={model} selected={path} isHidden={searched.value !== ""} />
         </div>
-        {isInPast.value ? (
-          <PastView key={path} path={path} onClose={() => (isInPast.value = false)} />
+        {isHistoricalView.value ? (
+          <HistoricalView key={path} path={path} onClose={() => (isHistoricalView.value = false)} />
         ) : (
           <ZnodeView
             key={path}
             path={path}
             listing={model.listings.value.get(path)}
-            onHistory={() => (isInPast.value = true)}
+            onHistory={() => (isHistoricalView.value = true)}
           />
         )}
       </div>

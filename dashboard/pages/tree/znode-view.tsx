@@ -17,7 +17,7 @@ import { ImportDialog } from "../dialogs/import.tsx";
 import { QuotaDialog } from "../dialogs/quota.tsx";
 import type { ZnodeDialogProps } from "../dialogs/znode-dialog.ts";
 import { DataCard } from "./data-card.tsx";
-import { FaceCards } from "./face-cards.tsx";
+import { ViewerCards } from "./face-cards.tsx";
 import { HistoryView } from "./history-view.tsx";
 import type { Listing } from "./tree-model.ts";
 import { AclCard, QuotaCard, StatCard } from "./znode-cards.tsx";
@@ -81,7 +81,7 @@ export function ZnodeView({
         {(znode) => (
           <>
             {listing?.failure && !polled.failure && <Notice tone="warn">{listing.failure.message}</Notice>}
-            <FaceCards path={path} names={listing?.names} />
+            <ViewerCards path={path} names={listing?.names} />
             <DataCard path={path} data={znode.data} action={opener("Edit", EditDialog)} />
             <StatCard path={path} stat={znode.stat} />
             <AclCard acl={znode.acl} action={opener("Edit ACL", AclDialog)} />
@@ -104,7 +104,7 @@ export function ZnodeView({
 }
 
 /** The past of one znode and its subtree. The znode need not exist any more. */
-export function PastView({ path, onClose }: { path: string; onClose(): void }) {
+export function HistoricalView({ path, onClose }: { path: string; onClose(): void }) {
   return (
     <div class="znode">
       <div class="znode-head">

@@ -4,7 +4,7 @@ import { ok } from "node:assert";
 import { readdirSync, readFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { deflateRawSync } from "node:zlib";
-import { BackupRefused } from "../../../src/backup/backup-refused.ts";
+import { BackupRejectedError } from "../../../src/backup/backup-refused.ts";
 import { positionText } from "../../../src/backup/checkpoint.ts";
 import {
   BackupPassword,
@@ -45,7 +45,7 @@ export async function backupFiles(): Promise<Target> {
   for (const name of NAMES) await new FileStore(disk, createPrng(1), path).write(name, partOf(name));
   return {
     seeds: [disk.get(path)!],
-    refusals: [BackupRefused],
+    rejections: [BackupRejectedError],
     read: (input) => restore(path, new Map([[path, input]])),
   };
 }
@@ -59,7 +59,7 @@ export async function backupContents(): Promise<Target> {
   }
   return {
     seeds: [joinRecords(records)],
-    refusals: [BackupRefused],
+    rejections: [BackupRejectedError],
     async read(input) {
       const [left, files] = [splitRecords(input), new Map<string, Buffer>()];
       for (const name of NAMES) {
@@ -84,7 +84,7 @@ export async function encryptedParts(): Promise<Target> {
   const checksumAt = PREAMBLE_BYTES - TAG_BYTES;
   return {
     seeds: [part],
-    refusals: [BackupRefused],
+    rejections: [BackupRejectedError],
     async read(input) {
       // The salt is kept, because each new one costs a key derivation, which is slow on purpose.
       part.copy(input, SALT.start, SALT.start, SALT.end);
@@ -122,7 +122,7 @@ export function s3Listings(): Target {
   );
   return {
     seeds: [joinRecords(pages)],
-    refusals: [BackupRefused],
+    rejections: [BackupRejectedError],
     async read(input) {
       for (const { bytes } of await listPages(splitRecords(input).map(pageOf)))
         ok(Number.isSafeInteger(bytes) && bytes >= 0, `a part of ${bytes} bytes`);

@@ -32,7 +32,7 @@ export function clientFrames(): Target {
     seeds: recordedRequests()
       .filter((payload) => isAccepted(() => decode(payload)))
       .map((payload) => encode(buffer, payload)),
-    refusals: [JuteError, FrameLengthError],
+    rejections: [JuteError, FrameLengthError],
     read(input) {
       const frames = new FrameReader();
       for (const chunk of inTwoChunks(input)) {
@@ -80,7 +80,7 @@ export function feedMessages(): Target {
       ...FEED_REQUESTS.map((bytes) => Uint8Array.of(0, ...bytes)),
       Uint8Array.of(1, ...reply.subarray(REPLY_HEAD_BYTES)),
     ],
-    refusals: [JuteError],
+    rejections: [JuteError],
     read(input) {
       const reader = new JuteReader(input.subarray(1));
       return input[0] === 0 ? parseFeedStart(FeedRequest.read(reader).from) : readFeedReply(reader);

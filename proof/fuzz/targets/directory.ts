@@ -2,11 +2,11 @@
 import { deepStrictEqual, ok } from "node:assert";
 import { DiskError } from "../../../src/base/ports.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { type ClaimSystem, claimDirectory } from "../../../src/storage/directory/directory-claim.ts";
+import { type LockSystem, lockDirectory } from "../../../src/storage/directory/directory-claim.ts";
 import { holderOf } from "../../../src/storage/directory/directory-holder.ts";
 import { EpochFiles } from "../../../src/storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../src/storage/directory/epoch-rules.ts";
-import { StartRefused } from "../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../src/storage/start-refused.ts";
 import { newDisk } from "../../../test/support/storage.ts";
 import { joinRecords, splitRecords, type Target, texts } from "../target.ts";
 
@@ -15,7 +15,7 @@ export function epochFiles(): Target {
   const saved = [Buffer.from("\ufeff12\r\n", "utf16le"), Buffer.from("\ufeff1\n")];
   return {
     seeds: [texts("7", "7"), texts("1000", "3 damaged"), texts("2"), saved].map(joinRecords),
-    refusals: [StartRefused],
+    rejections: [StartRejectedError],
     async read(input) {
       const [accepted, current] = splitRecords(input);
       const disk = newDisk();
@@ -34,7 +34,7 @@ export function epochFiles(): Target {
 const SELF = { pid: 1, startTicks: "10", scope: "boot pids", host: "here", kernel: "boot" };
 
 /** A system with one foreign claim, which has no heartbeat. No process is looked up, and no time passes. */
-function systemWith(claim: string, isAnswered: boolean | undefined): ClaimSystem {
+function systemWith(claim: string, isAnswered: boolean | undefined): LockSystem {
   return {
     self: SELF,
     uniqueSuffix: () => "own",
@@ -62,7 +62,7 @@ export function lockFiles(): Target {
         const system = systemWith(input.toString(), isAnswered);
         await holderOf(system, "/data");
         try {
-          await claimDirectory(system, "/data", { info() {} });
+          await lockDirectory(system, "/data", { info() {} });
           ok(isAnswered !== true, "the directory was taken from a live process");
         } catch (error) {
           if (!(error instanceof DiskError && error.code === "EBUSY")) throw error;

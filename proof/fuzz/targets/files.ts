@@ -3,7 +3,7 @@ import { BackupError } from "../../../src/admin/backups.ts";
 import { Actors } from "../../../src/history/actors.ts";
 import { crcOf, findBlocks, HEAD_BYTES, summaryOf } from "../../../src/history/index/index-format.ts";
 import { readAt } from "../../../src/history/index/read-records.ts";
-import { scanStretch } from "../../../src/history/index/scan-stretch.ts";
+import { scanSegment } from "../../../src/history/index/scan-stretch.ts";
 import { JuteError } from "../../../src/protocol/jute-reader.ts";
 import { decodeTxn } from "../../../src/protocol/txn.ts";
 import { readBackup } from "../../../src/server/backup/read-backup.ts";
@@ -14,8 +14,8 @@ import { diagnose } from "../../../src/storage/repair/diagnosis.ts";
 import { framedRecordsIn } from "../../../src/storage/repair/framed-records.ts";
 import { HoleFilling } from "../../../src/storage/repair/hole-filling.ts";
 import { findHole } from "../../../src/storage/repair/log-hole.ts";
-import { NewerSnapshot } from "../../../src/storage/snapshot/snapshot-decoder.ts";
-import { StartRefused } from "../../../src/storage/start-refused.ts";
+import { NewerSnapshotError } from "../../../src/storage/snapshot/snapshot-decoder.ts";
+import { StartRejectedError } from "../../../src/storage/start-refused.ts";
 import { txnText } from "../../../src/tools/toolkits/txn-text.ts";
 import { newDisk, openDirectory, scanLog } from "../../../test/support/storage.ts";
 import { newDatabase } from "../../../test/support/tree.ts";
@@ -44,10 +44,10 @@ export function logs(): Target {
 export function recovery(): Target {
   return {
     seeds: [10, 25, 43].map((count) => joinRecords(recordedTxns().slice(0, count))),
-    refusals: [StartRefused],
+    rejections: [StartRejectedError],
     async read(input) {
       const disk = diskWith(splitRecords(input));
-      await scanStretch(await disk.openRead(LOG), LOG_HEADER_BYTES).catch((error) => {
+      await scanSegment(await disk.openRead(LOG), LOG_HEADER_BYTES).catch((error) => {
         // log-index.ts turns these two into its refusal.
         if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
       });
@@ -74,7 +74,7 @@ export function snapshots(): Target {
   ];
   return {
     seeds: names.map((name) => vectorBytes(`standalone-restart/${name}`)),
-    refusals: [JuteError, NewerSnapshot, BackupError],
+    rejections: [JuteError, NewerSnapshotError, BackupError],
     read(input) {
       const bytes = input.toString("latin1", 0, 4) === "ZKSN" ? correctSeals(input) : input;
       return readBackup(streamOf(inTwoChunks(bytes)), newDatabase(), {
@@ -87,7 +87,7 @@ export function snapshots(): Target {
 
 /** An index file of history, as it is and with a correct checksum of its head. */
 export async function historyIndex(): Promise<Target> {
-  const index = (await scanStretch(await diskWith(recordedTxns()).openRead(LOG), LOG_HEADER_BYTES))!;
+  const index = (await scanSegment(await diskWith(recordedTxns()).openRead(LOG), LOG_HEADER_BYTES))!;
   const keys = [...Array(128).keys()];
   return {
     seeds: [index],
@@ -108,7 +108,7 @@ export function damagedLogs(): Target {
   const copies = framedRecordsIn(log.subarray(LOG_HEADER_BYTES));
   return {
     seeds: [log, Buffer.concat([log, Buffer.alloc(512)])],
-    refusals: [StartRefused],
+    rejections: [StartRejectedError],
     async read(input) {
       const disk = diskWith([]);
       disk.put(LOG, input);
@@ -122,7 +122,7 @@ export function damagedLogs(): Target {
 
 /** A txn, as the log toolkit prints it. */
 export function txnListings(): Target {
-  return { seeds: recordedTxns(), refusals: [JuteError], read: (input) => txnText(decodeTxn(input), input) };
+  return { seeds: recordedTxns(), rejections: [JuteError], read: (input) => txnText(decodeTxn(input), input) };
 }
 
 /** A line of an audit log or of the journal of writers. */

@@ -16,7 +16,7 @@ import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { decodeTxn } from "../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import {
-  encodeLentRecords,
+  encodeDonatedRecords,
   repairMessageIn,
   withRepairMessage,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
@@ -39,7 +39,7 @@ export function electionLink(): Target {
     seeds: votesWith("version=0").map((vote, at) =>
       Buffer.concat([greetings[at % 2]!, encodeElectionFrame(vote)]),
     ),
-    refusals: [ElectionWireError, JuteError],
+    rejections: [ElectionWireError, JuteError],
     read(input) {
       const reader = new ElectionWireReader(true);
       let isGreeted = false;
@@ -74,7 +74,7 @@ export function quorumLink(): Target {
         commit,
       ]),
     ),
-    refusals: [JuteError],
+    rejections: [JuteError],
     read(input) {
       const stream = new QuorumStream();
       for (const chunk of inTwoChunks(input)) {
@@ -90,14 +90,14 @@ export function repairMessages(): Target {
   const request = { kind: "damaged", after: makeZxid(3, 7), skip: 5, bytes: Buffer.alloc(0) } as const;
   const records = logOf(recordedTxns().slice(0, 2)).subarray(LOG_HEADER_BYTES);
   return {
-    seeds: [withRepairMessage(votesWith("version=0")[0]!, request), encodeLentRecords(2, request, records)],
+    seeds: [withRepairMessage(votesWith("version=0")[0]!, request), encodeDonatedRecords(2, request, records)],
     read: (input) => framedRecordsIn(Buffer.from(repairMessageIn(input)?.bytes ?? [])),
   };
 }
 
 /** A txn, as proposals, logs and backups carry it. */
 export function txns(): Target {
-  return { seeds: recordedTxns(), refusals: [JuteError], read: (input) => decodeTxn(input) };
+  return { seeds: recordedTxns(), rejections: [JuteError], read: (input) => decodeTxn(input) };
 }
 
 /** A dynamic configuration. What is accepted gets stored and sent on, so it must be readable again. */
@@ -106,7 +106,7 @@ export function membership(): Target {
   const rewrite = (text: string): string => formatMembership(parseMembershipText(text, rules));
   return {
     seeds: texts(MEMBERSHIP, "server.1=a:1:2|b:3:4;5"),
-    refusals: [MembershipError],
+    rejections: [MembershipError],
     read(input) {
       const written = rewrite(input.toString());
       doesNotThrow(() => rewrite(written));

@@ -89,7 +89,7 @@ async function recordReplies(number: number): Promise<Buffer> {
 export async function serverReplies(): Promise<Target> {
   return {
     seeds: await Promise.all(SCRIPTS.map((_, number) => recordReplies(number))),
-    refusals: [ZooKeeperError],
+    rejections: [ZooKeeperError],
     async read(input) {
       const ports = new ManualPorts();
       const finish = startScript(input[0] ?? 0, ports);
@@ -112,7 +112,7 @@ export function ensembleConfig(): Target {
 export function serviceRecords(): Target {
   return {
     seeds: texts('{"name":"web","id":"1","address":"a","port":80,"payload":{},"serviceType":"STATIC"}'),
-    refusals: [MisuseError],
+    rejections: [MisuseError],
     read: (input) => parseInstance(input.toString()),
   };
 }

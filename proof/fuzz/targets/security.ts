@@ -11,7 +11,7 @@ import { createDigestMd5Initiator } from "../../../src/protocol/sasl/digest-md5-
 import { parseKeytab } from "../../../src/transport/kerberos/keytab.ts";
 import { errorCodeIn, errorToken, messageIn, TOKEN_ID } from "../../../src/transport/kerberos/tokens.ts";
 import { certificateNames } from "../../../src/transport/tls/client-certificate.ts";
-import { MalformedCertificate } from "../../../src/transport/tls/der.ts";
+import { MalformedCertificateError } from "../../../src/transport/tls/der.ts";
 import { readStores, StoreError } from "../../../src/transport/tls/read-store.ts";
 import { readRevocationLists } from "../../../src/transport/tls/revocation.ts";
 import { encode } from "../../../test/support/core-harness.ts";
@@ -54,7 +54,7 @@ export function quorumAuth(): Target {
       encodeAuthStep({ status: 0, token: Buffer.from("token") }),
       encodeAuthStep({ status: 1, token: null }),
     ],
-    refusals: [JuteError],
+    rejections: [JuteError],
     read: (input) => [startsWithAuthStep(input), decodeAuthStep(input)],
   };
 }
@@ -79,7 +79,7 @@ function parsedByOpenSsl(input: Buffer): X509Certificate | undefined {
 export function certificates(): Target {
   return {
     seeds: ["trust.der", "pem-pkcs8-ec.pem"].map((name) => new X509Certificate(stored(name)).raw),
-    refusals: [MalformedCertificate],
+    rejections: [MalformedCertificateError],
     read(input) {
       const certificate = parsedByOpenSsl(input);
       return certificate && certificateNames(certificate);
@@ -100,13 +100,13 @@ export function stores(): Target {
   ];
   return {
     seeds: names.map(stored),
-    refusals: [StoreError],
+    rejections: [StoreError],
     async read(bytes) {
       const store = { name: "store", bytes, password: "secret" };
-      let refusals = 0;
+      let rejections = 0;
       for (const use of [{ keyStore: store }, { trustStore: store }]) {
         await readStores(use).catch((error) => {
-          if (!(error instanceof StoreError) || ++refusals === 2) throw error;
+          if (!(error instanceof StoreError) || ++rejections === 2) throw error;
         });
       }
     },
@@ -118,7 +118,7 @@ export function revocationLists(): Target {
   const pem = readFileSync("proof/fuzz/targets/revocation-list.pem");
   return {
     seeds: [pem, Buffer.from(pem.toString().replace(/-----.*/g, ""), "base64")],
-    refusals: [Refused],
+    rejections: [Refused],
     read(bytes) {
       try {
         readRevocationLists({ name: "list", bytes });
@@ -135,7 +135,7 @@ export function keytabs(): Target {
   const entry = encode(buffer, Buffer.from(`${principal}\0\0\0\x01time\x01\0\x11\0\x10${"k".repeat(16)}`));
   return {
     seeds: [Buffer.concat([Uint8Array.of(5, 2), entry, encode(int, -4, int, 0), entry])],
-    refusals: [Refused],
+    rejections: [Refused],
     read(input) {
       if (parseKeytab(input) === undefined) throw new Refused();
     },

@@ -73,7 +73,7 @@ export function zooCfg(): Target {
       joinRecords(texts(`${BASE}sasl.passwordFile=/users`, "1", PASSWORDS)),
       ...texts(...groups),
     ],
-    refusals: [ConfigError],
+    rejections: [ConfigError],
     read: readConfig,
   };
 }
@@ -82,7 +82,7 @@ export function zooCfg(): Target {
 export function properties(): Target {
   return {
     seeds: inEncodings("# note\r\na=1\nb : C:\\data\\\n  \\u00e9\\t\n! c\nd e"),
-    refusals: [PropertiesSyntaxError],
+    rejections: [PropertiesSyntaxError],
     read: (input) => parseProperties(decodeText(input)),
   };
 }
@@ -91,7 +91,7 @@ export function properties(): Target {
 export function jaas(): Target {
   return {
     seeds: inEncodings(JAAS),
-    refusals: [JaasSyntaxError],
+    rejections: [JaasSyntaxError],
     read: (input) => parseJaas(decodeText(input)),
   };
 }
@@ -100,7 +100,7 @@ export function jaas(): Target {
 export function passwordFile(): Target {
   return {
     seeds: inEncodings(PASSWORDS),
-    refusals: [PasswordFileError],
+    rejections: [PasswordFileError],
     read: parsePasswordFile,
   };
 }
@@ -125,7 +125,7 @@ export function znodeExports(): Target {
   ];
   return {
     seeds: texts(JSON.stringify({ format: "menagerie-znodes/1", root: "/r", znodes }, null, 1)),
-    refusals: [ImportError],
+    rejections: [ImportError],
     read: (input) =>
       parseExport(decodeText(input), "file").znodes.map((znode) => [
         aclFromEntries(znode.acl ?? []),

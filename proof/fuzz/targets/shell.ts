@@ -1,5 +1,5 @@
 // Lines of the shell, which run against a server in this process.
-import { isAboutPast } from "../../../src/cli/history/usage.ts";
+import { isHistorical } from "../../../src/cli/history/usage.ts";
 import { CommandError } from "../../../src/cli/shell/command-error.ts";
 import { commandNamed } from "../../../src/cli/shell/command-table.ts";
 import { complete } from "../../../src/cli/shell/completion.ts";
@@ -35,14 +35,14 @@ const SEEDS = texts(
 /** Whether a command could open a file of this machine, or waits until it is interrupted. */
 function isOnlyParsed(name: string, words: readonly string[]): boolean {
   if (name === "reconfig") return words.some((word) => /^-.*f/s.test(word));
-  if (name === "diff") return !isAboutPast(name, words);
+  if (name === "diff") return !isHistorical(name, words);
   return ["export", "import", "watch"].includes(name);
 }
 
 async function type(shell: Shell, line: string): Promise<void> {
   await complete(line, COMMAND_NAMES, undefined);
-  const [name = "", ...words] = takeJson(tokenize(line)).words;
-  if (isOnlyParsed(name, words)) parseOptions(words, (await commandNamed(name)!.load()).options);
+  const [name = "", ...args] = takeJson(tokenize(line)).args;
+  if (isOnlyParsed(name, args)) parseOptions(args, (await commandNamed(name)!.load()).options);
   else await shell.line(line);
 }
 
@@ -51,7 +51,7 @@ export async function shellLines(): Promise<Target> {
   const server = await startTestServer({ settings: { skipACL: "yes" } });
   return {
     seeds: SEEDS,
-    refusals: [CommandError],
+    rejections: [CommandError],
     async read(input) {
       const shell = new Shell({
         server: server.connectString,
@@ -64,7 +64,7 @@ export async function shellLines(): Promise<Target> {
       });
       shell.start();
       try {
-        for (const path of ["/a", "/a/b"]) await shell.words(["create", path, "data", "--json"]);
+        for (const path of ["/a", "/a/b"]) await shell.runArgs(["create", path, "data", "--json"]);
         for (const line of input.toString().split("\n", LINES_MAX))
           if (!shell.hasQuit) await type(shell, line);
       } finally {

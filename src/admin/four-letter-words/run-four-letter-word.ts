@@ -1,6 +1,6 @@
 import type { AdminView } from "../admin-view.ts";
 import { NOT_SERVING } from "../not-serving.ts";
-import { refusalOf } from "./whitelist.ts";
+import { rejectionOf } from "./whitelist.ts";
 import type { Answer, FourLetterWord } from "./word.ts";
 import { FOUR_LETTER_WORDS, type WordName } from "./word-table.ts";
 
@@ -38,7 +38,7 @@ export async function runFourLetterWord(
   options: FourLetterWordOptions,
   write: WriteChunk,
 ): Promise<void> {
-  if (!options.whitelist.has(word)) return write(refusalOf(word));
+  if (!options.whitelist.has(word)) return write(rejectionOf(word));
   const entry = wordNamed(word);
   if (entry === undefined || argument.length < (entry.argumentBytes ?? 0)) return;
   const answer = mustRefuse(entry, view) ? [notServing(entry)] : await entry.answer(view, argument);

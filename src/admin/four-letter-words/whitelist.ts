@@ -18,6 +18,6 @@ export function whitelistOf(
 }
 
 /** The whole answer to a word that may not run. */
-export function refusalOf(word: string): string {
+export function rejectionOf(word: string): string {
   return `${word} is not executed because it is not in the whitelist.\n`;
 }

@@ -63,8 +63,8 @@ function authorize(
   const result = view.authorize(credential, requires.permissions, requires.path);
   if (result === "unauthenticated") return refused(name, 401, "Not authenticated");
   if (result === "unauthorized") return refused(name, 403, "Not authorized");
-  const refusal = requires.reachesData ? backups.refusal(credential) : undefined;
-  return refusal === undefined ? null : refused(name, 403, `Not authorized. ${refusal}`);
+  const rejection = requires.reachesData ? backups.rejection(credential) : undefined;
+  return rejection === undefined ? null : refused(name, 403, `Not authorized. ${rejection}`);
 }
 
 /**

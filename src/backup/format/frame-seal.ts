@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, scrypt } from "node:crypto";
 import type { Secret } from "../../base/secret.ts";
-import { BackupRefused, damaged, notABackup } from "../backup-refused.ts";
+import { BackupRejectedError, damaged, notABackup } from "../backup-refused.ts";
 import { int32 } from "./byte-stream.ts";
 
 /** The size of the unencrypted start of a part. docs/backup-format.md has its layout. */
@@ -68,14 +68,14 @@ export class FrameSeal {
     return new FrameSeal(Buffer.concat([...fields, checksum(...fields)]), derived?.key);
   }
 
-  /** Checks the preamble of a stored part. @throws BackupRefused */
+  /** Checks the preamble of a stored part. @throws BackupRejectedError */
   static async read(
     preamble: Buffer,
     password: BackupPassword | undefined,
     where: string,
   ): Promise<FrameSeal> {
     checkPreamble(preamble, where);
-    const refuse = (problem: string) => new BackupRefused("password", `${where} ${problem}`);
+    const refuse = (problem: string) => new BackupRejectedError("password", `${where} ${problem}`);
     if (preamble.readInt32BE(OFFSET.cipher) === CIPHER.none) {
       // Otherwise anybody who can write to the store could replace an encrypted backup by data of their own.
       if (password !== undefined)
@@ -127,7 +127,7 @@ function checkPreamble(preamble: Buffer, where: string): void {
   const version = preamble.readInt32BE(OFFSET.version);
   if (version === FORMAT_VERSION) return;
   const problem = `${where} has format version ${version}, and this release reads version ${FORMAT_VERSION}`;
-  throw new BackupRefused("newer-format", `${problem}: use the release that wrote it`);
+  throw new BackupRejectedError("newer-format", `${problem}: use the release that wrote it`);
 }
 
 /** The first {@link TAG_BYTES} bytes of the SHA-256 of the pieces. */

@@ -24,7 +24,7 @@ export async function* encodePart(header: PartHeader, content: Chunks, password?
   yield seal.seal(Buffer.alloc(0));
 }
 
-/** Reads only the header of a part. @throws BackupRefused */
+/** Reads only the header of a part. @throws BackupRejectedError */
 export async function decodeHeader(
   bytes: Chunks,
   where: string,
@@ -34,7 +34,7 @@ export async function decodeHeader(
   throw damaged("broken", where, "it has no header");
 }
 
-/** Yields the content of a part. Each piece has been verified. @throws BackupRefused */
+/** Yields the content of a part. Each piece has been verified. @throws BackupRejectedError */
 export async function* decodeContent(bytes: Chunks, where: string, password?: BackupPassword): Chunks {
   let isHeader = true;
   for await (const frame of frames(bytes, where, password)) {

@@ -24,7 +24,7 @@ export function formatHeader({ name, parent, from, to }: PartHeader): string {
  * Parses a header. A correct checksum does not prove that the writer was sound, and one bad header must not make the
  * other backups of a location unreadable.
  *
- * @throws BackupRefused
+ * @throws BackupRejectedError
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
-import { BackupRefused, damaged, isRefusal } from "../backup-refused.ts";
+import { BackupRejectedError, damaged, isRejection } from "../backup-refused.ts";
 import { FIELD_BYTES_MAX } from "../snapshot-stream.ts";
 import { ByteStream, type Chunks, int32 } from "./byte-stream.ts";
 
@@ -31,12 +31,12 @@ export async function* encodeTxnsOrGap(txns: Txns): Chunks {
   try {
     yield* encodeTxns(txns);
   } catch (error) {
-    if (!isRefusal(error, "log-gone")) throw error;
+    if (!isRejection(error, "log-gone")) throw error;
     yield Buffer.concat([int32(LOG_GONE), Buffer.from(error.message)]);
   }
 }
 
-/** Reverses both encoders. @throws BackupRefused */
+/** Reverses both encoders. @throws BackupRejectedError */
 export async function* decodeTxns(chunks: Chunks, where: string): Txns {
   const stream = new ByteStream(chunks);
   try {
@@ -46,7 +46,7 @@ export async function* decodeTxns(chunks: Chunks, where: string): Txns {
       const length = prefix.readInt32BE();
       if (length === END) break;
       if (length === LOG_GONE)
-        throw new BackupRefused("log-gone", String(await stream.take(MESSAGE_BYTES_MAX)));
+        throw new BackupRejectedError("log-gone", String(await stream.take(MESSAGE_BYTES_MAX)));
       if (length < 0 || length > FIELD_BYTES_MAX) throw damaged("broken", where, `a txn has ${length} bytes`);
       const txn = await stream.take(length);
       if (txn.length < length) throw damaged("cut", where, "it ends within a txn");

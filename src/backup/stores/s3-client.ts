@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import type { Readable } from "node:stream";
 import { ownFile } from "../../base/own-file.ts";
-import { BackupRefused } from "../backup-refused.ts";
+import { BackupRejectedError } from "../backup-refused.ts";
 
 const PACKAGE = "@aws-sdk/client-s3";
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -32,10 +32,10 @@ export type S3Calls = {
 /** The official client. */
 export type S3Client = S3Calls & { destroy(): void };
 
-/** Creates a client, which finds its credentials and its region as every AWS program does. @throws BackupRefused */
+/** Creates a client, which finds its credentials and its region as every AWS program does. @throws BackupRejectedError */
 export function createS3Client(endpoint: string | undefined): S3Client {
   if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint))) {
-    throw new BackupRefused(
+    throw new BackupRejectedError(
       "usage",
       `The S3 endpoint must be a URL such as https://s3.example.com, not "${endpoint}"`,
     );
@@ -55,7 +55,7 @@ function loadPackage(): { S3: new (options: object) => S3Client } {
     return createRequire(ownFile())(PACKAGE);
   } catch (error) {
     const [detail] = (error as Error).message.split("\n");
-    throw new BackupRefused(
+    throw new BackupRejectedError(
       "usage",
       `S3 needs the optional package "${PACKAGE}", which cannot be loaded (${detail}). ` +
         `Install it beside menagerie: npm install ${PACKAGE} (with --global if menagerie is installed globally)`,

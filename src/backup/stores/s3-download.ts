@@ -1,5 +1,5 @@
 import { addAbortSignal, type Readable } from "node:stream";
-import { BackupRefused } from "../backup-refused.ts";
+import { BackupRejectedError } from "../backup-refused.ts";
 import type { Chunks } from "../format/byte-stream.ts";
 import { IDLE_TIMEOUT_MS, type S3Answers } from "./s3-client.ts";
 import { objectReplaced } from "./s3-errors.ts";
@@ -13,7 +13,7 @@ type Answer = S3Answers["getObject"];
 export interface Download {
   /** The URL of the object, for messages. */
   readonly where: string;
-  /** Calls GetObject with these further fields. @throws BackupRefused */
+  /** Calls GetObject with these further fields. @throws BackupRejectedError */
   readonly get: (input: { Range?: string; IfMatch?: string }) => Promise<Answer>;
   readonly signal: AbortSignal;
 }
@@ -22,7 +22,7 @@ export interface Download {
  * Yields an object up to `bytesMax`, and resumes where a connection breaks: the client itself retries only until the
  * headers have arrived. If a store sends no ETag, the tags of the frames still reveal bytes of another part.
  *
- * @throws BackupRefused
+ * @throws BackupRejectedError
  */
 export async function* download({ where, get, signal }: Download, bytesMax = Infinity): Chunks {
   let first: Extent | undefined;
@@ -50,7 +50,7 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
       }
       if (first.objectBytes === undefined) return;
     } catch (error) {
-      if (error instanceof BackupRefused) throw error;
+      if (error instanceof BackupRejectedError) throw error;
       problem = (error as Error).message;
     } finally {
       answer.Body.destroy();
@@ -59,7 +59,7 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
     fruitless = position > before ? 0 : fruitless + 1;
     if (fruitless < FRUITLESS_ATTEMPTS_MAX && !signal.aborted) continue;
     const failure = `${where}: the download broke off at byte ${position} (${problem})`;
-    throw new BackupRefused("unreachable", `${failure}. Check the network, and try again`);
+    throw new BackupRejectedError("unreachable", `${failure}. Check the network, and try again`);
   }
 }
 
@@ -83,7 +83,7 @@ function requireContinuation(first: Extent, next: Extent, position: number, wher
   if (differs("etag") || differs("objectBytes")) throw objectReplaced(where);
   if (next.start <= position) return;
   const problem = `${where}: the store did not send the range from byte ${position}`;
-  throw new BackupRefused("unreachable", `${problem}. Check the endpoint and any proxy before it`);
+  throw new BackupRejectedError("unreachable", `${problem}. Check the endpoint and any proxy before it`);
 }
 
 /** The client's own timeout ends with the headers, and a download that hangs would stop a schedule for good. */

@@ -1,4 +1,4 @@
-import { BackupRefused, damaged } from "../backup-refused.ts";
+import { BackupRejectedError, damaged } from "../backup-refused.ts";
 
 /** An error of the official client, or of the connection. */
 interface S3Error extends NodeJS.ErrnoException {
@@ -10,7 +10,7 @@ interface S3Error extends NodeJS.ErrnoException {
  *
  * @param where the URL of the object, or of the location if the call names none
  */
-export function s3Failure(where: string, call: string, error: unknown): BackupRefused {
+export function s3Failure(where: string, call: string, error: unknown): BackupRejectedError {
   const { name, message, code, $metadata } = error as S3Error;
   const status = $metadata?.httpStatusCode ?? 0;
   const answer = `${name}: ${message || code}`;
@@ -18,20 +18,20 @@ export function s3Failure(where: string, call: string, error: unknown): BackupRe
     return damaged("missing", where, "another process or a lifecycle rule has removed it");
   if (call === "getObject" && name === "InvalidObjectState") {
     const advice = "To use it, restore it from its storage class first";
-    return new BackupRefused("archived", `${where} is archived (${answer}). ${advice}`);
+    return new BackupRejectedError("archived", `${where} is archived (${answer}). ${advice}`);
   }
   if (call === "getObject" && status === 412) return objectReplaced(where);
   // Stores disagree on the status and the name with which they protect an object.
   if (call === "deleteObject" && [400, 403, 405, 409].includes(status)) {
     const advice = "Check Object Lock and the permission s3:DeleteObject";
-    return new BackupRefused("denied", `${where} may not be removed (${answer}). ${advice}`);
+    return new BackupRejectedError("denied", `${where} may not be removed (${answer}). ${advice}`);
   }
   const advice = "Check the bucket, the endpoint, AWS_REGION and the credentials";
-  return new BackupRefused("unreachable", `${where}: ${call} failed (${answer}). ${advice}`);
+  return new BackupRejectedError("unreachable", `${where}: ${call} failed (${answer}). ${advice}`);
 }
 
 /** The error for a download that cannot be resumed, because the key now names another object. */
-export function objectReplaced(where: string): BackupRefused {
+export function objectReplaced(where: string): BackupRejectedError {
   const advice = "Find out who else writes to this location, and try again";
-  return new BackupRefused("unreachable", `${where} was replaced during its download. ${advice}`);
+  return new BackupRejectedError("unreachable", `${where} was replaced during its download. ${advice}`);
 }

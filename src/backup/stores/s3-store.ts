@@ -1,5 +1,5 @@
 import { createHash, getFips } from "node:crypto";
-import { BackupRefused } from "../backup-refused.ts";
+import { BackupRejectedError } from "../backup-refused.ts";
 import { ByteStream, type Chunks } from "../format/byte-stream.ts";
 import { isPartName } from "../format/part-name.ts";
 import { createS3Client, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";
@@ -28,7 +28,7 @@ export class S3Store implements Store {
   ) {
     const [bucket, ...folders] = url.split("/").slice(2).filter(Boolean);
     if (bucket === undefined)
-      throw new BackupRefused("usage", `"${url}" has no bucket: write s3://bucket/prefix`);
+      throw new BackupRejectedError("usage", `"${url}" has no bucket: write s3://bucket/prefix`);
     this.#bucket = bucket;
     this.#prefix = folders.map((folder) => `${folder}/`).join("");
     this.location = `s3://${bucket}/${this.#prefix}`;
@@ -121,9 +121,9 @@ export class S3Store implements Store {
     }
   }
 
-  #badListing(detail: string): BackupRefused {
+  #badListing(detail: string): BackupRejectedError {
     const advice = "Check the endpoint, and that the store supports ListObjectsV2";
-    return new BackupRefused("unreachable", `${this.location}: the listing ${detail}. ${advice}`);
+    return new BackupRejectedError("unreachable", `${this.location}: the listing ${detail}. ${advice}`);
   }
 }
 

@@ -14,11 +14,11 @@ export interface Store {
   where(name: string): string;
   /** The parts in any order. A location that does not exist yet has none. */
   list(): Promise<StoredPart[]>;
-  /** Yields a part, or only its first `bytesMax` bytes. @throws BackupRefused if it is `missing` or `archived` */
+  /** Yields a part, or only its first `bytesMax` bytes. @throws BackupRejectedError if it is `missing` or `archived` */
   read(name: string, bytesMax?: number): Chunks;
   /** Adds a part durably. If `chunks` throws or the process dies, the part is either complete or absent. */
   write(name: string, chunks: Chunks): Promise<void>;
-  /** Removes parts in the given order. @throws BackupRefused of the kind `denied` at the first protected one */
+  /** Removes parts in the given order. @throws BackupRejectedError of the kind `denied` at the first protected one */
   remove(names: readonly string[]): Promise<void>;
   /** Closes connections. */
   close?(): void;

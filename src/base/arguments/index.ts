@@ -1,5 +1,5 @@
 /** Argument validation. One description of an argument gives its run-time check, its type and its row in the manual. */
-export { type Fault, Kind, misuse, mustBe, type Presence } from "./kind.ts";
+export { type Issue, Schema, misuse, mustBe, type Presence } from "./kind.ts";
 export {
   abortSignal,
   anything,

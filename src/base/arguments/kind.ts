@@ -2,7 +2,7 @@ import { MisuseError } from "../misuse-error.ts";
 import { describeValue, either } from "./wording.ts";
 
 /** Describes why a value failed validation. */
-export interface Fault {
+export interface Issue {
   /** The path to the invalid part, such as `.tls.key` or `[2].perms`, or "" for the value itself. */
   readonly at: string;
   /** Completes the sentence that begins with the argument's name: `must be a string, not null`. */
@@ -13,7 +13,7 @@ export interface Fault {
 export type Presence = "required" | "optional" | "defaulted";
 
 /** Builds the common fault `must be <expected>, not <value>`. */
-export function mustBe(expected: string, value: unknown, isSecret = false): Fault {
+export function mustBe(expected: string, value: unknown, isSecret = false): Issue {
   return { at: "", problem: `must be ${expected}, not ${describeValue(value, isSecret)}` };
 }
 
@@ -21,11 +21,11 @@ export function mustBe(expected: string, value: unknown, isSecret = false): Faul
  * Describes the valid values of an argument or option: a run-time check, a TypeScript type and a description for error
  * messages. Kinds are immutable, so the modifier methods return a new one.
  */
-export class Kind<T, P extends Presence = "optional"> {
+export class Schema<T, P extends Presence = "optional"> {
   /** The description that follows `must be` in messages, such as `a string`. */
   readonly expected: string;
   /** Validates a value. Returns the fault, or undefined if the value is valid. */
-  readonly faultOf: (value: unknown) => Fault | undefined;
+  readonly issueOf: (value: unknown) => Issue | undefined;
   readonly presence: P;
   /** The default value, used when the option is omitted. */
   readonly fallback: T | undefined;
@@ -34,65 +34,65 @@ export class Kind<T, P extends Presence = "optional"> {
 
   constructor(
     expected: string,
-    faultOf: (value: unknown) => Fault | undefined,
+    issueOf: (value: unknown) => Issue | undefined,
     presence: P = "optional" as P,
     fallback?: T,
     fallbackText?: string,
   ) {
     this.expected = expected;
-    this.faultOf = faultOf;
+    this.issueOf = issueOf;
     this.presence = presence;
     this.fallback = fallback;
     this.fallbackText = fallbackText;
   }
 
   /** Makes the option required. */
-  required(): Kind<T, "required"> {
-    return new Kind(this.expected, this.faultOf, "required");
+  required(): Schema<T, "required"> {
+    return new Schema(this.expected, this.issueOf, "required");
   }
 
   /** Gives the option a default. If `text` is given, the manual shows it instead of the value. */
-  default(value: T, text?: string): Kind<T, "defaulted"> {
-    return new Kind(this.expected, this.faultOf, "defaulted", value, text);
+  default(value: T, text?: string): Schema<T, "defaulted"> {
+    return new Schema(this.expected, this.issueOf, "defaulted", value, text);
   }
 
   /** Describes in the manual what omitting the option means, without setting a default value. */
-  defaultText(text: string): Kind<T> {
-    return new Kind<T>(this.expected, this.faultOf, "optional", undefined, text);
+  defaultText(text: string): Schema<T> {
+    return new Schema<T>(this.expected, this.issueOf, "optional", undefined, text);
   }
 
   /** Accepts values of either this kind or `other`. */
-  or<U>(other: Kind<U, Presence>): Kind<T | U> {
+  or<U>(other: Schema<U, Presence>): Schema<T | U> {
     const expected = either(this.expected, other.expected);
-    return new Kind<T | U>(expected, (value) => {
-      const fault = this.faultOf(value);
-      if (fault === undefined) return undefined;
-      const second = other.faultOf(value);
+    return new Schema<T | U>(expected, (value) => {
+      const issue = this.issueOf(value);
+      if (issue === undefined) return undefined;
+      const second = other.issueOf(value);
       if (second === undefined) return undefined;
       // Prefer a fault in a nested part: that kind matched the outer shape, so it is probably the intended one.
-      if (fault.at !== "" || second.at !== "") return fault.at === "" ? second : fault;
+      if (issue.at !== "" || second.at !== "") return issue.at === "" ? second : issue;
       return mustBe(expected, value);
     });
   }
 
   /** Also accepts null. */
-  orNull(): Kind<T | null> {
-    return new Kind<T | null>(this.expected, (value) => (value === null ? undefined : this.faultOf(value)));
+  orNull(): Schema<T | null> {
+    return new Schema<T | null>(this.expected, (value) => (value === null ? undefined : this.issueOf(value)));
   }
 
   /** Also accepts the values that pass `test`, without advertising them. For values that version 0.1.0 accepted. */
-  tolerating(test: (value: unknown) => boolean): Kind<T, P> {
-    const faultOf = (value: unknown): Fault | undefined => (test(value) ? undefined : this.faultOf(value));
-    return new Kind(this.expected, faultOf, this.presence, this.fallback, this.fallbackText);
+  tolerating(test: (value: unknown) => boolean): Schema<T, P> {
+    const issueOf = (value: unknown): Issue | undefined => (test(value) ? undefined : this.issueOf(value));
+    return new Schema(this.expected, issueOf, this.presence, this.fallback, this.fallbackText);
   }
 
   /** Keeps the value out of error messages, which then show only its type. */
-  secret(): Kind<T, P> {
-    const faultOf = (value: unknown): Fault | undefined => {
-      const fault = this.faultOf(value);
-      return fault === undefined || fault.at !== "" ? fault : mustBe(this.expected, value, true);
+  secret(): Schema<T, P> {
+    const issueOf = (value: unknown): Issue | undefined => {
+      const issue = this.issueOf(value);
+      return issue === undefined || issue.at !== "" ? issue : mustBe(this.expected, value, true);
     };
-    return new Kind(this.expected, faultOf, this.presence, this.fallback, this.fallbackText);
+    return new Schema(this.expected, issueOf, this.presence, this.fallback, this.fallbackText);
   }
 
   /**
@@ -102,13 +102,13 @@ export class Kind<T, P extends Presence = "optional"> {
    * @throws MisuseError for example `create: path must be a string, not a number (42)`
    */
   check(value: unknown, call: string, name: string): asserts value is T {
-    const fault = this.faultOf(value);
-    if (fault !== undefined) throw misuse(call, name, fault);
+    const issue = this.issueOf(value);
+    if (issue !== undefined) throw misuse(call, name, issue);
   }
 }
 
 /** Turns a fault into the MisuseError that the caller sees. */
-export function misuse(call: string, name: string, { at, problem }: Fault): MisuseError {
+export function misuse(call: string, name: string, { at, problem }: Issue): MisuseError {
   const place = name === "" ? at.replace(/^\./, "") : name + at;
   return new MisuseError(place === "" ? `${call} ${problem}` : `${call}: ${place} ${problem}`);
 }

@@ -1,25 +1,25 @@
-import { type Fault, Kind, misuse, mustBe, type Presence } from "./kind.ts";
+import { type Issue, Schema, misuse, mustBe, type Presence } from "./kind.ts";
 import { isBytes } from "./kinds.ts";
 import { intendedOption } from "./misspelling.ts";
 import { literal, nearest } from "./wording.ts";
 
 /** Maps option names to their kinds. Each option's doc comment is shown in the manual and in editors. */
-export type Fields = Readonly<Record<string, Kind<unknown, Presence>>>;
+export type Fields = Readonly<Record<string, Schema<unknown, Presence>>>;
 
-type TypeOf<K> = K extends Kind<infer T, Presence> ? T : never;
+type TypeOf<K> = K extends Schema<infer T, Presence> ? T : never;
 
 /** The type of the options object that a caller passes. */
 export type OptionsOf<D> = D extends Options<infer F> ? Given<F> : never;
 
 type Given<F> = {
-  readonly [K in keyof F as F[K] extends Kind<unknown, "required"> ? K : never]: TypeOf<F[K]>;
+  readonly [K in keyof F as F[K] extends Schema<unknown, "required"> ? K : never]: TypeOf<F[K]>;
 } & {
-  readonly [K in keyof F as F[K] extends Kind<unknown, "required"> ? never : K]?: TypeOf<F[K]> | undefined;
+  readonly [K in keyof F as F[K] extends Schema<unknown, "required"> ? never : K]?: TypeOf<F[K]> | undefined;
 };
 
 /** The type of the options with defaults filled in, as returned by {@link Options.read}. */
 export type Complete<F> = {
-  readonly [K in keyof F]: F[K] extends Kind<infer T, "optional"> ? T | undefined : TypeOf<F[K]>;
+  readonly [K in keyof F]: F[K] extends Schema<infer T, "optional"> ? T | undefined : TypeOf<F[K]>;
 };
 
 /** One row of an options table in the manual. The row's description comes from the option's doc comment. */
@@ -33,8 +33,8 @@ export interface OptionRow {
 /** Which unknown property names a description rejects. */
 type Rejected = "misspellings" | "all" | "none";
 
-/** Describes an options object. It is itself a {@link Kind}, so options can be nested. */
-export class Options<F extends Fields> extends Kind<Given<F>> {
+/** Describes an options object. It is itself a {@link Schema}, so options can be nested. */
+export class Options<F extends Fields> extends Schema<Given<F>> {
   readonly fields: F;
   readonly #names: readonly string[];
   readonly #isRequired: boolean;
@@ -60,11 +60,11 @@ export class Options<F extends Fields> extends Kind<Given<F>> {
     if (options === undefined && !this.#isRequired) return NOTHING as Given<F>;
     const value = options ?? NOTHING;
     const isLenient = this.#rejected === "misspellings";
-    const fault = this.faultOf(value);
-    if (fault === undefined && (!isLenient || Object.getPrototypeOf(value) === Object.prototype))
+    const issue = this.issueOf(value);
+    if (issue === undefined && (!isLenient || Object.getPrototypeOf(value) === Object.prototype))
       return value as Given<F>;
-    if (isLenient || fault === undefined) return this.pick(value, call);
-    throw misuse(call, canHoldOptions(value) ? "" : "options", fault);
+    if (isLenient || issue === undefined) return this.pick(value, call);
+    throw misuse(call, canHoldOptions(value) ? "" : "options", issue);
   }
 
   /**
@@ -76,18 +76,18 @@ export class Options<F extends Fields> extends Kind<Given<F>> {
     const hasOption = typeof value === "object" && this.#names.some((name) => name in value);
     if (!canHoldOptions(value) && !hasOption) throw misuse(call, "options", mustBe(this.expected, value));
     for (const name of Object.keys(value)) {
-      const fault = name in this.fields ? undefined : unknownNameFault(name, this.#names, this.#rejected);
-      if (fault !== undefined && Reflect.get(value, name) !== undefined) throw misuse(call, "", fault);
+      const issue = name in this.fields ? undefined : unknownNameIssue(name, this.#names, this.#rejected);
+      if (issue !== undefined && Reflect.get(value, name) !== undefined) throw misuse(call, "", issue);
     }
     const picked: Record<string, unknown> = {};
     for (const name of this.#names) {
       const part: unknown = Reflect.get(value, name);
-      const kind = this.fields[name]!;
-      const isOmitted = part === null && kind.presence !== "required" && kind.faultOf(null) !== undefined;
+      const schema = this.fields[name]!;
+      const isOmitted = part === null && schema.presence !== "required" && schema.issueOf(null) !== undefined;
       if (part !== undefined && !isOmitted) picked[name] = part;
     }
-    const fault = this.faultOf(picked);
-    if (fault !== undefined) throw misuse(call, "", fault);
+    const issue = this.issueOf(picked);
+    if (issue !== undefined) throw misuse(call, "", issue);
     return picked as Given<F>;
   }
 
@@ -151,7 +151,7 @@ function faultFinder(
   names: readonly string[],
   expected: string,
   rejected: Rejected,
-): (value: unknown) => Fault | undefined {
+): (value: unknown) => Issue | undefined {
   const kinds = new Map(Object.entries(fields));
   const required = names.filter((name) => fields[name]!.presence === "required");
   // This runs on every API call, so it visits only the properties that are present, once each.
@@ -161,25 +161,25 @@ function faultFinder(
     for (const name in value) {
       const part = value[name];
       if (part === undefined) continue;
-      const kind = kinds.get(name);
-      if (kind === undefined) {
-        const fault = unknownNameFault(name, names, rejected);
-        if (fault === undefined) continue;
-        return fault;
+      const schema = kinds.get(name);
+      if (schema === undefined) {
+        const issue = unknownNameIssue(name, names, rejected);
+        if (issue === undefined) continue;
+        return issue;
       }
-      const fault = kind.faultOf(part);
-      if (fault !== undefined) return { at: `.${name}${fault.at}`, problem: fault.problem };
-      if (kind.presence === "required") missing--;
+      const issue = schema.issueOf(part);
+      if (issue !== undefined) return { at: `.${name}${issue.at}`, problem: issue.problem };
+      if (schema.presence === "required") missing--;
     }
     if (missing === 0) return undefined;
     for (const name of required)
-      if (value[name] === undefined && fields[name]!.faultOf(undefined) !== undefined)
+      if (value[name] === undefined && fields[name]!.issueOf(undefined) !== undefined)
         return { at: `.${name}`, problem: mustBe(fields[name]!.expected, undefined).problem };
     return undefined;
   };
 }
 
-function unknownNameFault(name: string, names: readonly string[], rejected: Rejected): Fault | undefined {
+function unknownNameIssue(name: string, names: readonly string[], rejected: Rejected): Issue | undefined {
   if (rejected === "none" || name in Object.prototype) return undefined;
   const near = rejected === "all" ? nearest(name, names) : intendedOption(name, names);
   if (near === undefined && rejected !== "all") return undefined;

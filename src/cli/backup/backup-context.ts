@@ -29,7 +29,7 @@ export interface BackupSystem {
   readonly clock: Clock;
   readonly rng: Rng;
   /** Returns the user's answer. Undefined if there is no terminal. */
-  readonly ask: ((question: string) => Promise<string>) | undefined;
+  readonly ask: ((query: string) => Promise<string>) | undefined;
 }
 
 /** Everything that one command works with. */

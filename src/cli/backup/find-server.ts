@@ -1,12 +1,12 @@
 import type { AdminIdentity } from "../../admin/http/stream-command.ts";
-import { BackupRefused, isRefusal } from "../../backup/backup-refused.ts";
+import { BackupRejectedError, isRejection } from "../../backup/backup-refused.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { RemoteServer } from "./remote-server.ts";
 
 const DEFAULT_PORT = 8080;
 
-/** Returns the first server of `--admin` that serves and admits us, but a damaged one last. @throws BackupRefused */
+/** Returns the first server of `--admin` that serves and admits us, but a damaged one last. @throws BackupRejectedError */
 export async function findServer(context: BackupContext): Promise<RemoteServer> {
   let damagedServer: RemoteServer | undefined;
   try {
@@ -16,15 +16,15 @@ export async function findServer(context: BackupContext): Promise<RemoteServer> 
       damagedServer ??= server;
       const problem = `${server.name} is damaged: ${damage}`;
       context.warn(problem);
-      throw new BackupRefused("unreachable", problem);
+      throw new BackupRejectedError("unreachable", problem);
     });
   } catch (error) {
-    if (damagedServer === undefined || !isRefusal(error, "unreachable")) throw error;
+    if (damagedServer === undefined || !isRejection(error, "unreachable")) throw error;
     return damagedServer;
   }
 }
 
-/** Returns the leader of the servers of `--admin`, or the standalone server. @throws BackupRefused */
+/** Returns the leader of the servers of `--admin`, or the standalone server. @throws BackupRejectedError */
 export function findLeader(context: BackupContext): Promise<RemoteServer> {
   return firstThatWorks(context, async (server) => {
     const leader = await server.leader();
@@ -45,18 +45,18 @@ async function firstThatWorks(
     try {
       return await choose(new RemoteServer(url, identity));
     } catch (error) {
-      if (!isRefusal(error, "unreachable")) throw error;
+      if (!isRejection(error, "unreachable")) throw error;
       problems.push(error.message);
     }
   }
-  throw new BackupRefused("unreachable", problems.join("\n"));
+  throw new BackupRejectedError("unreachable", problems.join("\n"));
 }
 
 function commandsUrl(address: string, scheme: string): URL {
   const withPort = /:\d+(\/|$)/.test(address) ? address : `${address}:${DEFAULT_PORT}`;
   const text = address.includes("://") ? address : `${scheme}://${withPort}`;
   if (/^\d*$/.test(address) || !/^https?:[^@]*$/.test(text) || !URL.canParse(text)) {
-    throw new BackupRefused(
+    throw new BackupRejectedError(
       "usage",
       "--admin takes addresses such as zk1:8080 or https://zk1:8443, with commas between",
     );
@@ -67,7 +67,7 @@ function commandsUrl(address: string, scheme: string): URL {
 
 async function identityOf({ flags, disk }: BackupContext): Promise<AdminIdentity> {
   const { auth, ca, cert, key = cert } = flags;
-  if (auth?.includes(":") === false) throw new BackupRefused("usage", "--auth takes user:password");
+  if (auth?.includes(":") === false) throw new BackupRejectedError("usage", "--auth takes user:password");
   const pem = async (path: string | undefined) => path && decodeText(await disk.readFile(path));
   const withoutPassword = cert === undefined ? "ip" : "x509";
   const authorization =

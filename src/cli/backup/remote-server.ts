@@ -1,6 +1,6 @@
 import { type AdminIdentity, type StreamedAnswer, streamCommand } from "../../admin/http/stream-command.ts";
 import type { MemberLocation } from "../../admin/insights.ts";
-import { BackupRefused } from "../../backup/backup-refused.ts";
+import { BackupRejectedError } from "../../backup/backup-refused.ts";
 import type { Checkpoint } from "../../backup/checkpoint.ts";
 import { ByteStream, type Chunks } from "../../backup/format/byte-stream.ts";
 import { decodeTxns, type Txns } from "../../backup/format/txn-stream.ts";
@@ -22,7 +22,7 @@ interface Answer {
   readonly warnings?: readonly string[];
 }
 
-/** A running server, reached through its AdminServer. All methods throw BackupRefused. */
+/** A running server, reached through its AdminServer. All methods throw BackupRejectedError. */
 export class RemoteServer implements Source {
   readonly name: string;
   readonly #url: URL;
@@ -117,7 +117,7 @@ export class RemoteServer implements Source {
     }
   }
 
-  #refused(problem: string): BackupRefused {
-    return new BackupRefused("unreachable", `${this.name} ${problem}`);
+  #refused(problem: string): BackupRejectedError {
+    return new BackupRejectedError("unreachable", `${this.name} ${problem}`);
   }
 }

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { BackupRefused } from "../../backup/backup-refused.ts";
+import { BackupRejectedError } from "../../backup/backup-refused.ts";
 import { positionText } from "../../backup/checkpoint.ts";
 import type { ServerDirectories } from "../../backup/directory-source.ts";
 import { counted } from "../../backup/progress.ts";
@@ -8,7 +8,7 @@ import { decodeSnapshot, encodeSnapshot, snapshotBytesOf } from "../../backup/sn
 import { compareTrees } from "../../backup/tree-difference.ts";
 import { requireNoData, writeDataDirectory } from "../../backup/write-data-directory.ts";
 import type { Database } from "../../core/tree/database.ts";
-import { type Moment, parseMoment } from "../../history/moment.ts";
+import { type PointInTime, parsePointInTime } from "../../history/moment.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";
@@ -23,7 +23,7 @@ const BEFORE_THE_START =
 /** `menagerie restore`. */
 export async function restore(context: BackupContext): Promise<number> {
   const { at, dataDir, dataLogDir } = context.flags;
-  const moment = at === undefined ? undefined : parseMoment(at, context.clock.now().wallMs);
+  const moment = at === undefined ? undefined : parsePointInTime(at, context.clock.now().wallMs);
   return dataDir === undefined
     ? intoEnsemble(context, moment)
     : intoDirectory(context, moment, { dataDir, dataLogDir });
@@ -31,7 +31,7 @@ export async function restore(context: BackupContext): Promise<number> {
 
 async function intoDirectory(
   context: BackupContext,
-  at: Moment | undefined,
+  at: PointInTime | undefined,
   target: ServerDirectories,
 ): Promise<number> {
   const { disk, archive, flags, print } = context;
@@ -47,7 +47,7 @@ async function intoDirectory(
   return exitCodeOf(data);
 }
 
-async function intoEnsemble(context: BackupContext, at: Moment | undefined): Promise<number> {
+async function intoEnsemble(context: BackupContext, at: PointInTime | undefined): Promise<number> {
   const { archive, flags, print, warn } = context;
   const { progress } = archive;
   progress("Connecting");
@@ -74,7 +74,7 @@ async function intoEnsemble(context: BackupContext, at: Moment | undefined): Pro
   return exitCodeOf(data);
 }
 
-async function load(context: BackupContext, at: Moment | undefined): Promise<RestoredData> {
+async function load(context: BackupContext, at: PointInTime | undefined): Promise<RestoredData> {
   const { archive, flags, print, warn } = context;
   const data = await restoreBackup(archive, at, { allowsPartial: flags.allowPartial });
   const [{ position, damage }, znodes] = [data, data.database.tree.nodeCount];
@@ -117,7 +117,7 @@ async function printChanges(current: Database, restored: Database, context: Back
 
 async function isConfirmed({ ask, warn }: BackupContext): Promise<boolean> {
   if (ask === undefined)
-    throw new BackupRefused("usage", "Nothing was changed. Without a terminal, add --yes to restore");
+    throw new BackupRejectedError("usage", "Nothing was changed. Without a terminal, add --yes to restore");
   warn("A restore replaces all data, including writes since this comparison, and deletes the servers' logs.");
   return /^y(es)?$/i.test((await ask("Restore? [y/N] ")).trim());
 }

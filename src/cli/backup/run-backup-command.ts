@@ -1,11 +1,11 @@
 import { basename, dirname, resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { BackupRefused } from "../../backup/backup-refused.ts";
+import { BackupRejectedError } from "../../backup/backup-refused.ts";
 import { openArchive } from "../../backup/open-archive.ts";
-import { BadQuestion } from "../../history/past-unknown.ts";
+import { InvalidQueryError } from "../../history/past-unknown.ts";
 import { nodeClock, nodeRng } from "../../server/node-ports.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { StartRefused } from "../../storage/start-refused.ts";
+import { StartRejectedError } from "../../storage/start-refused.ts";
 import { fileProblem } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import { stepProgress } from "../step-progress.ts";
@@ -54,13 +54,13 @@ export async function runBackupCommand(
 /** A mistake here, such as an unset variable in a script, must not turn the command against a running server. */
 function checkDirectories({ dataDir, dataLogDir }: BackupFlags): void {
   if (dataDir === "" || dataLogDir === "")
-    throw new BackupRefused("usage", "The name of a data directory is empty");
+    throw new BackupRejectedError("usage", "The name of a data directory is empty");
   if (dataLogDir && dataDir === undefined)
-    throw new BackupRefused("usage", "--data-log-dir needs --data-dir");
+    throw new BackupRejectedError("usage", "--data-log-dir needs --data-dir");
   // A server would not see what is restored into version-2/version-2, and would start empty.
   for (const path of [dataDir, dataLogDir].flatMap((given) => (given ? resolve(given) : []))) {
     if (basename(path) === "version-2")
-      throw new BackupRefused(
+      throw new BackupRejectedError(
         "usage",
         `Name the directory above version-2, as zoo.cfg does: ${dirname(path)}`,
       );
@@ -69,9 +69,9 @@ function checkDirectories({ dataDir, dataLogDir }: BackupFlags): void {
 
 /** Names an expected error. Any other is a bug, and is thrown again. */
 function problemOf(error: unknown): { error: string; message: string } {
-  if (error instanceof BackupRefused) return { error: error.kind, message: error.message };
-  if (error instanceof BadQuestion) return { error: "usage", message: error.message };
-  const message = error instanceof StartRefused ? error.message : fileProblem(error);
+  if (error instanceof BackupRejectedError) return { error: error.kind, message: error.message };
+  if (error instanceof InvalidQueryError) return { error: "usage", message: error.message };
+  const message = error instanceof StartRejectedError ? error.message : fileProblem(error);
   if (message === undefined) throw error;
   return { error: "disk", message };
 }
@@ -85,10 +85,10 @@ function thisMachine(): BackupSystem {
   };
 }
 
-function ask(question: string): Promise<string> {
+function ask(query: string): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   const answer = new Promise<string>((resolve) =>
-    terminal.once("close", () => resolve("")).question(question, resolve),
+    terminal.once("close", () => resolve("")).question(query, resolve),
   );
   return answer.finally(() => terminal.close());
 }

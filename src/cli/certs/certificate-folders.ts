@@ -9,7 +9,7 @@ import {
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
-import { CertsProblem } from "./certs-problem.ts";
+import { CertsError } from "./certs-problem.ts";
 import { type CertificateContent, newCertificate } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";
 import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";
@@ -52,15 +52,15 @@ export class CertificateFolders {
     this.#nowMs = nowMs;
   }
 
-  /** Creates the authority. @throws CertsProblem if it exists already */
-  makeAuthority(subject: string, days: number): Certified {
+  /** Creates the authority. @throws CertsError if it exists already */
+  makeCa(subject: string, days: number): Certified {
     const key = newKey();
     const certificate = this.#certificate({ name: subject, use: AUTHORITY, hosts: [], key, days });
     makeFolder(this.directory, AUTHORITY, { [KEY_FILE]: pemOf(key), [CERTIFICATE_FILE]: `${certificate}` });
     return this.find(AUTHORITY);
   }
 
-  /** Creates a server's or client's folder. @throws CertsProblem without an authority, or if the name is taken */
+  /** Creates a server's or client's folder. @throws CertsError without an authority, or if the name is taken */
   make(name: string, use: "server" | "client", hosts: readonly string[], days: number): Certified {
     const authority = this.find(AUTHORITY);
     const key = newKey();
@@ -85,7 +85,7 @@ export class CertificateFolders {
       return this.find(name);
     }
     if (this.isRevoked(old))
-      throw new CertsProblem(
+      throw new CertsError(
         `${name} is revoked, and a renewal would keep its key: delete its folder and make it again`,
       );
     const replaced = `${this.#readIfThere(REPLACED_FILE) ?? ""}${name} ${old.serialNumber}\n`;
@@ -104,7 +104,7 @@ export class CertificateFolders {
    */
   revoke(names: readonly string[]): string {
     if (names.includes(AUTHORITY))
-      throw new CertsProblem("the authority cannot revoke itself: make a new one in another --dir");
+      throw new CertsError("the authority cannot revoke itself: make a new one in another --dir");
     const authority = this.find(AUTHORITY);
     const replaced = (this.#readIfThere(REPLACED_FILE) ?? "").split(/\r?\n/).map((line) => line.split(" "));
     const serialNumbers = new Set([
@@ -125,7 +125,7 @@ export class CertificateFolders {
     return this.#withList((list) => list !== undefined && revokedSerialNumbers(list).includes(serialNumber));
   }
 
-  /** The names of all folders, the authority first. @throws CertsProblem when there is no authority */
+  /** The names of all folders, the authority first. @throws CertsError when there is no authority */
   names(): string[] {
     this.find(AUTHORITY);
     const others = readdirSync(this.directory).filter(
@@ -134,12 +134,12 @@ export class CertificateFolders {
     return [AUTHORITY, ...others.sort()];
   }
 
-  /** Reads a folder. @throws CertsProblem if it does not exist, or its files cannot be used */
+  /** Reads a folder. @throws CertsError if it does not exist, or its files cannot be used */
   find(name: string): Certified {
     const isAuthority = name === AUTHORITY;
     const [keyFile, certificateFile] = isAuthority ? [KEY_FILE, CERTIFICATE_FILE] : [KEY_STORE, KEY_STORE];
     if (!existsSync(join(this.directory, name, certificateFile))) {
-      throw new CertsProblem(
+      throw new CertsError(
         isAuthority
           ? `there is no authority in ${this.directory}: make one with \`menagerie certs init\`, or name its directory with --dir`
           : `there is no certificate for ${name} in ${this.directory}: \`menagerie certs list\` lists the names`,
@@ -156,7 +156,7 @@ export class CertificateFolders {
     } catch (cause) {
       const files = [...new Set([keyFile, certificateFile])].map((file) => join(this.directory, name, file));
       const reason = (cause as Error).message;
-      throw new CertsProblem(
+      throw new CertsError(
         `no key with its certificate can be read from ${files.join(" and ")}: ${reason}`,
         { cause },
       );
@@ -188,7 +188,7 @@ export class CertificateFolders {
       return use(list);
     } catch (cause) {
       const path = join(this.directory, AUTHORITY, REVOCATION_FILE);
-      throw new CertsProblem(`${path} is damaged: restore it from the copy on a server`, { cause });
+      throw new CertsError(`${path} is damaged: restore it from the copy on a server`, { cause });
     }
   }
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeDirectory } from "../../storage/node-directory.ts";
-import { CertsProblem } from "./certs-problem.ts";
+import { CertsError } from "./certs-problem.ts";
 
 type Files = Readonly<Record<string, string | Buffer>>;
 
@@ -10,11 +10,11 @@ const OWNER_ONLY = { mode: 0o600, flag: "wx", flush: true } as const;
 
 /**
  * Makes a folder with these files: all of them, or none.
- * @throws CertsProblem when there is something of that name
+ * @throws CertsError when there is something of that name
  */
 export function makeFolder(parent: string, name: string, files: Files): void {
   const folder = join(parent, name);
-  if (existsSync(folder)) throw new CertsProblem(`${folder} already exists, and was not changed`);
+  if (existsSync(folder)) throw new CertsError(`${folder} already exists, and was not changed`);
   makeDirectory(parent, 0o700);
   // mkdtemp makes the folder accessible to its owner only.
   const unfinished = mkdtempSync(join(parent, ".new-"));

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
 import { ExitCode } from "../../server/exit-code.ts";
 import { AUTHORITY, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
-import { CertsProblem } from "../certs/certs-problem.ts";
+import { CertsError } from "../certs/certs-problem.ts";
 import { clientSettings, serverSettings } from "../certs/settings-text.ts";
 import type { Output } from "../output.ts";
 
@@ -27,19 +27,19 @@ const HOST = /^(\*\.)?[a-z\d_]([\w-]*[a-z\d_])?(\.[a-z\d_]([\w-]*[a-z\d_])?)*\.?
 /** `menagerie certs VERB WORDS`: an authority of one's own and its certificates. Resolves with the exit code. */
 export function certs(
   verb: CertsVerb,
-  words: readonly string[],
+  args: readonly string[],
   options: CertsOptions,
   output: Output,
   nowMs: number = Date.now(),
 ): number {
   try {
-    if (options.dir === "") throw new CertsProblem("--dir is empty: name a directory");
+    if (options.dir === "") throw new CertsError("--dir is empty: name a directory");
     const folders = new CertificateFolders(resolve(options.dir), nowMs);
-    VERBS[verb]({ folders, words, options, nowMs, say: (text) => output.out(`${text}\n`) });
+    VERBS[verb]({ folders, args, options, nowMs, say: (text) => output.out(`${text}\n`) });
     return 0;
   } catch (error) {
     const isOfSystem = error instanceof Error && "syscall" in error;
-    if (!isOfSystem && !(error instanceof CertsProblem)) throw error;
+    if (!isOfSystem && !(error instanceof CertsError)) throw error;
     output.err(`${isOfSystem ? `the files in ${options.dir} cannot be kept: ` : ""}${error.message}\n`);
     return ExitCode.invalidInvocation;
   }
@@ -47,7 +47,7 @@ export function certs(
 
 interface Call {
   readonly folders: CertificateFolders;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly options: CertsOptions;
   readonly nowMs: number;
   readonly say: (text: string) => void;
@@ -64,35 +64,35 @@ const VERBS: Readonly<Record<CertsVerb, (call: Call) => void>> = {
 
 function init({ folders, options: { name = "ZooKeeper authority", days }, say }: Call): void {
   if (name === "" || name.length > NAME_CHARACTERS_MAX)
-    throw new CertsProblem(`--name must have 1 to ${NAME_CHARACTERS_MAX} characters`);
-  const authority = folders.makeAuthority(name, daysIn(days) ?? 3650);
+    throw new CertsError(`--name must have 1 to ${NAME_CHARACTERS_MAX} characters`);
+  const authority = folders.makeCa(name, daysIn(days) ?? 3650);
   say(`${folders.directory}/${AUTHORITY}: an authority, valid until ${endOf(authority)}.`);
   say("Anyone with its key.pem can make certificates that your servers trust. Keep it off the servers.");
 }
 
-function server({ folders, words: hosts, options, say }: Call): void {
+function server({ folders, args: hosts, options, say }: Call): void {
   for (const host of hosts) {
     const isAddress = /^[\d.]+$|:/.test(host);
     if (isAddress ? parseIpAddress(host) === undefined || /[%+]/.test(host) : !HOST.test(host))
-      throw new CertsProblem(`"${host}" is neither a host name nor an address`);
+      throw new CertsError(`"${host}" is neither a host name nor an address`);
   }
   const [first = ""] = hosts;
-  if (first.startsWith("*")) throw new CertsProblem(`"${first}" is for many servers: name one of them first`);
+  if (first.startsWith("*")) throw new CertsError(`"${first}" is for many servers: name one of them first`);
   // Windows has no colon in names of files.
   const made = folders.make(first.replaceAll(":", "-"), "server", hosts, daysIn(options.days) ?? 365);
   tellOf(made, { folders, options, say });
 }
 
-function client({ folders, words: [name = ""], options, say }: Call): void {
+function client({ folders, args: [name = ""], options, say }: Call): void {
   if (!/^\w[\w.-]*$/.test(name) || name.length > NAME_CHARACTERS_MAX)
-    throw new CertsProblem(
+    throw new CertsError(
       `"${name}" cannot be the name of a client: letters, digits, "_", "-" and "." can, ${NAME_CHARACTERS_MAX} at the most`,
     );
   tellOf(folders.make(name, "client", [], daysIn(options.days) ?? 365), { folders, options, say });
 }
 
 /** Renews the named certificates, or all that are due. */
-function renew({ folders, words: names, options, nowMs, say }: Call): void {
+function renew({ folders, args: names, options, nowMs, say }: Call): void {
   const days = daysIn(options.days);
   const { found: all, problems } = everybody(folders);
   const found = all.filter(({ certificate }) => !folders.isRevoked(certificate));
@@ -109,13 +109,13 @@ function renew({ folders, words: names, options, nowMs, say }: Call): void {
   if (names.length === 0) complain(problems);
 }
 
-function revoke({ folders, words: names, say }: Call): void {
+function revoke({ folders, args: names, say }: Call): void {
   const path = folders.revoke(names);
   for (const name of names) say(`${name}: revoked`);
   say(`Copy ${path} to every server, and name it in ssl.crl.location and ssl.quorum.crl.location.`);
 }
 
-function list({ folders, words: [name], options, nowMs, say }: Call): void {
+function list({ folders, args: [name], options, nowMs, say }: Call): void {
   if (name !== undefined) {
     tellOf(folders.find(name), { folders, options, say });
     return;
@@ -141,7 +141,7 @@ function list({ folders, words: [name], options, nowMs, say }: Call): void {
 }
 
 function complain(problems: readonly string[]): void {
-  if (problems.length > 0) throw new CertsProblem(problems.join("\n"));
+  if (problems.length > 0) throw new CertsError(problems.join("\n"));
 }
 
 /** Reads all folders. A damaged one is reported and does not stop the others. */
@@ -151,7 +151,7 @@ function everybody(folders: CertificateFolders): { found: Certified[]; problems:
     try {
       found.push(folders.find(name));
     } catch (error) {
-      if (!(error instanceof CertsProblem)) throw error;
+      if (!(error instanceof CertsError)) throw error;
       problems.push(error.message);
     }
   }
@@ -186,5 +186,5 @@ function isDue({ certificate: { validFrom, validTo } }: Certified, nowMs: number
 function daysIn(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= DAYS_MAX) return Number(text);
-  throw new CertsProblem(`--days is "${text}": it must be 1 to ${DAYS_MAX}`);
+  throw new CertsError(`--days is "${text}": it must be 1 to ${DAYS_MAX}`);
 }

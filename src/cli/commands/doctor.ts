@@ -8,7 +8,7 @@ import {
 } from "../../tools/differences/find-differences.ts";
 import { serverSetup } from "../../tools/differences/server-setup.ts";
 import { ALL_CHECKS } from "../../tools/doctor/catalogue.ts";
-import { BadInput, type Examination, runChecks } from "../../tools/doctor/check.ts";
+import { BadInputError, type Examination, runChecks } from "../../tools/doctor/check.ts";
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
 import { examineData } from "../../tools/doctor/data/examine-data.ts";
 import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
@@ -40,10 +40,10 @@ export function doctor(
 ): Promise<number> {
   return tellBadInput(output, async () => {
     if (options.list) return listChecks(options, output);
-    if (target === undefined) throw new BadInput(TARGETS);
+    if (target === undefined) throw new BadInputError(TARGETS);
     const unknown = options.ignore.find((name) => !ALL_CHECKS.some(({ id }) => id === name));
     if (unknown !== undefined)
-      throw new BadInput(`--ignore: there is no check "${unknown}". --list shows all checks.`);
+      throw new BadInputError(`--ignore: there is no check "${unknown}". --list shows all checks.`);
     const bar = await stepProgress();
     const machine = { ...THIS_MACHINE, onStep: (step: string) => bar.update(step) };
     bar.update("Examining");
@@ -69,9 +69,9 @@ async function examine(
       machine,
     );
   if (!isServers && !stats?.isFile())
-    throw new BadInput(`${target} is not a file or a directory. ${TARGETS}`);
+    throw new BadInputError(`${target} is not a file or a directory. ${TARGETS}`);
   if (options.dataLogDir !== undefined)
-    throw new BadInput("--data-log-dir applies only to a data directory. Leave it out.");
+    throw new BadInputError("--data-log-dir applies only to a data directory. Leave it out.");
   if (isServers) {
     const { members } = accessServers(target, options, variables);
     const servers = await observeServers(members, () =>
@@ -88,7 +88,7 @@ async function examine(
     return withDifferences(examineServers(servers), { found, gaps: [] });
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
-    throw new BadInput(`${target} is a data file. Name its directory.`);
+    throw new BadInputError(`${target} is a data file. Name its directory.`);
   const flags = [variables.SERVER_JVMFLAGS, variables.JVMFLAGS].flatMap(splitFlags);
   return withDifferences(
     await examineConfig(target, { flags, withData: options.data }, machine),

@@ -3,7 +3,7 @@ import { ConfigError } from "../../config/config-error.ts";
 import { choosePorts, requireFree } from "../ensemble/choose-ports.ts";
 import {
   connectStringOf,
-  EnsembleProblem,
+  LocalEnsembleError,
   findEnsemble,
   makeEnsemble,
 } from "../ensemble/ensemble-directory.ts";
@@ -37,7 +37,7 @@ export async function ensemble(
 ): Promise<number> {
   let processes: MemberProcess[];
   try {
-    if (dir === "") throw new EnsembleProblem("--dir is empty: name a directory");
+    if (dir === "") throw new LocalEnsembleError("--dir is empty: name a directory");
     const size = numberIn(sizeText, 1, SIZE_MAX, "the number of servers");
     const port =
       basePort === undefined ? undefined : numberIn(basePort, 1, PORT_MAX - 1707 - SIZE_MAX, "--base-port");
@@ -45,7 +45,7 @@ export async function ensemble(
     const members = found ?? makeEnsemble(dir, size, await choosePorts(size, port));
     const [first] = members;
     if (port !== undefined && first?.clientPort !== port) {
-      throw new EnsembleProblem(
+      throw new LocalEnsembleError(
         `the ensemble in ${dir} is on port ${first?.clientPort}: leave --base-port out, or make another one with --dir`,
       );
     }
@@ -63,7 +63,7 @@ export async function ensemble(
  * @throws the error itself if it is unexpected
  */
 function problemIn(error: unknown, dir: string): string {
-  if (error instanceof EnsembleProblem || error instanceof ConfigError) return error.message;
+  if (error instanceof LocalEnsembleError || error instanceof ConfigError) return error.message;
   if (error instanceof Error && "syscall" in error)
     return `the ensemble cannot be kept in ${dir}: ${error.message}. Choose another --dir`;
   throw error;
@@ -72,7 +72,7 @@ function problemIn(error: unknown, dir: string): string {
 function numberIn(text: string, min: number, max: number, what: string): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= min && value <= max) return value;
-  throw new EnsembleProblem(`${what} is "${text}": it must be ${min} to ${max}`);
+  throw new LocalEnsembleError(`${what} is "${text}": it must be ${min} to ${max}`);
 }
 
 /** Reports the servers' status until the user stops them or all have exited. Resolves with the exit code. */

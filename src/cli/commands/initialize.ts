@@ -18,12 +18,12 @@ interface InitializeOptions {
  * is given (command-line 1.2). Resolves with the exit code.
  */
 export async function initialize(
-  words: readonly string[],
+  args: readonly string[],
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  const call = parseCall(words);
-  const rest = call.configDir === undefined ? words : words.slice(2);
+  const call = parseCall(args);
+  const rest = call.configDir === undefined ? args : args.slice(2);
   const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
   const options = parseOptions(rest, configFile);
   if (typeof options === "string") {
@@ -31,9 +31,9 @@ export async function initialize(
     return 1;
   }
   return tellFileProblems(output, async () => {
-    const refusal = await refuse(options);
-    if (refusal !== undefined) {
-      output.out(`${refusal}\n`);
+    const rejection = await refuse(options);
+    if (rejection !== undefined) {
+      output.out(`${rejection}\n`);
       return 1;
     }
     if (options.isForced) output.out("Force enabled, data/txnlog directories will be re-initialized\n");
@@ -43,21 +43,21 @@ export async function initialize(
 }
 
 /** Returns the parsed options, or the usage text to print instead. */
-function parseOptions(words: readonly string[], defaultFile: string): InitializeOptions | string {
+function parseOptions(args: readonly string[], defaultFile: string): InitializeOptions | string {
   let configFile = defaultFile;
   let myid: string | undefined;
   let isForced = false;
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i] ?? "";
-    const [name, ...rest] = word.split("=");
-    const value = (): string => (word.includes("=") ? rest.join("=") : (words[++i] ?? ""));
+  for (let i = 0; i < args.length; i++) {
+    const arg = args[i] ?? "";
+    const [name, ...rest] = arg.split("=");
+    const value = (): string => (arg.includes("=") ? rest.join("=") : (args[++i] ?? ""));
     if (name === "--configfile") configFile = value();
     else if (name === "--myid") myid = value();
-    else if (word === "--force") isForced = true;
+    else if (arg === "--force") isForced = true;
     else
-      return word === "-h" || word === "--help"
+      return arg === "-h" || arg === "--help"
         ? usage(defaultFile)
-        : `Unknown option: ${word}\n${usage(defaultFile)}`;
+        : `Unknown option: ${arg}\n${usage(defaultFile)}`;
   }
   return { configFile, myid: myid || undefined, isForced };
 }

@@ -2,11 +2,11 @@ import { basename, dirname, resolve } from "node:path";
 import { performance, sleep, wallMs } from "../../base/real-time.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
-import { BadInput } from "../../tools/doctor/check.ts";
+import { BadInputError } from "../../tools/doctor/check.ts";
 import { observeServers } from "../../tools/doctor/live/examine-servers.ts";
 import { fleetOf } from "../../tools/migrate/fleet.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
-import { Migration, MigrationStopped, type RunOptions } from "../../tools/migrate/migration.ts";
+import { Migration, MigrationStoppedError, type RunOptions } from "../../tools/migrate/migration.ts";
 import { type Commands, commandProblems, type OpenStep, type Plan } from "../../tools/migrate/plan.ts";
 import { PlanDirectory } from "../../tools/migrate/plan-directory.ts";
 import { planLines } from "../../tools/migrate/plan-text.ts";
@@ -43,7 +43,7 @@ export function migratePlan(
     const { members, client } = accessServers(servers, options, variables);
     const { accept: accepted = [] } = options;
     const mistake = acceptError(accepted);
-    if (mistake !== undefined) throw new BadInput(mistake);
+    if (mistake !== undefined) throw new BadInputError(mistake);
     const files = await Promise.all(
       options.config.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
     );
@@ -72,7 +72,7 @@ export function migrateRun(
     const directory = new PlanDirectory(resolve(basename(path) === "plan.json" ? dirname(path) : path));
     const plan = await directory.readPlan();
     const problems = commandProblems(plan);
-    if (problems.length > 0) throw new BadInput(problems.join(" "));
+    if (problems.length > 0) throw new BadInputError(problems.join(" "));
     const options = runOptions(flags);
     const migration = migrationOf(plan, options, directory, variables, output);
     const lock = await directory.lock();
@@ -83,7 +83,7 @@ export function migrateRun(
       );
       return 0;
     } catch (error) {
-      if (!(error instanceof MigrationStopped)) throw error;
+      if (!(error instanceof MigrationStoppedError)) throw error;
       output.err(textOf([`Stopped. ${error.message}`, ...waysOn(path, plan, await directory.readStep())]));
       return 1;
     } finally {
@@ -128,7 +128,7 @@ function migrationOf(
     variables,
   );
   if (members.length !== plan.servers.length)
-    throw new BadInput("Each server in plan.json needs one address of its own.");
+    throw new BadInputError("Each server in plan.json needs one address of its own.");
   return new Migration(plan, options, {
     ...fleetOf(members, client),
     execute: (command) => runCommand(command, options.timeoutMs),

@@ -26,30 +26,30 @@ PurgeTxnLog dataLogDir [snapDir] -n count
  * `zkCleanup.sh`: deletes old snapshots and the logs that only they need. It is safe while the server is running. Given
  * only `-n COUNT`, it takes the directories from the configuration (command-line 1.3). Resolves with the exit code.
  */
-export function purge(words: readonly string[], variables: Variables, output: Output): Promise<number> {
-  return tellFileProblems(output, () => purgeAsAsked(words, variables, output));
+export function purge(args: readonly string[], variables: Variables, output: Output): Promise<number> {
+  return tellFileProblems(output, () => purgeAsAsked(args, variables, output));
 }
 
-async function purgeAsAsked(words: readonly string[], variables: Variables, output: Output): Promise<number> {
-  const call = parseCall(words);
-  const given = call.configDir === undefined ? words : words.slice(2);
+async function purgeAsAsked(args: readonly string[], variables: Variables, output: Output): Promise<number> {
+  const call = parseCall(args);
+  const given = call.configDir === undefined ? args : args.slice(2);
   const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
-  const args = [...configuredDirectories(configFile), ...given];
+  const operands = [...configuredDirectories(configFile), ...given];
   const refused = (message = ""): number => {
     output.err(message);
     output.out(USAGE);
     return 1;
   };
-  if (args.length < 3 && !existsSync(configFile))
+  if (operands.length < 3 && !existsSync(configFile))
     return refused(
       `There is no ${configFile}, so the data directories are unknown: pass them as arguments, or use --config\n`,
     );
-  if (args.length < 3 || args.length > 4) return refused();
-  const [dataLogDir = "", snapDir = dataLogDir] = args.slice(0, -2);
+  if (operands.length < 3 || operands.length > 4) return refused();
+  const [dataLogDir = "", snapDir = dataLogDir] = operands.slice(0, -2);
   for (const directory of [dataLogDir, snapDir]) {
     if (!existsSync(directory)) return refused(`Path '${resolve(directory)}' does not exist. \n`);
   }
-  const [option, countText = ""] = args.slice(-2);
+  const [option, countText = ""] = operands.slice(-2);
   const count = parseDecimal(countText);
   if (count === undefined) return refused(`'${countText}' can not be parsed to integer.\n`);
   if (count < SNAP_RETAIN_COUNT_MIN) return refused("count should be greater than or equal to 3\n");

@@ -28,24 +28,24 @@ const ADMIN_PORT = "8080";
  * It also accepts the subcommands of `zkServer.sh`. Resolves with the exit code.
  */
 export async function server(
-  words: readonly string[],
+  args: readonly string[],
   options: ServerFlags,
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  const isQuickstart = options.quickstart !== undefined && words.length === 0;
+  const isQuickstart = options.quickstart !== undefined && args.length === 0;
   const misplaced = isQuickstart ? undefined : optionInVain(options);
   if (misplaced !== undefined) {
     output.err(`${misplaced}\n`);
     return ExitCode.invalidInvocation;
   }
   const properties = options.define.map((property) => `-D${property}`);
-  if (isServerVerb(words[0])) {
+  if (isServerVerb(args[0])) {
     const flags = [variables.JVMFLAGS ?? "", ...properties].join(" ");
-    return callZkServer(words, { ...variables, JVMFLAGS: flags }, output);
+    return callZkServer(args, { ...variables, JVMFLAGS: flags }, output);
   }
   const flags = [...splitFlags(variables.SERVER_JVMFLAGS), ...splitFlags(variables.JVMFLAGS), ...properties];
-  return isQuickstart ? quickstart(options, flags, output) : runServer(flags, words, output);
+  return isQuickstart ? quickstart(options, flags, output) : runServer(flags, args, output);
 }
 
 /** Returns the quickstart options that were given, each with its equivalent configuration key. */

@@ -7,14 +7,14 @@ import { isZooKeeper, pidFileOf, readPid, removePidFile, writePid } from "../pid
 import { READY_DESCRIPTOR, READY_DESCRIPTOR_VARIABLE } from "../readiness.ts";
 import { runningServerOf } from "../running-server.ts";
 import type { ScriptEnvironment } from "../script-environment.ts";
-import { programWords, serverWords } from "../server-command.ts";
+import { programArgs, serverArgs } from "../server-command.ts";
 import type { ServerVerb } from "../server-verb.ts";
 
 /**
  * How long to wait for the server to become ready. If it is still alive after that, it is assumed to be recovering a
  * large data set. Apache's script checks after one second.
  */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** Lines of the server's output that are shown when it did not come up. */
 const SHOWN_LINES = 8;
@@ -66,8 +66,8 @@ export const start: ServerVerb = async ({ environment, output }) => {
 };
 
 function launch(environment: ScriptEnvironment, outDescriptor: number): ChildProcess {
-  const [program = process.execPath, ...words] = [...programWords(environment), ...serverWords(environment)];
-  const server = spawn(program, words, {
+  const [program = process.execPath, ...args] = [...programArgs(environment), ...serverArgs(environment)];
+  const server = spawn(program, args, {
     // Run the server in its own session, so that it outlives the terminal.
     detached: true,
     stdio: ["ignore", outDescriptor, outDescriptor, "pipe"],
@@ -102,7 +102,7 @@ function cameUp(server: ChildProcess): Promise<boolean> {
       server.unref();
       resolve(isUp);
     };
-    const timeout = setTimeout(() => decide(true), PATIENCE_MS);
+    const timeout = setTimeout(() => decide(true), TIMEOUT_MS);
     readiness.once("data", () => decide(true));
     server.once("exit", () => decide(false));
   });

@@ -8,7 +8,7 @@ import type { ServerVerb } from "../server-verb.ts";
 const POLL_MS = 10;
 
 /** How long to wait for the server to exit. If it takes longer, the operator should investigate. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** `zkServer.sh stop`: asks the server to end and waits until it has. */
 export const stop: ServerVerb = async ({ environment, output }) => {
@@ -39,7 +39,7 @@ export const stop: ServerVerb = async ({ environment, output }) => {
       return 1;
     }
     if (!(await hasEnded(pid))) {
-      output.err(`process ${pid} has not ended after ${PATIENCE_MS / 1000} s; see its log\n`);
+      output.err(`process ${pid} has not ended after ${TIMEOUT_MS / 1000} s; see its log\n`);
       output.out("FAILED TO STOP\n");
       return 1;
     }
@@ -66,7 +66,7 @@ function othersServer(running: DirectoryHolder | undefined): string {
 }
 
 async function hasEnded(pid: number): Promise<boolean> {
-  for (let waitedMs = 0; waitedMs < PATIENCE_MS; waitedMs += POLL_MS) {
+  for (let waitedMs = 0; waitedMs < TIMEOUT_MS; waitedMs += POLL_MS) {
     if (!isAlive(pid)) return true;
     await sleep(POLL_MS);
   }

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { isFree } from "../free-port.ts";
-import { type BasePorts, EnsembleProblem, type LocalMember, portsFrom } from "./ensemble-directory.ts";
+import { type BasePorts, LocalEnsembleError, type LocalMember, portsFrom } from "./ensemble-directory.ts";
 
 const FIRST = 2181;
 /** The number of port ranges to try. Ports any further from the standard ones would surprise the user. */
@@ -9,7 +9,7 @@ const STEP = 10;
 
 /**
  * Chooses free ports for a new ensemble, starting at `clientPort` or else at the first free range from 2181.
- * @throws EnsembleProblem if a requested port is in use, or no range near 2181 is free
+ * @throws LocalEnsembleError if a requested port is in use, or no range near 2181 is free
  */
 export async function choosePorts(size: number, clientPort: number | undefined): Promise<BasePorts> {
   if (clientPort !== undefined) {
@@ -17,7 +17,7 @@ export async function choosePorts(size: number, clientPort: number | undefined):
     const used = await firstInUse(ports, size);
     if (used === undefined) return ports;
     const range = (first: number): string => (size === 1 ? `${first}` : `${first} to ${first + size - 1}`);
-    throw new EnsembleProblem(
+    throw new LocalEnsembleError(
       `port ${used} of 127.0.0.1 is in use. Ports ${range(ports.client)} would be for clients, ` +
         `${range(ports.quorum)} and ${range(ports.election)} between the servers: ` +
         "stop what uses it, choose another --base-port, or leave it out",
@@ -27,18 +27,18 @@ export async function choosePorts(size: number, clientPort: number | undefined):
     const ports = portsFrom(FIRST + attempt * STEP);
     if ((await firstInUse(ports, size)) === undefined) return ports;
   }
-  throw new EnsembleProblem(`there are no ${size * 3} free ports near ${FIRST}: choose a --base-port`);
+  throw new LocalEnsembleError(`there are no ${size * 3} free ports near ${FIRST}: choose a --base-port`);
 }
 
 /**
  * Checks that the client ports of an existing ensemble are free. Otherwise its servers would fail one by one, while the
  * roles displayed would come from whatever is listening there.
- * @throws EnsembleProblem if a port is in use
+ * @throws LocalEnsembleError if a port is in use
  */
 export async function requireFree(root: string, members: readonly LocalMember[]): Promise<void> {
   for (const { clientPort } of members) {
     if (await isFree(clientPort)) continue;
-    throw new EnsembleProblem(
+    throw new LocalEnsembleError(
       `port ${clientPort} of 127.0.0.1 is in use: the ensemble in ${resolve(root)} runs already, or something else uses its port; ` +
         "stop that, or make another one with --dir",
     );

@@ -20,13 +20,13 @@ export function connectStringOf(members: readonly LocalMember[]): string {
 }
 
 /** The ensemble cannot be made or used; the message says why and what to do. */
-export class EnsembleProblem extends Error {
+export class LocalEnsembleError extends Error {
   override readonly name = "EnsembleProblem";
 }
 
 /**
  * Loads the ensemble that an earlier run created in `root`, or returns undefined if there is none.
- * @throws EnsembleProblem if it has a different size
+ * @throws LocalEnsembleError if it has a different size
  * @throws ConfigError if one of its configuration files is invalid
  */
 export function findEnsemble(root: string, size: number): LocalMember[] | undefined {
@@ -34,7 +34,7 @@ export function findEnsemble(root: string, size: number): LocalMember[] | undefi
   while (existsSync(configFileOf(root, found + 1))) found++;
   if (found === 0) return undefined;
   if (found !== size) {
-    throw new EnsembleProblem(
+    throw new LocalEnsembleError(
       `${fullPath(root)} holds an ensemble of ${found}: start it with "menagerie ensemble ${found}", or make another one with --dir`,
     );
   }
@@ -42,7 +42,7 @@ export function findEnsemble(root: string, size: number): LocalMember[] | undefi
     const configFile = configFileOf(root, sid);
     const { port } = loadConfig(configFile).clients;
     if (port === null)
-      throw new EnsembleProblem(`${configFile} names no client port: set clientPort, or remove ${root}`);
+      throw new LocalEnsembleError(`${configFile} names no client port: set clientPort, or remove ${root}`);
     return { sid, directory: directoryOf(root, sid), configFile, clientPort: port };
   });
 }

@@ -21,10 +21,10 @@ export class MemberProcess {
   /** @param command the command line that runs a server. The configuration file is appended to it. */
   constructor(member: LocalMember, command: readonly string[]) {
     this.member = member;
-    const [program = process.execPath, ...words] = command;
+    const [program = process.execPath, ...args] = command;
     const log = openSync(this.logFile, "a");
     this.#logStart = fstatSync(log).size;
-    this.#child = spawn(program, [...words, member.configFile], {
+    this.#child = spawn(program, [...args, member.configFile], {
       stdio: ["ignore", log, log],
       env: { ...process.env, [PARENT_VARIABLE]: String(process.pid) },
     });

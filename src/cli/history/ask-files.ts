@@ -6,17 +6,17 @@ import { DiskError } from "../../base/ports.ts";
 import { ActorJournal } from "../../history/actor-journal.ts";
 import { Actors } from "../../history/actors.ts";
 import { answer } from "../../history/answers/answer.ts";
-import { TimeMachine } from "../../history/time-machine.ts";
+import { HistoryReader } from "../../history/time-machine.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { CommandError } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";
 import { blockingDisk } from "./blocking-disk.ts";
 import type { LongOptions } from "./long-options.ts";
-import type { AskPast } from "./past-context.ts";
+import type { QueryHistory } from "./past-context.ts";
 
 /** Answers questions from a data directory. It takes no lock and writes nothing there, so a server may be running. */
-export function askFiles(options: LongOptions): AskPast {
-  return async function* (question) {
+export function askFiles(options: LongOptions): QueryHistory {
+  return async function* (query) {
     const bar = await stepProgress();
     const notes = new Set<string>();
     try {
@@ -25,7 +25,7 @@ export function askFiles(options: LongOptions): AskPast {
         directoryOf(options, notes),
         options.value("index-dir"),
       ];
-      const machine = new TimeMachine({
+      const machine = new HistoryReader({
         disk,
         directory,
         indexDir,
@@ -38,7 +38,7 @@ export function askFiles(options: LongOptions): AskPast {
       const journaled = await new ActorJournal(disk, directory.logDir).finder();
       const findActor: typeof journaled = async (session, zxid) =>
         audited.of(session) ?? journaled(session, zxid);
-      for await (const line of answer(question, {
+      for await (const line of answer(query, {
         machine,
         findActor,
         nowMs: Date.now(),

@@ -1,21 +1,21 @@
 import type { Client } from "../../client/client.ts";
-import { askHistory } from "../../client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../../client/feed/ask-history.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
 import { stepProgress } from "../step-progress.ts";
-import type { AskPast } from "./past-context.ts";
+import type { QueryHistory } from "./past-context.ts";
 
 /**
  * Asks the server that the shell is connected to.
  *
  * @param guarded the same client behind `guardedClient`, which explains a missing connection or a failed login
  */
-export function askServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): AskPast {
-  return async function* (question) {
+export function askServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): QueryHistory {
+  return async function* (query) {
     await guarded.sync("/");
     const bar = await stepProgress();
     bar.update("the server is reading its logs");
     try {
-      for await (const line of askHistory(client as Client, question, signal)) {
+      for await (const line of sendHistoryQuery(client as Client, query, signal)) {
         bar.end();
         yield line;
       }

@@ -1,9 +1,9 @@
 import { structuredPatch } from "diff";
-import type { BeforeAndAfter, ChangeLine, HistoryLine, PastZnodeJson } from "../../protocol/history.ts";
+import type { BeforeAndAfter, ChangeLine, HistoryLine, HistoricalZnodeJson } from "../../protocol/history.ts";
 import { dataFromJson } from "../shell/data-text.ts";
 import { hexDump } from "../shell/hex-dump.ts";
 import type { Painter } from "../shell/painter.ts";
-import type { PastContext } from "./past-context.ts";
+import type { HistoricalContext } from "./past-context.ts";
 
 /** Comparing can take the square of the length. After this time the whole text counts as replaced. */
 const DIFF_MS_MAX = 500;
@@ -14,7 +14,7 @@ const CONTEXT_CHARS = 40;
 const CAUSES = { sessionEnd: "its session ended", expiry: "it expired", reconfig: "reconfig" };
 
 /** Prints a line of an answer. What is said about the answer goes to standard error, so that pipes get results only. */
-export function printLine(line: HistoryLine, { console, paint, isJson }: PastContext): void {
+export function printLine(line: HistoryLine, { console, paint, isJson }: HistoricalContext): void {
   const isResult = line.type !== "note" && line.type !== "range" && line.type !== "hidden";
   for (const text of isJson ? [JSON.stringify(line)] : textOf(line, paint))
     console[isResult ? "out" : "err"](text);
@@ -87,7 +87,7 @@ function details(change: BeforeAndAfter, paint: Painter): string[] {
   return lines.length === 0 && change.before && change.after ? [paint.dim("  (the same as before)")] : lines;
 }
 
-function typeText({ mode, ttlMs, stat }: PastZnodeJson): string {
+function typeText({ mode, ttlMs, stat }: HistoricalZnodeJson): string {
   return mode === "ttl"
     ? `TTL of ${ttlMs} ms`
     : mode === "ephemeral"
@@ -103,7 +103,7 @@ function aclChange(change: BeforeAndAfter): string[] {
 function fieldChange(
   name: string,
   { before, after }: BeforeAndAfter,
-  read: (znode: PastZnodeJson) => string,
+  read: (znode: HistoricalZnodeJson) => string,
   usual: string,
 ): string[] {
   const values = [before, after].flatMap((znode) => (znode === null ? [] : [read(znode)]));
@@ -152,7 +152,7 @@ function skipCommonStart(old: string, fresh: string): [string, string] {
   return [`-${skipped}${old.slice(start)}`, `+${skipped}${fresh.slice(start)}`];
 }
 
-function dataLines(znode: PastZnodeJson | null, other: PastZnodeJson | null): string[] {
+function dataLines(znode: HistoricalZnodeJson | null, other: HistoricalZnodeJson | null): string[] {
   if (znode === null) return [];
   if ("dataBase64" in znode)
     return hexDump(dataFromJson(znode)!)

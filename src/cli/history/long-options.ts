@@ -14,22 +14,22 @@ export interface LongOptions {
  * Apache and knows no options with two dashes.
  */
 export function takeLongOptions(
-  words: readonly string[],
+  args: readonly string[],
   valued: readonly string[],
   flags: readonly string[] = [],
 ): LongOptions {
   const given = new Map<string, string[]>();
   const rest: string[] = [];
-  const waiting = [...words];
+  const waiting = [...args];
   while (waiting.length > 0 && waiting[0] !== "--") {
-    const word = waiting.shift()!;
-    const [, name = "", attached] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const arg = waiting.shift()!;
+    const [, name = "", attached] = /^--([\w-]+)(?:=(.*))?$/s.exec(arg) ?? [];
     if (valued.includes(name)) {
       const value = attached ?? waiting.shift();
       if (!value || value.startsWith("--")) throw new CommandError(`--${name} needs a value`);
       given.set(name, [...(given.get(name) ?? []), value]);
     } else if (flags.includes(name) && attached === undefined) given.set(name, []);
-    else rest.push(word);
+    else rest.push(arg);
   }
   return {
     rest: [...rest, ...waiting],

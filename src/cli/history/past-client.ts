@@ -1,6 +1,6 @@
 import { KeeperError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { HistoryQuestion, PastStatJson, PastZnodeJson } from "../../protocol/history.ts";
+import type { HistoryQuery, HistoricalStatJson, HistoricalZnodeJson } from "../../protocol/history.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import type { ACL, Stat } from "../../protocol/records/data.ts";
@@ -10,26 +10,26 @@ import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { dataFromJson } from "../shell/data-text.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
 import { printLine } from "./line-text.ts";
-import type { PastContext } from "./past-context.ts";
+import type { HistoricalContext } from "./past-context.ts";
 
 /** Fetches a past state, and offers it through the reading calls of a client, so that the usual commands can show it. */
-export async function pastClient(
-  question: HistoryQuestion,
-  context: PastContext,
+export async function historicalClient(
+  query: HistoryQuery,
+  context: HistoricalContext,
 ): Promise<Pick<ShellClient, "get" | "exists" | "children" | "getAcl">> {
-  const znodes = new Map<string | undefined, { znode: PastZnodeJson | undefined; children: string[] }>();
+  const znodes = new Map<string | undefined, { znode: HistoricalZnodeJson | undefined; children: string[] }>();
   let at = "";
-  for await (const line of context.ask(question)) {
+  for await (const line of context.ask(query)) {
     if (line.type === "znode" || line.type === "hidden") {
-      if (line.path !== question.path) znodes.get(parentOf(line.path))?.children.push(nameOf(line.path));
+      if (line.path !== query.path) znodes.get(parentOf(line.path))?.children.push(nameOf(line.path));
       znodes.set(line.path, { znode: line.type === "znode" ? line : undefined, children: [] });
     } else if (line.type === "range") at = line.to;
     else printLine(line, context);
   }
   if (znodes.size === 0) {
-    const advice = `"history ${question.path}" shows when it was there`;
+    const advice = `"history ${query.path}" shows when it was there`;
     throw new CommandError(
-      `Node does not exist: ${question.path} at ${at}. ${advice}`,
+      `Node does not exist: ${query.path} at ${at}. ${advice}`,
       ShellExit.failed,
       "NONODE",
     );
@@ -55,13 +55,13 @@ export async function pastClient(
 }
 
 /** The ACL of a past znode. */
-export function aclOf({ acl }: PastZnodeJson): ACL[] {
+export function aclOf({ acl }: HistoricalZnodeJson): ACL[] {
   return aclFromEntries(acl);
 }
 
-function statOf(json: PastStatJson): Stat {
+function statOf(json: HistoricalStatJson): Stat {
   return {
-    ...(json as Required<PastStatJson>),
+    ...(json as Required<HistoricalStatJson>),
     czxid: Number(json.czxid) as Zxid,
     mzxid: Number(json.mzxid) as Zxid,
     pzxid: Number(json.pzxid) as Zxid,

@@ -1,5 +1,5 @@
-import { parseMoment } from "../../history/moment.ts";
-import { HistoryError, type HistoryQuestion } from "../../protocol/history.ts";
+import { parsePointInTime } from "../../history/moment.ts";
+import { HistoryError, type HistoryQuery } from "../../protocol/history.ts";
 import type { CommandContext } from "../shell/command.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import { exportTree } from "../shell/commands/export.ts";
@@ -7,24 +7,24 @@ import { get } from "../shell/commands/get.ts";
 import { ls } from "../shell/commands/ls.ts";
 import { tree } from "../shell/commands/tree.ts";
 import { readLevels } from "../shell/levels.ts";
-import { type OptionRow, type ParsedWords, parseOptions } from "../shell/option-parser.ts";
+import { type OptionRow, type ParsedArgs, parseOptions } from "../shell/option-parser.ts";
 import { checkPath } from "../shell/path-check.ts";
 import { printLine } from "./line-text.ts";
 import { type LongOptions, takeLongOptions } from "./long-options.ts";
-import { pastClient } from "./past-client.ts";
-import type { PastContext } from "./past-context.ts";
+import { historicalClient } from "./past-client.ts";
+import type { HistoricalContext } from "./past-context.ts";
 import { undo } from "./undo.ts";
-import { PAST_COMMANDS, type PastName } from "./usage.ts";
+import { HISTORY_COMMANDS, type HistoryCommandName } from "./usage.ts";
 
 const READS = { get, ls, tree, export: exportTree };
 
 /** Runs a command about the past, for the shell and for the program alike. @throws CommandError, or a client error */
-export async function runPast(name: PastName, words: readonly string[], context: PastContext): Promise<void> {
+export async function runHistorical(name: HistoryCommandName, args: readonly string[], context: HistoricalContext): Promise<void> {
   try {
-    if (name === "history") await runHistory(words, context);
-    else if (name === "diff") await runDiff(words, context);
-    else if (name === "undo") await runUndo(words, context);
-    else await runRead(name, words, context);
+    if (name === "history") await runHistory(args, context);
+    else if (name === "diff") await runDiff(args, context);
+    else if (name === "undo") await runUndo(args, context);
+    else await runRead(name, args, context);
   } catch (error) {
     throw error instanceof HistoryError
       ? new CommandError(error.message, ShellExit.failed, error.code)
@@ -32,15 +32,15 @@ export async function runPast(name: PastName, words: readonly string[], context:
   }
 }
 
-function runHistory(words: readonly string[], context: PastContext): Promise<void> {
-  const options = takeLongOptions(words, ["from", "to", "last"], ["recursive"]);
+function runHistory(args: readonly string[], context: HistoricalContext): Promise<void> {
+  const options = takeLongOptions(args, ["from", "to", "last"], ["recursive"]);
   const parsed = parse("history", options, [1, 1], [{ name: "R", description: "include the subtree" }]);
-  const path = checkPath(parsed.words[0]!);
+  const path = checkPath(parsed.args[0]!);
   const depth = parsed.has("R") || options.has("recursive") ? -1 : 0;
   const last = options.value("last");
   if (last !== undefined && !/^\d+$/.test(last))
     throw misuse("history", `--last needs a number, not "${last}"`);
-  const question = {
+  const query = {
     ask: "changes",
     path,
     depth,
@@ -48,23 +48,23 @@ function runHistory(words: readonly string[], context: PastContext): Promise<voi
     last: last ? Number(last) : undefined,
   } as const;
   return printAnswer(
-    question,
+    query,
     `No changes of ${path}${depth === 0 ? " itself. Add -R for its subtree" : ""}.`,
     context,
   );
 }
 
-function runDiff(words: readonly string[], context: PastContext): Promise<void> {
-  const options = takeLongOptions(words, ["from", "to"]);
+function runDiff(args: readonly string[], context: HistoricalContext): Promise<void> {
+  const options = takeLongOptions(args, ["from", "to"]);
   if (!options.has("from")) throw misuse("diff", "--from is missing");
-  const [path = "/"] = parse("diff", options, [0, 1]).words;
+  const [path = "/"] = parse("diff", options, [0, 1]).args;
   return printAnswer({ ask: "diff", path: checkPath(path), ...rangeOf(options) }, "No differences.", context);
 }
 
-function runUndo(words: readonly string[], context: PastContext): Promise<void> {
-  const options = takeLongOptions(words, ["from", "to"], ["yes", "partial", "dry-run"]);
+function runUndo(args: readonly string[], context: HistoricalContext): Promise<void> {
+  const options = takeLongOptions(args, ["from", "to"], ["yes", "partial", "dry-run"]);
   const isRange = options.has("from");
-  const [first = "", path = isRange ? first : "/"] = parse("undo", options, [1, isRange ? 1 : 2]).words;
+  const [first = "", path = isRange ? first : "/"] = parse("undo", options, [1, isRange ? 1 : 2]).args;
   if (!isRange && first.startsWith("/")) throw misuse("undo", "Say what to undo: a zxid, or --from");
   return undo(
     { ask: "undo", path: checkPath(path), zxid: isRange ? undefined : first, ...rangeOf(options) },
@@ -75,15 +75,15 @@ function runUndo(words: readonly string[], context: PastContext): Promise<void> 
 
 async function runRead(
   name: keyof typeof READS,
-  words: readonly string[],
-  context: PastContext,
+  args: readonly string[],
+  context: HistoricalContext,
 ): Promise<void> {
   const { console, isJson, paint, signal } = context;
   const command = READS[name];
-  const options = takeLongOptions(words, ["at"]);
+  const options = takeLongOptions(args, ["at"]);
   // The past cannot be watched.
   const rows = command.options.rows.filter((row) => row.name !== "w");
-  const parsed = parse(name, options, [command.wordsMin, command.wordsMax], rows);
+  const parsed = parse(name, options, [command.argsMin, command.argsMax], rows);
   const depth = {
     get: 0,
     ls: parsed.has("R") ? -1 : 1,
@@ -91,8 +91,8 @@ async function runRead(
     export: -1,
   }[name];
   const dataBytesMax = name === "ls" || name === "tree" ? 0 : undefined;
-  const path = checkPath(parsed.words[0] ?? "/");
-  const client = await pastClient(
+  const path = checkPath(parsed.args[0] ?? "/");
+  const client = await historicalClient(
     { ask: "state", path, depth, dataBytesMax, at: momentOf(options.value("at")) },
     context,
   );
@@ -102,9 +102,9 @@ async function runRead(
   if (isJson) console.out(JSON.stringify(result));
 }
 
-async function printAnswer(question: HistoryQuestion, ifEmpty: string, context: PastContext): Promise<void> {
+async function printAnswer(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
   let isEmpty = true;
-  for await (const line of context.ask(question)) {
+  for await (const line of context.ask(query)) {
     if (line.type === "range" && isEmpty && !context.isJson) context.console.out(ifEmpty);
     // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
     isEmpty = false;
@@ -113,34 +113,34 @@ async function printAnswer(question: HistoryQuestion, ifEmpty: string, context: 
 }
 
 function parse(
-  name: PastName,
+  name: HistoryCommandName,
   { rest }: LongOptions,
   [min, max]: readonly [number, number],
   rows: readonly OptionRow[] = [],
-): ParsedWords {
-  let parsed: ParsedWords;
+): ParsedArgs {
+  let parsed: ParsedArgs;
   try {
     parsed = parseOptions(rest, { rows });
   } catch (error) {
     throw misuse(name, (error as Error).message.replace(/^org\.apache\S+ /, ""));
   }
-  if (parsed.words.length < min) throw misuse(name, "An argument is missing");
-  if (parsed.words.length > max)
-    throw misuse(name, `"${parsed.words[max]}" is one argument too many. A time with a space needs quotes`);
+  if (parsed.args.length < min) throw misuse(name, "An argument is missing");
+  if (parsed.args.length > max)
+    throw misuse(name, `"${parsed.args[max]}" is one argument too many. A time with a space needs quotes`);
   return parsed;
 }
 
-function misuse(name: PastName, problem: string): CommandError {
-  return new CommandError(`${problem}\nUsage: ${name} ${PAST_COMMANDS[name][0]}`);
+function misuse(name: HistoryCommandName, problem: string): CommandError {
+  return new CommandError(`${problem}\nUsage: ${name} ${HISTORY_COMMANDS[name][0]}`);
 }
 
-function rangeOf(options: LongOptions): Pick<HistoryQuestion, "from" | "to"> {
+function rangeOf(options: LongOptions): Pick<HistoryQuery, "from" | "to"> {
   return { from: momentOf(options.value("from")), to: momentOf(options.value("to")) };
 }
 
 /** A time is read here, because the server may be in another time zone. */
 function momentOf(text: string | undefined): string | undefined {
   if (text === undefined || text === "now") return text;
-  const moment = parseMoment(text, Date.now());
+  const moment = parsePointInTime(text, Date.now());
   return "zxid" in moment ? text : new Date(moment.timeMs).toISOString();
 }

@@ -7,25 +7,25 @@ import { readArguments, takeJson } from "../shell/program-arguments.ts";
 import { terminalPrompt } from "../shell/terminal-prompt.ts";
 import { askFiles } from "./ask-files.ts";
 import { type LongOptions, takeLongOptions } from "./long-options.ts";
-import type { PastContext } from "./past-context.ts";
-import { runPast } from "./run-past.ts";
-import { isAboutPast, type PastName } from "./usage.ts";
+import type { HistoricalContext } from "./past-context.ts";
+import { runHistorical } from "./run-past.ts";
+import { isHistorical, type HistoryCommandName } from "./usage.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
-type Terminal = Pick<PastContext, "console" | "paint" | "isJson" | "prompt">;
+type Terminal = Pick<HistoricalContext, "console" | "paint" | "isJson" | "prompt">;
 
 const FILE_OPTIONS = ["data-dir", "data-log-dir", "index-dir", "audit-log"];
 const SERVER_OPTIONS = ["server", "auth", "client-configuration"];
 
 /** `menagerie history`, `get`, `ls`, `tree`, `export`, `diff` and `undo`. Resolves with the exit code. */
 export async function runProgram(
-  name: PastName,
+  name: HistoryCommandName,
   given: readonly string[],
   variables: Variables,
   output: Output,
-  prompt: PastContext["prompt"] = terminalPrompt(),
+  prompt: HistoricalContext["prompt"] = terminalPrompt(),
 ): Promise<number> {
-  const { words, isJson } = takeJson(given.map((word) => (word === "-server" ? "--server" : word)));
+  const { args, isJson } = takeJson(given.map((arg) => (arg === "-server" ? "--server" : arg)));
   const terminal = {
     console: plainConsole(output),
     paint: painter(process.stdout.isTTY === true, variables),
@@ -33,11 +33,11 @@ export async function runProgram(
     prompt,
   };
   try {
-    const options = readOptions(name, words);
+    const options = readOptions(name, args);
     if (!options.has("data-dir") || options.has("server"))
       return await runOnServer(name, options, terminal, variables);
     const { signal } = new AbortController();
-    await runPast(name, options.rest, { ...terminal, ask: askFiles(options), client: undefined, signal });
+    await runHistorical(name, options.rest, { ...terminal, ask: askFiles(options), client: undefined, signal });
     return ShellExit.ok;
   } catch (error) {
     const known = commandError(error);
@@ -48,8 +48,8 @@ export async function runProgram(
   }
 }
 
-function readOptions(name: PastName, words: readonly string[]): LongOptions {
-  const options = takeLongOptions(words, [...FILE_OPTIONS, ...SERVER_OPTIONS]);
+function readOptions(name: HistoryCommandName, args: readonly string[]): LongOptions {
+  const options = takeLongOptions(args, [...FILE_OPTIONS, ...SERVER_OPTIONS]);
   const aboutFiles = FILE_OPTIONS.find(options.has);
   if (aboutFiles !== undefined && !options.has("data-dir"))
     throw new CommandError(`--${aboutFiles} needs --data-dir`);
@@ -59,7 +59,7 @@ function readOptions(name: PastName, words: readonly string[]): LongOptions {
 }
 
 async function runOnServer(
-  name: PastName,
+  name: HistoryCommandName,
   options: LongOptions,
   terminal: Terminal,
   variables: Variables,
@@ -79,15 +79,15 @@ async function runOnServer(
     server: options.value("server") ?? args.server,
     timeoutMs: settings.timeoutMs,
     open: (servers, log) => connectLazily(servers, { ...settings.options, auth, log }),
-    askPast: options.has("data-dir") ? askFiles(options) : undefined,
+    queryHistory: options.has("data-dir") ? askFiles(options) : undefined,
   });
   if (options.has("data-dir") && /\/./.test(shell.server))
     throw new CommandError("The files have full paths, so --server must have no chroot");
   shell.printsEvents = false;
   shell.start();
   try {
-    const isPast: boolean = ["history", "diff", "undo"].includes(name) || isAboutPast(name, options.rest);
-    await (isPast ? shell.past(name, options.rest, terminal.isJson) : shell.words([name, ...options.rest]));
+    const isPast: boolean = ["history", "diff", "undo"].includes(name) || isHistorical(name, options.rest);
+    await (isPast ? shell.past(name, options.rest, terminal.isJson) : shell.runArgs([name, ...options.rest]));
     return shell.exitCode;
   } finally {
     await shell.end();

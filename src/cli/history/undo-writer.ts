@@ -11,7 +11,7 @@ import { type AclChange, opens, type Raise, type Schedule, type Write } from "./
 const BATCH_OPERATIONS = 1000;
 
 /** A znode is no longer what the plan assumed. */
-export class ChangedSincePlan extends Error {
+export class StalePlanError extends Error {
   override readonly name = "ChangedSincePlan";
 
   constructor(path: string | undefined) {
@@ -81,14 +81,14 @@ export class UndoWriter {
     await inParallel(steps.filter(opens), async ({ path, before }) => {
       const stat = await this.#check(path);
       const { pzxid } = before!.stat;
-      if (pzxid !== undefined && Number(pzxid) !== stat.pzxid) throw new ChangedSincePlan(path);
+      if (pzxid !== undefined && Number(pzxid) !== stat.pzxid) throw new StalePlanError(path);
       this.#expected.get(path)!.counter = counterOf(stat);
     });
     // A znode below a missing parent cannot exist.
     const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
     const tops = [...created].filter((path) => !created.has(parentOf(path)!));
     await inParallel(tops, async (path) => {
-      if ((await this.#client.exists(path)) !== null) throw new ChangedSincePlan(path);
+      if ((await this.#client.exists(path)) !== null) throw new StalePlanError(path);
     });
   }
 
@@ -109,7 +109,7 @@ export class UndoWriter {
       stat.czxid !== (czxid ?? stat.czxid) ||
       stat.version !== (version ?? stat.version)
     )
-      throw new ChangedSincePlan(path);
+      throw new StalePlanError(path);
     return stat;
   }
 
@@ -161,7 +161,7 @@ export class UndoWriter {
   async #finishRaise(raise: Raise): Promise<void> {
     const advanceMax = ADVANCE_MAX[raise.isEssential ? "essential" : "other"];
     const stat = await advanceCounter(this.#client, raise, advanceMax, this.#signal);
-    if (stat === null) throw new ChangedSincePlan(raise.path);
+    if (stat === null) throw new StalePlanError(raise.path);
     const expected = this.#expected.get(raise.path);
     if (expected?.counter !== undefined) expected.counter = counterOf(stat);
     if (counterOf(stat) < raise.counter) this.failedRaises.push(raise);
@@ -172,7 +172,7 @@ export class UndoWriter {
     const expected = this.#expected.get(path)!;
     if (opens) {
       await this.#client.sync("/");
-      if (counterOf(await this.#check(path)) !== expected.counter) throw new ChangedSincePlan(path);
+      if (counterOf(await this.#check(path)) !== expected.counter) throw new StalePlanError(path);
     }
     expected.aversion = (await this.#client.setAcl(path, acl, { aversion: expected.aversion })).aversion;
     this.hasWritten = true;

@@ -1,6 +1,6 @@
 import { KeeperError } from "../../client/errors.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
-import type { HistoryLine, HistoryQuestion, RangeLine, StepLine } from "../../protocol/history.ts";
+import type { HistoryLine, HistoryQuery, RangeLine, StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import type { ShellClient } from "../shell/shell-client.ts";
@@ -10,9 +10,9 @@ import { checkParents } from "./check-parents.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
 import { obeyRedactions } from "./obey-redactions.ts";
-import type { PastContext } from "./past-context.ts";
+import type { HistoricalContext } from "./past-context.ts";
 import { type Raise, scheduleUndo } from "./undo-schedule.ts";
-import { batchesOf, ChangedSincePlan, UndoWriter } from "./undo-writer.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "./undo-writer.ts";
 
 const UNCHANGED = "Nothing was changed";
 /** A plan with more lines of one type is summarized. */
@@ -31,12 +31,12 @@ interface Plan {
 
 /** Shows the plan of an undo, asks, and carries it out. */
 export async function undo(
-  question: HistoryQuestion,
+  query: HistoryQuery,
   options: LongOptions,
-  context: PastContext,
+  context: HistoricalContext,
 ): Promise<void> {
   const { client, console, isJson } = context;
-  const plan = await showPlan(question, isJson || options.has("dry-run"), context);
+  const plan = await showPlan(query, isJson || options.has("dry-run"), context);
   const { steps, counters, conflicts, hasHidden } = plan;
   if (client !== undefined) await dropReachedCounters(plan, client);
   const schedule = scheduleUndo(steps, counters);
@@ -63,7 +63,7 @@ export async function undo(
   }
   const [early, late] = [batchesOf(schedule.early, client), batchesOf(schedule.late, client)];
   const txns = early.length + late.length + schedule.acls.length + schedule.finalAcls.length;
-  const resume = resumeAdvice(question, plan);
+  const resume = resumeAdvice(query, plan);
   if (txns > 1)
     printLine({ type: "note", text: `This takes ${txns} txns. If it is interrupted, ${resume}` }, context);
   if (!options.has("yes")) await confirm(count, context);
@@ -83,19 +83,19 @@ export async function undo(
   finish(applied, `Undone with ${counted(applied, "change")}.`);
 }
 
-async function showPlan(question: HistoryQuestion, showsAll: boolean, context: PastContext): Promise<Plan> {
+async function showPlan(query: HistoryQuery, showsAll: boolean, context: HistoricalContext): Promise<Plan> {
   const plan: Plan = { steps: [], counters: new Map(), conflicts: 0, hasHidden: false };
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
   const { client } = context;
-  const lines = context.ask(question);
+  const lines = context.ask(query);
   for await (const line of client ? checkParents(obeyRedactions(lines, client), client) : lines) {
     if (line.type === "step") plan.steps.push(line);
     if (line.type === "conflict") plan.conflicts++;
     if (line.type === "range") plan.range = line;
     plan.hasHidden ||= line.type === "hidden";
     if ("counter" in line) plan.counters.set(line.path, line.counter);
-    else if (line.type !== "range" || question.zxid === undefined) {
+    else if (line.type !== "range" || query.zxid === undefined) {
       const position = totals.get(line.type) ?? 0;
       totals.set(line.type, position + 1);
       if (showsAll) printLine(line, context);
@@ -146,13 +146,13 @@ function* notesAbout({ steps, counters }: Plan, raises: readonly Raise[]): Gener
 }
 
 /** Without a fixed range, a second run would also take back what others have written in the meantime. */
-function resumeAdvice({ zxid }: HistoryQuestion, { range }: Plan): string {
+function resumeAdvice({ zxid }: HistoryQuery, { range }: Plan): string {
   const moments =
     zxid === undefined && range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
   return `run the same command again${moments} to continue`;
 }
 
-async function confirm(count: number, { prompt }: PastContext): Promise<void> {
+async function confirm(count: number, { prompt }: HistoricalContext): Promise<void> {
   if (prompt === undefined)
     throw new CommandError(`${UNCHANGED}, because there is no terminal to ask at. Add --yes to confirm.`);
   const reply = await prompt(`Make ${counted(count, "change")}? [y/N] `);
@@ -163,7 +163,7 @@ async function confirm(count: number, { prompt }: PastContext): Promise<void> {
 async function progressOf(
   isLong: boolean,
   total: number,
-  { console, isJson }: PastContext,
+  { console, isJson }: HistoricalContext,
 ): Promise<{ update(applied: number): void; end(): void }> {
   const bar = await stepProgress();
   const printsLines = isLong && total > 0 && (isJson || process.stderr.isTTY !== true);
@@ -188,10 +188,10 @@ function failureOf(
 ): CommandError {
   const isRejected = error instanceof KeeperError;
   const isConflict = isRejected && ["BADVERSION", "NODEEXISTS", "NONODE", "NOTEMPTY"].includes(error.code);
-  const cause = isConflict ? new ChangedSincePlan(error.path) : (error as Error);
+  const cause = isConflict ? new StalePlanError(error.path) : (error as Error);
   const made = `${applied} of ${total} changes were made`;
   const next = `R${resume.slice(1)}.`;
-  if (cause instanceof ChangedSincePlan) {
+  if (cause instanceof StalePlanError) {
     const text = hasWritten
       ? `Only ${made}: ${cause.message}. ${next}`
       : `${UNCHANGED}: ${cause.message}. Run undo again.`;
@@ -203,7 +203,7 @@ function failureOf(
 }
 
 /** @throws CommandError if restored sequential children are left with a counter that is too low */
-function reportCounters({ failedRaises, applied }: UndoWriter, context: PastContext): void {
+function reportCounters({ failedRaises, applied }: UndoWriter, context: HistoricalContext): void {
   for (const { path, counter } of failedRaises) {
     const text = `The sequence counter of ${path} could not be raised to ${counter}. That needs the permissions CREATE and DELETE on it, and for a large counter ADMIN and a Menagerie leader`;
     printLine({ type: "note", text }, context);

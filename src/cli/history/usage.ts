@@ -1,5 +1,5 @@
 /** The commands that can look at the past: what follows the name, and what each does. */
-export const PAST_COMMANDS = {
+export const HISTORY_COMMANDS = {
   history: [
     "path [-R] [--from moment] [--to moment] [--last count]",
     "list who changed a znode, when and how",
@@ -16,11 +16,11 @@ export const PAST_COMMANDS = {
 } as const;
 
 /** The name of one of those commands. */
-export type PastName = keyof typeof PAST_COMMANDS;
+export type HistoryCommandName = keyof typeof HISTORY_COMMANDS;
 
 /** Whether a line of the shell asks about the past. Otherwise the command keeps its usual meaning. */
-export function isAboutPast(name: string, words: readonly string[]): name is PastName {
-  if (!Object.hasOwn(PAST_COMMANDS, name)) return false;
+export function isHistorical(name: string, args: readonly string[]): name is HistoryCommandName {
+  if (!Object.hasOwn(HISTORY_COMMANDS, name)) return false;
   const mark = name === "history" ? /^(\/|--)/ : name === "diff" ? /^--(from|to)(=|$)/ : /^--at(=|$)/;
-  return words.some((word) => mark.test(word));
+  return args.some((arg) => mark.test(arg));
 }

@@ -18,15 +18,15 @@ export async function adviceFor(
   line: readonly string[],
   { exists, isSession }: Circumstances,
 ): Promise<string | undefined> {
-  const [name = "", ...words] = line;
+  const [name = "", ...args] = line;
   const row = commandNamed(name);
-  if (row === undefined) return otherCommand(name, words, isSession);
-  const swapped = swappedFile(name, words);
+  if (row === undefined) return otherCommand(name, args, isSession);
+  const swapped = swappedFile(name, args);
   if (swapped !== undefined) return swapped;
   if (error instanceof UsageError) return otherWord(error, line) ?? `${name} ${row.usage}`;
-  if (name === "help") return lineOf(["help", ...nearName(words[0] ?? "")]);
+  if (name === "help") return lineOf(["help", ...nearName(args[0] ?? "")]);
   const { options } = await row.load();
-  const [path = "", ...rest] = parseOptions(words, options).words;
+  const [path = "", ...rest] = parseOptions(args, options).args;
   switch (error.code) {
     case "NONODE":
       if (name === "create") return missingParents(path, exists);
@@ -56,8 +56,8 @@ function onTheServers(setting: string): string {
 export function withQuotedData(line: readonly string[], data: readonly string[]): string {
   const rest = [...data];
   return lineOf(
-    line.flatMap((word) => {
-      if (word !== rest[0]) return word;
+    line.flatMap((arg) => {
+      if (arg !== rest[0]) return arg;
       rest.shift();
       return rest.length + 1 === data.length ? data.join(" ") : [];
     }),
@@ -68,11 +68,11 @@ export function withQuotedData(line: readonly string[], data: readonly string[])
  * Joins words into a command line, quoting them where needed. The shell has no escapes, so a word that contains both
  * kinds of quote cannot be quoted correctly.
  */
-export function lineOf(words: readonly string[]): string {
-  return words
-    .map((word) => {
-      if (!/^["']|\s|^$/.test(word)) return word;
-      return word.includes('"') ? `'${word}'` : `"${word}"`;
+export function lineOf(args: readonly string[]): string {
+  return args
+    .map((arg) => {
+      if (!/^["']|\s|^$/.test(arg)) return arg;
+      return arg.includes('"') ? `'${arg}'` : `"${arg}"`;
     })
     .join(" ");
 }
@@ -96,17 +96,17 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   auth: "addauth",
 };
 
-function otherCommand(name: string, words: readonly string[], isSession: boolean): string | undefined {
+function otherCommand(name: string, args: readonly string[], isSession: boolean): string | undefined {
   if (/^[^/\s]+:\d+(,|\/|$)/.test(name))
-    return lineOf(isSession ? ["connect", name] : ["-server", name, ...words]);
+    return lineOf(isSession ? ["connect", name] : ["-server", name, ...args]);
   const known = Object.hasOwn(OTHER_NAMES, name) ? OTHER_NAMES[name] : undefined;
   if (known === undefined) {
     const near = nearName(name);
-    return near.length === 0 ? undefined : lineOf([...near, ...words]);
+    return near.length === 0 ? undefined : lineOf([...near, ...args]);
   }
   // Drop the other program's options, which mean nothing here, but translate `rm -r` to `deleteall`.
-  const isRecursive = known === "delete" && words.some((word) => /^-\w*[rR]/.test(word));
-  return lineOf([isRecursive ? "deleteall" : known, ...words.filter((word) => !word.startsWith("-"))]);
+  const isRecursive = known === "delete" && args.some((arg) => /^-\w*[rR]/.test(arg));
+  return lineOf([isRecursive ? "deleteall" : known, ...args.filter((arg) => !arg.startsWith("-"))]);
 }
 
 /** Returns the most similar command name as a one-element array, or an empty array if none is similar. */
@@ -117,8 +117,8 @@ function nearName(name: string): string[] {
 }
 
 /** Detects swapped arguments: `import` takes the file before the path, whereas `diff` takes it after. */
-function swappedFile(name: string, words: readonly string[]): string | undefined {
-  const [first = "", second = ""] = words.filter((word) => !word.startsWith("-"));
+function swappedFile(name: string, args: readonly string[]): string | undefined {
+  const [first = "", second = ""] = args.filter((arg) => !arg.startsWith("-"));
   if (first === "") return undefined;
   const isSwapped =
     (name === "import" && existsSync(second) && !existsSync(first)) ||
@@ -130,9 +130,9 @@ function swappedFile(name: string, words: readonly string[]): string | undefined
 function otherWord({ wrong, right }: UsageError, line: readonly string[]): string | undefined {
   if (wrong === undefined) return undefined;
   const meant = line[0] === "ls" && /^-\w*l/.test(wrong) ? "-s" : right;
-  if (meant !== undefined) return lineOf(line.map((word) => (word === wrong ? meant : word)));
+  if (meant !== undefined) return lineOf(line.map((arg) => (arg === wrong ? meant : arg)));
   // The unknown option may be data that starts with a dash, which needs `--` before it.
-  const pathAt = line.findIndex((word) => word.startsWith("/"));
+  const pathAt = line.findIndex((arg) => arg.startsWith("/"));
   const isData = ["create", "set"].includes(line[0]!) && pathAt > 0 && line.indexOf(wrong) === pathAt + 1;
   return isData ? lineOf([...line.slice(0, pathAt), "--", ...line.slice(pathAt)]) : undefined;
 }
@@ -155,6 +155,6 @@ function validAcl(line: readonly string[], rest: readonly string[]): string {
   const acl = (isSetAcl ? rest[0] : rest[1]) ?? "";
   if (acl.startsWith("auth:")) return "addauth digest user:password, then run this command again";
   if (isSetAcl || acl.includes(":"))
-    return lineOf(line.map((word) => (word === acl ? "world:anyone:cdrwa" : word)));
+    return lineOf(line.map((arg) => (arg === acl ? "world:anyone:cdrwa" : arg)));
   return withQuotedData(line, rest);
 }

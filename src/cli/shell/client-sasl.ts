@@ -58,7 +58,7 @@ function kerberosOptions(login: KerberosLogin, given: Properties): KerberosOptio
     hostName: isCanonical ? "canonical" : "asListed",
     configFile: given.get("java.security.krb5.conf"),
   };
-  const fault = KERBEROS.faultOf(options);
+  const fault = KERBEROS.issueOf(options);
   if (fault === undefined) return options;
   const what =
     fault.at === ".serverPrincipal" ? "zookeeper.server.principal" : `the JAAS option ${fault.at.slice(1)}`;

@@ -1,4 +1,4 @@
-import { PAST_COMMANDS, type PastName } from "../history/usage.ts";
+import { HISTORY_COMMANDS, type HistoryCommandName } from "../history/usage.ts";
 import type { ShellCommand } from "./command.ts";
 
 /** A row of the table of commands. */
@@ -99,7 +99,7 @@ export const COMMANDS: readonly CommandRow[] = [
   ours("import", "file [path] [-f] [-n]", async () => (await import("./commands/import.ts")).importTree),
   ours("redact", "path", async () => (await import("./commands/redact.ts")).redact),
   ours("tree", "[-L levels] [-s] path", async () => (await import("./commands/tree.ts")).tree),
-  pastRow("undo"),
+  historicalRow("undo"),
   ours("watch", "[-1] [-d] [-n count] path", async () => (await import("./commands/watch.ts")).watch),
 ];
 
@@ -120,9 +120,9 @@ function ours(name: string, usage: string, load: CommandRow["load"]): CommandRow
 }
 
 /** The form of a command that looks at the past. */
-export function pastRow(name: PastName): CommandRow {
-  return ours(name, PAST_COMMANDS[name][0], async () =>
-    (await import("./commands/past.ts")).pastCommand(name),
+export function historicalRow(name: HistoryCommandName): CommandRow {
+  return ours(name, HISTORY_COMMANDS[name][0], async () =>
+    (await import("./commands/past.ts")).historicalCommand(name),
   );
 }
 

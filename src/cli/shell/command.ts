@@ -1,5 +1,5 @@
 import type { WatchCallback } from "../../client/types.ts";
-import type { OptionTable, ParsedWords } from "./option-parser.ts";
+import type { OptionTable, ParsedArgs } from "./option-parser.ts";
 import type { Painter } from "./painter.ts";
 import type { ShellClient } from "./shell-client.ts";
 import type { ShellControl } from "./shell-control.ts";
@@ -28,21 +28,21 @@ export interface CommandContext<Client = ShellClient> {
 export interface ShellCommand {
   readonly options: OptionTable;
   /** The minimum number of arguments. With fewer, the shell prints the usage. */
-  readonly wordsMin: number;
+  readonly argsMin: number;
   /** The maximum number of arguments. Extra ones are ignored, as in Apache's shell, but with a warning. */
-  readonly wordsMax: number;
+  readonly argsMax: number;
   /** Whether one extra argument is valid in the syntax of ZooKeeper 3.4, and so needs no such warning. */
-  readonly isOldWord?: (word: string) => boolean;
+  readonly isLegacyArg?: (arg: string) => boolean;
   /**
    * Runs the command. With `--json` its result is printed, unless that is undefined.
    * @throws `CommandError` or a client error. A client error is printed in Apache's wording with the path of the failed
    *   call. To show a different path, the command must catch it.
    */
-  run(words: ParsedWords, context: CommandContext): Promise<unknown>;
+  run(args: ParsedArgs, context: CommandContext): Promise<unknown>;
 }
 
 /** For commands without options. */
 export const NO_OPTIONS: OptionTable = { rows: [] };
 
 /** For commands of the shell itself, whose words are never options. */
-export const LITERAL_WORDS: OptionTable = { rows: [], isLiteral: true };
+export const LITERAL_ARGS: OptionTable = { rows: [], isLiteral: true };

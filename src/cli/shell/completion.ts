@@ -10,20 +10,20 @@ export async function complete(
   line: string,
   commands: readonly string[],
   client: Pick<ShellClient, "children"> | undefined,
-): Promise<[candidates: string[], word: string]> {
-  const [, quote = "", word = ""] = /(?:^|\s)(["']?)([^\s"']*)$/.exec(line) ?? [];
-  if (!word.startsWith("/")) {
+): Promise<[candidates: string[], arg: string]> {
+  const [, quote = "", arg = ""] = /(?:^|\s)(["']?)([^\s"']*)$/.exec(line) ?? [];
+  if (!arg.startsWith("/")) {
     const isName = quote === "";
-    return [isName ? commands.filter((name) => name.startsWith(word)) : [], word];
+    return [isName ? commands.filter((name) => name.startsWith(arg)) : [], arg];
   }
-  if (client === undefined) return [[], word];
-  const slash = word.lastIndexOf("/");
-  const parent = slash === 0 ? "/" : word.slice(0, slash);
+  if (client === undefined) return [[], arg];
+  const slash = arg.lastIndexOf("/");
+  const parent = slash === 0 ? "/" : arg.slice(0, slash);
   try {
     const { children } = await client.children(parent);
-    const paths = children.map((name) => childOf(parent, name)).filter((path) => path.startsWith(word));
-    return [paths.sort(byCodeUnit), word];
+    const paths = children.map((name) => childOf(parent, name)).filter((path) => path.startsWith(arg));
+    return [paths.sort(byCodeUnit), arg];
   } catch {
-    return [[], word];
+    return [[], arg];
   }
 }

@@ -67,11 +67,11 @@ export class Connection {
 
   /**
    * Resolves when requests can be sent, or when the session has ended.
-   * @throws {@link CommandError} if an attempt has failed for every server, or `patienceMs` has passed
+   * @throws {@link CommandError} if an attempt has failed for every server, or `timeoutMs` has passed
    */
-  async ready(patienceMs: number, path?: string, signal?: AbortSignal): Promise<void> {
+  async ready(timeoutMs: number, path?: string, signal?: AbortSignal): Promise<void> {
     const before = this.#failures.length;
-    const deadline = Date.now() + patienceMs;
+    const deadline = Date.now() + timeoutMs;
     while (!this.#isConnected && this.isAlive) {
       if (signal?.aborted === true) throw interrupted();
       const left = deadline - Date.now();
@@ -81,8 +81,8 @@ export class Connection {
   }
 
   /** Like {@link ready}, but keeps waiting after failed attempts. Resolves with whether the client is connected. */
-  async settles(patienceMs: number): Promise<boolean> {
-    const deadline = Date.now() + patienceMs;
+  async settles(timeoutMs: number): Promise<boolean> {
+    const deadline = Date.now() + timeoutMs;
     while (!this.#isConnected && this.isAlive && Date.now() < deadline)
       await this.#change(deadline - Date.now());
     return this.#isConnected;
@@ -150,7 +150,7 @@ export class Connection {
     for (const wake of [...this.#waiting]) wake();
   }
 
-  #change(patienceMs: number, signal?: AbortSignal): Promise<void> {
+  #change(timeoutMs: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
@@ -158,7 +158,7 @@ export class Connection {
         this.#waiting.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, Math.max(0, patienceMs));
+      const timer = setTimeout(wake, Math.max(0, timeoutMs));
       signal?.addEventListener("abort", wake);
       this.#waiting.add(wake);
     });

@@ -27,7 +27,7 @@ const CALLS = [
  * Wraps the client so that each call first waits for a connection, and fails if no server can be reached. The plain
  * client would queue the call instead. A shell user needs a prompt error, and a failed command must not run later.
  */
-export function guardedClient(connection: Connection, patienceMs: number, signal: AbortSignal): ShellClient {
+export function guardedClient(connection: Connection, timeoutMs: number, signal: AbortSignal): ShellClient {
   const guarded: Record<string, unknown> = {
     batches: (...args: Parameters<ShellClient["batches"]>) => connection.client.batches(...args),
     addAuth: (scheme: string, auth: string | null) => connection.client.addAuth(scheme, auth),
@@ -35,7 +35,7 @@ export function guardedClient(connection: Connection, patienceMs: number, signal
   for (const name of CALLS) {
     guarded[name] = async (...args: unknown[]) => {
       const path = typeof args[0] === "string" && args[0].startsWith("/") ? args[0] : undefined;
-      await connection.ready(patienceMs, path, signal);
+      await connection.ready(timeoutMs, path, signal);
       try {
         const call = connection.client[name] as (...all: unknown[]) => Promise<unknown>;
         return await call.apply(connection.client, args);

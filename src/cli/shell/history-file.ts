@@ -12,7 +12,7 @@ const LINES_MAX = 1000;
  * Stores the command history in `~/.zkcli_history`, or in the file that ZKCLI_HISTORY names. An empty ZKCLI_HISTORY
  * disables it. Lines with credentials (`addauth`) are never saved, and write errors are ignored.
  */
-export class HistoryFile {
+export class LineHistoryFile {
   readonly #file: string | undefined;
   readonly #lines: string[];
 

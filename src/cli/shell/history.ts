@@ -6,7 +6,7 @@ import { tokenize } from "./tokenize.ts";
 const SHOWN = 10;
 
 /** The lines of one session of the shell, numbered from 0 (command-line 2.3). */
-export class History {
+export class LineHistory {
   readonly #lines: string[] = [];
   #next = 0;
 
@@ -44,7 +44,7 @@ export class History {
     const line = number < 0 || number >= this.#next ? undefined : this.#lines[number];
     if (line === undefined) throw new CommandError("Command index out of range");
     // Read the line as the shell will, or a quoted `redo` could repeat itself for ever.
-    if (takeJson(tokenize(line)).words[0] === "redo") throw new CommandError("No redoing redos");
+    if (takeJson(tokenize(line)).args[0] === "redo") throw new CommandError("No redoing redos");
     this.#lines[this.#next] = line;
     return line;
   }

@@ -4,7 +4,7 @@ import { processOutput } from "../output.ts";
 import { awaitConnection } from "./await-connection.ts";
 import { complete } from "./completion.ts";
 import { type Console, plainConsole } from "./console.ts";
-import { HistoryFile } from "./history-file.ts";
+import { LineHistoryFile } from "./history-file.ts";
 import { COMMAND_NAMES, Shell, type ShellOptions } from "./shell.ts";
 
 /** States as the prompt names them. */
@@ -31,7 +31,7 @@ export async function runInteractive(
 class Terminal {
   readonly #shell: Shell;
   readonly #options: Omit<ShellOptions, "console">;
-  readonly #history: HistoryFile;
+  readonly #history: LineHistoryFile;
   readonly #lines: string[] = [];
   readonly #readline: Interface;
   #isAtPrompt = false;
@@ -44,11 +44,11 @@ class Terminal {
     variables: Readonly<Record<string, string | undefined>>,
   ) {
     this.#options = options;
-    this.#history = new HistoryFile(variables);
+    this.#history = new LineHistoryFile(variables);
     this.#shell = new Shell({
       ...options,
       console: this.#console(),
-      prompt: (question) => this.#ask(question),
+      prompt: (query) => this.#ask(query),
     });
     this.#readline = createInterface({
       input: process.stdin,
@@ -116,13 +116,13 @@ class Terminal {
   }
 
   /** Asks on behalf of the running command. Ctrl-C and the end of the input count as an empty answer. */
-  #ask(question: string): Promise<string> {
+  #ask(query: string): Promise<string> {
     const { signal } = this.#running!;
     if (this.#isOver || signal.aborted) return Promise.resolve("");
     return new Promise((resolve) => {
       this.#wake = () => resolve("");
       signal.addEventListener("abort", this.#wake);
-      this.#readline.question(question, { signal }, resolve);
+      this.#readline.question(query, { signal }, resolve);
     });
   }
 

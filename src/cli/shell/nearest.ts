@@ -6,15 +6,15 @@ import { editDistance } from "../../base/edit-distance.ts";
  * change.
  */
 export function nearest(
-  word: string,
+  arg: string,
   candidates: readonly string[],
   editsMax: number = Number.POSITIVE_INFINITY,
 ): string | undefined {
-  const limit = Math.min(editsMax, Math.max(1, Math.floor(word.length / 3)));
+  const limit = Math.min(editsMax, Math.max(1, Math.floor(arg.length / 3)));
   let best: string | undefined;
   let bestDistance = limit + 1;
   for (const candidate of candidates) {
-    const distance = editDistance(word.toLowerCase(), candidate.toLowerCase());
+    const distance = editDistance(arg.toLowerCase(), candidate.toLowerCase());
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;

@@ -1,5 +1,5 @@
 /** Whether an extra argument can be the version in the 3.4 syntax `set path data version`. */
-export function isVersionWord(text: string | undefined): text is string {
+export function isVersionArg(text: string | undefined): text is string {
   return text !== undefined && /^-?\d+$/.test(text);
 }
 
@@ -7,6 +7,6 @@ export function isVersionWord(text: string | undefined): text is string {
  * Whether an extra argument can be the watch flag in the 3.4 syntax `get path watch`. Any word qualifies except a
  * second path, which is probably a mistake.
  */
-export function isWatchWord(text: string): boolean {
+export function isWatchArg(text: string): boolean {
   return !text.startsWith("/");
 }

@@ -18,9 +18,9 @@ export interface OptionTable {
 }
 
 /** A command's parsed options and arguments. */
-export interface ParsedWords {
+export interface ParsedArgs {
   /** The positional arguments, without the command's name. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   has(name: string): boolean;
   /** The value of an option; undefined when it was not given. */
   value(name: string): string | undefined;
@@ -35,9 +35,9 @@ export interface ParsedWords {
  *
  * @throws {@link CommandError} with Apache's message, including the Java class name
  */
-export function parseOptions(words: readonly string[], table: OptionTable): ParsedWords {
-  if (table.isLiteral === true) return { words, has: () => false, value: () => undefined };
-  return new Parsing(table).parse(words);
+export function parseOptions(args: readonly string[], table: OptionTable): ParsedArgs {
+  if (table.isLiteral === true) return { args, has: () => false, value: () => undefined };
+  return new Parsing(table).parse(args);
 }
 
 class Parsing {
@@ -52,20 +52,20 @@ class Parsing {
     this.#table = table;
   }
 
-  parse(words: readonly string[]): ParsedWords {
+  parse(args: readonly string[]): ParsedArgs {
     let isOver = false;
-    for (const word of words) {
-      if (isOver) this.#rest.push(word);
-      else if (word === "--") isOver = true;
-      else if (this.#open !== undefined && this.#isValue(word)) this.#giveValue(unquote(word));
-      else if (word.startsWith("--")) throw this.#unrecognized(word);
-      else if (word.startsWith("-") && word.length > 1) this.#option(word);
-      else this.#rest.push(word);
+    for (const arg of args) {
+      if (isOver) this.#rest.push(arg);
+      else if (arg === "--") isOver = true;
+      else if (this.#open !== undefined && this.#isValue(arg)) this.#giveValue(unquote(arg));
+      else if (arg.startsWith("--")) throw this.#unrecognized(arg);
+      else if (arg.startsWith("-") && arg.length > 1) this.#option(arg);
+      else this.#rest.push(arg);
     }
     this.#requireValue();
     this.#requireGroup();
     const given = this.#given;
-    return { words: this.#rest, has: (name) => given.has(name), value: (name) => given.get(name) };
+    return { args: this.#rest, has: (name) => given.has(name), value: (name) => given.get(name) };
   }
 
   #row(name: string): OptionRow | undefined {
@@ -73,50 +73,50 @@ class Parsing {
   }
 
   /** Whether a word can be a value: negative numbers can, options cannot. */
-  #isValue(word: string): boolean {
-    if (!word.startsWith("-") || word.length === 1) return true;
-    if (/^-(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?[dDfF]?$/.test(word)) return true;
-    const name = word.slice(1).split("=", 1)[0] ?? "";
+  #isValue(arg: string): boolean {
+    if (!arg.startsWith("-") || arg.length === 1) return true;
+    if (/^-(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?[dDfF]?$/.test(arg)) return true;
+    const name = arg.slice(1).split("=", 1)[0] ?? "";
     return this.#row(name) === undefined && this.#row(name.slice(0, 1)) === undefined;
   }
 
-  #option(word: string): void {
-    const text = word.slice(1);
+  #option(arg: string): void {
+    const text = arg.slice(1);
     const exact = this.#row(text);
     if (exact !== undefined) {
       this.#take(exact);
       return;
     }
     const equals = text.indexOf("=");
-    if (equals >= 0) this.#withEquals(word, text.slice(0, equals), text.slice(equals + 1));
-    else this.#joined(word);
+    if (equals >= 0) this.#withEquals(arg, text.slice(0, equals), text.slice(equals + 1));
+    else this.#joined(arg);
   }
 
-  #withEquals(word: string, name: string, value: string): void {
+  #withEquals(arg: string, name: string, value: string): void {
     const row = name.length === 1 ? this.#row(name) : undefined;
-    if (row?.hasValue !== true) throw this.#unrecognized(word);
+    if (row?.hasValue !== true) throw this.#unrecognized(arg);
     this.#take(row);
     this.#giveValue(value);
   }
 
   /** Parses combined flags and attached values, such as `-sw`, `-v1` and `-sv1`. */
-  #joined(word: string): void {
-    for (let at = 1; at < word.length; at++) {
-      const row = this.#row(word[at]!);
-      if (row === undefined) throw this.#unrecognized(word);
+  #joined(arg: string): void {
+    for (let at = 1; at < arg.length; at++) {
+      const row = this.#row(arg[at]!);
+      if (row === undefined) throw this.#unrecognized(arg);
       this.#take(row);
-      if (row.hasValue !== true || at + 1 === word.length) continue;
-      this.#giveValue(unquote(word.slice(at + 1)));
+      if (row.hasValue !== true || at + 1 === arg.length) continue;
+      this.#giveValue(unquote(arg.slice(at + 1)));
       return;
     }
   }
 
   /** Builds the error for an unknown option. The first letter is usually right, so it suggests that option. */
-  #unrecognized(word: string): CommandError {
-    const letter = /^--?(\w)/.exec(word)?.[1]?.toLowerCase();
+  #unrecognized(arg: string): CommandError {
+    const letter = /^--?(\w)/.exec(arg)?.[1]?.toLowerCase();
     const meant = this.#table.rows.find(({ name }) => name.toLowerCase() === letter);
     const right = meant === undefined ? undefined : `-${meant.name}`;
-    return parseError("UnrecognizedOptionException", `Unrecognized option: ${word}`, word, right);
+    return parseError("UnrecognizedOptionException", `Unrecognized option: ${arg}`, arg, right);
   }
 
   #take(row: OptionRow): void {
@@ -151,8 +151,8 @@ class Parsing {
   }
 }
 
-function unquote(word: string): string {
-  return /^"[^"]*"$/.test(word) ? word.slice(1, -1) : word;
+function unquote(arg: string): string {
+  return /^"[^"]*"$/.test(arg) ? arg.slice(1, -1) : arg;
 }
 
 function parseError(name: string, text: string, wrong?: string, right?: string): CommandError {

@@ -28,7 +28,7 @@ const FLAGS: ReadonlySet<string> = new Set(["-r", "-waitforconnection", "--json"
  * Parses the options before the command. Unknown options are ignored, as in Apache's shell. `--json` is also recognised
  * after the command, but not after `--`.
  */
-export function readArguments(words: readonly string[]): ProgramArguments {
+export function readArguments(args: readonly string[]): ProgramArguments {
   const values = {
     server: "localhost:2181",
     timeoutText: "30000",
@@ -36,17 +36,17 @@ export function readArguments(words: readonly string[]): ProgramArguments {
   };
   const flags = new Set<string>();
   let at = 0;
-  for (; at < words.length && words[at]!.startsWith("-"); at++) {
-    const word = words[at]!;
-    if (!Object.hasOwn(VALUED, word)) {
-      flags.add(word);
+  for (; at < args.length && args[at]!.startsWith("-"); at++) {
+    const arg = args[at]!;
+    if (!Object.hasOwn(VALUED, arg)) {
+      flags.add(arg);
       continue;
     }
-    const value = words[++at];
-    if (value === undefined) return result(values, flags, [], `Error: no argument found for option ${word}`);
-    values[VALUED[word as keyof typeof VALUED]] = value;
+    const value = args[++at];
+    if (value === undefined) return result(values, flags, [], `Error: no argument found for option ${arg}`);
+    values[VALUED[arg as keyof typeof VALUED]] = value;
   }
-  return result(values, flags, words.slice(at), undefined);
+  return result(values, flags, args.slice(at), undefined);
 }
 
 function result(
@@ -55,7 +55,7 @@ function result(
   command: readonly string[],
   problem: string | undefined,
 ): ProgramArguments {
-  const { words, isJson } = takeJson(command);
+  const { args, isJson } = takeJson(command);
   return {
     ...values,
     allowsReadOnly: flags.has("-r"),
@@ -63,17 +63,17 @@ function result(
     isJson: isJson || flags.has("--json"),
     isHelp: flags.has("-h") || flags.has("-help") || flags.has("--help"),
     ignored: [...flags].filter((flag) => !FLAGS.has(flag)),
-    command: words,
+    command: args,
     problem,
   };
 }
 
 /** Removes `--json` from a command's words and reports whether it was there. After `--` it is an ordinary argument. */
-export function takeJson(words: readonly string[]): {
-  readonly words: readonly string[];
+export function takeJson(args: readonly string[]): {
+  readonly args: readonly string[];
   readonly isJson: boolean;
 } {
-  const end = words.indexOf("--");
-  const isJson = (word: string, at: number): boolean => word === "--json" && (end < 0 || at < end);
-  return { words: words.filter((word, at) => !isJson(word, at)), isJson: words.some(isJson) };
+  const end = args.indexOf("--");
+  const isJson = (arg: string, at: number): boolean => arg === "--json" && (end < 0 || at < end);
+  return { args: args.filter((arg, at) => !isJson(arg, at)), isJson: args.some(isJson) };
 }

@@ -54,14 +54,14 @@ export function isKnownProperty(key: string): boolean {
 }
 
 /** The edit distance up to which a name counts as a typo. More would catch the properties of other programs. */
-const SLIPS_MAX = 2;
+const WARNINGS_MAX = 2;
 
 /** The property that `key` is a typo of: up to two letters differ, or the prefix is wrong or missing. */
 export function meantProperty(key: string): string | undefined {
-  const near = nearest(key, [...KINDS.keys()], SLIPS_MAX);
+  const near = nearest(key, [...KINDS.keys()], WARNINGS_MAX);
   if (near !== undefined) return near;
   const names = [...KINDS.keys()].map(withoutOwner);
-  const name = nearest(withoutOwner(key), names, SLIPS_MAX);
+  const name = nearest(withoutOwner(key), names, WARNINGS_MAX);
   return name === undefined ? undefined : [...KINDS.keys()][names.indexOf(name)];
 }
 

@@ -40,14 +40,14 @@ function processStreams(): ShellStreams {
 
 /** Runs the shell with the given arguments, as a single command or as a session. Resolves with the exit code. */
 export async function runZkCli(
-  words: readonly string[],
+  args: readonly string[],
   variables: Variables,
   streams: ShellStreams = processStreams(),
 ): Promise<number> {
-  const args = readArguments(words);
+  const parsed = readArguments(args);
   try {
-    if (args.isHelp) return await showHelp(streams.output);
-    return await runShell(args, variables, streams);
+    if (parsed.isHelp) return await showHelp(streams.output);
+    return await runShell(parsed, variables, streams);
   } catch (error) {
     if (!(error instanceof CommandError || error instanceof ZooKeeperError)) throw error;
     streams.output.err(`${error.message}\n`);
@@ -62,41 +62,41 @@ async function showHelp(output: Output): Promise<number> {
 }
 
 async function runShell(
-  args: ProgramArguments,
+  parsed: ProgramArguments,
   variables: Variables,
   streams: ShellStreams,
 ): Promise<number> {
   const { output } = streams;
-  if (!args.isJson) output.out(`Connecting to ${args.server}\n`);
-  if (args.ignored.length > 0) output.err(`Ignored: ${args.ignored.join(" ")}\n`);
+  if (!parsed.isJson) output.out(`Connecting to ${parsed.server}\n`);
+  if (parsed.ignored.length > 0) output.err(`Ignored: ${parsed.ignored.join(" ")}\n`);
   // Machines with Kerberos give every user a JAAS file, so Apache's shell continues without a login.
   const continueWithoutSasl = (reason: string): void => {
     output.err(`Continuing without SASL: ${reason}\n`);
-    if (!args.isJson) output.out(`${eventLines(stateEvent("authFailed")!).join("\n")}\n`);
+    if (!parsed.isJson) output.out(`${eventLines(stateEvent("authFailed")!).join("\n")}\n`);
   };
   const ignore = (key: string): void => output.err(`Ignored: ${key}\n`);
-  const { options, timeoutMs } = await clientSettings(args, variables, ignore, continueWithoutSasl);
+  const { options, timeoutMs } = await clientSettings(parsed, variables, ignore, continueWithoutSasl);
   const open: OpenClient = (connectString, log) => connectLazily(connectString, { ...options, log });
   const base = {
-    server: args.server,
+    server: parsed.server,
     timeoutMs,
-    isJson: args.isJson,
+    isJson: parsed.isJson,
     paint: painter(process.stdout.isTTY === true, variables),
     open,
   };
-  if (args.command.length > 0) return runOnce(args, base, output);
-  if (args.problem !== undefined) output.err(`${args.problem}\n`);
+  if (parsed.command.length > 0) return runOnce(parsed, base, output);
+  if (parsed.problem !== undefined) output.err(`${parsed.problem}\n`);
   if (streams.isTerminal) {
     const { runInteractive } = await import("./interactive.ts");
-    return runInteractive(base, args.waitsForConnection, variables);
+    return runInteractive(base, parsed.waitsForConnection, variables);
   }
   const { runPiped } = await import("./piped.ts");
-  return runPiped(base, args.waitsForConnection, streams.input, output);
+  return runPiped(base, parsed.waitsForConnection, streams.input, output);
 }
 
 /** Runs one command whose words the system shell has already split. Ctrl-C aborts it and closes the session. */
 async function runOnce(
-  args: ProgramArguments,
+  parsed: ProgramArguments,
   options: Omit<ShellOptions, "console">,
   output: Output,
 ): Promise<number> {
@@ -106,8 +106,8 @@ async function runOnce(
   process.once("SIGINT", abort);
   shell.start();
   try {
-    if (args.waitsForConnection) await awaitConnection(shell, options.timeoutMs);
-    await shell.words(args.command, interrupt.signal);
+    if (parsed.waitsForConnection) await awaitConnection(shell, options.timeoutMs);
+    await shell.runArgs(parsed.command, interrupt.signal);
   } finally {
     process.removeListener("SIGINT", abort);
     await shell.end();

@@ -1,6 +1,6 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import type { WatchKind } from "../../client/types.ts";
-import type { PastName } from "../history/usage.ts";
+import type { HistoryCommandName } from "../history/usage.ts";
 import type { ShellClient } from "./shell-client.ts";
 
 /** What a command may ask of the shell itself. */
@@ -24,7 +24,7 @@ export interface ShellControl {
   /** Removes what `-w` and `addWatch` have set on the path, and prints what was removed. */
   removeWatches(path: string, kind: WatchKind, isLocalAllowed: boolean): Promise<void>;
   /** Runs a command about the past, which prints its own results. */
-  past(name: PastName, words: readonly string[], isJson: boolean): Promise<void>;
+  past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void>;
   /** Opens a second session, to another ensemble; the caller closes it. */
   openOther(connectString: string): Promise<OtherSession>;
 }

@@ -1,18 +1,18 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { WatchKind } from "../../client/types.ts";
-import type { AskPast, PastContext } from "../history/past-context.ts";
-import { isAboutPast, PAST_COMMANDS, type PastName } from "../history/usage.ts";
+import type { QueryHistory, HistoricalContext } from "../history/past-context.ts";
+import { isHistorical, HISTORY_COMMANDS, type HistoryCommandName } from "../history/usage.ts";
 import { adviceFor, withQuotedData } from "./advice.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
-import { COMMANDS, type CommandRow, commandNamed, pastRow } from "./command-table.ts";
+import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
 import { Connection, type OpenClient } from "./connection.ts";
 import type { Console } from "./console.ts";
 import { commandError } from "./error-text.ts";
 import { eventLines, type ShellEvent } from "./event-text.ts";
 import { guardedClient } from "./guarded-client.ts";
-import { History } from "./history.ts";
+import { LineHistory } from "./history.ts";
 import { parseOptions } from "./option-parser.ts";
 import type { Painter } from "./painter.ts";
 import { takeJson } from "./program-arguments.ts";
@@ -28,15 +28,15 @@ export interface ShellOptions {
   readonly console: Console;
   readonly paint: Painter;
   readonly open: OpenClient;
-  readonly prompt?: PastContext["prompt"];
+  readonly prompt?: HistoricalContext["prompt"];
   /** Answers questions about the past in place of the server. */
-  readonly askPast?: AskPast | undefined;
+  readonly queryHistory?: QueryHistory | undefined;
 }
 
 /** The shell without its terminal: runs lines and words, keeps the session, the history and the exit code. */
 export class Shell implements ShellControl {
   readonly #options: ShellOptions;
-  readonly #history = new History();
+  readonly #history = new LineHistory();
   #connection: Connection | undefined;
   #server: string;
   /** True if commands come from the prompt or a script rather than from the program's arguments. */
@@ -87,14 +87,14 @@ export class Shell implements ShellControl {
     if (line === "") return;
     this.#isSession = true;
     this.#history.begin(line);
-    await this.words(tokenize(line), signal);
+    await this.runArgs(tokenize(line), signal);
     this.#history.end();
   }
 
   /** Runs a command, prints its output or error, and updates the exit code. */
-  async words(words: readonly string[], signal: AbortSignal = this.#signal): Promise<void> {
+  async runArgs(args: readonly string[], signal: AbortSignal = this.#signal): Promise<void> {
     this.#signal = signal;
-    const { words: plain, isJson: wantsJson } = takeJson(words);
+    const { args: plain, isJson: wantsJson } = takeJson(args);
     const isJson = wantsJson || this.#options.isJson;
     const before = this.exitCode;
     try {
@@ -107,36 +107,36 @@ export class Shell implements ShellControl {
       this.exitCode = known.exitCode;
       this.#printError(known, isJson);
       // The advice is about the present tree.
-      if (!isJson && !isAboutPast(plain[0] ?? "", plain.slice(1))) await this.#advise(known, plain);
+      if (!isJson && !isHistorical(plain[0] ?? "", plain.slice(1))) await this.#advise(known, plain);
     }
   }
 
   /** Runs a command. Returns true after a `redo`, because the repeated command has already set the exit code. */
-  async #run([name = "", ...words]: readonly string[], isJson: boolean): Promise<boolean> {
-    const row = isAboutPast(name, words) ? pastRow(name) : commandNamed(name);
+  async #run([name = "", ...args]: readonly string[], isJson: boolean): Promise<boolean> {
+    const row = isHistorical(name, args) ? historicalRow(name) : commandNamed(name);
     if (row === undefined) throw this.#unknown(name, isJson);
     const command = await row.load();
-    if (row.kind === "control") await this.#execute(row, command, words, isJson);
+    if (row.kind === "control") await this.#execute(row, command, args, isJson);
     if (this.hasQuit || row.name === "help") return false;
-    if (this.#connection?.isAlive !== true && !this.#isRefusalNews()) {
+    if (this.#connection?.isAlive !== true && !this.#isNewRejection()) {
       this.#notConnected(isJson);
       return false;
     }
     this.#isUntried = false;
-    if (row.kind !== "control") await this.#execute(row, command, words, isJson);
-    return row.name === "redo" && words.length > 0;
+    if (row.kind !== "control") await this.#execute(row, command, args, isJson);
+    return row.name === "redo" && args.length > 0;
   }
 
   async #execute(
     row: CommandRow,
     command: ShellCommand,
-    words: readonly string[],
+    args: readonly string[],
     isJson: boolean,
   ): Promise<void> {
-    const parsed = parseOptions(words, command.options);
-    if (parsed.words.length < command.wordsMin) throw new CommandError(synopsis(row, command));
+    const parsed = parseOptions(args, command.options);
+    if (parsed.args.length < command.argsMin) throw new CommandError(synopsis(row, command));
     const value = await command.run(parsed, this.#context(row, isJson));
-    if (!isJson) this.#nameIgnored(row, command, words, parsed.words);
+    if (!isJson) this.#nameIgnored(row, command, args, parsed.args);
     if (isJson && value !== undefined) this.#options.console.out(JSON.stringify(value));
   }
 
@@ -161,7 +161,7 @@ export class Shell implements ShellControl {
    * Whether authentication failed before the first command. That command still runs, so that it reports the reason
    * regardless of timing, instead of printing `Not connected`.
    */
-  #isRefusalNews(): boolean {
+  #isNewRejection(): boolean {
     return this.#isUntried && this.#connection?.state === "authFailed";
   }
 
@@ -207,19 +207,19 @@ export class Shell implements ShellControl {
   /** Warns about extra arguments. Apache's shell ignores them silently, which cuts unquoted data to its first word. */
   #nameIgnored(
     { name, isSecret }: CommandRow,
-    { wordsMax, isOldWord }: ShellCommand,
+    { argsMax, isLegacyArg }: ShellCommand,
     typed: readonly string[],
-    words: readonly string[],
+    args: readonly string[],
   ): void {
-    const next = words[wordsMax];
-    const ignored = words.slice(next !== undefined && isOldWord?.(next) ? wordsMax + 1 : wordsMax);
+    const next = args[argsMax];
+    const ignored = args.slice(next !== undefined && isLegacyArg?.(next) ? argsMax + 1 : argsMax);
     if (ignored.length === 0) return;
     const { console } = this.#options;
     console.err(
       `Ignored: ${isSecret ? "the text after the space; use quotes to include spaces" : ignored.join(" ")}`,
     );
-    if (name === "set" && ignored.length === words.length - wordsMax)
-      console.err(`Try: ${withQuotedData([name, ...typed], words.slice(1))}`);
+    if (name === "set" && ignored.length === args.length - argsMax)
+      console.err(`Try: ${withQuotedData([name, ...typed], args.slice(1))}`);
   }
 
   #printEvent(event: ShellEvent): void {
@@ -233,7 +233,7 @@ export class Shell implements ShellControl {
   // The methods below implement ShellControl.
 
   async redo(numberText: string): Promise<void> {
-    await this.words(tokenize(this.#history.redo(numberText)));
+    await this.runArgs(tokenize(this.#history.redo(numberText)));
   }
 
   recentLines(): readonly { readonly number: number; readonly text: string | undefined }[] {
@@ -269,20 +269,20 @@ export class Shell implements ShellControl {
     const lines = synopsis({ ...row, listsOptions: true }, await row.load())
       .trimEnd()
       .split("\n");
-    const hasPastForm = Object.hasOwn(PAST_COMMANDS, name) && name !== "undo";
-    return hasPastForm ? [...lines, `${name} ${PAST_COMMANDS[name as PastName].join(" # ")}`] : lines;
+    const hasHistoricalForm = Object.hasOwn(HISTORY_COMMANDS, name) && name !== "undo";
+    return hasHistoricalForm ? [...lines, `${name} ${HISTORY_COMMANDS[name as HistoryCommandName].join(" # ")}`] : lines;
   }
 
-  async past(name: PastName, words: readonly string[], isJson: boolean): Promise<void> {
-    const [{ runPast }, { askServer }] = await Promise.all([
+  async past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
+    const [{ runHistorical }, { askServer }] = await Promise.all([
       import("../history/run-past.ts"),
       import("../history/ask-server.ts"),
     ]);
-    const { console, paint, prompt, timeoutMs, askPast } = this.#options;
+    const { console, paint, prompt, timeoutMs, queryHistory } = this.#options;
     const [connection, signal] = [this.#connection!, this.#signal];
     const client = guardedClient(connection, timeoutMs, signal);
-    const ask = askPast ?? askServer(connection.client, client, signal);
-    await runPast(name, words, { ask, client, prompt, console, paint, isJson, signal });
+    const ask = queryHistory ?? askServer(connection.client, client, signal);
+    await runHistorical(name, args, { ask, client, prompt, console, paint, isJson, signal });
   }
 
   addWatch(path: string, mode: WatchMode): Promise<void> {

@@ -13,15 +13,15 @@ export type Fields = Readonly<Record<string, unknown>>;
 /** Formats a line as JSON, or for people: the values of `columns`, and then `details` as `name=value`. */
 export function entryLine(columns: Fields, details: Fields, { json }: ListingOptions): string {
   if (json) return `${JSON.stringify({ ...columns, ...details })}\n`;
-  const words = [];
-  for (const value of Object.values(columns)) if (value !== undefined) words.push(word(value));
+  const args = [];
+  for (const value of Object.values(columns)) if (value !== undefined) args.push(arg(value));
   for (const [name, value] of Object.entries(details))
-    if (value !== undefined) words.push(`${name}=${word(value)}`);
-  return `${words.join(" ")}\n`;
+    if (value !== undefined) args.push(`${name}=${arg(value)}`);
+  return `${args.join(" ")}\n`;
 }
 
 /** Quotes everything but simple words, so that stored data can neither break the line nor control the terminal. */
-function word(value: unknown): string {
+function arg(value: unknown): string {
   if (typeof value === "string" && value !== "null" && /^[\w/.:-]+$/.test(value)) return value;
   return JSON.stringify(value).replace(
     /[\x7f-\x9f]/g,

@@ -2,8 +2,8 @@ import {
   type ClosingLine,
   HistoryError,
   type HistoryLine,
-  type HistoryQuestion,
-  QUESTION_MARK,
+  type HistoryQuery,
+  QUERY_PREFIX,
 } from "../../protocol/history.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Client } from "../client.ts";
@@ -17,17 +17,17 @@ import { FEEDS_OF } from "./feeds-of.ts";
  *
  * @throws HistoryError
  */
-export async function* askHistory(
+export async function* sendHistoryQuery(
   client: Client,
-  question: HistoryQuestion,
+  query: HistoryQuery,
   signal?: AbortSignal,
 ): AsyncGenerator<HistoryLine> {
   if (client.state !== "connected")
     throw new HistoryError("UNAVAILABLE", "History needs a connection to a server that has a quorum");
-  const text = JSON.stringify({ ...question, path: withChroot(client.chroot, question.path) });
+  const text = JSON.stringify({ ...query, path: withChroot(client.chroot, query.path) });
   const events = FEEDS_OF.get(client)!.follow(
     { path: "/", isRecursive: false },
-    QUESTION_MARK + text,
+    QUERY_PREFIX + text,
     signal,
   );
   // A feed would wait for a server for ever, but a person is waiting for this answer.

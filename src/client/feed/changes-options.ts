@@ -1,7 +1,7 @@
-import { abortSignal, boolean, Kind, mustBe, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { abortSignal, boolean, Schema, mustBe, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { FEED_START_FORMS, parseFeedStart } from "../../protocol/feed.ts";
 
-const start = new Kind<number | string>(FEED_START_FORMS, (value) => {
+const start = new Schema<number | string>(FEED_START_FORMS, (value) => {
   const isText = typeof value === "number" || typeof value === "string";
   return isText && parseFeedStart(String(value)) !== undefined ? undefined : mustBe(FEED_START_FORMS, value);
 });

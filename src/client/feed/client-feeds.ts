@@ -2,7 +2,7 @@ import type { ChangeEvent, FeedScope } from "../../protocol/feed.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { CallDesk } from "../call-desk.ts";
+import type { CallDispatcher } from "../call-desk.ts";
 import type { Client } from "../client.ts";
 import { ClosedError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
@@ -15,7 +15,7 @@ const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY };
 /** The change feeds of one client. Their connection exists only while one of them is being read. */
 export class ClientFeeds {
   readonly #machine: ClientMachine;
-  readonly #desk: CallDesk;
+  readonly #dispatcher: CallDispatcher;
   readonly #connect: () => FeedConnection;
   /** Each function adds credentials that a server has accepted from the client. */
   readonly #credentials = new Map<string, (client: Client) => void>();
@@ -25,9 +25,9 @@ export class ClientFeeds {
   #closing: Promise<void> | undefined;
   #lastFeed = 0;
 
-  constructor(machine: ClientMachine, desk: CallDesk, connect: () => FeedConnection) {
+  constructor(machine: ClientMachine, dispatcher: CallDispatcher, connect: () => FeedConnection) {
     this.#machine = machine;
-    this.#desk = desk;
+    this.#dispatcher = dispatcher;
     this.#connect = connect;
   }
 
@@ -76,7 +76,7 @@ export class ClientFeeds {
   async #sync(signal: AbortSignal): Promise<Zxid> {
     const seen = this.#machine.lastZxid;
     const call = new Call(OpCode.sync, "/");
-    return this.#desk.submit(call, { ...FOR_EVER, signal }).then(
+    return this.#dispatcher.submit(call, { ...FOR_EVER, signal }).then(
       () => call.zxid,
       () => seen,
     );
@@ -109,7 +109,7 @@ export class ClientFeeds {
       )) {
         for (const event of events) {
           stop.signal.throwIfAborted();
-          yield { ...event, path: withoutChroot(event.path, this.#desk.chroot) };
+          yield { ...event, path: withoutChroot(event.path, this.#dispatcher.chroot) };
         }
       }
     } catch (error) {

@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { FeedEnd, FeedPage } from "../../protocol/feed.ts";
+import type { FeedEndedError, FeedPage } from "../../protocol/feed.ts";
 import { encodeFeedRequest, FEED_XID, type FeedRequest, readFeedReply } from "../../protocol/feed-wire.ts";
 import { FrameReader } from "../../protocol/frame.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
@@ -13,7 +13,7 @@ import { FeedError } from "./feed-error.ts";
 const PAGE_BYTES = 512 * 1024;
 
 /** What comes back for a request. `lost` means that there will be no reply. */
-export type FeedAnswer = FeedPage | FeedEnd | FeedError | ConnectionError | "lost";
+export type FeedAnswer = FeedPage | FeedEndedError | FeedError | ConnectionError | "lost";
 
 /**
  * The connection that all feeds of a client share. It has a session of its own, because Apache ZooKeeper closes a

@@ -1,11 +1,11 @@
-import { FeedEnd, type FeedPage } from "../../protocol/feed.ts";
+import { FeedEndedError, type FeedPage } from "../../protocol/feed.ts";
 import type { FeedRequest } from "../../protocol/feed-wire.ts";
 import { ConnectionError } from "../errors.ts";
 import type { FeedConnection } from "./feed-connection.ts";
 import { FeedError } from "./feed-error.ts";
 
 /** How often in a row servers may say that they are behind or cannot read the changes. */
-const PASSING_REFUSALS_MAX = 12;
+const TRANSIENT_REJECTIONS_MAX = 12;
 
 /** The pages of one feed, from whichever server has them. It ends or throws once `signal` is aborted. */
 export async function* feedPages(
@@ -15,7 +15,7 @@ export async function* feedPages(
   signal: AbortSignal,
 ): AsyncGenerator<FeedPage, void, undefined> {
   let { from } = request;
-  let refusals = 0;
+  let rejections = 0;
   let pagesInARow = 0;
   while (!signal.aborted) {
     const answer = await connection.ask({ ...request, from }, signal);
@@ -23,16 +23,16 @@ export async function* feedPages(
     if (answer === "lost" || answer instanceof Error) {
       pagesInARow = 0;
       if (answer === "lost" || answer.code === "TOOSLOW") continue;
-      if (++refusals >= attemptsMax(answer.code, serverCount()))
-        throw answer instanceof FeedEnd ? new FeedError(answer.code, answer.message) : answer;
+      if (++rejections >= attemptsMax(answer.code, serverCount()))
+        throw answer instanceof FeedEndedError ? new FeedError(answer.code, answer.message) : answer;
       connection.moveOn(answer.message);
-    } else if (from !== "state" && isReset(answer) && ++refusals < serverCount()) {
+    } else if (from !== "state" && isReset(answer) && ++rejections < serverCount()) {
       // A server that was synchronised by a snapshot lacks changes that the others still have.
       pagesInARow = 0;
       connection.moveOn("it no longer has the changes that a feed needs");
     } else {
       // A server sends its first page before it knows whether it can serve the feed.
-      if (++pagesInARow > 1 || answer.events.length > 0) refusals = 0;
+      if (++pagesInARow > 1 || answer.events.length > 0) rejections = 0;
       from = answer.from;
       yield answer;
     }
@@ -41,7 +41,7 @@ export async function* feedPages(
 
 function attemptsMax(code: FeedError["code"], serverCount: number): number {
   if (code === "NOAUTH") return 1;
-  return code === "BEHIND" || code === "UNAVAILABLE" ? PASSING_REFUSALS_MAX : serverCount;
+  return code === "BEHIND" || code === "UNAVAILABLE" ? TRANSIENT_REJECTIONS_MAX : serverCount;
 }
 
 function isReset({ from, events }: FeedPage): boolean {

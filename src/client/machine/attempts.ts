@@ -33,7 +33,7 @@ export class Attempts {
   }
 
   /** How long one attempt may take. */
-  get patienceMs(): number {
+  get timeoutMs(): number {
     return Math.min(ATTEMPT_MS_MAX, Math.max(ATTEMPT_MS_MIN, this.#sessionTimeoutMs / this.list.size));
   }
 

@@ -171,7 +171,7 @@ export class ConnectionLife {
     const server = this.#attempts.list.next();
     this.#server = server;
     this.#phase = "dialing";
-    this.#attemptEndsMs = nowMs + this.#attempts.patienceMs;
+    this.#attemptEndsMs = nowMs + this.#attempts.timeoutMs;
     this.dial = { link: ++this.#link, server };
     this.#frames = new FrameReader(this.#options.replyBytesMax);
   }

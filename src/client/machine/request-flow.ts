@@ -4,7 +4,7 @@ import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { OpCode, opName, Xid } from "../../protocol/opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import { chrootSlip } from "../connect-string.ts";
+import { chrootWarning } from "../connect-string.ts";
 import {
   AuthFailedError,
   KeeperError,
@@ -20,7 +20,7 @@ import type { MachineOptions } from "./machine-options.ts";
 import { outcomeOf, PendingCalls } from "./pending-calls.ts";
 import { RE_REGISTRATION_BYTES } from "./re-registration.ts";
 import { SessionProof } from "./session-proof.ts";
-import { WatchDesk } from "./watch-desk.ts";
+import { ClientWatchManager } from "./watch-desk.ts";
 import type { Watcher, WatchTable } from "./watch-registry.ts";
 
 /** Bounds for the initial size of the output buffer, which is estimated from the previous event-loop turn's output. */
@@ -35,7 +35,7 @@ export type ReplyKind = "handled" | "auth" | "closed" | "authRequired" | "outOfO
 /** Encodes and sends calls in order, matches and decodes their replies, and registers their watches. */
 export class RequestFlow {
   readonly calls: PendingCalls = new PendingCalls();
-  readonly watches: WatchDesk;
+  readonly watches: ClientWatchManager;
   readonly proof: SessionProof = new SessionProof();
   readonly #options: MachineOptions;
   readonly #reader: JuteReader;
@@ -49,7 +49,7 @@ export class RequestFlow {
 
   constructor(options: MachineOptions) {
     this.#options = options;
-    this.watches = new WatchDesk(options.chroot, options.requestBytesMax);
+    this.watches = new ClientWatchManager(options.chroot, options.requestBytesMax);
     this.#reader = new JuteReader(new Uint8Array(0), options.replyBytesMax);
   }
 
@@ -297,8 +297,8 @@ function partialHint({ op, extra }: Call, value: unknown): string | undefined {
 }
 
 function chrootHint(chroot: string): string {
-  const slip = chrootSlip(chroot);
-  if (slip !== undefined) return slip;
+  const warning = chrootWarning(chroot);
+  if (warning !== undefined) return warning;
   return `the znode or its parent does not exist below the chroot ${chroot}; ensurePath("/") creates the chroot itself`;
 }
 

@@ -23,7 +23,7 @@ export const WatcherType = { children: 1, data: 2, any: 3, persistent: 4, recurs
 type Gap = { readonly reason: GapEvent["reason"]; readonly afterZxid: Zxid };
 
 /** Manages the client's watches: registers watchers, routes notifications to them, and restores them on reconnect. */
-export class WatchDesk {
+export class ClientWatchManager {
   readonly registry: WatchRegistry = new WatchRegistry();
   readonly #chroot: string;
   readonly #requestBytesMax: number;

@@ -4,7 +4,7 @@ import type { AuthId } from "../auth/auth-scheme.ts";
 const ADVICE = "or set admin.admitAllCallers=true to rely on ACLs alone";
 
 /** An open client port. */
-export interface ClientEntrance {
+export interface ClientEndpoint {
   /** The bound addresses, separated by commas. */
   readonly host: string;
   readonly isSecure: boolean;
@@ -12,7 +12,7 @@ export interface ClientEntrance {
 
 /** What the client ports require of a connection. */
 export interface PortRules {
-  readonly entrances: readonly ClientEntrance[];
+  readonly endpoints: readonly ClientEndpoint[];
   /** `ssl.clientAuth=need` */
   readonly needsCertificate: boolean;
   /** `admin.admitAllCallers` */
@@ -43,7 +43,7 @@ export function hasRequiredLogin(
 export function whyNotAdmitted({ localAddress, encryption }: Arrival, rules: PortRules): string | undefined {
   if (rules.admitsAllCallers) return undefined;
   const isOnThisMachine = localAddress.startsWith("127.") || localAddress === "::1";
-  const reachable = rules.entrances.filter(
+  const reachable = rules.endpoints.filter(
     ({ host }) =>
       isOnThisMachine || host.split(",").some((each) => rules.isAnyAddress(each) || each === localAddress),
   );

@@ -2,7 +2,7 @@ import type { Vote } from "./vote.ts";
 
 export interface Answer {
   readonly to: number;
-  readonly question: Vote;
+  readonly query: Vote;
   readonly vote: Vote;
 }
 
@@ -21,8 +21,8 @@ export class AnswerLimit {
     this.#intervalMs = intervalMs;
   }
 
-  allows({ to, question, vote }: Answer, nowMs: number): boolean {
-    const key = `${keyOf(question)} ${keyOf(vote)}`;
+  allows({ to, query, vote }: Answer, nowMs: number): boolean {
+    const key = `${keyOf(query)} ${keyOf(vote)}`;
     const last = this.#last.get(to);
     if (last?.key === key && nowMs - last.atMs < this.#intervalMs) return false;
     if (this.#last.size >= PEERS_MAX) this.#last.clear();

@@ -322,10 +322,10 @@ export class FastLeaderElection {
   }
 
   /** Tells an observer or an unknown server this server's vote. Their own votes are not counted. */
-  #answerNonVoter(to: number, question: Notification, nowMs: number): void {
-    if (question.state !== "looking") return;
+  #answerNonVoter(to: number, query: Notification, nowMs: number): void {
+    if (query.state !== "looking") return;
     const vote = this.#search?.vote ?? this.#serving;
-    if (vote !== undefined) this.#answer(to, question, { ...vote, electionEpoch: this.#round }, nowMs);
+    if (vote !== undefined) this.#answer(to, query, { ...vote, electionEpoch: this.#round }, nowMs);
   }
 
   #count(search: ElectionRound, from: number, notification: Notification, nowMs: number): void {
@@ -391,8 +391,8 @@ export class FastLeaderElection {
     this.#repeatAtMs = this.#retryAtMs = this.#finishAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #answer(to: number, question: Notification, vote: Vote, nowMs: number): void {
-    const answer: Answer = { to, question, vote };
+  #answer(to: number, query: Notification, vote: Vote, nowMs: number): void {
+    const answer: Answer = { to, query, vote };
     if (!this.#answers.allows(answer, nowMs)) return;
     this.#send.push({ to, payload: encodeNotification(vote, this.#config) });
   }

@@ -87,7 +87,7 @@ export interface PendingWatchEvent {
 }
 
 /** Computes the ensemble's configuration after a reconfig (quorum-protocol 5.3). */
-export interface ReconfigDesk {
+export interface ReconfigHandler {
   /** Returns the text of the new configuration with version `zxid`, or an error code. It changes nothing yet. */
   decide(request: ReconfigRequest, zxid: Zxid): string | ErrorCode;
   /** The text that {@link decide} gave last is being proposed. */
@@ -109,7 +109,7 @@ export interface PrepareContext {
   /** How large the txn may become. */
   readonly budget: TxnBudget;
   /** Handles reconfigs. It is undefined on a standalone server, which has no members to change. */
-  readonly reconfigDesk: ReconfigDesk | undefined;
+  readonly reconfigHandler: ReconfigHandler | undefined;
   /** Checks that the session exists, is not closing and has not moved to another server (client-protocol 7.3). */
   checkSession(): ErrorCode;
   /** The same check for operations that need a global session. */

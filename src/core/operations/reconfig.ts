@@ -17,9 +17,9 @@ export const reconfig = writeOperation("reconfig", {
     if (!context.isReconfigEnabled) return ErrorCode.RECONFIGDISABLED;
     const sessionErr = context.checkSession();
     if (sessionErr !== ErrorCode.OK) return sessionErr;
-    const { reconfigDesk: desk, changes } = context;
-    if (desk === undefined) return ErrorCode.UNIMPLEMENTED;
-    const text = desk.decide(request, context.zxid);
+    const { reconfigHandler: handler, changes } = context;
+    if (handler === undefined) return ErrorCode.UNIMPLEMENTED;
+    const text = handler.decide(request, context.zxid);
     if (typeof text !== "string") return text;
     const node = changes.find(CONFIG_PATH);
     if (node === undefined) return ErrorCode.NONODE;
@@ -32,7 +32,7 @@ export const reconfig = writeOperation("reconfig", {
     node.mzxid = context.zxid;
     node.mtime = context.timeMs;
     changes.changed(node);
-    desk.propose();
+    handler.propose();
     return { type: OpCode.reconfig, path: CONFIG_PATH, data, version: -1 };
   },
   respond(result, body, txn) {

@@ -1,7 +1,7 @@
 import type { Instant, Rng } from "../../base/ports.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { ReconfigDesk } from "../operations/operation.ts";
+import type { ReconfigHandler } from "../operations/operation.ts";
 import type { SaslLogin } from "../sasl/sasl-login.ts";
 import type { Database } from "../tree/database.ts";
 import type { ServerStats } from "./accounting/server-stats.ts";
@@ -40,7 +40,7 @@ export interface MachineOptions {
   /** Leader only: holds writes back while the leader moves to a new epoch without an election. */
   readonly epochs?: EpochGuard;
   /** Leader only: handles reconfig requests. */
-  readonly reconfigDesk?: ReconfigDesk;
+  readonly reconfigHandler?: ReconfigHandler;
   /** Leader only: tells whether a quorum still follows. */
   readonly quorum?: QuorumAccess;
   /** Followers and observers only: the channel to the leader. */

@@ -32,7 +32,7 @@ const WITHOUT_TICKET: SaslAcceptor = {
 };
 
 /** Runs the SASL exchanges of a server's clients. */
-export class SaslDesk {
+export class SaslManager {
   readonly #login: SaslLogin | undefined;
   readonly #options: AuthOptions;
 

@@ -12,7 +12,7 @@ import type { ChangeSink, DataTreeOptions, NodeRef, TxnResult } from "./tree-typ
 const NO_PATH = "null";
 
 /** The parts of the tree that {@link TxnApplier} uses. */
-export interface TxnApplierParts {
+export interface TxnApplierDeps {
   readonly changes: TreeChanges;
   readonly owners: OwnerIndex;
   readonly options: DataTreeOptions;
@@ -22,10 +22,10 @@ export interface TxnApplierParts {
 
 /** Applies a txn of any type to the tree. Live commits and log replay both use this code. */
 export class TxnApplier {
-  readonly #parts: TxnApplierParts;
+  readonly #parts: TxnApplierDeps;
   readonly #changes: TreeChanges;
 
-  constructor(parts: TxnApplierParts) {
+  constructor(parts: TxnApplierDeps) {
     this.#parts = parts;
     this.#changes = parts.changes;
   }

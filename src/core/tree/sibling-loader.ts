@@ -4,7 +4,7 @@ import { crc32OfText, crc32OfView } from "./crc32.ts";
 import { crc32OfNodeEnd, NODE_END_BYTES, readNodeEnd } from "./node-end.ts";
 import { IntField, RowStat } from "./node-rows.ts";
 import { ZOOKEEPER_PATH } from "./path.ts";
-import type { TreeChanges, TreeParts } from "./tree-changes.ts";
+import type { TreeChanges, TreeComponents } from "./tree-changes.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 
 const SLASH = 0x2f;
@@ -21,7 +21,7 @@ const NO_BYTES = Buffer.alloc(0);
  * another parent, a path that is not ASCII or was seen before, an unknown ACL, a special owner, or an invalid field.
  */
 export class SiblingLoader {
-  readonly #parts: TreeParts;
+  readonly #parts: TreeComponents;
   readonly #changes: TreeChanges;
   readonly #stat = new RowStat();
   readonly #hashes = new Int32Array(BATCH_ZNODES_MAX);
@@ -29,7 +29,7 @@ export class SiblingLoader {
   #view: DataView = new DataView(NO_BYTES.buffer);
   #knownAclId = OPEN_ACL_ID;
 
-  constructor(parts: TreeParts, changes: TreeChanges) {
+  constructor(parts: TreeComponents, changes: TreeChanges) {
     this.#parts = parts;
     this.#changes = changes;
   }

@@ -11,7 +11,7 @@ import { type ChangeSink, NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
 /** The components of a tree. */
-export interface TreeParts {
+export interface TreeComponents {
   readonly store: ZnodeStore;
   readonly acls: AclCache;
   readonly owners: OwnerIndex;
@@ -36,7 +36,7 @@ export class TreeChanges {
   /** The total length of all paths in UTF-16 code units. It starts at 1 because Apache counts "/" as well as "". */
   #pathChars = 1;
 
-  constructor(parts: TreeParts) {
+  constructor(parts: TreeComponents) {
     this.#store = parts.store;
     this.#acls = parts.acls;
     this.#owners = parts.owners;

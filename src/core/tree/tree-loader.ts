@@ -11,7 +11,7 @@ import type { QuotaRegistry } from "./quota.ts";
 import { rowDigest } from "./row-digest.ts";
 import { SiblingLoader } from "./sibling-loader.ts";
 import { plantConfigZnode } from "./system-znodes.ts";
-import type { TreeChanges, TreeParts } from "./tree-changes.ts";
+import type { TreeChanges, TreeComponents } from "./tree-changes.ts";
 import { type DataTreeOptions, NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
@@ -36,7 +36,7 @@ export class TreeLoader {
   #unknownAcls = 0;
   #unknownExample = "";
 
-  constructor(parts: TreeParts, changes: TreeChanges, ownerRules: OwnerRules, options: DataTreeOptions) {
+  constructor(parts: TreeComponents, changes: TreeChanges, ownerRules: OwnerRules, options: DataTreeOptions) {
     this.#store = parts.store;
     this.#acls = parts.acls;
     this.#owners = parts.owners;

@@ -18,7 +18,7 @@ export class OracleTakeover {
   #hasSearched = false;
   #isTakingOver = false;
   #wasSyncInterrupted = false;
-  #isRefusalLogged = false;
+  #isRejectionLogged = false;
 
   constructor(context: PeerContext, oracle: Oracle, election: FastLeaderElection) {
     this.#context = context;
@@ -31,7 +31,7 @@ export class OracleTakeover {
     const { tickMs, syncLimitMs } = this.#context;
     this.#oracle.awaitPartner(this.#hasSearched ? tickMs : syncLimitMs);
     this.#hasSearched = true;
-    this.#isRefusalLogged = false;
+    this.#isRejectionLogged = false;
   }
 
   /** A leader that the partner has voted for gives the partner time to connect. */
@@ -53,20 +53,20 @@ export class OracleTakeover {
   attempt(): void {
     const { partner, isStandingIn } = this.#oracle;
     if (partner === undefined || !isStandingIn || !this.#election.lacksQuorum) return;
-    const refusal = this.#refusal(partner);
-    if (refusal === undefined) {
+    const rejection = this.#rejection(partner);
+    if (rejection === undefined) {
       this.#isTakingOver = true;
       this.#election.electSelf();
-    } else if (!this.#isRefusalLogged) {
-      this.#isRefusalLogged = true;
+    } else if (!this.#isRejectionLogged) {
+      this.#isRejectionLogged = true;
       this.#context.notice(
         "warn",
-        `this server does not lead alone, although the oracle allows it: ${refusal}`,
+        `this server does not lead alone, although the oracle allows it: ${rejection}`,
       );
     }
   }
 
-  #refusal(partner: number): string | undefined {
+  #rejection(partner: number): string | undefined {
     const { isDamaged, mayVote, currentEpoch, lastZxid } = this.#context;
     const start = `Start server ${partner}`;
     if (isDamaged) return `its data is damaged. ${start}`;

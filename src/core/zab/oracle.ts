@@ -15,13 +15,13 @@ export interface OracleMember {
 }
 
 /** The moment at which the host was asked to read the oracle's file. */
-interface Question {
+interface Query {
   readonly askedAtMs: number;
   /** How far this server's log was on disk at that moment. */
   readonly durable: Zxid;
 }
 
-const QUESTIONS_PER_TICK = 4;
+const QUERIES_PER_TICK = 4;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -31,9 +31,9 @@ const NEVER = Number.POSITIVE_INFINITY;
  */
 export class Oracle {
   readonly #member: OracleMember;
-  #unanswered: Question | undefined;
+  #unanswered: Query | undefined;
   /** The last question, if its answer was a grant. */
-  #granted: Question | undefined;
+  #granted: Query | undefined;
   #askAtMs = 0;
   /** The followers that receive this leader's proposals. A reconfig can make any of them the partner. */
   readonly #followers = new Set<number>();
@@ -148,7 +148,7 @@ export class Oracle {
   #ask(): void {
     if (this.#unanswered !== undefined) return;
     const { nowMs, tickMs, durable, out } = this.#member;
-    this.#askAtMs = nowMs + tickMs / QUESTIONS_PER_TICK;
+    this.#askAtMs = nowMs + tickMs / QUERIES_PER_TICK;
     if (this.partner === undefined) return;
     this.#unanswered = { askedAtMs: nowMs, durable };
     out.askOracle();

@@ -96,7 +96,7 @@ export type JobDone =
  * The answer to {@link PeerReady.surveys}: whether the log on disk covers the gap between `zxid` and the committed log
  * in memory.
  */
-export interface LogSurveyed {
+export interface LogInspected {
   readonly kind: "logSurveyed";
   readonly link: LinkId;
   /** The zxid that was asked about. */
@@ -150,7 +150,7 @@ export type PeerInput =
   | LinkProgress
   | EpochsStored
   | JobDone
-  | LogSurveyed
+  | LogInspected
   | RestoreOffered
   | RepairReady
   | Halt
@@ -254,7 +254,7 @@ export interface PeerReady extends Ready {
    */
   readonly memberships: { readonly committed: Membership; readonly lastSeen: Membership | null } | undefined;
   readonly jobs: readonly StorageJob[];
-  readonly surveys: readonly { readonly link: LinkId; readonly zxid: Zxid }[];
+  readonly inspections: readonly { readonly link: LinkId; readonly zxid: Zxid }[];
   /** Election notifications to send. A newer one replaces an unsent one for the same peer. */
   readonly notify: readonly { readonly to: number; readonly payload: Uint8Array }[];
   /** The state has changed: notifications of the former state are not to be repeated. */

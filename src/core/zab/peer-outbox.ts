@@ -18,7 +18,7 @@ interface Part {
   readonly sendNow: LinkSend[];
   readonly sendAfterPersist: DurableSend[];
   readonly jobs: StorageJob[];
-  readonly surveys: PeerReady["surveys"][number][];
+  readonly inspections: PeerReady["inspections"][number][];
   notify: PeerReady["notify"][number][];
   readonly dial: Dial[];
   readonly closeLinks: LinkId[];
@@ -83,8 +83,8 @@ export class PeerOutbox {
     this.#part.jobs.push(job);
   }
 
-  survey(survey: PeerReady["surveys"][number]): void {
-    this.#part.surveys.push(survey);
+  inspection(inspection: PeerReady["inspections"][number]): void {
+    this.#part.inspections.push(inspection);
   }
 
   endElectionLink(peer: number, reason: string): void {
@@ -127,7 +127,7 @@ export class PeerOutbox {
    */
   take(ready: Ready): PeerReady {
     this.#putAck();
-    const { sendNow, sendAfterPersist, jobs, surveys, notify, dial, closeLinks } = this.#part;
+    const { sendNow, sendAfterPersist, jobs, inspections, notify, dial, closeLinks } = this.#part;
     const taken: PeerReady = {
       append: ready.append,
       mustSync: ready.mustSync,
@@ -141,7 +141,7 @@ export class PeerOutbox {
       epochs: this.#epochs,
       memberships: this.#memberships,
       jobs,
-      surveys,
+      inspections,
       notify,
       forgetsNotifications: this.#forgets,
       endElectionLinks: this.#endElectionLinks,
@@ -162,5 +162,5 @@ export class PeerOutbox {
 }
 
 function emptyPart(): Part {
-  return { sendNow: [], sendAfterPersist: [], jobs: [], surveys: [], notify: [], dial: [], closeLinks: [] };
+  return { sendNow: [], sendAfterPersist: [], jobs: [], inspections: [], notify: [], dial: [], closeLinks: [] };
 }

@@ -207,7 +207,7 @@ export class Peer {
         this.#roles.resume();
         break;
       case "logSurveyed":
-        role?.logSurveyed?.(input);
+        role?.logInspected?.(input);
         break;
       case "epochsStored":
         context.stored();

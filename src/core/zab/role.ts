@@ -1,7 +1,7 @@
 import type { QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { LogEntry } from "../ready.ts";
-import type { JobDone, LinkAccepted, LinkId, LogSurveyed, SnapshotReceived } from "./peer-face.ts";
+import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "./peer-face.ts";
 
 /** The Zab phases that a role goes through after the election (quorum-protocol 0.1). */
 export type ZabPhase = "discovery" | "synchronization" | "broadcast";
@@ -27,7 +27,7 @@ export interface Role {
   packet(link: LinkId, packet: QuorumPacket): void;
   snapshotReceived?(input: SnapshotReceived): void;
   snapshotSent?(link: LinkId): void;
-  logSurveyed?(input: LogSurveyed): void;
+  logInspected?(input: LogInspected): void;
   jobDone?(input: JobDone): void;
   epochsStored(current: number | undefined): void;
   /** Called when the log has become durable up to `PeerContext.durable`. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { type Client, type ConnectOptions, DeadlineError } from "../../client/index.ts";
-import { Refusal } from "../failure.ts";
+import { Rejection } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Operator } from "../shared/api.ts";
 import type { Caller } from "../site.ts";
@@ -14,7 +14,7 @@ export const CLIENT_OPTIONS: ConnectOptions = {
   backoff: { initialMs: 100, maxMs: 1000 },
 };
 
-const CONNECT_PATIENCE_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 /** A ZooKeeper session that the dashboard holds for visitors. */
 export interface Visit {
@@ -79,7 +79,7 @@ export class Visitors {
 /** Resolves when the client is connected, or explains why it is not. */
 export async function connected(client: Client): Promise<Client> {
   try {
-    await client.when(["connected", "connectedReadOnly"], { deadlineMs: CONNECT_PATIENCE_MS });
+    await client.when(["connected", "connectedReadOnly"], { deadlineMs: CONNECT_TIMEOUT_MS });
     return client;
   } catch (error) {
     if (!(error instanceof DeadlineError)) throw error;
@@ -87,7 +87,7 @@ export async function connected(client: Client): Promise<Client> {
     const reason = client.connectionFailures.find(
       ({ kind }) => kind === "tls" || kind === "refused",
     )?.message;
-    throw new Refusal(
+    throw new Rejection(
       "UNAVAILABLE",
       `The dashboard gets no session${reason ? ` (${reason})` : ""}. The Overview shows whether there is a quorum.`,
     );
@@ -106,7 +106,7 @@ function add(
   open: () => Client,
 ): Visit {
   if (table.size >= LIMITS.sessionsMax)
-    throw new Refusal(
+    throw new Rejection(
       "BUSY",
       `The dashboard has reached its limit of ${LIMITS.sessionsMax} sessions. Try again later.`,
     );

@@ -13,13 +13,13 @@ export async function askCommand<T>(member: Member, command: string): Promise<T>
 }
 
 /** The member does not have this four-letter word on its whitelist. */
-export class WordRefused extends Error {}
+export class FourLetterWordRejectedError extends Error {}
 
 /** Sends a four-letter word. Rejects if the member cannot be asked or refuses the word. */
 export async function askWord(member: Member, word: string): Promise<string> {
   const text = await member.word(word);
   if (text.startsWith(`${word} is not executed`))
-    throw new WordRefused(`${word} is not in 4lw.commands.whitelist`);
+    throw new FourLetterWordRejectedError(`${word} is not in 4lw.commands.whitelist`);
   if (text === "") throw new Error("the connection was closed without an answer");
   return text;
 }

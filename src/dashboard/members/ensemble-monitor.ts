@@ -6,7 +6,7 @@ import { findingsOf } from "./findings.ts";
 import { MemberMonitor } from "./member-monitor.ts";
 
 /** How long a page waits for slow members. Their answers appear with its next update. */
-const PATIENCE_MS = 400;
+const TIMEOUT_MS = 400;
 /** A standalone dashboard goes on sampling for this long after the last visit. */
 const SAMPLING_MS = 3_600_000;
 /** Members are read at slightly different moments, so only a lag that lasts this long counts. */
@@ -39,7 +39,7 @@ export class EnsembleMonitor {
     this.#lastVisit = wallMs();
     if (!this.#site.isEmbedded)
       this.#sampler ??= setInterval(() => this.#sample(), HISTORY_INTERVAL_MS).unref();
-    await Promise.race([this.#refresh(), new Promise((resolve) => setTimeout(resolve, PATIENCE_MS).unref())]);
+    await Promise.race([this.#refresh(), new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS).unref())]);
     return this.#monitors;
   }
 

@@ -12,7 +12,7 @@ import { type Queue, type Waits, waitsOf } from "./waits.ts";
 const FRESH_MS = 2000;
 
 /** What the members have told about all sessions. */
-interface Census extends Waits {
+interface SessionInventory extends Waits {
   readonly connections: ReadonlyMap<string, Connection>;
   readonly ephemerals: SessionPaths | undefined;
   readonly watchesByMember: ReadonlyMap<string, SessionPaths | undefined>;
@@ -25,7 +25,7 @@ export class SessionDirectory {
   readonly #ensemble: EnsembleMonitor;
   readonly #ownIds: () => ReadonlySet<string>;
   readonly #connections = shared(FRESH_MS, () => this.#readConnections());
-  readonly #census = shared(FRESH_MS, () => this.#takeCensus());
+  readonly #inventory = shared(FRESH_MS, () => this.#listSessions());
   /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
   #activity = new Map<string, { readonly cxid: number; readonly since: number }>();
 
@@ -36,19 +36,19 @@ export class SessionDirectory {
 
   /** The sessions whose id, address or server contains `filter`. Those that hold others up come first. */
   async list(filter: string): Promise<Answers["sessions"]> {
-    const census = await this.#census();
+    const inventory = await this.#inventory();
     const sessions: SessionSummary[] = [];
     await forEachPaced(
-      new Set([...census.connections.keys(), ...(census.ephemerals?.keys() ?? [])]),
+      new Set([...inventory.connections.keys(), ...(inventory.ephemerals?.keys() ?? [])]),
       (id) => {
-        const summary = summaryOf(census, id);
+        const summary = summaryOf(inventory, id);
         const text = `${id} ${summary?.connection?.address ?? ""} ${summary?.connection?.member ?? ""}`;
         if (summary !== undefined && text.toLowerCase().includes(filter.toLowerCase()))
           sessions.push(summary);
       },
     );
     sessions.sort((a, b) => b.holdsUp - a.holdsUp || b.waitsFor - a.waitsFor || (a.id < b.id ? -1 : 1));
-    return { sessions: sessions.slice(0, LIMITS.rowsMax), total: sessions.length, notes: census.notes };
+    return { sessions: sessions.slice(0, LIMITS.rowsMax), total: sessions.length, notes: inventory.notes };
   }
 
   /**
@@ -60,8 +60,8 @@ export class SessionDirectory {
     id: string,
     listable: (paths: readonly string[]) => Promise<Set<string>>,
   ): Promise<SessionDetail | null> {
-    const census = await this.#census();
-    const summary = summaryOf(census, id);
+    const inventory = await this.#inventory();
+    const summary = summaryOf(inventory, id);
     if (summary === undefined) return null;
     const visible = async <T>(all: readonly T[] | undefined, pathOf: (item: T) => string): Promise<T[]> => {
       const items = (all ?? []).slice(0, LIMITS.rowsMax);
@@ -71,10 +71,10 @@ export class SessionDirectory {
     const parent = (path: string): string => parentOf(path) ?? "/";
     return {
       summary,
-      ephemerals: (await visible(census.ephemerals?.get(id), parent)).sort(),
-      watches: (await visible(watchesOf(census, id), parent)).sort(),
-      waitsFor: await visible(othersIn(census, census.waiting.get(id), "holders"), ({ path }) => path),
-      holdsUp: await visible(othersIn(census, census.holding.get(id), "waiters"), ({ path }) => path),
+      ephemerals: (await visible(inventory.ephemerals?.get(id), parent)).sort(),
+      watches: (await visible(watchesOf(inventory, id), parent)).sort(),
+      waitsFor: await visible(othersIn(inventory, inventory.waiting.get(id), "holders"), ({ path }) => path),
+      holdsUp: await visible(othersIn(inventory, inventory.holding.get(id), "waiters"), ({ path }) => path),
     };
   }
 
@@ -119,7 +119,7 @@ export class SessionDirectory {
     };
   }
 
-  async #takeCensus(): Promise<Census> {
+  async #listSessions(): Promise<SessionInventory> {
     const { connections, notes: connectionNotes } = await this.#connections();
     const notes = [...connectionNotes];
     const serving = (await this.#ensemble.monitors()).filter(({ status }) => status.zxid !== undefined);
@@ -168,32 +168,32 @@ function missing(what: string, word: string, monitors: readonly MemberMonitor[])
   ];
 }
 
-function watchesOf(census: Census, id: string): readonly string[] | undefined {
-  const watches = census.watchesByMember.get(census.connections.get(id)?.member ?? "");
+function watchesOf(inventory: SessionInventory, id: string): readonly string[] | undefined {
+  const watches = inventory.watchesByMember.get(inventory.connections.get(id)?.member ?? "");
   return watches && (watches.get(id) ?? []);
 }
 
-function othersIn(census: Census, queues: readonly Queue[] | undefined, side: "holders" | "waiters"): Wait[] {
+function othersIn(inventory: SessionInventory, queues: readonly Queue[] | undefined, side: "holders" | "waiters"): Wait[] {
   return (queues ?? []).flatMap((queue) =>
     queue[side].map((session) => ({
       path: queue.path,
       session,
-      address: census.connections.get(session)?.address ?? null,
+      address: inventory.connections.get(session)?.address ?? null,
     })),
   );
 }
 
-function summaryOf(census: Census, id: string): SessionSummary | undefined {
-  const connection = census.connections.get(id) ?? null;
-  const ephemerals = census.ephemerals === undefined ? null : (census.ephemerals.get(id)?.length ?? 0);
+function summaryOf(inventory: SessionInventory, id: string): SessionSummary | undefined {
+  const connection = inventory.connections.get(id) ?? null;
+  const ephemerals = inventory.ephemerals === undefined ? null : (inventory.ephemerals.get(id)?.length ?? 0);
   if (connection === null && !ephemerals) return undefined;
   return {
     id,
     connection,
-    isDashboard: census.ownIds.has(id),
+    isDashboard: inventory.ownIds.has(id),
     ephemerals,
-    watches: watchesOf(census, id)?.length ?? null,
-    waitsFor: (census.waiting.get(id) ?? []).reduce((sum, { holders }) => sum + holders.length, 0),
-    holdsUp: (census.holding.get(id) ?? []).reduce((sum, { waiters }) => sum + waiters.length, 0),
+    watches: watchesOf(inventory, id)?.length ?? null,
+    waitsFor: (inventory.waiting.get(id) ?? []).reduce((sum, { holders }) => sum + holders.length, 0),
+    holdsUp: (inventory.holding.get(id) ?? []).reduce((sum, { waiters }) => sum + waiters.length, 0),
   };
 }

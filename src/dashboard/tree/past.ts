@@ -1,4 +1,4 @@
-import { askHistory } from "../../client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../../client/feed/ask-history.ts";
 import type { Client } from "../../client/index.ts";
 import type { ChangeLine } from "../../protocol/history.ts";
 import { LIMITS } from "../limits.ts";
@@ -13,7 +13,7 @@ const COMPARED_CHANGES_MAX = 20;
 export async function readStops(client: Client, path: string, to: string): Promise<Answers["history"]> {
   const stops: Stop[] = [];
   const notes: string[] = [];
-  for await (const line of askHistory(client, {
+  for await (const line of sendHistoryQuery(client, {
     ask: "changes",
     path,
     depth: -1,
@@ -31,7 +31,7 @@ export async function readStops(client: Client, path: string, to: string): Promi
 }
 
 /** A subtree just after the txn `at`. With `after`, also the first changes between that zxid and `at`. */
-export async function readPast(
+export async function readHistorical(
   client: Client,
   path: string,
   at: string,
@@ -46,7 +46,7 @@ export async function readPast(
 
 async function readZnodes(client: Client, path: string, at: string): Promise<Answers["past"]["znodes"]> {
   const znodes: Answers["past"]["znodes"][number][] = [];
-  for await (const line of askHistory(client, {
+  for await (const line of sendHistoryQuery(client, {
     ask: "state",
     path,
     depth: -1,
@@ -61,7 +61,7 @@ async function readZnodes(client: Client, path: string, at: string): Promise<Ans
 
 async function readChanges(client: Client, path: string, from: string, to: string): Promise<ChangeLine[]> {
   const changes: ChangeLine[] = [];
-  for await (const line of askHistory(client, {
+  for await (const line of sendHistoryQuery(client, {
     ask: "changes",
     path,
     depth: -1,

@@ -1,7 +1,7 @@
 import { type Client, op } from "../../client/index.ts";
 import { NO_QUOTA, parseQuota } from "../../core/tree/quota-text.ts";
 import { nameOf, parentOf, QUOTA_PATH } from "../../protocol/path.ts";
-import { absence, Refusal } from "../failure.ts";
+import { absence, Rejection } from "../failure.ts";
 import type { Quota, QuotaLimits } from "../shared/api.ts";
 import { walk } from "./walk.ts";
 import { isServerPath } from "./writes.ts";
@@ -29,7 +29,7 @@ export async function readQuota(client: Client, target: string): Promise<Quota |
 
 /** Sets a quota in the form that the shells use (client-protocol 9). Without any limit it removes the quota. */
 export async function writeQuota(client: Client, path: string, limits: QuotaLimits): Promise<void> {
-  if (path === "/" || isServerPath(path)) throw new Refusal("BADARGUMENTS", `${path} cannot have a quota.`);
+  if (path === "/" || isServerPath(path)) throw new Rejection("BADARGUMENTS", `${path} cannot have a quota.`);
   await client.getAcl(path);
   const present = await readQuota(client, path);
   if (present !== null && present.path !== path) throw nested(present.path);
@@ -61,8 +61,8 @@ async function removeQuota(client: Client, path: string): Promise<void> {
   }
 }
 
-function nested(other: string): Refusal {
-  return new Refusal(
+function nested(other: string): Rejection {
+  return new Rejection(
     "BADARGUMENTS",
     `${other} already has a quota, and quotas cannot be nested. Remove that one first.`,
   );

@@ -3,7 +3,7 @@ import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isMasked, splitAclEntry } from "../../subtree/acl-entry.ts";
 import { aclFromEntries } from "../../subtree/znode-values.ts";
-import { Refusal } from "../failure.ts";
+import { Rejection } from "../failure.ts";
 import { walk } from "./walk.ts";
 
 /** The znode that the operator was looking at when they decided on a change. */
@@ -22,21 +22,21 @@ export function isServerPath(path: string): boolean {
 export function bytesOf(base64: string, path: string): Buffer {
   const bytes = Buffer.from(base64, "base64");
   if (bytes.toString("base64") !== base64)
-    throw new Refusal("BADARGUMENTS", `The data for ${path} is not valid base64.`);
+    throw new Rejection("BADARGUMENTS", `The data for ${path} is not valid base64.`);
   return bytes;
 }
 
 /** Parses entries of the form `scheme:id:perms`. An id may contain commas, as X.509 names do. */
 export function aclOf(entries: readonly string[], path: string): ACL[] {
-  if (entries.length === 0) throw new Refusal("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
+  if (entries.length === 0) throw new Rejection("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
   for (const entry of entries) {
     if (splitAclEntry(entry) === undefined)
-      throw new Refusal(
+      throw new Rejection(
         "INVALIDACL",
         `"${entry}" in the ACL for ${path} is not scheme:id:permissions, with permissions from cdrwa.`,
       );
     if (isMasked(entry))
-      throw new Refusal(
+      throw new Rejection(
         "INVALIDACL",
         `"${entry}" in the ACL for ${path} lacks its password hash and would lock that user out. Only users with the admin permission see and export hashes.`,
       );
@@ -53,7 +53,7 @@ export async function checkUnchanged(
   await client.sync(seen.path);
   const { stat } = await client.getAcl(seen.path);
   if (zxidText(stat.czxid) !== seen.czxid || stat[field] !== seen.version)
-    throw new Refusal(
+    throw new Rejection(
       "BADVERSION",
       `Somebody else has changed ${seen.path} in the meantime. Your change was not made.`,
     );
@@ -67,12 +67,12 @@ export async function* deleteZnodes(
 ): AsyncIterable<number> {
   const { path: root, version } = seen;
   if (root === "/" || isServerPath(root))
-    throw new Refusal("BADARGUMENTS", `${root} belongs to the servers and cannot be deleted.`);
+    throw new Rejection("BADARGUMENTS", `${root} belongs to the servers and cannot be deleted.`);
   await checkUnchanged(client, seen, "version");
   const steps: string[][] = [];
   for await (const { found, denied } of scope === "subtree" ? walk(client, root) : []) {
     if (denied > 0)
-      throw new Refusal("NOAUTH", `You may not read all znodes below ${root}. Nothing was deleted.`);
+      throw new Rejection("NOAUTH", `You may not read all znodes below ${root}. Nothing was deleted.`);
     steps.push(found.map(({ path }) => path).filter((path) => path !== root));
     yield 0;
   }

@@ -4,16 +4,16 @@ import { parentOf } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
 import { isBeyondIndex, keysOfPaths } from "../index/keys.ts";
-import type { PastChange } from "../past.ts";
-import { PastUnknown } from "../past-unknown.ts";
+import type { HistoricalChange } from "../past.ts";
+import { HistoryUnavailableError } from "../past-unknown.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
 import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
 import { heldFor, Replay } from "../replay/replay.ts";
-import { type Inquiry, notAllowed, znodeJson } from "./inquiry.ts";
+import { type QueryContext, notAllowed, znodeJson } from "./inquiry.ts";
 
 /** Lists the changes in a scope, oldest first. Where the log has a gap, it says so and goes on at the next snapshot. */
 export class ChangeList {
-  readonly #inquiry: Inquiry;
+  readonly #queryContext: QueryContext;
   readonly #findActor: FindActor;
   readonly #to: Zxid;
   /** The zxid after which the list begins. */
@@ -21,15 +21,15 @@ export class ChangeList {
   #hasHidden = false;
   #hasRedacted = false;
 
-  constructor(inquiry: Inquiry, findActor: FindActor, to: Zxid) {
-    this.#inquiry = inquiry;
+  constructor(queryContext: QueryContext, findActor: FindActor, to: Zxid) {
+    this.#queryContext = queryContext;
     this.#findActor = findActor;
     this.#to = to;
   }
 
   /** The changes after `from`, or only the `last` of them, and then the range that they cover. */
   async *lines(from: Zxid, last: number | undefined): AsyncGenerator<HistoryLine> {
-    const { scope, access, archive } = this.#inquiry;
+    const { scope, access, archive } = this.#queryContext;
     if (!access.mayRead(scope.path, null, (archive.present + 1) as Zxid)) throw notAllowed();
     yield* last === undefined ? this.#all(from) : this.#newest(from, last);
     if (this.#hasHidden)
@@ -54,13 +54,13 @@ export class ChangeList {
 
   /** Goes back through the index until it has passed enough blocks. Nearly every block has a change. */
   async #startOfNewest(from: Zxid, last: number): Promise<Zxid> {
-    const { archive, scope } = this.#inquiry;
+    const { archive, scope } = this.#queryContext;
     if (isBeyondIndex(scope)) return from;
     let blocks = 0;
     for (const log of archive.logs.filter(({ zxid }) => zxid > from && zxid <= this.#to).reverse()) {
-      for (const stretch of await archive.stretchesOf(log)) {
-        if (stretch.last <= this.#to)
-          blocks += (await archive.index.blocks(stretch, keysOfPaths(scope))).length;
+      for (const segment of await archive.segmentsOf(log)) {
+        if (segment.last <= this.#to)
+          blocks += (await archive.index.blocks(segment, keysOfPaths(scope))).length;
       }
       if (blocks > last) return (log.zxid - 1) as Zxid;
     }
@@ -74,14 +74,14 @@ export class ChangeList {
   }
 
   /** Yields the visible changes, and a sentence for each gap. */
-  async *#changes(from: Zxid): AsyncGenerator<PastChange | string> {
-    const { archive, scope } = this.#inquiry;
+  async *#changes(from: Zxid): AsyncGenerator<HistoricalChange | string> {
+    const { archive, scope } = this.#queryContext;
     const [held, to] = [heldFor(scope, false), this.#to];
     let replay = (await Replay.before(archive, held, from, to)) ?? (await replayAfter(archive, held, -1, to));
     if (replay === undefined) throw await beforeReach(archive, held, to);
     this.#start = Math.max(from, replay.exactFrom) as Zxid;
     while (replay !== undefined) {
-      const problem: PastUnknown | undefined = yield* this.#follow(
+      const problem: HistoryUnavailableError | undefined = yield* this.#follow(
         replay,
         Math.max(from, replay.exactFrom) as Zxid,
       );
@@ -92,21 +92,21 @@ export class ChangeList {
   }
 
   /** Returns what has kept the replay from reaching the end, if anything. */
-  async *#follow(replay: Replay, from: Zxid): AsyncGenerator<PastChange, PastUnknown | undefined> {
+  async *#follow(replay: Replay, from: Zxid): AsyncGenerator<HistoricalChange, HistoryUnavailableError | undefined> {
     try {
       await replay.skipTo(Math.min(from, replay.end) as Zxid);
-      for await (const changes of replay.changes(this.#inquiry.scope, replay.end))
+      for await (const changes of replay.changes(this.#queryContext.scope, replay.end))
         yield* this.#visible(changes, replay.tree);
       return replay.end < this.#to ? gapAfter(replay.end) : undefined;
     } catch (error) {
-      if (error instanceof PastUnknown) return error;
+      if (error instanceof HistoryUnavailableError) return error;
       throw error;
     }
   }
 
   /** A znode's ACL protects the names of its children, so all ancestors within the scope must be readable too. */
-  #visible(changes: readonly PastChange[], tree: PartialTree): PastChange[] {
-    const { access, scope } = this.#inquiry;
+  #visible(changes: readonly HistoricalChange[], tree: PartialTree): HistoricalChange[] {
+    const { access, scope } = this.#queryContext;
     const hidden = new Set<string>();
     for (const { path, zxid, before, after } of changes) {
       if ([before, after].some((znode) => znode && !access.mayRead(path, znode.acl, zxid))) hidden.add(path);
@@ -133,7 +133,7 @@ export class ChangeList {
     after,
     ancestorAcls: _,
     ...what
-  }: PastChange): Promise<ChangeLine> {
+  }: HistoricalChange): Promise<ChangeLine> {
     return {
       type: "change",
       zxid: zxidText(zxid),
@@ -141,14 +141,14 @@ export class ChangeList {
       ...what,
       session: String(session),
       ...(await this.#findActor(String(session), zxid)),
-      before: znodeJson(this.#inquiry, what.path, before),
-      after: znodeJson(this.#inquiry, what.path, after),
+      before: znodeJson(this.#queryContext, what.path, before),
+      after: znodeJson(this.#queryContext, what.path, after),
     };
   }
 
   async #range(): Promise<RangeLine> {
     const range: RangeLine = { type: "range", from: zxidText(this.#start!), to: zxidText(this.#to) };
-    const timeMs = await timeOfZxid(this.#inquiry.archive, this.#start!);
+    const timeMs = await timeOfZxid(this.#queryContext.archive, this.#start!);
     return timeMs === undefined ? range : { ...range, fromTime: new Date(timeMs).toISOString() };
   }
 }

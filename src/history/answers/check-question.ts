@@ -1,8 +1,8 @@
-import type { HistoryQuestion } from "../../protocol/history.ts";
+import type { HistoryQuery } from "../../protocol/history.ts";
 import { validatePath } from "../../protocol/path.ts";
-import { BadQuestion } from "../past-unknown.ts";
+import { InvalidQueryError } from "../past-unknown.ts";
 
-const PARAMETERS: Readonly<Record<HistoryQuestion["ask"], readonly string[]>> = {
+const PARAMETERS: Readonly<Record<HistoryQuery["ask"], readonly string[]>> = {
   changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
   state: ["path", "depth", "at", "dataBytesMax"],
   diff: ["path", "depth", "from", "to", "dataBytesMax"],
@@ -16,36 +16,36 @@ const NUMBERS: Readonly<Record<string, readonly [number, number]>> = {
   dataBytesMax: [0, INT_MAX],
 };
 
-/** Validates a question from outside. Numbers may be given as text, as in a URL. @throws BadQuestion */
-export function checkQuestion(given: object): HistoryQuestion {
-  const { ask, ...parameters } = given as HistoryQuestion;
+/** Validates a question from outside. Numbers may be given as text, as in a URL. @throws InvalidQueryError */
+export function checkQuery(given: object): HistoryQuery {
+  const { ask, ...parameters } = given as HistoryQuery;
   if (typeof ask !== "string" || !Object.hasOwn(PARAMETERS, ask)) {
-    throw new BadQuestion(`There is no such question. Ask for one of: ${Object.keys(PARAMETERS).join(", ")}`);
+    throw new InvalidQueryError(`There is no such question. Ask for one of: ${Object.keys(PARAMETERS).join(", ")}`);
   }
   const entries = Object.entries(parameters).filter(([, value]) => value !== undefined);
-  const question: HistoryQuestion = {
+  const query: HistoryQuery = {
     ask,
     path: "/",
     ...Object.fromEntries(entries.map(([name, value]) => [name, checkParameter(ask, name, value)])),
   };
-  const { path, from, to, zxid } = question;
+  const { path, from, to, zxid } = query;
   const problem = validatePath(path);
-  if (problem !== undefined) throw new BadQuestion(`The path ${JSON.stringify(path)} is invalid: ${problem}`);
-  if (ask === "diff" && from === undefined) throw new BadQuestion('diff needs "from": a zxid or a time');
+  if (problem !== undefined) throw new InvalidQueryError(`The path ${JSON.stringify(path)} is invalid: ${problem}`);
+  if (ask === "diff" && from === undefined) throw new InvalidQueryError('diff needs "from": a zxid or a time');
   if (ask === "undo" && (zxid === undefined ? from === undefined : (from ?? to) !== undefined)) {
-    throw new BadQuestion('undo needs either the zxid of one txn, or a range with "from" and "to"');
+    throw new InvalidQueryError('undo needs either the zxid of one txn, or a range with "from" and "to"');
   }
-  return question;
+  return query;
 }
 
-function checkParameter(ask: HistoryQuestion["ask"], name: string, value: unknown): string | number {
+function checkParameter(ask: HistoryQuery["ask"], name: string, value: unknown): string | number {
   const known = PARAMETERS[ask];
   if (!known.includes(name))
-    throw new BadQuestion(`${ask} has no parameter "${name}". It takes: ${known.join(", ")}`);
+    throw new InvalidQueryError(`${ask} has no parameter "${name}". It takes: ${known.join(", ")}`);
   if (typeof value !== "string" && typeof value !== "number")
-    throw new BadQuestion(`"${name}" must have one value`);
+    throw new InvalidQueryError(`"${name}" must have one value`);
   const [text, range] = [String(value), NUMBERS[name]];
   if (range === undefined) return text;
   if (/^-?\d+$/.test(text) && Number(text) >= range[0] && Number(text) <= range[1]) return Number(text);
-  throw new BadQuestion(`"${name}" must be a whole number from ${range[0]} to ${range[1]}, not "${text}"`);
+  throw new InvalidQueryError(`"${name}" must be a whole number from ${range[0]} to ${range[1]}, not "${text}"`);
 }

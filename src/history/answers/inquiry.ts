@@ -1,19 +1,19 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import { aclToText, maskAcl } from "../../core/auth/acl.ts";
-import { HistoryError, type PastZnodeJson } from "../../protocol/history.ts";
+import { HistoryError, type HistoricalZnodeJson } from "../../protocol/history.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import type { PastZnode, Scope } from "../past.ts";
+import type { HistoricalZnode, Scope } from "../past.ts";
 import type { Archive } from "../replay/archive.ts";
-import type { PastAccess } from "./past-access.ts";
+import type { HistoricalAccess } from "./past-access.ts";
 import type { TxnFocus } from "./txn-focus.ts";
 
 /** What is needed to answer one question. */
-export interface Inquiry {
+export interface QueryContext {
   readonly archive: Archive;
   readonly scope: Scope;
   /** Present if only some znodes of the scope matter. */
   readonly focus?: TxnFocus | undefined;
-  readonly access: PastAccess;
+  readonly access: HistoricalAccess;
   readonly dataBytesMax: number | undefined;
   /** Lets other work run during a long computation. */
   readonly nextTurn: () => Promise<void>;
@@ -34,10 +34,10 @@ export function redactedError(path: string): HistoryError {
 
 /** A znode as the viewer may see it, without the fields of its Stat that are about children. */
 export function znodeJson(
-  { access, dataBytesMax }: Inquiry,
+  { access, dataBytesMax }: QueryContext,
   path: string,
-  znode: PastZnode | undefined,
-): PastZnodeJson | null {
+  znode: HistoricalZnode | undefined,
+): HistoricalZnodeJson | null {
   if (znode === undefined) return null;
   // Callers leave such znodes out. This check also covers a redaction that arrives during an answer.
   if (access.isRedacted(path, znode)) throw redactedError(path);

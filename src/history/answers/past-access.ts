@@ -3,7 +3,7 @@ import type { ReadPolicy } from "../../core/access/read-policy.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { isInScope, type PastZnode, type Scope } from "../past.ts";
+import { isInScope, type HistoricalZnode, type Scope } from "../past.ts";
 import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
 
@@ -11,7 +11,7 @@ import type { Archive } from "../replay/archive.ts";
 export type Viewer = ReadPolicy;
 
 /** Applies a viewer's {@link ReadPolicy} to one question, with the ACLs that the logs have for its scope. */
-export class PastAccess {
+export class HistoricalAccess {
   readonly #viewer: Viewer | undefined;
   readonly #later = new LastAcls();
 
@@ -25,8 +25,8 @@ export class PastAccess {
     archive: Archive,
     scope: Scope,
     from: Zxid,
-  ): Promise<PastAccess> {
-    const access = new PastAccess(viewer);
+  ): Promise<HistoricalAccess> {
+    const access = new HistoricalAccess(viewer);
     if (viewer === undefined) return access;
     for await (const change of aclChangesAfter(archive, from)) {
       // An ACL that allows reading matters only after one that does not. Leaving it out saves memory.
@@ -47,7 +47,7 @@ export class PastAccess {
   }
 
   /** Whether the data of this znode has been redacted. */
-  isRedacted(path: string, znode: PastZnode | undefined): boolean {
+  isRedacted(path: string, znode: HistoricalZnode | undefined): boolean {
     return znode !== undefined && this.#viewer?.isRedacted(path, znode.stat.mzxid) === true;
   }
 }

@@ -3,11 +3,11 @@ import { aclToText } from "../../core/auth/acl.ts";
 import type { HistoryLine } from "../../protocol/history.ts";
 import { childOf } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import type { PastZnode } from "../past.ts";
+import type { HistoricalZnode } from "../past.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
 import { heldFor } from "../replay/replay.ts";
-import { type Inquiry, notAllowed, redactedError, znodeJson } from "./inquiry.ts";
+import { type QueryContext, notAllowed, redactedError, znodeJson } from "./inquiry.ts";
 
 const ZNODES_PER_TURN = 500;
 
@@ -15,14 +15,14 @@ const ZNODES_PER_TURN = 500;
 export interface Compared {
   readonly path: string;
   /** The znode at each of the moments. */
-  readonly znodes: readonly (PastZnode | undefined)[];
+  readonly znodes: readonly (HistoricalZnode | undefined)[];
   /** True if the viewer may not read one of them. The walk does not descend then. */
   readonly isHidden: boolean;
 }
 
 /** Walks the scope at several moments side by side, parents first. */
-export async function* walkMoments(inquiry: Inquiry, moments: readonly Zxid[]): AsyncGenerator<Compared> {
-  const { archive, scope, focus, access, nextTurn } = inquiry;
+export async function* walkMoments(queryContext: QueryContext, moments: readonly Zxid[]): AsyncGenerator<Compared> {
+  const { archive, scope, focus, access, nextTurn } = queryContext;
   const held = focus?.held ?? heldFor(scope, true);
   const trees: PartialTree[] = [];
   for (const zxid of moments) {
@@ -46,12 +46,12 @@ export async function* walkMoments(inquiry: Inquiry, moments: readonly Zxid[]): 
 }
 
 /** The znodes of the scope just after a txn. */
-export async function* stateLines(inquiry: Inquiry, at: Zxid): AsyncGenerator<HistoryLine> {
-  for await (const { path, znodes, isHidden } of walkMoments(inquiry, [at])) {
+export async function* stateLines(queryContext: QueryContext, at: Zxid): AsyncGenerator<HistoryLine> {
+  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [at])) {
     const [znode] = znodes;
     if (isHidden) yield { type: "hidden", path };
     if (isHidden || znode === undefined) continue;
-    const json = znodeJson(inquiry, path, znode)!;
+    const json = znodeJson(queryContext, path, znode)!;
     const { pzxid, cversion, numChildren } = znode.stat;
     yield {
       type: "znode",
@@ -63,39 +63,39 @@ export async function* stateLines(inquiry: Inquiry, at: Zxid): AsyncGenerator<Hi
 }
 
 /** The znodes that differ between two moments. The log between them may have gaps. */
-export async function* differenceLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
-  for await (const { path, znodes, isHidden } of walkMoments(inquiry, [from, to])) {
+export async function* differenceLines(queryContext: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [from, to])) {
     const [before, after] = znodes;
     if (isHidden) yield { type: "hidden", path };
     else if (!isAlike(before, after)) {
       yield {
         type: "difference",
         path,
-        before: znodeJson(inquiry, path, before),
-        after: znodeJson(inquiry, path, after),
+        before: znodeJson(queryContext, path, before),
+        after: znodeJson(queryContext, path, after),
       };
     }
   }
 }
 
 /** Whether two znodes differ in nothing but versions, zxids and times. */
-export function isAlike(a: PastZnode | undefined, b: PastZnode | undefined): boolean {
+export function isAlike(a: HistoricalZnode | undefined, b: HistoricalZnode | undefined): boolean {
   return a === undefined || b === undefined
     ? a === b
     : hasSameType(a, b) && hasSameData(a, b) && hasSameAcl(a, b);
 }
 
 /** Whether two znodes have the same mode, TTL and owner. */
-export function hasSameType(a: PastZnode, b: PastZnode): boolean {
+export function hasSameType(a: HistoricalZnode, b: HistoricalZnode): boolean {
   return a.mode === b.mode && a.ttlMs === b.ttlMs && a.stat.ephemeralOwner.equals(b.stat.ephemeralOwner);
 }
 
 /** Whether two znodes have equal data. Null differs from empty data. */
-export function hasSameData({ data: a }: PastZnode, { data: b }: PastZnode): boolean {
+export function hasSameData({ data: a }: HistoricalZnode, { data: b }: HistoricalZnode): boolean {
   return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
 }
 
 /** Whether two znodes have equal ACLs. */
-export function hasSameAcl(a: Pick<PastZnode, "acl">, b: Pick<PastZnode, "acl">): boolean {
+export function hasSameAcl(a: Pick<HistoricalZnode, "acl">, b: Pick<HistoricalZnode, "acl">): boolean {
   return aclToText(a.acl) === aclToText(b.acl);
 }

@@ -4,7 +4,7 @@ import { decodeTxn, type TxnBody } from "../../protocol/txn.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { RECORD_BYTES_MAX } from "../index/read-records.ts";
 import { isInScope, type Scope } from "../past.ts";
-import { PastUnknown } from "../past-unknown.ts";
+import { HistoryUnavailableError } from "../past-unknown.ts";
 import type { Archive } from "../replay/archive.ts";
 import type { Held } from "../replay/partial-tree.ts";
 import { recordOf } from "../replay/reach.ts";
@@ -17,10 +17,10 @@ export interface TxnFocus {
   readonly held: Held;
 }
 
-/** Returns undefined if the txn does not list its paths. @throws PastUnknown if it is not in the log */
+/** Returns undefined if the txn does not list its paths. @throws HistoryUnavailableError if it is not in the log */
 export async function focusOn(archive: Archive, scope: Scope, zxid: Zxid): Promise<TxnFocus | undefined> {
   const record = await recordOf(archive, zxid);
-  if (record === undefined) throw new PastUnknown(`The log has no txn ${zxidText(zxid)}`);
+  if (record === undefined) throw new HistoryUnavailableError(`The log has no txn ${zxidText(zxid)}`);
   const { body } = decodeTxn(record.bytes, RECORD_BYTES_MAX);
   const listed = body.type === OpCode.closeSession ? body.paths2Delete : pathsOf(body);
   if (listed === null) return undefined;

@@ -6,11 +6,11 @@ import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { exposes, writableByAdmins } from "../acl-exposure.ts";
-import type { PastZnode } from "../past.ts";
-import { BadQuestion } from "../past-unknown.ts";
+import type { HistoricalZnode } from "../past.ts";
+import { InvalidQueryError } from "../past-unknown.ts";
 import type { Held, PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
-import { type Inquiry, znodeJson } from "./inquiry.ts";
+import { type QueryContext, znodeJson } from "./inquiry.ts";
 import { hasSameAcl, hasSameData, hasSameType, isAlike, walkMoments } from "./states.ts";
 
 /** The most znodes that a plan holds in memory until its walk has ended. Other steps are sent as they are found. */
@@ -19,9 +19,9 @@ const POSTPONED_MAX = 250_000;
 /** A znode before the range, after it, and at present. */
 interface Case {
   readonly path: string;
-  readonly was: PastZnode | undefined;
-  readonly became: PastZnode | undefined;
-  readonly now: PastZnode | undefined;
+  readonly was: HistoricalZnode | undefined;
+  readonly became: HistoricalZnode | undefined;
+  readonly now: HistoricalZnode | undefined;
   /** Undefined for the top of the scope. */
   readonly parent: Case | undefined;
   /** The ACL after the steps so far. Undefined if the znode then cannot have children. */
@@ -40,14 +40,14 @@ interface Case {
  * Plans the operations that take back the changes after `from` up to `to`. Parents are created before their children
  * and deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
  */
-export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
-  if (inquiry.focus?.paths.size === 0) {
+export async function* undoLines(queryContext: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+  if (queryContext.focus?.paths.size === 0) {
     yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
     return;
   }
-  const plan = new UndoPlan(inquiry, from);
+  const plan = new UndoPlan(queryContext, from);
   const [deletions, postponed, ancestors]: [Case[], Case[], Case[]] = [[], [], []];
-  for await (const { path, znodes, isHidden } of walkMoments(inquiry, [from, to, inquiry.archive.present])) {
+  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [from, to, queryContext.archive.present])) {
     const parentPath = parentOf(path);
     while (ancestors.length > 0 && ancestors.at(-1)!.path !== parentPath) ancestors.pop();
     const each = caseOf(path, znodes, ancestors.at(-1));
@@ -56,14 +56,14 @@ export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncG
     const needsUndo = isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)
-      yield needsUndo || inquiry.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
+      yield needsUndo || queryContext.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
     else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
     else if (was === undefined) deletions.push(each);
     else if (each.isPostponed) postponed.push(each);
     else yield* await plan.restore(each, was);
     if (deletions.length + postponed.length > POSTPONED_MAX) {
-      throw new BadQuestion(
+      throw new InvalidQueryError(
         `This undo would delete or reopen more than ${POSTPONED_MAX} znodes. Undo smaller subtrees`,
       );
     }
@@ -72,7 +72,7 @@ export async function* undoLines(inquiry: Inquiry, from: Zxid, to: Zxid): AsyncG
   for (const each of postponed) yield* await plan.restore(each, each.was!);
 }
 
-function caseOf(path: string, znodes: readonly (PastZnode | undefined)[], parent: Case | undefined): Case {
+function caseOf(path: string, znodes: readonly (HistoricalZnode | undefined)[], parent: Case | undefined): Case {
   const [was, became, now] = znodes;
   if (parent !== undefined && now !== undefined) {
     parent.childrenMet++;
@@ -94,17 +94,17 @@ function caseOf(path: string, znodes: readonly (PastZnode | undefined)[], parent
 }
 
 class UndoPlan {
-  readonly #inquiry: Inquiry;
+  readonly #queryContext: QueryContext;
   readonly #from: Zxid;
   #outerParent: Case | undefined;
 
-  constructor(inquiry: Inquiry, from: Zxid) {
-    this.#inquiry = inquiry;
+  constructor(queryContext: QueryContext, from: Zxid) {
+    this.#queryContext = queryContext;
     this.#from = from;
   }
 
   /** Brings a znode back to what it was. Parents must come before their children. */
-  async restore(each: Case, was: PastZnode): Promise<HistoryLine[]> {
+  async restore(each: Case, was: HistoricalZnode): Promise<HistoryLine[]> {
     const lines = await this.#restore(each, was);
     return lines.every(({ type }) => type === "step") ? [...lines, ...(await this.counters(each))] : lines;
   }
@@ -129,7 +129,7 @@ class UndoPlan {
   }
 
   /** Deletes a znode that did not exist. Children must come before their parents. */
-  remove(each: Case, now: PastZnode): HistoryLine {
+  remove(each: Case, now: HistoricalZnode): HistoryLine {
     const { path, became, parent } = each;
     if (now.mode === "ephemeral") return skipped(path, EPHEMERAL);
     if (isTouched(became, now)) return changedSince(each);
@@ -139,7 +139,7 @@ class UndoPlan {
     return this.#step("delete", each);
   }
 
-  async #restore(each: Case, was: PastZnode): Promise<HistoryLine[]> {
+  async #restore(each: Case, was: HistoricalZnode): Promise<HistoryLine[]> {
     const { path, became, now } = each;
     if (path === CONFIG_PATH) return [skipped(path, "only reconfig can change the members of an ensemble")];
     if (was.mode === "ephemeral" && now?.stat.czxid !== was.stat.czxid) return [skipped(path, EPHEMERAL)];
@@ -168,7 +168,7 @@ class UndoPlan {
     ];
   }
 
-  async #create(each: Case, was: PastZnode): Promise<HistoryLine> {
+  async #create(each: Case, was: HistoricalZnode): Promise<HistoryLine> {
     const { path } = each;
     const parent = await this.#parentOf(each);
     if (parent.acl === undefined) return conflict(path, "its parent is gone");
@@ -176,7 +176,7 @@ class UndoPlan {
     if (exposes(parent.was!.acl, parent.acl)) return conflict(path, OLD_NAME_EXPOSED);
     each.acl = was.acl;
     const step = this.#step("create", each);
-    const { access, archive } = this.#inquiry;
+    const { access, archive } = this.#queryContext;
     if (parent.now === undefined || !access.mayRead(parent.path, parent.now.acl, archive.present))
       return step;
     return {
@@ -197,7 +197,7 @@ class UndoPlan {
     return this.#outerParent;
   }
 
-  async #countNewChildren({ path, childrenMet, childrenNew }: Case, now: PastZnode): Promise<number> {
+  async #countNewChildren({ path, childrenMet, childrenNew }: Case, now: HistoricalZnode): Promise<number> {
     if (childrenMet === now.stat.numChildren) return childrenNew;
     // The walk has left out the children that the txn did not change, or that lie below the scope.
     const [then, present] = await this.#thenAndNow({ path, depth: 1 });
@@ -205,18 +205,18 @@ class UndoPlan {
   }
 
   async #thenAndNow(held: Held): Promise<[PartialTree, PartialTree]> {
-    const { archive } = this.#inquiry;
+    const { archive } = this.#queryContext;
     const treeAt = async (zxid: Zxid) =>
       (await replayAt(archive, { ...held, keepsData: () => false }, zxid, zxid)).tree;
     return [await treeAt(this.#from), await treeAt(archive.present)];
   }
 
-  #isMasked(path: string, was: PastZnode): boolean {
-    return !this.#inquiry.access.mayAdminister(path, was.acl) && !hasSameAcl(was, { acl: maskAcl(was.acl) });
+  #isMasked(path: string, was: HistoricalZnode): boolean {
+    return !this.#queryContext.access.mayAdminister(path, was.acl) && !hasSameAcl(was, { acl: maskAcl(was.acl) });
   }
 
   #step(op: StepLine["op"], { path, was, now }: Case): StepLine {
-    const before = znodeJson(this.#inquiry, path, now);
+    const before = znodeJson(this.#queryContext, path, now);
     // With the pzxid, the client can tell that no child has appeared before it opens an ACL.
     const children = op === "setACL" && { pzxid: zxidText(now!.stat.pzxid) };
     return {
@@ -224,7 +224,7 @@ class UndoPlan {
       op,
       path,
       before: before && { ...before, stat: { ...before.stat, ...children } },
-      after: znodeJson(this.#inquiry, path, was),
+      after: znodeJson(this.#queryContext, path, was),
     };
   }
 }
@@ -247,7 +247,7 @@ const NEW_DATA_EXPOSED = "its old ACL is more open, and would reveal data that w
 const NEW_NAMES_EXPOSED =
   "its old ACL is more open, and would reveal the names of children that were created since";
 
-function hasData({ data }: PastZnode): boolean {
+function hasData({ data }: HistoricalZnode): boolean {
   return data !== null && data.length > 0;
 }
 
@@ -257,25 +257,25 @@ function wouldOpen({ was, now }: Case): boolean {
 }
 
 /** Whether an interrupted undo has emptied the znode, as it does if neither ACL may reveal the other's data. */
-function wasEmptiedByUndo(was: PastZnode, became: PastZnode, now: PastZnode): boolean {
+function wasEmptiedByUndo(was: HistoricalZnode, became: HistoricalZnode, now: HistoricalZnode): boolean {
   const isNext = now.stat.version === became.stat.version + 1;
   return isNext && !hasData(now) && exposes(was.acl, became.acl) && exposes(became.acl, was.acl);
 }
 
 /** Whether the ACL is the temporary one of an interrupted undo. */
-function wasMadeWritableByUndo(was: PastZnode, became: PastZnode, now: PastZnode): boolean {
+function wasMadeWritableByUndo(was: HistoricalZnode, became: HistoricalZnode, now: HistoricalZnode): boolean {
   return (
     now.stat.aversion === became.stat.aversion + 1 && hasSameAcl(now, { acl: writableByAdmins(was.acl) })
   );
 }
 
 /** The ACL under which a znode can have children, or undefined if it cannot have any. */
-function parentAclOf(znode: PastZnode | undefined): readonly ACL[] | undefined {
+function parentAclOf(znode: HistoricalZnode | undefined): readonly ACL[] | undefined {
   return znode?.mode === "ephemeral" ? undefined : znode?.acl;
 }
 
 /** Whether a txn has changed the znode. The usage of a quota changes without one. */
-function isTouched(a: PastZnode | undefined, b: PastZnode | undefined): boolean {
+function isTouched(a: HistoricalZnode | undefined, b: HistoricalZnode | undefined): boolean {
   return a?.stat.mzxid !== b?.stat.mzxid || a?.stat.aversion !== b?.stat.aversion;
 }
 

@@ -23,7 +23,7 @@ export const HEAD_BYTES = ROWS_AT + BUCKETS * ROW_BYTES;
 export const BLOCK_BYTES = 8 * 1024;
 
 /** Describes a stretch: records with consecutive zxids that follow each other in one log file. */
-export interface StretchSummary {
+export interface SegmentSummary {
   /** The offsets in the log file. */
   readonly start: number;
   readonly end: number;
@@ -66,7 +66,7 @@ export class IndexWriter {
   }
 
   /** Returns the bytes of the index. */
-  finish(summary: StretchSummary): Buffer {
+  finish(summary: SegmentSummary): Buffer {
     const bytes = Buffer.alloc(this.#buckets.reduce((sum, bucket) => sum + bucket.length * 4, HEAD_BYTES));
     let at = HEAD_BYTES;
     for (const [number, bucket] of this.#buckets.entries()) {
@@ -85,11 +85,11 @@ export class IndexWriter {
 }
 
 /** Reads the summary from a head. Returns undefined if the head is damaged or has another format. */
-export function summaryOf(head: Buffer): StretchSummary | undefined {
+export function summaryOf(head: Buffer): SegmentSummary | undefined {
   if (head.length < HEAD_BYTES || head.toString("latin1", 0, 4) !== MAGIC) return undefined;
   if (head.readInt32LE(4) !== crcOf(head.subarray(SUMMARY_AT, HEAD_BYTES))) return undefined;
   try {
-    const summary: StretchSummary = JSON.parse(head.toString("latin1", SUMMARY_AT, ROWS_AT));
+    const summary: SegmentSummary = JSON.parse(head.toString("latin1", SUMMARY_AT, ROWS_AT));
     return isPlausible(summary) ? summary : undefined;
   } catch {
     return undefined;
@@ -97,7 +97,7 @@ export function summaryOf(head: Buffer): StretchSummary | undefined {
 }
 
 /** A correct checksum does not prove that the writer was sound, and readers use these numbers as file offsets. */
-function isPlausible({ start, end, first, last, lastOffset, rareKeys }: StretchSummary): boolean {
+function isPlausible({ start, end, first, last, lastOffset, rareKeys }: SegmentSummary): boolean {
   const areWhole = [start, end, first, last, lastOffset, ...rareKeys].every(Number.isInteger);
   return areWhole && start >= 0 && start <= lastOffset && lastOffset < end;
 }

@@ -11,18 +11,18 @@ import {
   RECORD_HEAD_BYTES,
 } from "../../storage/log/log-format.ts";
 import { type HistoryFiles, openLog } from "../history-files.ts";
-import { PastUnknown } from "../past-unknown.ts";
-import { BLOCK_BYTES, crcOf, findBlocks, type StretchSummary, summaryOf } from "./index-format.ts";
+import { HistoryUnavailableError } from "../past-unknown.ts";
+import { BLOCK_BYTES, crcOf, findBlocks, type SegmentSummary, summaryOf } from "./index-format.ts";
 import { IndexStore, indexName } from "./index-store.ts";
 import { isRareKey } from "./keys.ts";
 import { endOf, readAt, readRecords } from "./read-records.ts";
-import { type Pace, SLICE_BYTES, STRETCH_BYTES, scanStretch } from "./scan-stretch.ts";
+import { type Pace, SLICE_BYTES, SEGMENT_BYTES, scanSegment } from "./scan-stretch.ts";
 
 /** A shorter stretch is scanned as quickly as its index is read, so it gets no file. */
 const SAVED_BYTES_MIN = 32 * 1024;
 
 /** A stretch whose index has been compared with the log. */
-export interface Stretch extends StretchSummary {
+export interface Segment extends SegmentSummary {
   readonly logName: string;
   readonly head: Buffer;
   /** Whether anything but zeros follows it in the file. */
@@ -39,7 +39,7 @@ export class LogIndex {
   readonly #store: IndexStore;
   /** The finished log files that {@link update} has been through, with the names of their indexes. */
   readonly #updated = new Map<string, string[]>();
-  readonly #settled = new Map<string, Stretch[]>();
+  readonly #settled = new Map<string, Segment[]>();
 
   constructor(files: HistoryFiles) {
     this.#files = files;
@@ -51,20 +51,20 @@ export class LogIndex {
    *
    * @param pace given by work in the background, which leaves out a stretch that is still growing
    */
-  async stretches(logName: string, isNewest: boolean, pace?: Pace): Promise<Stretch[]> {
+  async segments(logName: string, isNewest: boolean, pace?: Pace): Promise<Segment[]> {
     const log = await this.#open(logName);
-    const found: Stretch[] = [];
+    const found: Segment[] = [];
     try {
       for (let start = LOG_HEADER_BYTES; found.at(-1)?.isFollowed !== false; ) {
-        if (pace && isNewest && isBlank(await readAt(log, start + STRETCH_BYTES + SLICE_BYTES, SLICE_BYTES)))
+        if (pace && isNewest && isBlank(await readAt(log, start + SEGMENT_BYTES + SLICE_BYTES, SLICE_BYTES)))
           break;
-        const stretch = await this.#stretchAt(log, logName, start, pace);
-        if (stretch === undefined) break;
-        const isFinished = !isNewest || (stretch.isFollowed && stretch.end - start >= STRETCH_BYTES);
-        if (isFinished && stretch.end - start >= SAVED_BYTES_MIN)
+        const segment = await this.#segmentAt(log, logName, start, pace);
+        if (segment === undefined) break;
+        const isFinished = !isNewest || (segment.isFollowed && segment.end - start >= SEGMENT_BYTES);
+        if (isFinished && segment.end - start >= SAVED_BYTES_MIN)
           await this.#store.save(indexName(logName, start));
-        found.push(stretch);
-        start = stretch.end;
+        found.push(segment);
+        start = segment.end;
       }
       return found;
     } finally {
@@ -76,10 +76,10 @@ export class LogIndex {
    * The stretches of a file whose successor begins with the committed txn `next`. No truncation can reach such a file,
    * so it is compared with its index only once, if it leads right up to that txn.
    */
-  async settledStretches(logName: string, next: Zxid): Promise<Stretch[]> {
+  async settledSegments(logName: string, next: Zxid): Promise<Segment[]> {
     const known = this.#settled.get(logName);
     if (known?.at(-1)?.last === next - 1) return known;
-    const found = await this.stretches(logName, false);
+    const found = await this.segments(logName, false);
     this.#settled.set(logName, found);
     return found;
   }
@@ -96,7 +96,7 @@ export class LogIndex {
     }
     for (const [age, name] of names.reverse().entries()) {
       if (this.#updated.has(name)) continue;
-      const indexes = (await this.stretches(name, age === 0, pace)).map(({ start }) =>
+      const indexes = (await this.segments(name, age === 0, pace)).map(({ start }) =>
         indexName(name, start),
       );
       if (age > 0 && indexes.length > 0) this.#updated.set(name, indexes);
@@ -104,8 +104,8 @@ export class LogIndex {
   }
 
   /** The blocks of a stretch that may have txns with one of the keys. A damaged index is rebuilt. */
-  async blocks(stretch: Stretch, wanted: readonly number[]): Promise<number[]> {
-    const { logName, start, end, head, rareKeys } = stretch;
+  async blocks(segment: Segment, wanted: readonly number[]): Promise<number[]> {
+    const { logName, start, end, head, rareKeys } = segment;
     const keys = wanted.filter((key) => !isRareKey(key) || rareKeys.includes(key));
     if (keys.length === 0) return [];
     const name = indexName(logName, start);
@@ -120,16 +120,16 @@ export class LogIndex {
     return (await findBlocks(index, async (at, length) => index.subarray(at, at + length), keys))!;
   }
 
-  /** Reads the given blocks of a stretch, or all of it. @throws PastUnknown if the log is damaged there */
-  async *read(stretch: Stretch, blocks?: readonly number[]): AsyncGenerator<LogRecord[]> {
+  /** Reads the given blocks of a stretch, or all of it. @throws HistoryUnavailableError if the log is damaged there */
+  async *read(segment: Segment, blocks?: readonly number[]): AsyncGenerator<LogRecord[]> {
     if (blocks?.length === 0) return;
-    const log = await this.#open(stretch.logName);
+    const log = await this.#open(segment.logName);
     try {
-      for (const [start, end] of rangesOf(stretch, blocks)) {
+      for (const [start, end] of rangesOf(segment, blocks)) {
         for (let at = start; at < end; ) {
           const records = await readRecords(log, at, Math.min(end, at + SLICE_BYTES));
           const last = records.at(-1);
-          if (last === undefined || last.zxid > stretch.last) throw damaged(stretch.logName, at);
+          if (last === undefined || last.zxid > segment.last) throw damaged(segment.logName, at);
           at = endOf(last);
           yield records;
         }
@@ -139,12 +139,12 @@ export class LogIndex {
     }
   }
 
-  async #stretchAt(
+  async #segmentAt(
     log: DiskReader,
     logName: string,
     start: number,
     pace?: Pace,
-  ): Promise<Stretch | undefined> {
+  ): Promise<Segment | undefined> {
     const name = indexName(logName, start);
     const known = await verified(log, logName, await this.#store.head(name));
     if (known?.start === start && !(await hasGrown(log, known))) return known;
@@ -166,9 +166,9 @@ async function scan(
   const header = await readAt(log, 0, LOG_HEADER_BYTES);
   if (header.length < LOG_HEADER_BYTES) return undefined;
   if (header.readUInt32BE(0) !== LOG_MAGIC || header.readUInt32BE(4) !== LOG_VERSION) return undefined;
-  return scanStretch(log, start, pace).catch((error) => {
+  return scanSegment(log, start, pace).catch((error) => {
     if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
-    throw new PastUnknown(`${logName} has a txn that cannot be decoded: ${error.message}`);
+    throw new HistoryUnavailableError(`${logName} has a txn that cannot be decoded: ${error.message}`);
   });
 }
 
@@ -177,7 +177,7 @@ async function verified(
   log: DiskReader,
   logName: string,
   head: Buffer | undefined,
-): Promise<Stretch | undefined> {
+): Promise<Segment | undefined> {
   const summary = head && summaryOf(head);
   if (head === undefined || summary === undefined) return undefined;
   const length = summary.end - summary.lastOffset;
@@ -186,8 +186,8 @@ async function verified(
   return { ...summary, logName, head, isFollowed: !isBlank(bytes.subarray(length)) };
 }
 
-async function hasGrown(log: DiskReader, { isFollowed, start, end, last }: Stretch): Promise<boolean> {
-  if (!isFollowed || end - start >= STRETCH_BYTES) return false;
+async function hasGrown(log: DiskReader, { isFollowed, start, end, last }: Segment): Promise<boolean> {
+  if (!isFollowed || end - start >= SEGMENT_BYTES) return false;
   return (await readRecords(log, end, end + 1))[0]?.zxid === last + 1;
 }
 
@@ -196,7 +196,7 @@ function isBlank(bytes: Buffer): boolean {
 }
 
 /** Turns blocks into ranges of file offsets. Neighbours are joined, so that they are read together. */
-function rangesOf({ start, end }: Stretch, blocks: readonly number[] | undefined): [number, number][] {
+function rangesOf({ start, end }: Segment, blocks: readonly number[] | undefined): [number, number][] {
   if (blocks === undefined) return [[start, end]];
   const ranges: [number, number][] = [];
   for (const block of blocks) {
@@ -208,6 +208,6 @@ function rangesOf({ start, end }: Stretch, blocks: readonly number[] | undefined
   return ranges;
 }
 
-function damaged(logName: string, offset: number): PastUnknown {
-  return new PastUnknown(`${logName} is damaged at offset ${offset}`);
+function damaged(logName: string, offset: number): HistoryUnavailableError {
+  return new HistoryUnavailableError(`${logName} is damaged at offset ${offset}`);
 }

@@ -8,7 +8,7 @@ import { addKeysOfTxn, isRareKey } from "./keys.ts";
 import { endOf, parseRecords, RECORD_BYTES_MAX, readChunk, timeOf } from "./read-records.ts";
 
 /** A stretch ends at about this size. It bounds what a query has to scan at the growing end of the log. */
-export const STRETCH_BYTES = 32 * 1024 * 1024;
+export const SEGMENT_BYTES = 32 * 1024 * 1024;
 /** How much of a log is handled between two turns of the event loop. */
 export const SLICE_BYTES = 128 * 1024;
 
@@ -16,13 +16,13 @@ export const SLICE_BYTES = 128 * 1024;
 export type Pace = <T>(work: () => T) => Promise<T>;
 
 /** Builds the index of the stretch that begins at `start`. Returns undefined if no intact record begins there. */
-export async function scanStretch(
+export async function scanSegment(
   log: DiskReader,
   start: number,
   pace: Pace = async (work) => work(),
 ): Promise<Buffer | undefined> {
-  const scan = new StretchScan(start);
-  for (let isOpen = true; isOpen && scan.end - start < STRETCH_BYTES; ) {
+  const scan = new SegmentScan(start);
+  for (let isOpen = true; isOpen && scan.end - start < SEGMENT_BYTES; ) {
     const [from, to] = [scan.end, scan.end + SLICE_BYTES];
     const chunk = await readChunk(log, from, to);
     isOpen = await pace(() => scan.take(parseRecords(chunk, from, to)));
@@ -30,7 +30,7 @@ export async function scanStretch(
   return pace(() => scan.finish());
 }
 
-class StretchScan {
+class SegmentScan {
   readonly #start: number;
   readonly #writer = new IndexWriter();
   readonly #rareKeys = new Set<number>();

@@ -3,15 +3,15 @@ import { OpCode } from "../../protocol/opcode.ts";
 import { decodeTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { ACL_KEY } from "../index/keys.ts";
-import type { Stretch } from "../index/log-index.ts";
+import type { Segment } from "../index/log-index.ts";
 import { RECORD_BYTES_MAX } from "../index/read-records.ts";
 import type { Archive } from "./archive.ts";
 
 /** Yields the setACL txns above `after` up to the present. It goes on after a gap in the log. */
 export async function* aclChangesAfter(archive: Archive, after: Zxid): AsyncGenerator<AclChange> {
-  const stretches: Stretch[] = [];
-  for await (const stretch of archive.stretchesFrom(after)) stretches.push(stretch);
-  for await (const records of archive.records({ stretches, end: archive.present }, after, [ACL_KEY])) {
+  const segments: Segment[] = [];
+  for await (const segment of archive.segmentsFrom(after)) segments.push(segment);
+  for await (const records of archive.records({ segments, end: archive.present }, after, [ACL_KEY])) {
     for (const { zxid, bytes } of records) {
       const { body } = decodeTxn(bytes, RECORD_BYTES_MAX);
       if (body.type === OpCode.setACL && body.path !== null)

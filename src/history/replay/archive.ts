@@ -9,8 +9,8 @@ import type { LogRecord } from "../../storage/log/log-format.ts";
 import { filesFrom } from "../../storage/log/log-reader.ts";
 import type { HistoryFiles } from "../history-files.ts";
 import { hasKey } from "../index/keys.ts";
-import type { LogIndex, Stretch } from "../index/log-index.ts";
-import { PastUnknown } from "../past-unknown.ts";
+import type { LogIndex, Segment } from "../index/log-index.ts";
+import { HistoryUnavailableError } from "../past-unknown.ts";
 import { EMPTY_SNAPSHOT, loadSnapshot } from "./load-snapshot.ts";
 
 /** So many files are read at once. Node has four threads for files, and a server needs one for writing its log. */
@@ -24,7 +24,7 @@ interface Mark {
 
 /** A part of the log in which no txn is missing. */
 export interface Span {
-  readonly stretches: readonly Stretch[];
+  readonly segments: readonly Segment[];
   readonly end: Zxid;
 }
 
@@ -42,7 +42,7 @@ export class Archive {
   stored: Zxid = ZXID_ZERO;
   /** The last zxid that a server has confirmed. */
   #committed: Zxid = ZXID_ZERO;
-  readonly #stretches = new Map<string, Stretch[]>();
+  readonly #segments = new Map<string, Segment[]>();
 
   private constructor(files: HistoryFiles, index: LogIndex, snapshots: SnapshotName[], logs: LogName[]) {
     this.files = files;
@@ -57,79 +57,79 @@ export class Archive {
     const snapshots = snapshotNames(await disk.list(directory.snapDir));
     const archive = new Archive(files, index, snapshots, logNames(await disk.list(directory.logDir)));
     archive.#committed = committed ?? ZXID_ZERO;
-    let newest: Stretch | undefined;
-    for (const log of archive.logs.toReversed()) newest ??= (await archive.stretchesOf(log)).at(-1);
+    let newest: Segment | undefined;
+    for (const log of archive.logs.toReversed()) newest ??= (await archive.segmentsOf(log)).at(-1);
     archive.stored = Math.max(newest?.last ?? 0, snapshots[0]?.zxid ?? 0) as Zxid;
     archive.present = committed ?? archive.stored;
     return archive;
   }
 
   /** The stretches of one log file. */
-  async stretchesOf(log: LogName): Promise<Stretch[]> {
-    const known = this.#stretches.get(log.name);
+  async segmentsOf(log: LogName): Promise<Segment[]> {
+    const known = this.#segments.get(log.name);
     if (known !== undefined) return known;
     const next = this.logs[this.logs.indexOf(log) + 1];
     const found =
       next !== undefined && next.zxid <= this.#committed
-        ? await this.index.settledStretches(log.name, next.zxid)
-        : await this.index.stretches(log.name, next === undefined);
-    this.#stretches.set(log.name, found);
-    this.files.onProgress?.(this.#stretches.size, this.logs.length);
+        ? await this.index.settledSegments(log.name, next.zxid)
+        : await this.index.segments(log.name, next === undefined);
+    this.#segments.set(log.name, found);
+    this.files.onProgress?.(this.#segments.size, this.logs.length);
     return found;
   }
 
   /** Yields the stretches of the log file that has `from`, and of all later files. */
-  async *stretchesFrom(from: Zxid): AsyncGenerator<Stretch> {
+  async *segmentsFrom(from: Zxid): AsyncGenerator<Segment> {
     const logs = filesFrom(this.logs, from);
     for (let at = 0; at < logs.length; at += FILES_AT_ONCE) {
       yield* (
-        await Promise.all(logs.slice(at, at + FILES_AT_ONCE).map((log) => this.stretchesOf(log)))
+        await Promise.all(logs.slice(at, at + FILES_AT_ONCE).map((log) => this.segmentsOf(log)))
       ).flat();
     }
   }
 
   /** The stretch that has this txn. */
-  async stretchWith(zxid: Zxid): Promise<Stretch | undefined> {
+  async segmentWith(zxid: Zxid): Promise<Segment | undefined> {
     const [log] = filesFrom(this.logs, zxid);
-    return log && (await this.stretchesOf(log)).find(({ first, last }) => first <= zxid && zxid <= last);
+    return log && (await this.segmentsOf(log)).find(({ first, last }) => first <= zxid && zxid <= last);
   }
 
   /** Follows the log from a mark until `through` or the first gap. */
   async span(from: Mark, through: Zxid): Promise<Span> {
-    const stretches: Stretch[] = [];
+    const segments: Segment[] = [];
     let end = from.zxid;
     // A new epoch can only be joined to a zxid that a file vouches for. Any other may have had successors.
     let mark = this.snapshots.some(({ zxid }) => zxid === end) ? from : undefined;
-    for await (const stretch of this.stretchesFrom(end)) {
-      refuseReusedZxids(stretches.at(-1), stretch);
+    for await (const segment of this.segmentsFrom(end)) {
+      refuseReusedZxids(segments.at(-1), segment);
       if (end >= through) break;
-      if (stretch.last > end) {
+      if (segment.last > end) {
         const isJoined =
-          stretch.first <= end + 1 || (await this.#joins(mark, stretch.first, stretch.digestBefore));
-        if (!isJoined) return { stretches, end };
-        stretches.push(stretch);
-        end = stretch.last;
+          segment.first <= end + 1 || (await this.#joins(mark, segment.first, segment.digestBefore));
+        if (!isJoined) return { segments, end };
+        segments.push(segment);
+        end = segment.last;
       }
-      if (stretch.last >= (mark?.zxid ?? 0)) mark = { zxid: stretch.last, digest: stretch.digestAfter };
+      if (segment.last >= (mark?.zxid ?? 0)) mark = { zxid: segment.last, digest: segment.digestAfter };
     }
     // After an election, the present is the start of an epoch that has no txn yet.
     const isReached = end >= through || (await this.#joins(mark, nextZxid(this.present), undefined));
-    return { stretches, end: isReached ? through : end };
+    return { segments, end: isReached ? through : end };
   }
 
   /** Yields each record of a span above `after` once. With `keys`, txns that have none of them are skipped. */
   async *records(
-    { stretches, end }: Span,
+    { segments, end }: Span,
     after: Zxid,
     keys?: readonly number[],
   ): AsyncGenerator<LogRecord[]> {
-    const wanted = stretches.filter(({ first, last }) => last > after && first <= end);
+    const wanted = segments.filter(({ first, last }) => last > after && first <= end);
     let passed = after;
     for (let at = 0; at < wanted.length && passed < end; at += FILES_AT_ONCE) {
       const group = wanted.slice(at, at + FILES_AT_ONCE);
-      const blocks = await Promise.all(group.map((stretch) => keys && this.index.blocks(stretch, keys)));
-      for (const [number, stretch] of group.entries()) {
-        for await (const read of this.index.read(stretch, blocks[number])) {
+      const blocks = await Promise.all(group.map((segment) => keys && this.index.blocks(segment, keys)));
+      for (const [number, segment] of group.entries()) {
+        for await (const read of this.index.read(segment, blocks[number])) {
           const records = read.filter(
             ({ zxid, bytes }) => zxid > passed && zxid <= end && (keys === undefined || hasKey(bytes, keys)),
           );
@@ -162,16 +162,16 @@ export class Archive {
   /** Whether unreadable bytes follow this txn, in its own file or in the given ones. */
   async #isDamagedAfter(zxid: Zxid, unreadable: readonly LogName[]): Promise<boolean> {
     const [log] = filesFrom(this.logs, zxid);
-    const last = log && (await this.stretchesOf(log)).at(-1);
+    const last = log && (await this.segmentsOf(log)).at(-1);
     // The newest file may end with a record that is being written.
     return unreadable.length > 0 || (last?.last === zxid && last.isFollowed && log !== this.logs.at(-1));
   }
 }
 
 /** A learner may log the same txns twice. If the second ones are younger, they are different txns. */
-function refuseReusedZxids(previous: Stretch | undefined, next: Stretch): void {
+function refuseReusedZxids(previous: Segment | undefined, next: Segment): void {
   if (previous === undefined || next.first > previous.last || next.firstTimeMs <= previous.timeMsMax) return;
-  throw new PastUnknown(
+  throw new HistoryUnavailableError(
     `${next.logName} uses the zxid ${zxidText(next.first)} for a second txn, so the files mix two different histories`,
   );
 }

@@ -5,7 +5,7 @@ import { CONFIG_PATH } from "../../protocol/path.ts";
 import { DIGEST_VERSION, type ZxidDigest } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { SnapshotName } from "../../storage/directory/file-names.ts";
-import { NewerSnapshot } from "../../storage/snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError } from "../../storage/snapshot/snapshot-decoder.ts";
 import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
 import type { HistoryFiles } from "../history-files.ts";
@@ -68,7 +68,7 @@ export async function loadSnapshot(
     return { tree, zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };
   } catch (error) {
     const isGone = error instanceof DiskError && error.code === "ENOENT";
-    if (isGone || error instanceof JuteError || error instanceof NewerSnapshot) return undefined;
+    if (isGone || error instanceof JuteError || error instanceof NewerSnapshotError) return undefined;
     throw error;
   }
 }

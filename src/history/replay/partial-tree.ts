@@ -11,9 +11,9 @@ import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { TxnHeader } from "../../protocol/records/txn.ts";
 import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
-import { isInScope, type PastChange, type PastZnode, type Scope } from "../past.ts";
+import { isInScope, type HistoricalChange, type HistoricalZnode, type Scope } from "../past.ts";
 
-const EFFECTS: Readonly<Record<number, Pick<PastChange, "kind" | "cause">>> = {
+const EFFECTS: Readonly<Record<number, Pick<HistoricalChange, "kind" | "cause">>> = {
   [OpCode.create]: { kind: "create" },
   [OpCode.create2]: { kind: "create" },
   [OpCode.createContainer]: { kind: "create" },
@@ -82,8 +82,8 @@ export class PartialTree {
   }
 
   /** Applies a txn, and returns what it changed in the scope `shown`. */
-  apply({ header, body }: LoggedTxn, shown?: Scope): PastChange[] {
-    const changes: PastChange[] = [];
+  apply({ header, body }: LoggedTxn, shown?: Scope): HistoricalChange[] {
+    const changes: HistoricalChange[] = [];
     for (const part of this.#operationsOf(header, body)) {
       const effect = EFFECTS[body.type] ?? EFFECTS[part.type];
       const path = "path" in part ? part.path : null;
@@ -104,7 +104,7 @@ export class PartialTree {
   }
 
   /** A copy of a znode, or undefined if it does not exist. */
-  znode(path: string): PastZnode | undefined {
+  znode(path: string): HistoricalZnode | undefined {
     const tree = this.#tree;
     const row = tree.lookup(path);
     if (row === NO_NODE) return undefined;
@@ -135,7 +135,7 @@ export class PartialTree {
   }
 
   /** Yields the znodes of a scope depth first, with parents before their children and siblings sorted by name. */
-  *walk(scope: Scope): Generator<[string, PastZnode]> {
+  *walk(scope: Scope): Generator<[string, HistoricalZnode]> {
     const pending = [scope];
     for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
       const { path, depth } = next;

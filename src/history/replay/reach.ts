@@ -1,12 +1,12 @@
 import { counterOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { timeOf } from "../index/read-records.ts";
-import { PastUnknown } from "../past-unknown.ts";
+import { HistoryUnavailableError } from "../past-unknown.ts";
 import type { Archive, Span } from "./archive.ts";
 import type { Held } from "./partial-tree.ts";
 import { Replay } from "./replay.ts";
 
-/** Returns the tree at `zxid`, ready to move on to `through`. @throws PastUnknown, which says how far history reaches */
+/** Returns the tree at `zxid`, ready to move on to `through`. @throws HistoryUnavailableError, which says how far history reaches */
 export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through: Zxid): Promise<Replay> {
   refuseFuture(archive, Math.max(zxid, through) as Zxid);
   const replay = await Replay.before(archive, held, zxid, through);
@@ -16,7 +16,7 @@ export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through
   return replay;
 }
 
-/** The log above `after` up to `through`. @throws PastUnknown if a txn is missing */
+/** The log above `after` up to `through`. @throws HistoryUnavailableError if a txn is missing */
 export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<Span> {
   refuseFuture(archive, Math.max(after, through) as Zxid);
   const span = await archive.span({ zxid: after }, through);
@@ -25,14 +25,14 @@ export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): P
 }
 
 /** The error for a zxid that is older than all usable snapshots. It says how far history reaches. */
-export async function beforeReach(archive: Archive, held: Held, zxid: Zxid): Promise<PastUnknown> {
+export async function beforeReach(archive: Archive, held: Held, zxid: Zxid): Promise<HistoryUnavailableError> {
   const unknown = `The state at ${zxidText(zxid)} is not known`;
   const oldest = await replayAfter(archive, held, -1, archive.present);
   if (oldest === undefined)
-    return new PastUnknown(`${unknown}. There is no intact snapshot with the log that follows it`);
+    return new HistoryUnavailableError(`${unknown}. There is no intact snapshot with the log that follows it`);
   const timeMs = await timeOfZxid(archive, oldest.exactFrom);
   const time = timeMs === undefined ? "" : ` (${new Date(timeMs).toISOString()})`;
-  return new PastUnknown(
+  return new HistoryUnavailableError(
     `${unknown}. History reaches back to ${zxidText(oldest.exactFrom)}${time}; the option history.keep makes a server keep more`,
   );
 }
@@ -52,29 +52,29 @@ export async function replayAfter(
   return undefined;
 }
 
-/** @throws PastUnknown if the txn has not happened yet */
+/** @throws HistoryUnavailableError if the txn has not happened yet */
 export function refuseFuture({ present }: Archive, zxid: Zxid): void {
   if (zxid > present)
-    throw new PastUnknown(`There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`);
+    throw new HistoryUnavailableError(`There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`);
 }
 
 /**
  * Most numbers between two epochs were never a zxid. A mistyped zxid or a Unix time must not pass for a moment.
  *
- * @throws PastUnknown if the log passes over this zxid without a gap
+ * @throws HistoryUnavailableError if the log passes over this zxid without a gap
  */
 export async function refuseUnused(archive: Archive, zxid: Zxid): Promise<void> {
   const start = archive.snapshots.find((snapshot) => snapshot.zxid <= zxid);
   if (start === undefined || start.zxid === zxid || counterOf(zxid) === 0) return;
-  if ((await archive.stretchWith(zxid)) || (await archive.span(start, zxid)).end < zxid) return;
-  throw new PastUnknown(
+  if ((await archive.segmentWith(zxid)) || (await archive.span(start, zxid)).end < zxid) return;
+  throw new HistoryUnavailableError(
     `No txn has the zxid ${zxidText(zxid)}. Copy a zxid from "history", or write a time like 2030-01-31T04:00:00Z`,
   );
 }
 
 /** The error for a log that does not go on after `zxid`. */
-export function gapAfter(zxid: Zxid): PastUnknown {
-  return new PastUnknown(
+export function gapAfter(zxid: Zxid): HistoryUnavailableError {
+  return new HistoryUnavailableError(
     `The txns after ${zxidText(zxid)} are missing from the log. They were purged or damaged, or the server received a snapshot in their place`,
   );
 }
@@ -82,30 +82,30 @@ export function gapAfter(zxid: Zxid): PastUnknown {
 /**
  * The last zxid before the first txn that is stamped later than `timeMs`.
  *
- * @throws PastUnknown if the time falls into a gap. With `acceptsGap`, the result is the zxid before that gap.
+ * @throws HistoryUnavailableError if the time falls into a gap. With `acceptsGap`, the result is the zxid before that gap.
  */
 export async function zxidAtTime(archive: Archive, timeMs: number, acceptsGap = false): Promise<Zxid> {
   let previous: Zxid | undefined;
-  for await (const stretch of archive.stretchesFrom(ZXID_ZERO)) {
-    if (stretch.firstTimeMs > timeMs) {
+  for await (const segment of archive.segmentsFrom(ZXID_ZERO)) {
+    if (segment.firstTimeMs > timeMs) {
       const zxid = previous ?? ZXID_ZERO;
-      if (acceptsGap || (await archive.span({ zxid }, stretch.first)).end === stretch.first)
+      if (acceptsGap || (await archive.span({ zxid }, segment.first)).end === segment.first)
         return upToPresent(archive, zxid);
       if (previous !== undefined) throw gapAfter(previous);
-      const start = `${new Date(stretch.firstTimeMs).toISOString()} (${zxidText(stretch.first)})`;
-      throw new PastUnknown(
+      const start = `${new Date(segment.firstTimeMs).toISOString()} (${zxidText(segment.first)})`;
+      throw new HistoryUnavailableError(
         `The state at ${new Date(timeMs).toISOString()} is not known. The log begins at ${start}`,
       );
     }
-    for await (const records of stretch.timeMsMax > timeMs ? archive.index.read(stretch) : []) {
+    for await (const records of segment.timeMsMax > timeMs ? archive.index.read(segment) : []) {
       const later = records.find((record) => timeOf(record) > timeMs);
       if (later !== undefined) return upToPresent(archive, later.zxid - 1);
     }
-    previous = stretch.last;
+    previous = segment.last;
   }
   const { end } = await archive.span({ zxid: previous ?? ZXID_ZERO }, archive.present);
   if (acceptsGap || end === archive.present) return end;
-  throw new PastUnknown(
+  throw new HistoryUnavailableError(
     `No log tells when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
   );
 }
@@ -122,10 +122,10 @@ export async function timeOfZxid(archive: Archive, zxid: Zxid): Promise<number |
 
 /** The record of a txn, or undefined if it is not in the log. */
 export async function recordOf(archive: Archive, zxid: Zxid): Promise<LogRecord | undefined> {
-  const stretch = await archive.stretchWith(zxid);
-  if (stretch === undefined) return undefined;
-  const blocks = zxid === stretch.last ? [stretch.lastOffset - stretch.start] : undefined;
-  for await (const records of archive.index.read(stretch, blocks)) {
+  const segment = await archive.segmentWith(zxid);
+  if (segment === undefined) return undefined;
+  const blocks = zxid === segment.last ? [segment.lastOffset - segment.start] : undefined;
+  for await (const records of archive.index.read(segment, blocks)) {
     const record = records.find((each) => each.zxid === zxid);
     if (record !== undefined) return record;
   }

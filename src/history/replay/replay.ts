@@ -4,8 +4,8 @@ import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { SnapshotName } from "../../storage/directory/file-names.ts";
 import { keysOfScope } from "../index/keys.ts";
 import { RECORD_BYTES_MAX } from "../index/read-records.ts";
-import { isInScope, type PastChange, type Scope } from "../past.ts";
-import { PastUnknown } from "../past-unknown.ts";
+import { isInScope, type HistoricalChange, type Scope } from "../past.ts";
+import { HistoryUnavailableError } from "../past-unknown.ts";
 import type { Archive, Span } from "./archive.ts";
 import { type LoadedSnapshot, loadSnapshot } from "./load-snapshot.ts";
 import type { Held, PartialTree } from "./partial-tree.ts";
@@ -55,7 +55,7 @@ export class Replay {
     const span = await archive.span({ zxid: file.zxid, digest: loaded.digest }, through);
     // A snapshot whose txn is not in the log came from a leader. It is fuzzy, although it does not say so.
     const isEndKnown =
-      loaded.zxidMax === 0 || (loaded.statesItsEnd && (await archive.stretchWith(file.zxid)));
+      loaded.zxidMax === 0 || (loaded.statesItsEnd && (await archive.segmentWith(file.zxid)));
     if (isEndKnown) return new Replay(archive, loaded.tree, span, file.zxid, loaded.zxidMax);
     const exactFrom = await Replay.#findEndOfFuzziness(archive, file, loaded);
     const fresh = await loadSnapshot(archive.files, file, held);
@@ -93,14 +93,14 @@ export class Replay {
     await this.changes(undefined, zxid).next();
   }
 
-  /** Applies the txns up to `through`, and yields what each of them changed in `shown`. @throws PastUnknown */
-  async *changes(shown: Scope | undefined, through: Zxid): AsyncGenerator<PastChange[]> {
+  /** Applies the txns up to `through`, and yields what each of them changed in `shown`. @throws HistoryUnavailableError */
+  async *changes(shown: Scope | undefined, through: Zxid): AsyncGenerator<HistoricalChange[]> {
     const span = { ...this.#span, end: through };
     for await (const records of this.#archive.records(span, this.position, keysOfScope(this.tree.held))) {
       for (const { zxid, bytes } of records) {
         const changes = this.tree.apply(decodeTxn(bytes, RECORD_BYTES_MAX), shown);
         if (this.tree.lastMisfit > this.exactFrom) {
-          throw new PastUnknown(
+          throw new HistoryUnavailableError(
             `The txn ${zxidText(zxid)} does not fit the txns before it, so the log lacks a change`,
           );
         }

@@ -3,7 +3,7 @@ import type { Config } from "../../config/config.ts";
 import type { OpenStorage, StoragePorts } from "../open-storage.ts";
 import type { ServerMetrics } from "../server-metrics.ts";
 import type { ServerParts } from "../server-parts.ts";
-import type { ClientEntrance } from "./client-admission.ts";
+import type { ClientEndpoint } from "./client-admission.ts";
 import type { MeasureDisk } from "./disk-watch.ts";
 
 /** What only the AdminServer needs from the composition root. */
@@ -21,7 +21,7 @@ export interface AdminFoundation {
   readonly storage: OpenStorage;
   readonly metrics: ServerMetrics;
   readonly parts: ServerParts;
-  readonly entrances: () => readonly ClientEntrance[];
+  readonly endpoints: () => readonly ClientEndpoint[];
   /** False once the server has begun to stop. */
   readonly isRunning: () => boolean;
 }

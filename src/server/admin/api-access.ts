@@ -1,5 +1,5 @@
 import type { ApiAccess } from "../../admin/api-host.ts";
-import { FeedEnd } from "../../protocol/feed.ts";
+import { FeedEndedError } from "../../protocol/feed.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 import type { AdminFoundation } from "./admin-foundation.ts";
 import { localSessions } from "./local-sessions.ts";
@@ -24,7 +24,7 @@ export function apiAccess(
     follow(session, scope, start) {
       const ids = idsOf(session);
       if (ids === undefined)
-        throw new FeedEnd("UNAVAILABLE", "The caller's session was interrupted. Try again.");
+        throw new FeedEndedError("UNAVAILABLE", "The caller's session was interrupted. Try again.");
       return hub.open({ scope, start, ids: () => ids });
     },
   };

@@ -32,7 +32,7 @@ export interface LoadSources {
  * Keeps the load of the last hour, and reports pauses, slow disks and reconnect storms to the time line. It takes
  * differences of numbers that the server counts anyway, so it adds no work to a request.
  */
-export class LoadHistory {
+export class LoadSamples {
   readonly stop: () => void;
   readonly #sources: LoadSources;
   readonly #samples: HistorySample[] = [];

@@ -7,8 +7,8 @@ import type { AdminFoundation } from "./admin-foundation.ts";
 import { portRules } from "./client-admission.ts";
 
 /** Client connections inside the process for those callers of the AdminServer that a client port would admit. */
-export function localSessions({ config, ports, parts, entrances, isRunning }: AdminFoundation) {
-  const refusal = (caller: HttpCaller) => whyNotAdmitted(caller, portRules(config, entrances()));
+export function localSessions({ config, ports, parts, endpoints, isRunning }: AdminFoundation) {
+  const rejection = (caller: HttpCaller) => whyNotAdmitted(caller, portRules(config, endpoints()));
   const connections = new LocalConnections({
     perAddressMax: config.clients.cnxnsPerAddressMax,
     totalMax: config.clients.cnxnsMax,
@@ -22,9 +22,9 @@ export function localSessions({ config, ports, parts, entrances, isRunning }: Ad
   return {
     // The client accepts no lower limit than 1024 bytes.
     requestBytesMax: Math.max(1024, config.requests.juteMaxBufferBytes),
-    refusal,
+    rejection,
     connect(caller: HttpCaller): Duplex {
-      const reason = isRunning() ? refusal(caller) : "The server is stopping";
+      const reason = isRunning() ? rejection(caller) : "The server is stopping";
       if (reason !== undefined) throw new Error(reason);
       return connections.open(caller.address, caller.port, caller.encryption);
     },

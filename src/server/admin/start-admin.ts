@@ -6,7 +6,7 @@ import { openAdminTls } from "./admin-tls.ts";
 import { apiAccess } from "./api-access.ts";
 import { RecentChanges } from "./change-feed.ts";
 import { DiskWatch } from "./disk-watch.ts";
-import { LoadHistory } from "./load-history.ts";
+import { LoadSamples } from "./load-history.ts";
 import { localAccess } from "./local-access.ts";
 import { memberLocations } from "./member-locations.ts";
 import { settingsInEffect } from "./settings-in-effect.ts";
@@ -63,11 +63,11 @@ function startInsights(
   const { clock, timer, measureDisk = async () => null } = ports;
   const { timeline, machine, gateway, view } = parts;
   const disks = new DiskWatch([config.files.dataDir, config.files.dataLogDir], measureDisk, timeline, timer);
-  const history = new LoadHistory({
+  const history = new LoadSamples({
     clock,
     timer,
     timeline,
-    syncs: storage.kit.recentSyncs,
+    syncs: storage.storageFactory.recentSyncs,
     stats: machine().stats,
     resets: () => view.statisticsResets,
     slowSyncMs: config.storage.fsyncWarningThresholdMs,

@@ -2,7 +2,7 @@ import type { AdminCredential } from "../../admin/admin-view.ts";
 import {
   type BackupAnswer,
   BackupError,
-  type BackupQuestion,
+  type BackupQuery,
   type Backups,
   type Restored,
   type TakenSnapshot,
@@ -34,7 +34,7 @@ export class BackupService implements Backups {
    * These commands bypass the ACLs of all znodes, and any made-up password counts as `world:anyone`. So the default ACL
    * of `/` is not enough, unless the operator says so.
    */
-  refusal(credential: AdminCredential): string | undefined {
+  rejection(credential: AdminCredential): string | undefined {
     const { config, parts } = this.#server;
     if (isNamedAdministrator(credential, parts.machine())) return undefined;
     const { requiredSchemes } = config.auth;
@@ -52,7 +52,7 @@ export class BackupService implements Backups {
       const { path, zxid, bytes } = await parts.snapshots.onRequest(async () => {
         if (!parts.view.isServing()) throw new BackupError(503, NOT_SERVING);
         if (parts.view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
-        const { copy } = await copyExactly(parts.machine, storage.kit, ports);
+        const { copy } = await copyExactly(parts.machine, storage.storageFactory, ports);
         return storage.snapshots.write(copy.snapshotSource());
       });
       return { zxid, bytes, read: () => readFile(ports.disk, path) };
@@ -77,20 +77,20 @@ export class BackupService implements Backups {
     });
   }
 
-  async read(caller: HttpCaller, question: BackupQuestion): Promise<BackupAnswer> {
+  async read(caller: HttpCaller, query: BackupQuery): Promise<BackupAnswer> {
     const { config, ports } = this.#server;
     if (!config.admin.allowsSnapshot)
       throw new BackupError(503, "The command is disabled by admin.snapshot.enabled=false");
-    ports.log.info({ peer: caller.address }, `admin command backup reads the ${question.part}`);
+    ports.log.info({ peer: caller.address }, `admin command backup reads the ${query.part}`);
     const { answerBackup } = await import("./server-source.ts");
-    return answerBackup(this.#server, question);
+    return answerBackup(this.#server, query);
   }
 
   async #receive(stream: AsyncIterable<Uint8Array>) {
     const { config, storage } = this.#server;
     const { readBackup } = await import("./read-backup.ts");
-    const database = storage.kit.createDatabase();
-    const limits = { fieldBytesMax: storage.kit.fieldBytesMax, bytesMax: config.admin.restoreBytesMax };
+    const database = storage.storageFactory.createDatabase();
+    const limits = { fieldBytesMax: storage.storageFactory.fieldBytesMax, bytesMax: config.admin.restoreBytesMax };
     try {
       return { database, ...(await readBackup(stream, database, limits)) };
     } catch (error) {

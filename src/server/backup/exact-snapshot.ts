@@ -4,7 +4,7 @@ import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { encodeTxn } from "../../protocol/txn.ts";
 import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
 import { type DatabaseServer, ServedSnapshot } from "../served-snapshot.ts";
-import type { StorageKit } from "../storage-kit.ts";
+import type { StorageFactory } from "../storage-kit.ts";
 
 const SLICE_BYTES = 64 * 1024;
 const TXNS_PER_TURN = 256;
@@ -15,16 +15,16 @@ const TXNS_PER_TURN = 256;
  * An ordinary snapshot is fuzzy: it can hold half of a multi, and only the log makes it consistent. A backup leaves the
  * server without the log. So we copy the tree, and apply the txns that came in the meantime to the copy.
  *
- * @throws SnapshotAbandoned if `served` changes while the tree is copied
+ * @throws SnapshotAbandonedError if `served` changes while the tree is copied
  */
 export async function copyExactly(
   served: () => DatabaseServer,
-  kit: StorageKit,
+  storageFactory: StorageFactory,
   { clock, timer }: { readonly clock: Clock; readonly timer: Timer },
 ): Promise<{ readonly copy: Database; readonly timeMs: number }> {
   const nextTurn = () => new Promise<void>((resolve) => timer.soon(resolve));
-  const copy = kit.createDatabase();
-  const { txns, digest } = await copyFuzzily(served, copy, kit.fieldBytesMax, nextTurn);
+  const copy = storageFactory.createDatabase();
+  const { txns, digest } = await copyFuzzily(served, copy, storageFactory.fieldBytesMax, nextTurn);
   const timeMs = clock.now().wallMs;
   copy.beginFuzziness();
   for (const [index, txn] of txns.entries()) {

@@ -28,7 +28,7 @@ export interface BackupLimits {
 /**
  * Reads an uploaded snapshot into the empty `database` and verifies it. The snapshot may be compressed.
  *
- * @throws JuteError or NewerSnapshot if it is not a complete snapshot; BackupError if it is empty or too large
+ * @throws JuteError or NewerSnapshotError if it is not a complete snapshot; BackupError if it is empty or too large
  */
 export async function readBackup(
   stream: AsyncIterable<Uint8Array>,

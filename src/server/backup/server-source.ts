@@ -1,4 +1,4 @@
-import { type BackupAnswer, BackupError, type BackupQuestion } from "../../admin/backups.ts";
+import { type BackupAnswer, BackupError, type BackupQuery } from "../../admin/backups.ts";
 import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
 import type { Chunks } from "../../backup/format/byte-stream.ts";
@@ -7,8 +7,8 @@ import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
-import { type HistoryFoundation, timeMachineOf } from "../history/time-machine-of.ts";
-import { SnapshotAbandoned } from "../served-snapshot.ts";
+import { type HistoryFoundation, historyReaderOf } from "../history/time-machine-of.ts";
+import { SnapshotAbandonedError } from "../served-snapshot.ts";
 import { copyExactly } from "./exact-snapshot.ts";
 
 /** The committed data of this server, as the source of a backup. */
@@ -20,7 +20,7 @@ export function serverSource(server: HistoryFoundation): Source {
   };
   const copyTree = () => {
     requireQuorum();
-    return copyExactly(parts.machine, storage.kit, ports);
+    return copyExactly(parts.machine, storage.storageFactory, ports);
   };
   const describe = (database: Database, timeMs: number): Checkpoint => {
     const { mismatches } = parts.machine().database.tree.digests;
@@ -35,30 +35,30 @@ export function serverSource(server: HistoryFoundation): Source {
     },
     async snapshot() {
       const { copy, timeMs } = await parts.snapshots.exclusively(copyTree).catch((error) => {
-        throw error instanceof SnapshotAbandoned ? new BackupError(503, NO_QUORUM) : error;
+        throw error instanceof SnapshotAbandonedError ? new BackupError(503, NO_QUORUM) : error;
       });
       return { checkpoint: describe(copy, timeMs), chunks: encodeSnapshot(copy) };
     },
-    txns: (after, through) => loggedTxns(timeMachineOf(server), after, through),
+    txns: (after, through) => loggedTxns(historyReaderOf(server), after, through),
   };
 }
 
 /** Answers the admin command `backup`. */
 export async function answerBackup(
   server: HistoryFoundation,
-  question: BackupQuestion,
+  query: BackupQuery,
 ): Promise<BackupAnswer> {
   const source = serverSource(server);
   const { timer } = server.ports;
-  if (question.part === "snapshot") {
+  if (query.part === "snapshot") {
     const { checkpoint, chunks } = await source.snapshot();
     return { checkpoint, chunks: onePerTurn(chunks, timer) };
   }
   const checkpoint = await source.checkpoint();
-  if (question.part !== "txns") return { checkpoint };
+  if (query.part !== "txns") return { checkpoint };
   return {
     checkpoint,
-    chunks: onePerTurn(encodeTxnsOrGap(source.txns(question.after, question.through)), timer),
+    chunks: onePerTurn(encodeTxnsOrGap(source.txns(query.after, query.through)), timer),
   };
 }
 

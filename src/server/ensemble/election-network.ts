@@ -225,9 +225,9 @@ export class ElectionNetwork {
       return undefined;
     }
     if (dialer === undefined) return undefined;
-    const refusal = this.#refusalOf(dialer.sid);
-    if (refusal !== undefined) {
-      this.#endHandshake(link, refusal);
+    const rejection = this.#rejectionOf(dialer.sid);
+    if (rejection !== undefined) {
+      this.#endHandshake(link, rejection);
       return undefined;
     }
     if (dialer.sid > this.#options.sid) {
@@ -240,7 +240,7 @@ export class ElectionNetwork {
     return undefined;
   }
 
-  #refusalOf(sid: number): string | undefined {
+  #rejectionOf(sid: number): string | undefined {
     if (sid === this.#options.sid)
       return "it has the id of this server: a mistake in a myid file or in the configuration";
     if (this.#isMember(sid)) return undefined;

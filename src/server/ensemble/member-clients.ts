@@ -56,7 +56,7 @@ function createIdleServer(
   return new ServerMachine({
     role: "read-only",
     server: memberServerOptionsOf(config),
-    database: storage.kit.createDatabase(),
+    database: storage.storageFactory.createDatabase(),
     rng: ports.rng,
     startedAt,
     stats: machine.stats,

@@ -11,7 +11,7 @@ import { LearnerLinks } from "./learner-links.ts";
 import { LEARNER_BYTES_MAX } from "./link-outbox.ts";
 import { type BindAddress, PortListener } from "./port-listener.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
-import type { StorageDesk } from "./storage-desk.ts";
+import type { StorageManager } from "./storage-desk.ts";
 import { WildcardHosts } from "./wildcard-hosts.ts";
 
 /** What the network side needs from the other parts of a member. */
@@ -20,7 +20,7 @@ export interface MemberNetworkOptions {
   /** Undefined without TLS and SASL between servers. */
   readonly security: QuorumSecurity | undefined;
   /** Reads the log for a learner that is behind. */
-  readonly desk: StorageDesk;
+  readonly storageManager: StorageManager;
   readonly step: (input: PeerInput) => void;
 }
 
@@ -129,8 +129,8 @@ export class MemberNetwork {
 }
 
 function createLearnerLinks(
-  { config, ports, storage: { kit } }: ServerFoundation,
-  { desk, step }: MemberNetworkOptions,
+  { config, ports, storage: { storageFactory } }: ServerFoundation,
+  { storageManager, step }: MemberNetworkOptions,
   network: Network,
 ): LearnerLinks {
   const { clock, timer, log } = ports;
@@ -141,11 +141,11 @@ function createLearnerLinks(
     log,
     step,
     hasTcpKeepAlive: config.ensemble.hasTcpKeepAlive,
-    createDatabase: () => kit.createDatabase(),
-    fieldBytesMax: kit.fieldBytesMax,
+    createDatabase: () => storageFactory.createDatabase(),
+    fieldBytesMax: storageFactory.fieldBytesMax,
     bytesMax: LEARNER_BYTES_MAX,
-    readLog: (after, through) => desk.readLog(after, through),
-    logFailed: (through) => desk.logFailed(through),
+    readLog: (after, through) => storageManager.readLog(after, through),
+    logFailed: (through) => storageManager.logFailed(through),
   });
 }
 

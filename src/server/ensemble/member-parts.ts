@@ -12,7 +12,7 @@ import { ExitCode } from "../exit-code.ts";
 import { Replica } from "../replica.ts";
 import {
   type ClientSide,
-  clientPerformers,
+  clientHandlers,
   type EnsembleSide,
   type ServerFoundation,
   type ServerParts,
@@ -71,7 +71,7 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
   });
   const network: MemberNetwork = new MemberNetwork(foundation, {
     ...start,
-    desk: storage.desk,
+    storageManager: storage.storageManager,
     step(input) {
       if (input.kind === "peerUnreachable") exchange.unreachable(input.peer);
       if (input.kind === "notification") exchange.received(input);
@@ -101,7 +101,7 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
   const replica = createReplica(foundation, member);
   return {
     replica,
-    worker: storage.desk,
+    worker: storage.storageManager,
     restorer: memberRestorer(foundation, machine, (database) => step({ kind: "restoreOffered", database })),
     snapshots: storage.snapshots,
     ...clients,
@@ -114,7 +114,7 @@ function createMachine(
   { epochs, lineage, view }: MemberStart,
   startedAt: Instant,
 ): Peer {
-  const { kit, recovered, database } = storage;
+  const { storageFactory, recovered, database } = storage;
   return new Peer({
     server: memberServerOptionsOf(config),
     ensemble: ensembleOptionsOf(config),
@@ -127,7 +127,7 @@ function createMachine(
     acceptedEpoch: epochs.accepted,
     currentEpoch: epochs.current,
     lastZxid: recovered.lastZxid,
-    createDatabase: () => kit.createDatabase(),
+    createDatabase: () => storageFactory.createDatabase(),
     rng: ports.rng,
     sasl: ClientLogin.of(config.auth, ports.rng),
     startedAt,
@@ -142,10 +142,10 @@ function createReplica(foundation: ServerFoundation, member: Member): Replica<Pe
     machine: member.machine,
     clock,
     timer,
-    performers: {
-      append: (entries) => member.storage.desk.append(entries),
+    handlers: {
+      append: (entries) => member.storage.storageManager.append(entries),
       performMember: (ready) => perform(foundation, member, ready),
-      ...clientPerformers(member.clients, log),
+      ...clientHandlers(member.clients, log),
     },
     failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
     observe: metrics.turn,
@@ -161,7 +161,7 @@ function perform(
 ): void {
   storage.durable.add(ready);
   if (ready.sendNow.length > 0) network.links.send(ready.sendNow);
-  for (const { link, zxid } of ready.surveys) storage.survey(link, zxid);
+  for (const { link, zxid } of ready.inspections) storage.inspection(link, zxid);
   if (ready.asksOracle) storage.askOracle();
   if (ready.memberships !== undefined) {
     moveClientPort(foundation, network.view.committed, ready.memberships.committed);

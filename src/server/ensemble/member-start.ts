@@ -14,7 +14,7 @@ import { SafetyFiles } from "./safety/safety-files.ts";
  * Checks that this server is in the configuration and that its epochs fit its data, and reads its credentials. Returns
  * the function that puts the member together.
  *
- * @throws {@link ServerFailure}, StartRefused, ConfigError
+ * @throws {@link ServerFailure}, StartRejectedError, ConfigError
  */
 export async function prepareMember(
   config: Config,

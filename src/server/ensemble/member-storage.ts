@@ -10,17 +10,17 @@ import { DurableQueue } from "./durable-queue.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
 import { OracleFile } from "./oracle-file.ts";
 import type { SafetyFiles } from "./safety/safety-files.ts";
-import { StorageDesk } from "./storage-desk.ts";
+import { StorageManager } from "./storage-desk.ts";
 
 /** Everything that a member does with its disk. */
 export interface MemberStorage {
   readonly snapshots: SnapshotWorker;
   /** Appends to the log, and replaces or truncates the data when the leader says so. */
-  readonly desk: StorageDesk;
+  readonly storageManager: StorageManager;
   /** Holds an acknowledgement back until what it acknowledges is on disk. */
   readonly durable: DurableQueue;
   /** Finds out whether the log can bring a learner up to date from `zxid`, and tells the machine. */
-  survey(link: LinkId, zxid: Zxid): void;
+  inspection(link: LinkId, zxid: Zxid): void;
   /** Reads the file of `oraclePath`, and tells the machine. */
   askOracle(): void;
 }
@@ -49,21 +49,21 @@ export function connectMemberStorage(
     durable.persisted(zxid);
     step({ kind: "persisted", zxid });
   };
-  const desk = new StorageDesk({
+  const storageManager = new StorageManager({
     storage,
     disk: ports.disk,
     log: ports.log,
     snapshots,
     createWorker: (log, policy) => createLogWorker(foundation, { log, policy }, snapshots, persisted),
   });
-  const durable = createDurableQueue(foundation, options, desk);
+  const durable = createDurableQueue(foundation, options, storageManager);
   const { oraclePath } = foundation.config.ensemble;
   const oracle = oraclePath === null ? undefined : new OracleFile(oraclePath, ports.disk, ports.log);
   return {
     snapshots,
-    desk,
+    storageManager,
     durable,
-    survey: (link, zxid) => void desk.survey(link, zxid).then(step),
+    inspection: (link, zxid) => void storageManager.inspection(link, zxid).then(step),
     askOracle: () =>
       void oracle?.isGranted().then((isGranted) => step({ kind: "oracleAnswered", isGranted })),
   };
@@ -84,7 +84,7 @@ export function serverToSave(
 function createDurableQueue(
   { ports, storage, failed }: ServerFoundation,
   { memberships, safetyFiles, send, step }: MemberStorageOptions,
-  desk: StorageDesk,
+  storageManager: StorageManager,
 ): DurableQueue {
   const epochFiles = new EpochFiles(ports.disk, storage.directory.snapDir);
   return new DurableQueue({
@@ -95,7 +95,7 @@ function createDurableQueue(
       if (lineage !== undefined) await safetyFiles.writeLineage(lineage);
       if (current !== undefined) await epochFiles.writeCurrent(current);
     },
-    perform: (job) => desk.perform(job),
+    perform: (job) => storageManager.perform(job),
     step,
     failed: (error) => failed(ExitCode.unexpected, "the data of this server cannot be kept", error),
   });

@@ -18,7 +18,7 @@ import type { ServedLearner } from "../../core/zab/serving-learners/served-learn
 import type { LinkTraffic } from "./link-outbox.ts";
 import { syncedLearners } from "./member-gauges.ts";
 
-export interface MemberViewParts {
+export interface MemberViewDeps {
   readonly peer: Pick<
     Peer,
     "sid" | "state" | "role" | "leaderSid" | "server" | "database" | "view" | "peerStats"
@@ -32,11 +32,11 @@ export interface MemberViewParts {
 /** The ensemble's state, as four-letter words and the AdminServer show it. */
 export class MemberView implements QuorumView {
   readonly electionAlg = 3;
-  readonly #parts: MemberViewParts;
+  readonly #parts: MemberViewDeps;
   /** The packet counts of the observers' links at the last `orst`. */
   readonly #sentBefore = new Map<LinkId, number>();
 
-  constructor(parts: MemberViewParts) {
+  constructor(parts: MemberViewDeps) {
     this.#parts = parts;
   }
 

@@ -13,7 +13,7 @@ export class MembershipKeeper {
   readonly #configFile: string;
   readonly #log: Log;
   /** The failure is logged once until a write succeeds, since every reconfig would repeat it. */
-  #isRefusalTold = false;
+  #isRejectionReported = false;
 
   constructor(config: Config, disk: Disk, log: Log) {
     this.#files = new MembershipFiles(config, disk);
@@ -39,11 +39,11 @@ export class MembershipKeeper {
   async #attempt(write: () => Promise<void>): Promise<void> {
     try {
       await write();
-      this.#isRefusalTold = false;
+      this.#isRejectionReported = false;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      if (this.#isRefusalTold) return;
-      this.#isRefusalTold = true;
+      if (this.#isRejectionReported) return;
+      this.#isRejectionReported = true;
       this.#log.warn(
         { file: this.#configFile, code: error.code },
         `reconfigs cannot be kept in ${this.#configFile}: ${error.message}. The server goes on; after a restart it will use ` +

@@ -2,13 +2,13 @@ import { unreachable } from "../../base/invariant.ts";
 import type { Disk, Log } from "../../base/ports.ts";
 import type { LogEntry } from "../../core/ready.ts";
 import type { Database } from "../../core/tree/database.ts";
-import type { JobDone, LinkId, LogSurveyed, StorageJob } from "../../core/zab/peer-face.ts";
+import type { JobDone, LinkId, LogInspected, StorageJob } from "../../core/zab/peer-face.ts";
 import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { readLog } from "../../storage/log/log-reader.ts";
-import { type Survey, surveyLog } from "../../storage/log/log-survey.ts";
+import { type InspectedLog, inspectLog } from "../../storage/log/log-survey.ts";
 import type { LogTail } from "../../storage/log/log-tail-repair.ts";
-import { CannotTruncate, truncateLog } from "../../storage/log/log-truncate.ts";
+import { TruncationError, truncateLog } from "../../storage/log/log-truncate.ts";
 import type { TxnLog } from "../../storage/log/txn-log.ts";
 import type { Recovered } from "../../storage/recovery/recovery.ts";
 import { diagnose } from "../../storage/repair/diagnosis.ts";
@@ -19,7 +19,7 @@ import type { OpenStorage } from "../open-storage.ts";
 import type { SnapshotWorker } from "../snapshot-worker.ts";
 import type { DataRepair } from "./repair/data-repair.ts";
 
-export interface StorageDeskOptions {
+export interface StorageManagerOptions {
   readonly storage: OpenStorage;
   readonly disk: Disk;
   readonly log: Log;
@@ -28,14 +28,14 @@ export interface StorageDeskOptions {
   readonly createWorker: (log: TxnLog, policy: SnapshotPolicy) => LogWorker;
 }
 
-const NOTHING: Survey = { atOrBelow: undefined, above: undefined, bytes: 0, snapshotBytes: 0 };
+const NOTHING: InspectedLog = { atOrBelow: undefined, above: undefined, bytes: 0, snapshotBytes: 0 };
 
 /**
  * A member's data on disk. It appends records, reads the log for learners, and performs the jobs that replace the data.
  * A job closes the log, waits for any snapshot in progress, does its work, and opens a new log.
  */
-export class StorageDesk {
-  readonly #options: StorageDeskOptions;
+export class StorageManager {
+  readonly #options: StorageManagerOptions;
   #log: TxnLog;
   #worker: LogWorker;
   /** A learner's sync has found a gap in the log at or below this zxid. */
@@ -43,7 +43,7 @@ export class StorageDesk {
   /** The log is known to be complete from the snapshot with this zxid on. */
   #wholeFrom: Zxid;
 
-  constructor(options: StorageDeskOptions) {
+  constructor(options: StorageManagerOptions) {
     this.#options = options;
     const { log, policy, recovered } = options.storage;
     this.#wholeFrom = recovered.snapshotZxid ?? ZXID_ZERO;
@@ -82,7 +82,7 @@ export class StorageDesk {
       directory: logDir,
       from: after,
       through: through < durable ? through : durable,
-      recordBytesMax: storage.kit.recordBytesMax,
+      recordBytesMax: storage.storageFactory.recordBytesMax,
     });
     let isFirst = true;
     for await (const records of portions) {
@@ -98,18 +98,18 @@ export class StorageDesk {
     this.#holeThrough = Math.max(this.#holeThrough, through);
   }
 
-  async survey(link: LinkId, zxid: Zxid): Promise<LogSurveyed> {
-    return { kind: "logSurveyed", link, zxid, ...(await this.#survey(zxid)) };
+  async inspection(link: LinkId, zxid: Zxid): Promise<LogInspected> {
+    return { kind: "logSurveyed", link, zxid, ...(await this.#inspection(zxid)) };
   }
 
-  async #survey(zxid: Zxid): Promise<Survey> {
+  async #inspection(zxid: Zxid): Promise<InspectedLog> {
     if (zxid < this.#holeThrough) return NOTHING;
     const { disk, storage, log } = this.#options;
-    const { directory, kit } = storage;
-    const { recordBytesMax, snapshotSizeFactor } = kit;
+    const { directory, storageFactory } = storage;
+    const { recordBytesMax, snapshotSizeFactor } = storageFactory;
     const known = { through: this.#log.lastDurableZxid, wholeFrom: this.#wholeFrom };
     try {
-      return await surveyLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });
+      return await inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });
     } catch (error) {
       // The file may have been purged meanwhile. A learner that cannot have the log gets a snapshot.
       log.warn({}, `the log on disk cannot be looked through for a learner: ${(error as Error).message}`);
@@ -150,11 +150,11 @@ export class StorageDesk {
 
   async #truncate(zxid: Zxid): Promise<JobDone> {
     const { disk, storage } = this.#options;
-    const { directory, kit } = storage;
+    const { directory, storageFactory } = storage;
     try {
-      await truncateLog({ disk, directory, zxid, recordBytesMax: kit.recordBytesMax });
+      await truncateLog({ disk, directory, zxid, recordBytesMax: storageFactory.recordBytesMax });
     } catch (error) {
-      if (!(error instanceof CannotTruncate)) throw error;
+      if (!(error instanceof TruncationError)) throw error;
       this.#openLog(endsAt(this.#log.lastDurableZxid), 0);
       return { kind: "truncateRefused", reason: error.message };
     }
@@ -176,8 +176,8 @@ export class StorageDesk {
 
   /** Damage that has appeared since the start ends the server. Its next start repairs it. */
   async #recover(): Promise<Recovered<Database>> {
-    const { directory, kit } = this.#options.storage;
-    const { recovered, damage } = await diagnose(kit.recover(directory));
+    const { directory, storageFactory } = this.#options.storage;
+    const { recovered, damage } = await diagnose(storageFactory.recover(directory));
     if (damage === undefined) return recovered!;
     // A loss in the middle of the log leaves its last zxid unchanged.
     const isInside =
@@ -196,9 +196,9 @@ export class StorageDesk {
 
   #openLog(after: LogTail, recordsReplayed: number): void {
     const { storage, createWorker } = this.#options;
-    const { directory, kit } = storage;
-    this.#log = kit.openLog(directory, after);
-    this.#worker = createWorker(this.#log, kit.createPolicy(recordsReplayed));
+    const { directory, storageFactory } = storage;
+    this.#log = storageFactory.openLog(directory, after);
+    this.#worker = createWorker(this.#log, storageFactory.createPolicy(recordsReplayed));
   }
 }
 

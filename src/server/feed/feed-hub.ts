@@ -2,10 +2,10 @@ import type { Clock, Log, Timer } from "../../base/ports.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
-import { FeedEnd, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
+import { FeedEndedError, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
 import { FeedReader, type ReaderSources } from "./feed-reader.ts";
 import type { FeedLimits } from "./limits.ts";
-import { PastSpans, type ReadPast } from "./past-spans.ts";
+import { HistoricalSpans, type ReadHistory } from "./past-spans.ts";
 import { ReaderTurns } from "./reader-turns.ts";
 import { StateWalks } from "./state-walks.ts";
 
@@ -16,7 +16,7 @@ const CHECK_MS = 500;
 export interface FeedHubOptions {
   /** The current machine. Each role and each restore has a new one. */
   readonly machine: () => ServerMachine;
-  readonly readPast: ReadPast;
+  readonly readHistorical: ReadHistory;
   readonly clock: Clock;
   readonly timer: Timer;
   readonly log: Log;
@@ -43,7 +43,7 @@ export class FeedHub {
   readonly #turns: ReaderTurns;
   readonly #walks: StateWalks;
   readonly #readers = new Map<FeedReader, Subscriber>();
-  #recording: { readonly recorder: ChangeRecorder; readonly past: PastSpans } | undefined;
+  #recording: { readonly recorder: ChangeRecorder; readonly past: HistoricalSpans } | undefined;
   #usedAtMs = 0;
   #isClosed = false;
   #cancelCheck = (): void => {};
@@ -54,20 +54,20 @@ export class FeedHub {
     this.#walks = new StateWalks(options.clock, options.limits);
   }
 
-  /** Adds a reader, which must be closed after use. @throws FeedEnd */
+  /** Adds a reader, which must be closed after use. @throws FeedEndedError */
   open(subscriber: Subscriber): FeedReader {
     const { readersMax, clock, log, limits } = this.#options;
     if (readersMax === 0)
-      throw new FeedEnd("DISABLED", "The change feed is turned off by changeFeed.maxReaders=0.");
+      throw new FeedEndedError("DISABLED", "The change feed is turned off by changeFeed.maxReaders=0.");
     if (this.#readers.size >= readersMax)
-      throw new FeedEnd(
+      throw new FeedEndedError(
         "BUSY",
         `This server has its limit of ${readersMax} readers. Use another one, or raise changeFeed.maxReaders.`,
       );
     const sources = (): ReaderSources => {
       const committed = this.committed();
       if (committed === undefined)
-        throw new FeedEnd(
+        throw new FeedEndedError(
           "UNAVAILABLE",
           "This server has no leader or is stopping. Try again, or use another one.",
         );
@@ -100,13 +100,13 @@ export class FeedHub {
   }
 
   #record({ database }: ServerMachine): void {
-    const { readPast, limits, timer } = this.#options;
+    const { readHistorical, limits, timer } = this.#options;
     this.#stop("This server has reloaded its data. Connect again.");
     const recorder = new ChangeRecorder(database, limits.recentBytesMax, () => {
       this.#walks.trim();
       this.#turns.wake();
     });
-    this.#recording = { recorder, past: new PastSpans(readPast, limits, () => recorder.span) };
+    this.#recording = { recorder, past: new HistoricalSpans(readHistorical, limits, () => recorder.span) };
     this.#cancelCheck = timer.after(CHECK_MS, this.#check);
   }
 
@@ -114,7 +114,7 @@ export class FeedHub {
     this.#cancelCheck();
     this.#recording?.recorder.stop();
     this.#recording = undefined;
-    for (const reader of this.#readers.keys()) reader.close(new FeedEnd("UNAVAILABLE", message));
+    for (const reader of this.#readers.keys()) reader.close(new FeedEndedError("UNAVAILABLE", message));
   }
 
   readonly #check = (): void => {

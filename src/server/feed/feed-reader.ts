@@ -8,7 +8,7 @@ import type { StateWalk } from "../../core/feed/state-walk.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import {
   type ChangeEvent,
-  FeedEnd,
+  FeedEndedError,
   type FeedPage,
   type FeedPosition,
   type FeedScope,
@@ -16,7 +16,7 @@ import {
 } from "../../protocol/feed.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FeedLimits } from "./limits.ts";
-import type { PastSpans } from "./past-spans.ts";
+import type { HistoricalSpans } from "./past-spans.ts";
 import type { ReaderTurns } from "./reader-turns.ts";
 import type { StateWalks } from "./state-walks.ts";
 
@@ -24,14 +24,14 @@ import type { StateWalks } from "./state-walks.ts";
 export interface ReaderSources {
   readonly machine: ServerMachine;
   readonly recorder: ChangeRecorder;
-  readonly past: PastSpans;
+  readonly past: HistoricalSpans;
 }
 
 interface ReaderOptions {
   readonly scope: FeedScope;
   readonly start: FeedPosition | "state";
   readonly ids: () => readonly AuthId[] | undefined;
-  /** @throws FeedEnd */
+  /** @throws FeedEndedError */
   readonly sources: () => ReaderSources;
   readonly closed: () => void;
   readonly turns: ReaderTurns;
@@ -54,7 +54,7 @@ export class FeedReader {
   #hasBegun = false;
   #hasCaughtUp = false;
   #isLoading = false;
-  #end: FeedEnd | undefined;
+  #end: FeedEndedError | undefined;
 
   constructor(options: ReaderOptions) {
     this.#options = options;
@@ -62,7 +62,7 @@ export class FeedReader {
     this.#openedAtMs = options.clock.now().elapsedMs;
   }
 
-  /** Waits for the next page. The first comes at once, even if it is empty. Calls must not overlap. @throws FeedEnd */
+  /** Waits for the next page. The first comes at once, even if it is empty. Calls must not overlap. @throws FeedEndedError */
   async next(): Promise<FeedPage> {
     const { clock, turns, limits } = this.#options;
     const dueMs = clock.now().elapsedMs + (this.#hasBegun ? limits.heartbeatMs : 0);
@@ -81,18 +81,18 @@ export class FeedReader {
   }
 
   /** Ends the reader. A waiting or later {@link next} rejects with `end`. */
-  close(end = new FeedEnd("UNAVAILABLE", "The reader was closed.")): void {
+  close(end = new FeedEndedError("UNAVAILABLE", "The reader was closed.")): void {
     this.#end ??= end;
     this.#endWalk();
     this.#options.closed();
   }
 
   #fail(error: unknown): void {
-    if (error instanceof FeedEnd) this.close(error);
+    if (error instanceof FeedEndedError) this.close(error);
     if (this.#end !== undefined) return;
     this.#options.log.warn({ err: error }, "the change feed could not be read");
     this.close(
-      new FeedEnd("UNAVAILABLE", "This server could not read the changes. Its log has the details."),
+      new FeedEndedError("UNAVAILABLE", "This server could not read the changes. Its log has the details."),
     );
   }
 
@@ -103,7 +103,7 @@ export class FeedReader {
     if (sources === undefined || this.#end !== undefined) throw this.#end;
     const access = new ReadAccess(sources.machine, ids() ?? [], scope.path);
     if (!access.policy.allowsNow(scope.path))
-      throw new FeedEnd(
+      throw new FeedEndedError(
         "NOAUTH",
         `The ACL of ${scope.path} does not permit reading it. Use an identity that has the permission.`,
       );
@@ -116,7 +116,7 @@ export class FeedReader {
       this.#hasCaughtUp = true;
       return undefined;
     }
-    const span = after >= recent.after ? recent : this.#pastSpan(after, sources);
+    const span = after >= recent.after ? recent : this.#historicalSpan(after, sources);
     if (span === undefined) return undefined;
     const read = readChanges(span, position, scope, access, this.#options.limits.pageBytesMax);
     this.#position = read.position;
@@ -132,18 +132,18 @@ export class FeedReader {
       return [];
     }
     if (clock.now().elapsedMs - this.#openedAtMs < limits.catchUpMs) return undefined;
-    throw new FeedEnd(
+    throw new FeedEndedError(
       "BEHIND",
       `${fact} Use another server. If the zxid belongs to other data, begin from "state".`,
     );
   }
 
   /** Returns changes that are no longer among the recent ones, or begins to load them from the logs. */
-  #pastSpan(after: Zxid, { past, recorder }: ReaderSources): ChangeSpan | undefined {
+  #historicalSpan(after: Zxid, { past, recorder }: ReaderSources): ChangeSpan | undefined {
     const { scope, limits, turns } = this.#options;
     if (this.#hasCaughtUp) {
       const advice = `Continue from ${feedStartText(this.#position)}.`;
-      throw new FeedEnd(
+      throw new FeedEndedError(
         "TOOSLOW",
         `The reader is more than ${limits.recentBytesMax} bytes of changes behind. ${advice}`,
       );
@@ -174,7 +174,7 @@ export class FeedReader {
     this.#walk ??= walks.begin(machine.database, scope, this.#resetReason);
     if (this.#walk === undefined) return undefined;
     if (!walks.use(this.#walk))
-      throw new FeedEnd("TOOSLOW", 'The state was not read quickly enough. Continue from "state".');
+      throw new FeedEndedError("TOOSLOW", 'The state was not read quickly enough. Continue from "state".');
     const events = this.#walk.read(access, limits.pageBytesMax);
     if (events.at(-1)?.kind === "ready") {
       this.#position = { zxid: this.#walk.zxid };

@@ -5,8 +5,8 @@ export const FEED_LIMITS = {
   /** The newest changes, which are served without the disk. */
   recentBytesMax: 32 * MIB,
   /** Older changes: how many are read from the logs at a time, and how many are kept for other readers. */
-  pastReadBytesMax: 16 * MIB,
-  pastBytesMax: 64 * MIB,
+  historicalReadBytesMax: 16 * MIB,
+  historicalBytesMax: 64 * MIB,
   /** What one reader is given at a time. The last event of a page may exceed it. */
   pageBytesMax: 128 * 1024,
   /** States that are being sent at the same time, and the copies of the znodes that change meanwhile. */

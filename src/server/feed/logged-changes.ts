@@ -1,44 +1,44 @@
 import type { RecordedChange } from "../../core/feed/change-span.ts";
 import { LoggedSpan } from "../../core/feed/logged-span.ts";
-import type { PastChange } from "../../history/past.ts";
-import { PastUnknown } from "../../history/past-unknown.ts";
+import type { HistoricalChange } from "../../history/past.ts";
+import { HistoryUnavailableError } from "../../history/past-unknown.ts";
 import { aclChangesAfter } from "../../history/replay/acl-changes.ts";
-import type { TimeMachine } from "../../history/time-machine.ts";
-import type { ReadPast } from "./past-spans.ts";
+import type { HistoryReader } from "../../history/time-machine.ts";
+import type { ReadHistory } from "./past-spans.ts";
 
 const KINDS = { create: "created", setData: "dataChanged", setACL: "aclChanged", delete: "deleted" } as const;
 
 /** Gives the feed the changes that are older than those in its memory. */
-export function loggedChanges(timeMachine: () => TimeMachine): ReadPast {
+export function loggedChanges(historyReader: () => HistoryReader): ReadHistory {
   return async ({ path, isRecursive }, after, through, bytesMax) => {
     // This fails while the server has no quorum or its disk lags. That passes, so it is no reason for a reset.
-    await timeMachine().open();
+    await historyReader().open();
     const span = new LoggedSpan(after);
     const depth = isRecursive ? Number.POSITIVE_INFINITY : 0;
     try {
-      for await (const changes of timeMachine().changes({ path, depth, after, through })) {
+      for await (const changes of historyReader().changes({ path, depth, after, through })) {
         const { zxid, timeMs: time, session, cause } = changes[0]!;
         span.add({ zxid, time, session, changes: changes.map(recorded) }, cause === "sessionEnd");
         if (span.bytes >= bytesMax) break;
       }
     } catch (error) {
-      if (error instanceof PastUnknown) return error.message;
+      if (error instanceof HistoryUnavailableError) return error.message;
       throw error;
     }
     if (span.bytes < bytesMax) span.through = through;
-    await addLaterAcls(span, timeMachine());
+    await addLaterAcls(span, historyReader());
     return span;
   };
 }
 
-async function addLaterAcls(span: LoggedSpan, timeMachine: TimeMachine): Promise<void> {
+async function addLaterAcls(span: LoggedSpan, historyReader: HistoryReader): Promise<void> {
   if (span.txns.length === 0) return;
-  const archive = await timeMachine.open();
+  const archive = await historyReader.open();
   for await (const change of aclChangesAfter(archive, span.through)) span.addLater(change);
   span.aclsThrough = archive.present;
 }
 
-function recorded({ kind, path, before, after, ancestorAcls }: PastChange): RecordedChange {
+function recorded({ kind, path, before, after, ancestorAcls }: HistoricalChange): RecordedChange {
   const formerAcl = kind === "delete" || kind === "setACL" ? before?.acl : undefined;
   return { kind: KINDS[kind], path, after, formerAcl, ancestorAcls };
 }

@@ -8,7 +8,7 @@ import type { FeedLimits } from "./limits.ts";
  * Reads the changes after `after` from the logs, up to `through` or until they fill `bytesMax`. If the logs do not have
  * them, it resolves with a sentence that says why.
  */
-export type ReadPast = (
+export type ReadHistory = (
   scope: FeedScope,
   after: Zxid,
   through: Zxid,
@@ -18,8 +18,8 @@ export type ReadPast = (
 const SPANS_MAX = 1024;
 
 /** The changes that were read from the logs. Readers share them, because after a failure many come back at once. */
-export class PastSpans {
-  readonly #read: ReadPast;
+export class HistoricalSpans {
+  readonly #read: ReadHistory;
   readonly #limits: FeedLimits;
   readonly #recent: () => ChangeSpan;
   /** The least recently used span comes first. */
@@ -27,7 +27,7 @@ export class PastSpans {
   #bytes = 0;
   #reading: Promise<unknown> = Promise.resolve();
 
-  constructor(read: ReadPast, limits: FeedLimits, recent: () => ChangeSpan) {
+  constructor(read: ReadHistory, limits: FeedLimits, recent: () => ChangeSpan) {
     this.#read = read;
     this.#limits = limits;
     this.#recent = recent;
@@ -56,7 +56,7 @@ export class PastSpans {
   load(scope: FeedScope, after: Zxid, through: Zxid, isWanted: () => boolean): Promise<string | undefined> {
     const loading = this.#reading.then(async () => {
       if (!isWanted() || this.find(scope, after) !== undefined) return undefined;
-      const span = await this.#read(scope, after, through, this.#limits.pastReadBytesMax);
+      const span = await this.#read(scope, after, through, this.#limits.historicalReadBytesMax);
       if (typeof span === "string") return span;
       this.#keep(span, scope);
       return undefined;
@@ -68,7 +68,7 @@ export class PastSpans {
   #keep(span: LoggedSpan, scope: FeedScope): void {
     this.#bytes += span.bytes;
     for (const oldest of this.#scopes.keys()) {
-      if (this.#bytes <= this.#limits.pastBytesMax && this.#scopes.size < SPANS_MAX) break;
+      if (this.#bytes <= this.#limits.historicalBytesMax && this.#scopes.size < SPANS_MAX) break;
       this.#bytes -= oldest.bytes;
       this.#scopes.delete(oldest);
     }

@@ -1,6 +1,6 @@
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
 import { AnswerPages } from "../history/answer-pages.ts";
-import { timeMachineOf } from "../history/time-machine-of.ts";
+import { historyReaderOf } from "../history/time-machine-of.ts";
 import { FeedHub } from "./feed-hub.ts";
 import { FEED_LIMITS, type FeedLimits } from "./limits.ts";
 import { loggedChanges } from "./logged-changes.ts";
@@ -20,7 +20,7 @@ export function startFeed(foundation: FeedFoundation, limits: FeedLimits = FEED_
   const { config, ports, parts } = foundation;
   const hub = new FeedHub({
     machine: parts.machine,
-    readPast: loggedChanges(() => timeMachineOf(foundation)),
+    readHistorical: loggedChanges(() => historyReaderOf(foundation)),
     clock: ports.clock,
     timer: ports.timer,
     log: ports.log,

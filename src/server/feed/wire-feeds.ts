@@ -1,7 +1,7 @@
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
-import { FeedEnd, type FeedPage, parseFeedStart } from "../../protocol/feed.ts";
+import { FeedEndedError, type FeedPage, parseFeedStart } from "../../protocol/feed.ts";
 import { encodeFeedReply, FeedRequest } from "../../protocol/feed-wire.ts";
-import { QUESTION_MARK } from "../../protocol/history.ts";
+import { QUERY_PREFIX } from "../../protocol/history.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { validatePath } from "../../protocol/path.ts";
 import type { ClientSide } from "../server-parts.ts";
@@ -10,19 +10,19 @@ import type { FeedReader as ChangeReader } from "./feed-reader.ts";
 
 /** The pages of a change feed, or of the answer to a question about the past. */
 type FeedReader = Pick<ChangeReader, "next" | "close">;
-type AskHistory = (connection: Connection, question: string) => FeedReader;
+type AskHistory = (connection: Connection, query: string) => FeedReader;
 
 /** Serves the feed on client connections, with the identities of each connection. */
 export class WireFeeds {
   readonly #hub: FeedHub;
-  readonly #askHistory: AskHistory;
+  readonly #sendHistoryQuery: AskHistory;
   readonly #clients: Pick<ClientSide, "gateway" | "machine">;
   /** The readers of each connection, by the client's number for them. */
   readonly #readers = new WeakMap<Connection, Map<number, FeedReader>>();
   readonly #busy = new Set<FeedReader>();
 
-  constructor(hub: FeedHub, clients: Pick<ClientSide, "gateway" | "machine">, askHistory: AskHistory) {
-    this.#askHistory = askHistory;
+  constructor(hub: FeedHub, clients: Pick<ClientSide, "gateway" | "machine">, sendHistoryQuery: AskHistory) {
+    this.#sendHistoryQuery = sendHistoryQuery;
     this.#hub = hub;
     this.#clients = clients;
   }
@@ -40,12 +40,12 @@ export class WireFeeds {
       readers.delete(feed);
       return;
     }
-    let answer: FeedPage | FeedEnd;
+    let answer: FeedPage | FeedEndedError;
     try {
       if (!readers.has(feed)) readers.set(feed, this.#open(connection, request));
       answer = await this.#next(readers.get(feed)!);
     } catch (error) {
-      if (!(error instanceof FeedEnd)) throw error;
+      if (!(error instanceof FeedEndedError)) throw error;
       readers.delete(feed);
       answer = error;
     }
@@ -53,10 +53,10 @@ export class WireFeeds {
   }
 
   #open(connection: Connection, { path, isRecursive, from }: FeedRequest): FeedReader {
-    if (from.startsWith(QUESTION_MARK)) {
+    if (from.startsWith(QUERY_PREFIX)) {
       // The hub does not count questions, and a client that never closes them must not fill the memory.
       if (this.#readers.get(connection)!.size > 10_000) throw new Error("it has over 10,000 open feeds");
-      return this.#askHistory(connection, from);
+      return this.#sendHistoryQuery(connection, from);
     }
     const start = parseFeedStart(from);
     if (start === undefined || validatePath(path) !== undefined)

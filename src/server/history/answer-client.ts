@@ -6,27 +6,27 @@ import {
   type ClosingLine,
   HistoryError,
   type HistoryLine,
-  type HistoryQuestion,
+  type HistoryQuery,
 } from "../../protocol/history.ts";
-import { upkeepOf } from "./history-upkeep.ts";
-import { type HistoryFoundation, timeMachineOf } from "./time-machine-of.ts";
+import { maintenanceOf } from "./history-upkeep.ts";
+import { type HistoryFoundation, historyReaderOf } from "./time-machine-of.ts";
 
 /** The most questions that a server answers at once. Each may hold copies of a subtree. */
-export const QUESTIONS_MAX = 4;
+export const QUERIES_MAX = 4;
 /** The most memory for the copies of one question. Every client may ask, so this must not grow with the tree. */
-const QUESTION_BYTES_MAX = 256 * 1024 * 1024;
+const QUERY_BYTES_MAX = 256 * 1024 * 1024;
 
 const RUNNING = new WeakMap<object, number>();
 
 /** Answers a client's question. The last line says whether the answer is complete. */
 export async function* answerClient(
   server: HistoryFoundation,
-  question: HistoryQuestion,
+  query: HistoryQuery,
   ids: readonly AuthId[],
 ): AsyncGenerator<HistoryLine | ClosingLine, void> {
   let closing: ClosingLine = { type: "end" };
   try {
-    yield* withinLimits(server, linesFor(server, question, ids));
+    yield* withinLimits(server, linesFor(server, query, ids));
   } catch (error) {
     if (!(error instanceof HistoryError || error instanceof DiskError)) throw error;
     closing = {
@@ -48,7 +48,7 @@ async function* withinLimits<T>(
       "History is turned off on this server, together with the change feed",
     );
   const running = RUNNING.get(storage) ?? 0;
-  if (running >= QUESTIONS_MAX) {
+  if (running >= QUERIES_MAX) {
     throw new HistoryError(
       "BUSY",
       `The server is answering ${running} questions about the past, which is its limit. Try again in a moment`,
@@ -64,18 +64,18 @@ async function* withinLimits<T>(
 
 async function* linesFor(
   server: HistoryFoundation,
-  question: HistoryQuestion,
+  query: HistoryQuery,
   ids: readonly AuthId[],
 ): AsyncGenerator<HistoryLine> {
   const { clock, timer } = server.ports;
-  const upkeep = upkeepOf(server);
+  const maintenance = maintenanceOf(server);
   // If the journal cannot be written, the answer only lacks some names.
-  await upkeep.saveWriters().catch(() => undefined);
-  yield* answer(question, {
-    machine: timeMachineOf(server),
+  await maintenance.saveWriters().catch(() => undefined);
+  yield* answer(query, {
+    machine: historyReaderOf(server),
     viewer: new ReadPolicy(() => server.parts.machine(), ids),
-    findActor: await upkeep.journal.finder(),
-    bytesMax: QUESTION_BYTES_MAX,
+    findActor: await maintenance.journal.finder(),
+    bytesMax: QUERY_BYTES_MAX,
     nowMs: clock.now().wallMs,
     nextTurn: () => new Promise((resolve) => timer.soon(resolve)),
   });

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import type { FeedPage } from "../../protocol/feed.ts";
-import { QUESTION_MARK } from "../../protocol/history.ts";
+import { QUERY_PREFIX } from "../../protocol/history.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import { answerClient } from "./answer-client.ts";
 import type { HistoryFoundation } from "./time-machine-of.ts";
@@ -26,7 +26,7 @@ export class AnswerPages {
   constructor(server: HistoryFoundation, connection: Connection, from: string) {
     this.#server = server;
     this.#connection = connection;
-    const text = from.slice(QUESTION_MARK.length);
+    const text = from.slice(QUERY_PREFIX.length);
     // Without a question, the client wants to continue an answer that was begun on another connection.
     if (text !== "") this.#lines = answerClient(server, { ...JSON.parse(text) }, connection.ids);
   }
@@ -53,7 +53,7 @@ export class AnswerPages {
       stat: null,
       more: true,
     } as const;
-    return { from: QUESTION_MARK, events: [event] };
+    return { from: QUERY_PREFIX, events: [event] };
   }
 
   close(): void {

@@ -1,19 +1,19 @@
 import { ActorJournal } from "../../history/actor-journal.ts";
 import { nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import { logNames } from "../../storage/directory/file-names.ts";
-import { type HistoryFoundation, timeMachineOf } from "./time-machine-of.ts";
+import { type HistoryFoundation, historyReaderOf } from "./time-machine-of.ts";
 import { WorkShare } from "./work-share.ts";
 
-const UPKEEPS = new WeakMap<object, HistoryUpkeep>();
+const UPKEEPS = new WeakMap<object, HistoryMaintenance>();
 
-/** The one {@link HistoryUpkeep} of a running server. */
-export function upkeepOf(server: HistoryFoundation): HistoryUpkeep {
-  if (!UPKEEPS.has(server.storage)) UPKEEPS.set(server.storage, new HistoryUpkeep(server));
+/** The one {@link HistoryMaintenance} of a running server. */
+export function maintenanceOf(server: HistoryFoundation): HistoryMaintenance {
+  if (!UPKEEPS.has(server.storage)) UPKEEPS.set(server.storage, new HistoryMaintenance(server));
   return UPKEEPS.get(server.storage)!;
 }
 
 /** Writes the files in the directory `history`, away from the path of requests. */
-export class HistoryUpkeep {
+export class HistoryMaintenance {
   readonly journal: ActorJournal;
   readonly #server: HistoryFoundation;
   readonly #share: WorkShare;
@@ -64,7 +64,7 @@ export class HistoryUpkeep {
 
   async #index(): Promise<void> {
     const { ports, storage } = this.#server;
-    await timeMachineOf(this.#server).index.update((work) => this.#share.run(work));
+    await historyReaderOf(this.#server).index.update((work) => this.#share.run(work));
     const [oldest] = logNames(await ports.disk.list(storage.directory.logDir));
     if (oldest !== undefined) await this.journal.prune(oldest.zxid);
   }

@@ -1,5 +1,5 @@
 import { repeat } from "../repeat.ts";
-import type { HistoryUpkeep } from "./history-upkeep.ts";
+import type { HistoryMaintenance } from "./history-upkeep.ts";
 import type { HistoryFoundation } from "./time-machine-of.ts";
 
 const INDEX_INTERVAL_MS = 10_000;
@@ -11,24 +11,24 @@ const JOURNAL_INTERVAL_MS = 1_000;
  */
 export function startHistory(server: HistoryFoundation): () => Promise<void> {
   const { config, ports, parts } = server;
-  let loading: Promise<HistoryUpkeep> | undefined;
+  let loading: Promise<HistoryMaintenance> | undefined;
   let lastProblem = "";
-  const run = (work: (upkeep: HistoryUpkeep) => Promise<void>): Promise<void> => {
-    loading ??= import("./history-upkeep.ts").then(({ upkeepOf }) => upkeepOf(server));
+  const run = (work: (maintenance: HistoryMaintenance) => Promise<void>): Promise<void> => {
+    loading ??= import("./history-upkeep.ts").then(({ maintenanceOf }) => maintenanceOf(server));
     return loading.then(work).catch(({ message }: Error) => {
       if (message !== lastProblem) ports.log.warn({}, `the files for history were not updated: ${message}`);
       lastProblem = message;
     });
   };
   const stopIndex = repeat(ports, INDEX_INTERVAL_MS, () => {
-    if (parts.machine().database.lastProcessedZxid > 0) void run((upkeep) => upkeep.updateIndex());
+    if (parts.machine().database.lastProcessedZxid > 0) void run((maintenance) => maintenance.updateIndex());
   });
   const stopJournal = config.audit.isEnabled
-    ? repeat(ports, JOURNAL_INTERVAL_MS, () => void run((upkeep) => upkeep.saveWriters()))
+    ? repeat(ports, JOURNAL_INTERVAL_MS, () => void run((maintenance) => maintenance.saveWriters()))
     : undefined;
   return async () => {
     stopIndex();
     stopJournal?.();
-    if (loading !== undefined || config.audit.isEnabled) await run((upkeep) => upkeep.stop());
+    if (loading !== undefined || config.audit.isEnabled) await run((maintenance) => maintenance.stop());
   };
 }

@@ -1,24 +1,24 @@
-import { PastUnknown } from "../../history/past-unknown.ts";
-import { TimeMachine } from "../../history/time-machine.ts";
+import { HistoryUnavailableError } from "../../history/past-unknown.ts";
+import { HistoryReader } from "../../history/time-machine.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
 
 /** The running server, as its history needs it. */
 export type HistoryFoundation = Pick<AdminFoundation, "config" | "ports" | "storage" | "parts">;
 
-const MACHINES = new WeakMap<object, TimeMachine>();
+const MACHINES = new WeakMap<object, HistoryReader>();
 
 /** The one time machine of a running server. It shows committed txns only, and saves its index beside the logs. */
-export function timeMachineOf(server: HistoryFoundation): TimeMachine {
-  const machine = MACHINES.get(server.storage) ?? createTimeMachine(server);
+export function historyReaderOf(server: HistoryFoundation): HistoryReader {
+  const machine = MACHINES.get(server.storage) ?? createHistoryReader(server);
   MACHINES.set(server.storage, machine);
   return machine;
 }
 
-function createTimeMachine(server: HistoryFoundation): TimeMachine {
+function createHistoryReader(server: HistoryFoundation): HistoryReader {
   const { disk, timer, log } = server.ports;
   let hasWarned = false;
-  return new TimeMachine({
+  return new HistoryReader({
     disk,
     directory: server.storage.directory,
     savesIndex: true,
@@ -34,7 +34,7 @@ function createTimeMachine(server: HistoryFoundation): TimeMachine {
 /** Without a leader, the tree may contain txns that were logged but never committed. */
 function committedZxid({ parts: { view, machine } }: HistoryFoundation): Zxid {
   if (view.isServing() && view.serverState() !== "read-only") return machine().database.lastProcessedZxid;
-  throw new PastUnknown(
+  throw new HistoryUnavailableError(
     "This server has no quorum, so it cannot tell which txns are committed. Ask another server",
   );
 }

@@ -1,6 +1,6 @@
 import { type Disk, DiskError, type DiskLock } from "../../base/ports.ts";
 import { diskAdvice } from "../disk-advice.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 import { isLogFileName, isSnapshotFileName, pathIn } from "./file-names.ts";
 
 /** A server's storage directories, validated and locked by {@link openDataDirectory}. */
@@ -29,7 +29,7 @@ export interface DataDirectoryOptions {
 const VERSION_DIRECTORY = "version-2";
 
 /**
- * Runs the read-only checks of {@link openDataDirectory} and throws StartRefused if one fails. It creates, changes and
+ * Runs the read-only checks of {@link openDataDirectory} and throws StartRejectedError if one fails. It creates, changes and
  * locks nothing, so it is safe while another server is using the directories.
  */
 export async function inspectDataDirectory(options: DataDirectoryOptions): Promise<void> {
@@ -44,7 +44,7 @@ export async function inspectDataDirectory(options: DataDirectoryOptions): Promi
 
 /**
  * Validates the directories, creates them if allowed, and locks them so that no second server can open them. Nothing
- * else is changed. Throws StartRefused on failure.
+ * else is changed. Throws StartRejectedError on failure.
  */
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
   const { disk, dataDir, dataLogDir = dataDir, isAutocreated = true } = options;
@@ -90,7 +90,7 @@ async function requireDirectory(
   });
 }
 
-/** Whether the directory exists. Throws StartRefused if it is inaccessible, or missing and may not be created. */
+/** Whether the directory exists. Throws StartRejectedError if it is inaccessible, or missing and may not be created. */
 async function isThere(disk: Disk, directory: string, isAutocreated: boolean, key: string): Promise<boolean> {
   try {
     await disk.list(directory);
@@ -99,7 +99,7 @@ async function isThere(disk: Disk, directory: string, isAutocreated: boolean, ke
     if (!(error instanceof DiskError)) throw error;
     if (error.code !== "ENOENT") throw inaccessible(directory, key, error);
     if (isAutocreated) return false;
-    throw new StartRefused(
+    throw new StartRejectedError(
       "directory-missing",
       `Missing data directory ${directory}, automatic data directory creation is disabled ` +
         `(zookeeper.datadir.autocreate is false). Mount or create it, or correct ${key}.`,
@@ -113,7 +113,7 @@ async function claim(disk: Disk, directory: string, key: string): Promise<DiskLo
     return await disk.lock(directory);
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== "EBUSY") throw inaccessible(directory, key, error);
-    throw new StartRefused(
+    throw new StartRejectedError(
       "directory-in-use",
       `${error.message}. Two servers on one directory would destroy its data: stop the other one, or give this server ` +
         `a ${key} of its own. In a copy of that server's directory: remove that file.`,
@@ -129,7 +129,7 @@ function inaccessible(directory: string, key: string, error: unknown): Error {
     ENOLINK: `Mount the disk that belongs there, or correct ${key}`,
   };
   const hint = places[error.code] ?? diskAdvice(error.code);
-  return new StartRefused(
+  return new StartRejectedError(
     "directory-inaccessible",
     `${key} ${directory} cannot be used: ${error.message}.${hint === undefined ? "" : ` ${hint}.`}`,
     {
@@ -149,8 +149,8 @@ async function refuseMisplacedFiles(disk: Disk, snapDir: string, logDir: string)
   if (snapshot !== undefined) throw misplaced("snapshot", pathIn(logDir, snapshot), snapDir, "dataDir");
 }
 
-function misplaced(kind: string, file: string, directory: string, key: string): StartRefused {
-  return new StartRefused(
+function misplaced(kind: string, file: string, directory: string, key: string): StartRejectedError {
+  return new StartRejectedError(
     `misplaced-${kind}`,
     `the ${kind} file ${file} is not in ${directory}, where ${key} wants it. Move all ${kind} files there, or set ${key} ` +
       "back to what it was.",

@@ -13,7 +13,7 @@ import { DiskError, type DiskLock, type Log } from "../../base/ports.ts";
  */
 
 /** What a claim says about the process that made it. */
-export interface ClaimHolder {
+export interface LockHolder {
   readonly pid: number;
   /** The process's start time in kernel ticks since boot, used to detect a reused pid. "" if unknown. */
   readonly startTicks: string;
@@ -25,8 +25,8 @@ export interface ClaimHolder {
 }
 
 /** The operating system services that directory locking needs. */
-export interface ClaimSystem {
-  readonly self: ClaimHolder;
+export interface LockSystem {
+  readonly self: LockHolder;
   /** Returns a suffix that makes a claim's file name unique. */
   uniqueSuffix(): string;
   list(directory: string): Promise<string[]>;
@@ -64,19 +64,19 @@ const POLL_MS = 50;
 interface Claim {
   readonly name: string;
   /** The file's contents, or undefined if they cannot be parsed. */
-  readonly holder: (ClaimHolder & ClaimState) | undefined;
+  readonly holder: (LockHolder & ClaimState) | undefined;
 }
 
 interface ClaimState {
-  /** The file system of the claim's socket (see {@link ClaimSystem.deviceOf}), or "" if it has no socket. */
+  /** The file system of the claim's socket (see {@link LockSystem.deviceOf}), or "" if it has no socket. */
   readonly device: string;
   /** Whether the process has acquired the lock, and so will not withdraw in favour of another. */
   readonly isHeld: boolean;
 }
 
 /** Locks `directory`, logging any wait. If it is in use, rejects with a DiskError EBUSY that names the holder. */
-export async function claimDirectory(
-  system: ClaimSystem,
+export async function lockDirectory(
+  system: LockSystem,
   directory: string,
   log: Pick<Log, "info">,
 ): Promise<DiskLock> {
@@ -107,14 +107,14 @@ export async function claimDirectory(
 
 /** Examines the claims that compete with ours for a directory. */
 class Rivals {
-  readonly #system: ClaimSystem;
+  readonly #system: LockSystem;
   readonly #directory: string;
   readonly #own: string;
   readonly #log: Pick<Log, "info">;
   /** Claims already found to be alive. Checking again could take seconds, and a released claim's file disappears. */
   readonly #living = new Map<string, Claim>();
 
-  constructor(system: ClaimSystem, directory: string, own: string, log: Pick<Log, "info">) {
+  constructor(system: LockSystem, directory: string, own: string, log: Pick<Log, "info">) {
     this.#system = system;
     this.#directory = directory;
     this.#own = own;

@@ -1,13 +1,13 @@
-import { type ClaimHolder, type ClaimSystem, holderIn, isClaim, socketOf } from "./directory-claim.ts";
+import { type LockHolder, type LockSystem, holderIn, isClaim, socketOf } from "./directory-claim.ts";
 
 /**
  * Returns the server that has locked `directory`, or undefined if no claim's socket accepts a connection. It neither
  * waits for heartbeats nor changes anything, so commands can use it to detect and report a running server.
  */
 export async function holderOf(
-  system: Pick<ClaimSystem, "list" | "read" | "isAnswered">,
+  system: Pick<LockSystem, "list" | "read" | "isAnswered">,
   directory: string,
-): Promise<ClaimHolder | undefined> {
+): Promise<LockHolder | undefined> {
   for (const name of (await system.list(directory)).filter(isClaim)) {
     if ((await system.isAnswered(directory, socketOf(name))) !== true) continue;
     const holder = holderIn((await system.read(`${directory}/${name}`)) ?? "");

@@ -3,7 +3,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Disk } from "../../base/ports.ts";
 import { EPOCH_MAX } from "../../protocol/zxid.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 import { writeAtomically } from "./atomic-file.ts";
 import { pathIn } from "./file-names.ts";
 
@@ -26,7 +26,7 @@ export class EpochFiles {
     this.#directory = directory;
   }
 
-  /** Resolves with undefined if the file does not exist. Throws StartRefused if it does not hold a valid epoch. */
+  /** Resolves with undefined if the file does not exist. Throws StartRejectedError if it does not hold a valid epoch. */
   readAccepted(): Promise<number | undefined> {
     return this.#read("acceptedEpoch");
   }
@@ -72,7 +72,7 @@ export class EpochFiles {
     const epoch = /^\d{1,10}$/.test(digits) ? Number.parseInt(digits, 10) : Number.NaN;
     if (epoch <= EPOCH_MAX) return epoch;
     const path = pathIn(this.#directory, name);
-    throw new StartRefused(
+    throw new StartRejectedError(
       "epoch-file",
       `${path} should hold an epoch (a number from 0 to ${EPOCH_MAX}) and holds ${JSON.stringify(text.slice(0, 40))}. ` +
         "Nothing on disk was changed. Run menagerie recover, which shows what each member holds. It can replace this " +

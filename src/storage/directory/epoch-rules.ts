@@ -1,5 +1,5 @@
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 import type { EpochFiles } from "./epoch-files.ts";
 
 /** The two epochs that an ensemble member stores. Neither may ever decrease (quorum-protocol 3.6). */
@@ -18,7 +18,7 @@ export interface Epochs {
  * an operator to do this.
  *
  * @param lastZxid the last zxid of the recovered data, or -1 if there is none
- * @throws StartRefused if the data and the epochs are inconsistent. Nothing has been changed in that case.
+ * @throws StartRejectedError if the data and the epochs are inconsistent. Nothing has been changed in that case.
  */
 export async function openEpochs(files: EpochFiles, snapDir: string, lastZxid: Zxid): Promise<Epochs> {
   const dataEpoch = epochOf(lastZxid > ZXID_ZERO ? lastZxid : ZXID_ZERO);
@@ -38,8 +38,8 @@ export async function openEpochs(files: EpochFiles, snapDir: string, lastZxid: Z
   return { accepted, current };
 }
 
-function refuse(what: string, snapDir: string): StartRefused {
-  return new StartRefused(
+function refuse(what: string, snapDir: string): StartRejectedError {
+  return new StartRejectedError(
     "epoch-order",
     `${what}: these are data and epoch files of different ensembles or times, or an epoch file was lost. Nothing on disk was changed. ` +
       `What can be done: (1) Put the acceptedEpoch and currentEpoch that belong to this data back into ${snapDir}. ` +

@@ -4,7 +4,7 @@ import type { DataDirectory } from "../directory/data-directory.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { filesFrom, LogFileReader, readLog } from "./log-reader.ts";
 
-export interface SurveyOptions {
+export interface InspectOptions {
   readonly disk: Disk;
   readonly directory: DataDirectory;
   /** The zxid to look for, normally a learner's last zxid. */
@@ -21,7 +21,7 @@ export interface SurveyOptions {
   readonly recordBytesMax?: number | undefined;
 }
 
-export interface Survey {
+export interface InspectedLog {
   /** The highest logged zxid at or below the requested one, if any. */
   readonly atOrBelow: Zxid | undefined;
   /** The first logged zxid above the requested one, if any. */
@@ -32,13 +32,13 @@ export interface Survey {
   readonly snapshotBytes: number;
 }
 
-const NOTHING: Survey = { atOrBelow: undefined, above: undefined, bytes: 0, snapshotBytes: 0 };
+const NOTHING: InspectedLog = { atOrBelow: undefined, above: undefined, bytes: 0, snapshotBytes: 0 };
 
 /**
  * Finds the log records around a zxid, so that a leader can decide whether to send a DIFF from disk. The result is
  * empty if the log may have a gap after that zxid. Usually only part of one file is read. Throws DiskError.
  */
-export async function surveyLog(options: SurveyOptions): Promise<Survey> {
+export async function inspectLog(options: InspectOptions): Promise<InspectedLog> {
   const { disk, directory, zxid, wholeFrom, snapshotSizeFactor } = options;
   const files = filesFrom(logNames(await disk.list(directory.logDir)), zxid);
   const { atOrBelow, above, holder } = await findAround(options, files);
@@ -74,7 +74,7 @@ export async function surveyLog(options: SurveyOptions): Promise<Survey> {
  * @param snapshots the zxids of the snapshots, newest first
  */
 async function reachesWhole(
-  { disk, directory, zxid, wholeFrom, recordBytesMax }: SurveyOptions,
+  { disk, directory, zxid, wholeFrom, recordBytesMax }: InspectOptions,
   snapshots: readonly Zxid[],
 ): Promise<boolean> {
   const oldest = snapshots.at(-1) ?? wholeFrom;
@@ -94,7 +94,7 @@ async function reachesWhole(
   return last === wholeFrom;
 }
 
-async function findAround(options: SurveyOptions, files: readonly LogName[]) {
+async function findAround(options: InspectOptions, files: readonly LogName[]) {
   const { disk, directory, zxid, through, recordBytesMax } = options;
   let atOrBelow: Zxid | undefined;
   for (const holder of files) {

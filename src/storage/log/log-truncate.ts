@@ -14,7 +14,7 @@ export interface TruncateOptions {
 }
 
 /** The log cannot be truncated as the leader asked, so this server needs the leader's entire state instead. */
-export class CannotTruncate extends Error {
+export class TruncationError extends Error {
   override readonly name = "CannotTruncate";
 }
 
@@ -27,7 +27,7 @@ export class CannotTruncate extends Error {
  * therefore leaves a valid log that is merely too long. The log must be closed, and the database must be recovered
  * again afterwards.
  *
- * @throws CannotTruncate if truncation is impossible. Nothing has been changed in that case.
+ * @throws TruncationError if truncation is impossible. Nothing has been changed in that case.
  * @throws DiskError if an operation fails partway
  */
 export async function truncateLog(options: TruncateOptions): Promise<void> {
@@ -35,7 +35,7 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
   const { logDir, snapDir } = directory;
   const snapshots = snapshotNames(await disk.list(snapDir));
   if (snapshots.every((snapshot) => snapshot.zxid > zxid)) {
-    throw new CannotTruncate(
+    throw new TruncationError(
       `cannot truncate to ${zxidText(zxid)}: ${snapDir} has no snapshot at or below it to start from`,
     );
   }
@@ -88,7 +88,7 @@ async function findCut(file: LogFileReader, zxid: Zxid) {
   } while (await file.read());
   const { kind, offset, detail } = file.end!;
   if (kind === "clean" || kind === "torn" || kind === "unterminated") return { lastZxid, cutAt: undefined };
-  throw new CannotTruncate(
+  throw new TruncationError(
     `cannot truncate to ${zxidText(zxid)}: ${file.path} is not readable at offset ${offset}: ${detail}`,
   );
 }

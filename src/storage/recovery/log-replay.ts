@@ -7,10 +7,10 @@ import { LogFileReader } from "../log/log-reader.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import { hasIdenticalRecord } from "../log/log-twin.ts";
 import type { DigestVerdict, RecoveryTarget } from "../snapshot/snapshot-port.ts";
-import type { StartRefused } from "../start-refused.ts";
+import type { StartRejectedError } from "../start-refused.ts";
 import { type EpochGap, EpochGapFinder } from "./epoch-gap.ts";
 import {
-  type RefusalContext,
+  type RejectionContext,
   refuseDamage,
   refuseGap,
   refuseNewer,
@@ -28,7 +28,7 @@ export interface ReplayOptions {
   readonly base: Zxid;
   readonly recordBytesMax?: number | undefined;
   /** What recovery has found so far, for error messages. */
-  readonly context: RefusalContext;
+  readonly context: RejectionContext;
 }
 
 export interface Replayed {
@@ -44,7 +44,7 @@ export interface Replayed {
 
 /**
  * Replays the log after a snapshot and validates it. Every record must follow its predecessor, and an incomplete record
- * is accepted only where a crash could have left it. Anything else throws StartRefused. Nothing on disk is changed: the
+ * is accepted only where a crash could have left it. Anything else throws StartRejectedError. Nothing on disk is changed: the
  * necessary repairs are returned in `tail`.
  */
 export async function replayLog(options: ReplayOptions): Promise<Replayed> {
@@ -143,7 +143,7 @@ class LogReplay {
     }
   }
 
-  #damaged(file: string, offset: number, detail: string, zxid?: Zxid): StartRefused {
+  #damaged(file: string, offset: number, detail: string, zxid?: Zxid): StartRejectedError {
     return refuseDamage(this.#options.context, { file, offset, lastZxid: this.#lastZxid }, detail, zxid);
   }
 

@@ -1,11 +1,11 @@
 import type { DiskError } from "../../base/ports.ts";
 import { nextZxid, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { LOG_HEADER_BYTES, type LogEnd, type LogRecord } from "../log/log-format.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 import type { SkippedSnapshot } from "./snapshot-load.ts";
 
 /** The recovery state that is included in the message when startup is refused. */
-export interface RefusalContext {
+export interface RejectionContext {
   /** The snapshot that was loaded, if any. */
   readonly snapshot: string | undefined;
   readonly skipped: readonly SkippedSnapshot[];
@@ -25,7 +25,7 @@ function waysOut(...ways: readonly string[]): string {
 }
 
 /** Returns the part of a refusal's message that says what is wrong, without the remedies. */
-export function findingOf({ message }: StartRefused): string {
+export function findingOf({ message }: StartRejectedError): string {
   return message.split(NOTHING_CHANGED)[0]!.trimEnd();
 }
 
@@ -38,7 +38,7 @@ interface Place {
 }
 
 /** Describes the last resort, which is to discard the log from this position on, and says what is lost. */
-function goOnWithout({ skipped }: RefusalContext, { file, offset, lastZxid }: Place): string {
+function goOnWithout({ skipped }: RejectionContext, { file, offset, lastZxid }: Place): string {
   const isCut = offset > LOG_HEADER_BYTES;
   const cut = isCut ? `cut ${file} there (truncate -s ${offset} ${file}), ` : "";
   const moved = [
@@ -58,14 +58,14 @@ function goOnWithout({ skipped }: RefusalContext, { file, offset, lastZxid }: Pl
 
 /** Builds the error for log corruption that a crash cannot explain. */
 export function refuseDamage(
-  context: RefusalContext,
+  context: RejectionContext,
   place: Place,
   detail: string,
   zxid?: Zxid,
-): StartRefused {
+): StartRejectedError {
   const { file, offset, lastZxid } = place;
   const at = zxid === undefined ? "" : ` (txn ${zxidText(zxid)})`;
-  return new StartRefused(
+  return new StartRejectedError(
     "log-corrupt",
     `the transaction log ${file} is damaged at offset ${offset}${at}: ${detail}. Txns up to ${zxidText(lastZxid)} are readable; later ` +
       `ones may have been acknowledged.${showSkipped(context)} ` +
@@ -88,12 +88,12 @@ export interface GapCause {
 
 /** Builds the error for txns that are missing between `lastZxid` and `record`. */
 export function refuseGap(
-  context: RefusalContext,
+  context: RejectionContext,
   lastZxid: Zxid,
   record: LogRecord,
   file: string,
   { torn, bridge }: GapCause,
-): StartRefused {
+): StartRejectedError {
   const { offset } = record;
   let cause = context.snapshot === undefined ? "" : ` The snapshot used is ${context.snapshot}.`;
   if (torn !== undefined) {
@@ -101,7 +101,7 @@ export function refuseGap(
   } else if (bridge !== undefined) {
     cause = ` ${bridge.file} holds what was between them, and cannot be used.`;
   }
-  return new StartRefused(
+  return new StartRejectedError(
     "log-gap",
     `txns are missing: ${zxidText(lastZxid)} is followed by ${zxidText(record.zxid)}, at offset ${offset} of ${file}.` +
       `${cause}${showSkipped(context)} ` +
@@ -118,13 +118,13 @@ export function refuseGap(
 
 /** Builds the error for a log whose zxids go backwards, which suggests that two histories were mixed. */
 export function refuseOrder(
-  context: RefusalContext,
+  context: RejectionContext,
   lastZxid: Zxid,
   record: LogRecord,
   file: string,
-): StartRefused {
+): StartRejectedError {
   const { offset } = record;
-  return new StartRefused(
+  return new StartRejectedError(
     "log-order",
     `the transaction log goes back: ${zxidText(lastZxid)} is followed by a different ${zxidText(record.zxid)}, at offset ` +
       `${offset} of ${file}. Files of two histories seem to be mixed, such as those of a backup and those written since.` +
@@ -138,8 +138,8 @@ export function refuseOrder(
   );
 }
 
-export function refuseNewer(file: string, end: LogEnd): StartRefused {
-  return new StartRefused(
+export function refuseNewer(file: string, end: LogEnd): StartRejectedError {
+  return new StartRejectedError(
     "newer-format",
     `${file} was written by a newer version: ${end.detail}. Start the version that wrote it. ${NOTHING_CHANGED}`,
     { file, offset: end.offset },
@@ -177,10 +177,10 @@ export function refuseSnapshots(
   directory: string,
   skipped: readonly SkippedSnapshot[],
   beginning: LogBeginning | undefined,
-): StartRefused {
+): StartRejectedError {
   const isLogEnough = beginning === "whole" || beginning === "unknown";
   const aside = isLogEnough ? ` Move the damaged snapshots out of ${directory} before that.` : "";
-  return new StartRefused(
+  return new StartRejectedError(
     "snapshots-unreadable",
     `none of the snapshots in ${directory} can be read.${listSkipped(skipped)} ` +
       waysOut(
@@ -198,9 +198,9 @@ export function refuseMissingSnapshot(
   snapDir: string,
   beginning: LogBeginning,
   skipped: readonly SkippedSnapshot[],
-): StartRefused {
+): StartRejectedError {
   const isLate = beginning === "late";
-  return new StartRefused(
+  return new StartRejectedError(
     "snapshot-missing",
     `No snapshot found, but there are log entries: ${logDir} has txns and ${snapDir} has no usable snapshot.` +
       `${listSkipped(skipped)}${isLate ? " The log does not begin with the first txn, so it is not enough by itself." : ""} ` +
@@ -215,8 +215,8 @@ export function refuseMissingSnapshot(
 }
 
 /** Builds the error for an I/O failure during recovery. */
-export function refuseInaccessible(error: DiskError): StartRefused {
-  return new StartRefused(
+export function refuseInaccessible(error: DiskError): StartRejectedError {
+  return new StartRejectedError(
     "data-inaccessible",
     `the data of this server cannot be read or prepared: ${error.message}. Check the disk, its free space, and that the ` +
       "user of this process may read and write there.",
@@ -224,7 +224,7 @@ export function refuseInaccessible(error: DiskError): StartRefused {
   );
 }
 
-function showSkipped(context: RefusalContext): string {
+function showSkipped(context: RejectionContext): string {
   return context.skipped.length === 0
     ? ""
     : ` Newer snapshots could not be used.${listSkipped(context.skipped)}`;

@@ -11,7 +11,7 @@ import { settleLog } from "../log/log-settle.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import { SnapshotEncoder } from "../snapshot/snapshot-format.ts";
 import type { RecoveryTarget, SnapshotSource } from "../snapshot/snapshot-port.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 import { type Replayed, replayLog } from "./log-replay.ts";
 import {
   type LogBeginning,
@@ -78,7 +78,7 @@ type Target = RecoveryTarget & { snapshotSource(): SnapshotSource };
  * validated. Recovery then flushes what it read, writes a first snapshot if there was none, and removes the
  * `initialize` marker.
  *
- * @throws StartRefused with a message that tells the operator what is wrong, where, and what to do
+ * @throws StartRejectedError with a message that tells the operator what is wrong, where, and what to do
  */
 export async function recover<T extends Target>(options: RecoverOptions<T>): Promise<Recovered<T>> {
   try {
@@ -101,7 +101,7 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
       : recoverFrom(options, search, search.loaded.target, search.loaded.zxid, logs);
   const recovered = await recovery.catch((error: unknown) => {
     // The data only seems to be damaged if the operating system has failed to read a snapshot.
-    if (error instanceof StartRefused)
+    if (error instanceof StartRejectedError)
       error.cause = search.skipped.find(({ diskError }) => diskError)?.diskError;
     throw error;
   });

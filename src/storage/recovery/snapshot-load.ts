@@ -2,10 +2,10 @@ import { Buffer } from "node:buffer";
 import { type Disk, DiskError } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { pathIn, type SnapshotName, snapshotNames } from "../directory/file-names.ts";
-import { NewerSnapshot } from "../snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError } from "../snapshot/snapshot-decoder.ts";
 import type { RecoveryTarget } from "../snapshot/snapshot-port.ts";
 import { readSnapshot } from "../snapshot/snapshot-reader.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 
 /** A snapshot that was not used, and why. */
 export interface SkippedSnapshot {
@@ -38,7 +38,7 @@ export interface LoadOptions<T> {
   readonly fieldBytesMax?: number | undefined;
 }
 
-/** Loads the newest snapshot whose checksums are all valid. Throws StartRefused if one has a newer format. */
+/** Loads the newest snapshot whose checksums are all valid. Throws StartRejectedError if one has a newer format. */
 export async function loadNewestSnapshot<T extends RecoveryTarget>(
   options: LoadOptions<T>,
 ): Promise<SnapshotSearch<T>> {
@@ -52,7 +52,7 @@ export async function loadNewestSnapshot<T extends RecoveryTarget>(
       target.snapshotLoaded(snapshot.zxid);
       return { loaded: { target, zxid: snapshot.zxid, file }, skipped };
     } catch (error) {
-      if (error instanceof NewerSnapshot) throw newer(file, error);
+      if (error instanceof NewerSnapshotError) throw newer(file, error);
       // A corrupt file can make the database throw any kind of error. In every case, try the next older snapshot.
       const reason = (error as Error).message;
       skipped.push({
@@ -67,8 +67,8 @@ export async function loadNewestSnapshot<T extends RecoveryTarget>(
   return { loaded: undefined, skipped };
 }
 
-function newer(file: string, error: NewerSnapshot): StartRefused {
-  return new StartRefused(
+function newer(file: string, error: NewerSnapshotError): StartRejectedError {
+  return new StartRejectedError(
     "newer-format",
     `${file} was written by a newer version: ${error.message}. Start the version that wrote it; nothing was changed.`,
     { file },

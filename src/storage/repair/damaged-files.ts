@@ -30,7 +30,7 @@ export class DamagedFiles {
   }
 
   /** Fills a hole. It writes a new file, because a hole that a crash left half filled could pass for a torn write. */
-  async mend({ file: { name }, offset }: LogHole, bytes: Uint8Array): Promise<void> {
+  async repair({ file: { name }, offset }: LogHole, bytes: Uint8Array): Promise<void> {
     await this.keepCopy(name);
     await this.#replaceLog(name, async (file) => {
       await this.#copyLog(name, file);

@@ -3,7 +3,7 @@ import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { Recovered } from "../recovery/recovery.ts";
 import { findingOf, refuseInaccessible } from "../recovery/recovery-refusals.ts";
-import { StartRefused } from "../start-refused.ts";
+import { StartRejectedError } from "../start-refused.ts";
 
 /** A loss that the other members of an ensemble can make good. */
 export interface Damage {
@@ -20,12 +20,12 @@ export interface Damage {
 /** The outcome of a recovery. A server without peers goes on with `recovered` in spite of `damage`. */
 export type Diagnosis<T> =
   | { readonly recovered: Recovered<T>; readonly damage: Damage | undefined }
-  | { readonly recovered: undefined; readonly damage: Damage; readonly refusal: StartRefused };
+  | { readonly recovered: undefined; readonly damage: Damage; readonly rejection: StartRejectedError };
 
 /**
  * Waits for a recovery, and finds out whether the server may have lost txns that it has acknowledged.
  *
- * @throws StartRefused for problems that no other server can solve, such as a disk that reports errors
+ * @throws StartRejectedError for problems that no other server can solve, such as a disk that reports errors
  */
 export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diagnosis<T>> {
   try {
@@ -34,21 +34,21 @@ export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diag
       recovered,
       damage: lostSnapshot(recovered) ?? zeroedSectors(recovered) ?? lostEpochEnd(recovered),
     };
-  } catch (refusal) {
-    if (!(refusal instanceof StartRefused)) throw refusal;
-    const damage = damageBehind(refusal);
-    if (damage === undefined) throw refusal;
-    return { recovered: undefined, damage, refusal };
+  } catch (rejection) {
+    if (!(rejection instanceof StartRejectedError)) throw rejection;
+    const damage = damageBehind(rejection);
+    if (damage === undefined) throw rejection;
+    return { recovered: undefined, damage, rejection };
   }
 }
 
-function damageBehind(refusal: StartRefused): Damage | undefined {
-  const { reason, file, cause } = refusal;
+function damageBehind(rejection: StartRejectedError): Damage | undefined {
+  const { reason, file, cause } = rejection;
   if (cause instanceof DiskError) return undefined;
-  const finding = findingOf(refusal);
+  const finding = findingOf(rejection);
   if (reason === "snapshots-unreadable" || reason === "snapshot-missing") return { finding };
   if (reason !== "log-corrupt" && reason !== "log-gap") return undefined;
-  return { finding, log: { path: file!, isGapBefore: reason === "log-gap", after: refusal.lastZxid } };
+  return { finding, log: { path: file!, isGapBefore: reason === "log-gap", after: rejection.lastZxid } };
 }
 
 function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {

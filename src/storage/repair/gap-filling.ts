@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { counterOf, follows, nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { FramedRecord } from "./framed-records.ts";
 import type { Filling } from "./hole-filling.ts";
-import { LenderPositions } from "./lender-positions.ts";
+import { DonorPositions } from "./lender-positions.ts";
 
 /** How many bytes of copies are held in memory. A larger gap is repaired with a leader's snapshot. */
 const GAP_BYTES_MAX = 256 * 1024 * 1024;
@@ -24,7 +24,7 @@ export class GapFilling {
   readonly #copies = new Map<Zxid, Buffer>();
   /** For the first txn of an epoch, the txn before it. */
   readonly #predecessors: Map<Zxid, Zxid>;
-  readonly lenders: LenderPositions;
+  readonly donors: DonorPositions;
   #result: (Filling & { readonly firstZxid: Zxid }) | undefined;
 
   /** @param predecessors for the first txn of an epoch, the txn before it, as far as this server has recorded that */
@@ -32,7 +32,7 @@ export class GapFilling {
     this.gap = gap;
     // The first request includes the txn before the gap, to see what follows it in the lender's log.
     const start = counterOf(gap.after) === 0 ? gap.after : ((gap.after - 1) as Zxid);
-    this.lenders = new LenderPositions(start, GAP_BYTES_MAX);
+    this.donors = new DonorPositions(start, GAP_BYTES_MAX);
     this.#predecessors = new Map(predecessors);
   }
 
@@ -43,7 +43,7 @@ export class GapFilling {
 
   /** The records that are needed next from a server are those above this zxid. Undefined if it has no more to give. */
   wantedFrom(sid: number): Zxid | undefined {
-    const wanted = this.lenders.wantedFrom(sid);
+    const wanted = this.donors.wantedFrom(sid);
     return wanted !== undefined && wanted < this.gap.before ? wanted : undefined;
   }
 
@@ -52,8 +52,8 @@ export class GapFilling {
     const known = this.#copies.size;
     for (const record of records) {
       const { zxid, frame } = record;
-      const previous = this.lenders.lastFrom(sid);
-      if (!this.lenders.advance(sid, record) || zxid > this.gap.before) continue;
+      const previous = this.donors.lastFrom(sid);
+      if (!this.donors.advance(sid, record) || zxid > this.gap.before) continue;
       // A lender with the same gap shows an earlier predecessor, so the latest one is right.
       if (counterOf(zxid) === 1 && previous !== undefined && previous > (this.#predecessors.get(zxid) ?? -1))
         this.#predecessors.set(zxid, previous);

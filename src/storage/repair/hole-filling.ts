@@ -3,7 +3,7 @@ import { counterOf, epochOf, follows, nextZxid, type Zxid } from "../../protocol
 import { countRecords } from "../log/log-damage.ts";
 import { LOG_HEADER_BYTES, RECORD_HEAD_BYTES, writeLogHeader } from "../log/log-format.ts";
 import { type FramedRecord, framedRecordAt } from "./framed-records.ts";
-import { LenderPositions } from "./lender-positions.ts";
+import { DonorPositions } from "./lender-positions.ts";
 import type { LogHole } from "./log-hole.ts";
 
 /** The bytes that a hole held before the damage. */
@@ -33,7 +33,7 @@ interface Placed extends FramedRecord {
  */
 export class HoleFilling {
   readonly hole: LogHole;
-  readonly lenders: LenderPositions;
+  readonly donors: DonorPositions;
   readonly #copies = new Map<Zxid, FramedRecord>();
   /** The copies that are the first txn of their epoch. Each of them can follow any txn of an earlier epoch. */
   readonly #epochStarts: FramedRecord[] = [];
@@ -43,7 +43,7 @@ export class HoleFilling {
   constructor(hole: LogHole) {
     this.hole = hole;
     const start = hole.previous ?? ((hole.file.zxid - 1) as Zxid);
-    this.lenders = new LenderPositions(
+    this.donors = new DonorPositions(
       start,
       Math.min(hole.usedBytes + ZEROS_AT_END_MAX, hole.remains.length),
     );
@@ -57,14 +57,14 @@ export class HoleFilling {
 
   /** The records that are needed next from a server are those above this zxid. Undefined if it has no more to give. */
   wantedFrom(sid: number): Zxid | undefined {
-    return this.lenders.wantedFrom(sid);
+    return this.donors.wantedFrom(sid);
   }
 
   /** Takes records from another server's log. Returns whether any of them is new. */
   offer(records: readonly FramedRecord[], sid: number): boolean {
     const known = this.#copies.size;
     for (const record of records) {
-      this.lenders.advance(sid, record);
+      this.donors.advance(sid, record);
       if (this.#copies.has(record.zxid)) continue;
       this.#copies.set(record.zxid, record);
       if (counterOf(record.zxid) === 1) this.#epochStarts.push(record);

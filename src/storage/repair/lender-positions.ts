@@ -5,7 +5,7 @@ import type { FramedRecord } from "./framed-records.ts";
  * How far each server's log has been read. Every lender is read on its own, because one with a gap or with txns that
  * were never committed would otherwise lead the others past the records that are needed.
  */
-export class LenderPositions {
+export class DonorPositions {
   readonly #start: Zxid;
   readonly #bytesMax: number;
   readonly #positions = new Map<number, { readonly zxid: Zxid; readonly bytes: number }>();

@@ -17,7 +17,7 @@ import {
 import type { SnapshotSink } from "./snapshot-port.ts";
 
 /** The snapshot has a newer format. This is not corruption, so recovery must not fall back to an older snapshot. */
-export class NewerSnapshot extends Error {
+export class NewerSnapshotError extends Error {
   override readonly name = "NewerSnapshot";
 }
 
@@ -63,7 +63,7 @@ export class SnapshotDecoder {
   readonly #reader: JuteReader;
   /** The start of an incomplete item, left over from the previous chunk. */
   #rest: Buffer = EMPTY;
-  #restMemory: Buffer = this.#rest;
+  #idleMemory: Buffer = this.#rest;
   /** The size that `#rest` must reach before decoding is worth retrying, or 0 if unknown. */
   #restNeeded = 0;
   /** The buffer currently being decoded. */
@@ -117,13 +117,13 @@ export class SnapshotDecoder {
   #keep(left: Buffer): void {
     const before = this.#rest.length;
     const length = before + left.length;
-    if (length > this.#restMemory.length || before === 0) {
+    if (length > this.#idleMemory.length || before === 0) {
       const memory = Buffer.allocUnsafe(before === 0 ? length : length * 2);
       this.#rest.copy(memory);
-      this.#restMemory = memory;
+      this.#idleMemory = memory;
     }
-    left.copy(this.#restMemory, before);
-    this.#rest = this.#restMemory.subarray(0, length);
+    left.copy(this.#idleMemory, before);
+    this.#rest = this.#idleMemory.subarray(0, length);
   }
 
   /**
@@ -141,7 +141,7 @@ export class SnapshotDecoder {
       const joined = Buffer.concat([rest, portion.subarray(0, take)]);
       const used = this.#consume(joined);
       const isDone = used >= rest.length;
-      this.#rest = this.#restMemory = isDone ? EMPTY : joined.subarray(used);
+      this.#rest = this.#idleMemory = isDone ? EMPTY : joined.subarray(used);
       if (isDone) return used - rest.length;
       if (take >= portion.length) return portion.length;
     }
@@ -204,7 +204,7 @@ export class SnapshotDecoder {
     if (magic !== SNAPSHOT_MAGIC)
       throw new JuteError(`it starts with 0x${(magic >>> 0).toString(16)}, not with ZKSN`);
     if (version > SNAPSHOT_VERSION && version <= NEWER_VERSION_MAX) {
-      throw new NewerSnapshot(`it has format version ${version}; this server knows ${SNAPSHOT_VERSION}`);
+      throw new NewerSnapshotError(`it has format version ${version}; this server knows ${SNAPSHOT_VERSION}`);
     }
     if (version !== SNAPSHOT_VERSION) throw new JuteError(`format version ${version} is not supported`);
     return true;

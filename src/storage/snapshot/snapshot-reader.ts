@@ -26,7 +26,7 @@ export interface ReadSnapshot {
 }
 
 /**
- * Reads a snapshot file into a fresh sink and verifies every checksum. Throws JuteError if it is corrupt, NewerSnapshot
+ * Reads a snapshot file into a fresh sink and verifies every checksum. Throws JuteError if it is corrupt, NewerSnapshotError
  * if its format is too new, and DiskError if it cannot be read.
  */
 export async function readSnapshot(

@@ -39,7 +39,7 @@ export interface Examination {
 }
 
 /** The tool cannot work with what it was given. The message says what to do. */
-export class BadInput extends Error {}
+export class BadInputError extends Error {}
 
 const PROBLEMS_MAX = 10;
 

@@ -1,7 +1,7 @@
 import { parseConnectString } from "../../client/index.ts";
 import { serverSetup } from "../differences/server-setup.ts";
 import { type Setup, setupOf } from "../differences/setup.ts";
-import { BadInput, type Level } from "../doctor/check.ts";
+import { BadInputError, type Level } from "../doctor/check.ts";
 import { votingText } from "../doctor/config/membership-checks.ts";
 import { examineServers } from "../doctor/live/examine-servers.ts";
 import { isApache, type ServerState } from "../doctor/live/read-server.ts";
@@ -76,12 +76,12 @@ function commandsFor(id: number, address: string, templates: Partial<Commands>):
   const { host, port } = parseConnectString(address).servers[0]!;
   // The values go into a shell command unquoted. None of them is text from a server.
   if (!/^[\w:][\w.:-]*$/.test(host))
-    throw new BadInput(`The host ${host} cannot be put into a shell command. Use its address.`);
+    throw new BadInputError(`The host ${host} cannot be put into a shell command. Use its address.`);
   const values: Readonly<Record<string, string | number>> = { id, host, port };
   const fill = (name: CommandName): string =>
     (templates[name] ?? "").replace(/(?<![$%{])\{(\w+)\}/g, (text, key: string) => {
       if (Object.hasOwn(values, key)) return String(values[key]);
-      throw new BadInput(`${COMMAND_FLAGS[name]} has the placeholder ${text}. Use {id}, {host} or {port}.`);
+      throw new BadInputError(`${COMMAND_FLAGS[name]} has the placeholder ${text}. Use {id}, {host} or {port}.`);
     });
   return Object.fromEntries(
     Object.keys(COMMAND_FLAGS).map((name) => [name, fill(name as CommandName)]),

@@ -27,7 +27,7 @@ export interface RunOptions {
 }
 
 /** A check or a command has failed. At most the server of the open step is out of service because of the run. */
-export class MigrationStopped extends Error {}
+export class MigrationStoppedError extends Error {}
 
 type States = readonly ServerState[];
 
@@ -52,7 +52,7 @@ export class Migration {
 
   /**
    * Resolves with the number of servers that are still to be replaced.
-   * @throws MigrationStopped
+   * @throws MigrationStoppedError
    */
   async run(): Promise<number> {
     const { target, stepsMax, settleMs } = this.#options;
@@ -138,7 +138,7 @@ export class Migration {
       const problems = unreadiness(this.#plan, all, server.id);
       if (all.some(isServing) || this.#ports.elapsedMs() < rescueAtMs) return problems;
       await this.#command(server, `start${stopped}`);
-      throw new MigrationStopped(
+      throw new MigrationStoppedError(
         `The others have no leader, so ${stopped} was started again on server ${server.id}. ${problems.join(" ")}`,
       );
     });
@@ -148,7 +148,7 @@ export class Migration {
     await this.#awaitMember(server);
     const state = this.#stateOf(server, await this.#awaitHealthy());
     if (programOf(state) !== this.#options.target)
-      throw new MigrationStopped(
+      throw new MigrationStoppedError(
         `Server ${server.id} runs ${programOf(state)} again. Check the start command, and what else restarts it.`,
       );
     await this.#ports.writeStep(null);
@@ -164,7 +164,7 @@ export class Migration {
     const state = this.#stateOf(server, states);
     if (state.role !== "standalone") return;
     await this.#command(server, `stop${programOf(state)}`);
-    throw new MigrationStopped(
+    throw new MigrationStoppedError(
       `Server ${server.id} started standalone, and was stopped again. Give it the zoo.cfg of the ensemble. If it has ` +
         "used the member's data directory, move version-2 aside: it may hold writes that the others do not have.",
     );
@@ -203,7 +203,7 @@ export class Migration {
       const problems = await problemsOf(states);
       if (problems.length === 0) return states;
       if (this.#ports.elapsedMs() >= deadline)
-        throw new MigrationStopped(
+        throw new MigrationStoppedError(
           `The check that ${what} did not pass within ${timeoutMs / 1000} s. ${problems.join(" ")}`,
         );
       if (isFirst) this.#ports.say(`  Waiting until ${what}. ${problems[0]}`);
@@ -215,13 +215,13 @@ export class Migration {
     this.#ports.say(`  $ ${server.commands[name]}`);
     const failure = await this.#ports.execute(server.commands[name]);
     if (failure !== undefined)
-      throw new MigrationStopped(`The command ${name} of server ${server.id} ${failure}.`);
+      throw new MigrationStoppedError(`The command ${name} of server ${server.id} ${failure}.`);
   }
 
   #serverOf(wanted: number | undefined): PlannedServer {
     const server = this.#plan.servers.find(({ id }) => id === wanted);
     if (server === undefined)
-      throw new MigrationStopped(`step.json names server ${wanted}, which is not in the plan.`);
+      throw new MigrationStoppedError(`step.json names server ${wanted}, which is not in the plan.`);
     return server;
   }
 

@@ -4,7 +4,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import type { DiskError, DiskLock } from "../../base/ports.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { BadInput } from "../doctor/check.ts";
+import { BadInputError } from "../doctor/check.ts";
 import { COMMAND_FLAGS, type CommandName, type OpenStep, type Plan } from "./plan.ts";
 
 const PLAN = "plan.json";
@@ -19,28 +19,28 @@ export class PlanDirectory {
     this.#path = path;
   }
 
-  /** @throws BadInput if there is a plan already, because its commands may have been edited */
+  /** @throws BadInputError if there is a plan already, because its commands may have been edited */
   async create(plan: Plan): Promise<void> {
     const path = join(this.#path, PLAN);
     if ((await this.#disk.size(path)) !== undefined)
-      throw new BadInput(`${path} exists already. Remove it, or name another directory with --out.`);
+      throw new BadInputError(`${path} exists already. Remove it, or name another directory with --out.`);
     await this.#disk.makeDirectory(this.#path);
     await this.#write(PLAN, plan);
   }
 
-  /** @throws BadInput if the plan is missing or malformed */
+  /** @throws BadInputError if the plan is missing or malformed */
   async readPlan(): Promise<Plan> {
     const plan = (await this.#read(PLAN)) as Plan | null;
     const problem = plan === null ? "there is no such file" : shapeProblem(plan);
     if (problem === undefined) return plan!;
-    throw new BadInput(`${join(this.#path, PLAN)}: ${problem}. menagerie migrate plan --out writes a plan.`);
+    throw new BadInputError(`${join(this.#path, PLAN)}: ${problem}. menagerie migrate plan --out writes a plan.`);
   }
 
   async readStep(): Promise<OpenStep | null> {
     const step = (await this.#read(STEP)) as OpenStep | null;
     if (step === null || (Number.isInteger(step.id) && ["Apache", "Menagerie"].includes(step.program)))
       return step;
-    throw new BadInput(
+    throw new BadInputError(
       `${join(this.#path, STEP)} is not a step. Make sure that all servers run, and delete it.`,
     );
   }
@@ -50,11 +50,11 @@ export class PlanDirectory {
     return this.#write(STEP, step);
   }
 
-  /** @throws BadInput if another run is active. The lock of a run that was killed does not count. */
+  /** @throws BadInputError if another run is active. The lock of a run that was killed does not count. */
   lock(): Promise<DiskLock> {
     return this.#disk.lock(this.#path).catch((error: DiskError) => {
       if (error.code !== "EBUSY") throw error;
-      throw new BadInput(`Another run is using this plan. Wait for it to end. (${error.message})`);
+      throw new BadInputError(`Another run is using this plan. Wait for it to end. (${error.message})`);
     });
   }
 
@@ -65,7 +65,7 @@ export class PlanDirectory {
     try {
       return JSON.parse(text);
     } catch (error) {
-      throw new BadInput(`${path} is not valid JSON: ${(error as Error).message}. Correct the file.`);
+      throw new BadInputError(`${path} is not valid JSON: ${(error as Error).message}. Correct the file.`);
     }
   }
 

@@ -18,7 +18,7 @@ import {
   pathIn,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
-import { StartRefused } from "../../storage/start-refused.ts";
+import { StartRejectedError } from "../../storage/start-refused.ts";
 import { scanLog } from "../doctor/data/scan-log.ts";
 import type { MemberReport } from "./member-report.ts";
 import { readTree } from "./readable-tree.ts";
@@ -131,7 +131,7 @@ function redirected(disk: Disk, installPath: string): Disk {
 async function readEpochs(files: EpochFiles) {
   const damage: string[] = [];
   const invalid = (error: unknown): undefined => {
-    if (!(error instanceof StartRefused)) throw error;
+    if (!(error instanceof StartRejectedError)) throw error;
     damage.push(`${error.file} holds no valid epoch.`);
   };
   const accepted = (await files.readAccepted().catch(invalid)) ?? null;

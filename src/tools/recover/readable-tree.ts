@@ -8,7 +8,7 @@ import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { LOG_HEADER_BYTES } from "../../storage/log/log-format.ts";
 import { type Recovered, recover } from "../../storage/recovery/recovery.ts";
 import { findingOf } from "../../storage/recovery/recovery-refusals.ts";
-import { StartRefused } from "../../storage/start-refused.ts";
+import { StartRejectedError } from "../../storage/start-refused.ts";
 import { frozenDisk } from "../doctor/data/frozen-disk.ts";
 import { RECORD_BYTES_MAX } from "../doctor/data/scan-log.ts";
 
@@ -28,7 +28,7 @@ const SNAPSHOT_FAULTS = ["snapshots-unreadable", "snapshot-missing"];
  * Runs the server's own recovery without writing anything. Where a start would fail, it ignores the damaged part and
  * tries again.
  *
- * @throws StartRefused or DiskError if a file is inaccessible or has a newer format, because it may well be intact
+ * @throws StartRejectedError or DiskError if a file is inaccessible or has a newer format, because it may well be intact
  */
 export async function readTree(
   disk: Disk,
@@ -44,7 +44,7 @@ export async function readTree(
   });
   for (let files = all; ; ) {
     const outcome = await attempt(files);
-    if (!(outcome instanceof StartRefused)) return found(outcome);
+    if (!(outcome instanceof StartRejectedError)) return found(outcome);
     damage.add(findingOf(outcome));
     if (SNAPSHOT_FAULTS.includes(outcome.reason)) {
       if (isEmptySnapshotTrusted) return found(undefined);
@@ -55,7 +55,7 @@ export async function readTree(
     const shortened = cutAt(files, outcome);
     // The snapshot may cover the damaged records. The digest then proves that the later logs fit.
     const bridged = await attempt(shortened);
-    if (!(bridged instanceof StartRefused) && bridged.target.judgeLastTxn() === "agrees")
+    if (!(bridged instanceof StartRejectedError) && bridged.target.judgeLastTxn() === "agrees")
       return found(bridged);
     files = new Map([...shortened].filter(([path]) => !(logStart(path) > logStart(outcome.file!))));
   }
@@ -66,7 +66,7 @@ async function tryRecovery(
   directory: DataDirectory,
   files: FileLengths,
   isEmptySnapshotTrusted: boolean,
-): Promise<Recovered<Database> | StartRefused> {
+): Promise<Recovered<Database> | StartRejectedError> {
   try {
     const recovered = await recover({
       disk: frozenDisk(disk, files),
@@ -80,7 +80,7 @@ async function tryRecovery(
     if (failure !== undefined) throw failure;
     return recovered;
   } catch (error) {
-    if (!(error instanceof StartRefused)) throw error;
+    if (!(error instanceof StartRejectedError)) throw error;
     if (error.cause instanceof DiskError) throw error.cause;
     if (![...LOG_FAULTS, ...SNAPSHOT_FAULTS].includes(error.reason)) throw error;
     return error;
@@ -88,7 +88,7 @@ async function tryRecovery(
 }
 
 /** Shortens the log that a start has rejected. It always removes something, so that the attempts end. */
-function cutAt(files: FileLengths, { file, offset = 0 }: StartRefused): FileLengths {
+function cutAt(files: FileLengths, { file, offset = 0 }: StartRejectedError): FileLengths {
   const shortened = new Map(files);
   if (offset > LOG_HEADER_BYTES && offset < files.get(file!)!) shortened.set(file!, offset);
   else shortened.delete(file!);

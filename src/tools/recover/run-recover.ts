@@ -9,9 +9,9 @@ import {
   openDataDirectory,
 } from "../../storage/directory/data-directory.ts";
 import { holderOf } from "../../storage/directory/directory-holder.ts";
-import { createNodeClaimSystem } from "../../storage/node-claim-system.ts";
+import { createNodeLockSystem } from "../../storage/node-claim-system.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { StartRefused } from "../../storage/start-refused.ts";
+import { StartRejectedError } from "../../storage/start-refused.ts";
 import { type Terminal, ToolkitError } from "../toolkits/toolkit.ts";
 import { inspectMember, type LocalMember } from "./inspect-member.ts";
 import { MemberFiles, replacedPrefix } from "./member-files.ts";
@@ -76,7 +76,7 @@ export async function runRecover(
     terminal.out(options.json ? formatReports(members, choicesOf(members)) : overview(members));
     return 0;
   } catch (error) {
-    throw error instanceof StartRefused ? new ToolkitError(error.message) : error;
+    throw error instanceof StartRejectedError ? new ToolkitError(error.message) : error;
   } finally {
     for (const directory of locks) await directory.release();
   }
@@ -111,7 +111,7 @@ async function lock(disk: Disk, { id, directory }: LocalMember): Promise<DataDir
       `Run this as the owner of ${directory.dataDir}, or its server could not use the new files.`,
     );
   return await openDataDirectory({ disk, ...directory }).catch((error: unknown) => {
-    if (!(error instanceof StartRefused) || error.reason !== "directory-in-use") throw error;
+    if (!(error instanceof StartRejectedError) || error.reason !== "directory-in-use") throw error;
     throw new ToolkitError(`${error.message.split(". Two servers")[0]}. Stop server ${id} first.`);
   });
 }
@@ -119,7 +119,7 @@ async function lock(disk: Disk, { id, directory }: LocalMember): Promise<DataDir
 async function isInUse(disk: Disk, { directory: { dataDir } }: LocalMember): Promise<boolean> {
   return (
     (await disk.size(dataDir)) !== undefined &&
-    (await holderOf(createNodeClaimSystem(), dataDir)) !== undefined
+    (await holderOf(createNodeLockSystem(), dataDir)) !== undefined
   );
 }
 

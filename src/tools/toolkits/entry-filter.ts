@@ -1,5 +1,5 @@
-import { type Moment, parseMoment } from "../../history/moment.ts";
-import { BadQuestion } from "../../history/past-unknown.ts";
+import { type PointInTime, parsePointInTime } from "../../history/moment.ts";
+import { InvalidQueryError } from "../../history/past-unknown.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { validatePath } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -15,8 +15,8 @@ export interface FilterOptions {
 
 /** Decides which operations of a log, or which znodes of a snapshot, are printed. */
 export class EntryFilter {
-  readonly from: Moment | undefined;
-  readonly to: Moment | undefined;
+  readonly from: PointInTime | undefined;
+  readonly to: PointInTime | undefined;
   /** The subtree's path with a slash at its end. */
   readonly #prefix: string | undefined;
   readonly #session: Int64 | undefined;
@@ -55,15 +55,15 @@ export class EntryFilter {
 }
 
 /** Whether `a` is known to be later than `b`. A zxid and a time cannot be compared. */
-export function isLater(a: Moment, b: Moment): boolean {
+export function isLater(a: PointInTime, b: PointInTime): boolean {
   if ("zxid" in a && "zxid" in b) return a.zxid > b.zxid;
   return "timeMs" in a && "timeMs" in b && a.timeMs > b.timeMs;
 }
 
-function momentOf(option: string, text: string | undefined, nowMs: number): Moment | undefined {
+function momentOf(option: string, text: string | undefined, nowMs: number): PointInTime | undefined {
   try {
-    return text === undefined ? undefined : parseMoment(text, nowMs);
+    return text === undefined ? undefined : parsePointInTime(text, nowMs);
   } catch (error) {
-    throw error instanceof BadQuestion ? new ToolkitError(`${option}: ${error.message}`, 2) : error;
+    throw error instanceof InvalidQueryError ? new ToolkitError(`${option}: ${error.message}`, 2) : error;
   }
 }

@@ -30,8 +30,8 @@ interface Side extends SnapshotTree {
 }
 
 /** `zkSnapshotComparer.sh`: prints the subtrees whose size differs between two snapshots. */
-export const snapshotComparer: Toolkit = async (words, terminal) => {
-  const options = parse(words);
+export const snapshotComparer: Toolkit = async (args, terminal) => {
+  const options = parse(args);
   if (typeof options === "string") {
     terminal.err(`${options}\n`);
     terminal.out(USAGE);
@@ -54,8 +54,8 @@ export const snapshotComparer: Toolkit = async (words, terminal) => {
   return 0;
 };
 
-function parse(words: readonly string[]): ToolkitCall["options"] | string {
-  const call = parseToolkitCall(words, ["debug", "interactive"], REQUIRED);
+function parse(args: readonly string[]): ToolkitCall["options"] | string {
+  const call = parseToolkitCall(args, ["debug", "interactive"], REQUIRED);
   if (typeof call === "string") return call;
   const missing = REQUIRED.filter((name) => !call.options.has(name)).map((name) => name[0]);
   if (missing.length === 0) return call.options;

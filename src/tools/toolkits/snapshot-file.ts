@@ -3,7 +3,7 @@ import { basename, dirname, resolve } from "node:path";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { ZXID_NONE, type Zxid, zxidFromHex } from "../../protocol/zxid.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { NewerSnapshot } from "../../storage/snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError } from "../../storage/snapshot/snapshot-decoder.ts";
 import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
 import { ToolkitError } from "./toolkit.ts";
@@ -38,7 +38,7 @@ export async function readSnapshotFile(
     );
     return undefined;
   } catch (error) {
-    if (!(error instanceof JuteError || error instanceof NewerSnapshot)) throw error;
+    if (!(error instanceof JuteError || error instanceof NewerSnapshotError)) throw error;
     return `${path} is not an intact snapshot: ${error.message}`;
   }
 }

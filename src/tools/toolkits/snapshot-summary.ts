@@ -10,10 +10,10 @@ starting_node:    the znode whose subtree is summed up, such as /
 max_depth:        how many levels below it to print, or 0 for all. The totals always include all levels.`;
 
 /** `zkSnapshotRecursiveSummaryToolkit.sh`: prints the totals of every znode that has children (command-line 1.7). */
-export const snapshotSummary: Toolkit = async (words, { out }) => {
-  const [file = "", start = "", levelsText = ""] = words;
+export const snapshotSummary: Toolkit = async (args, { out }) => {
+  const [file = "", start = "", levelsText = ""] = args;
   const levels = int32Of(levelsText);
-  if (words.length !== 3 || levels === undefined) throw new ToolkitError(USAGE, 2);
+  if (args.length !== 3 || levels === undefined) throw new ToolkitError(USAGE, 2);
   const top = (await loadSnapshotTree(file)).znodes.get(start === "/" ? "" : start);
   if (top === undefined)
     throw new ToolkitError(`${file} has no znode ${start}. Start at / to see what it has.`);

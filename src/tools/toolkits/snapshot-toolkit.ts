@@ -13,14 +13,14 @@ const SESSION_BUCKETS = 16;
 const FIRST_INODE = 1001;
 
 /** `zkSnapShotToolkit.sh`: prints the znodes and sessions of a snapshot (command-line 1.5). */
-export const snapshotToolkit: Toolkit = async (words, terminal) => {
-  const file = words[words.findIndex((word) => word !== "-d" && word !== "-json")];
-  if (file === undefined || words.indexOf(file) !== words.length - 1) throw new ToolkitError(USAGE, 2);
+export const snapshotToolkit: Toolkit = async (args, terminal) => {
+  const file = args[args.findIndex((arg) => arg !== "-d" && arg !== "-json")];
+  if (file === undefined || args.indexOf(file) !== args.length - 1) throw new ToolkitError(USAGE, 2);
   requireFile(file, 2);
-  if (words.includes("-d") && words.includes("-json"))
+  if (args.includes("-d") && args.includes("-json"))
     throw new ToolkitError("Cannot specify both data dump (-d) and json mode (-json) in same call", 2);
-  const tree = await loadSnapshotTree(file, words.includes("-d"));
-  if (words.includes("-json")) printForNcdu(tree, terminal);
+  const tree = await loadSnapshotTree(file, args.includes("-d"));
+  if (args.includes("-json")) printForNcdu(tree, terminal);
   else printListing(tree, zxidInName(file), terminal);
   return 0;
 };

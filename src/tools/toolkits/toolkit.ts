@@ -11,7 +11,7 @@ export interface Terminal {
 }
 
 /** One of Apache's toolkits. It takes the arguments of its script and resolves with the exit code. */
-export type Toolkit = (words: readonly string[], terminal: Terminal) => Promise<number>;
+export type Toolkit = (args: readonly string[], terminal: Terminal) => Promise<number>;
 
 /** Ends a toolkit with a message on standard error. */
 export class ToolkitError extends Error {
@@ -36,18 +36,18 @@ export interface ToolkitCall {
  * the arguments are wrong.
  */
 export function parseToolkitCall(
-  words: readonly string[],
+  args: readonly string[],
   flags: readonly string[],
   valued: readonly string[],
 ): ToolkitCall | string {
   const names = [...flags, ...valued];
-  const spelledOut = (word: string): string =>
-    word.replace(/^--?([a-z]+)(?==|$)/, (given, start) => {
+  const spelledOut = (arg: string): string =>
+    arg.replace(/^--?([a-z]+)(?==|$)/, (given, start) => {
       const name = names.find((each) => each.startsWith(start));
       return name === undefined ? given : `--${name}`;
     });
   const { tokens, positionals } = parseArgs({
-    args: words.map(spelledOut),
+    args: args.map(spelledOut),
     options: Object.fromEntries(
       names.map((name) => [
         name,
@@ -62,7 +62,7 @@ export function parseToolkitCall(
     if (token.kind !== "option") continue;
     const { name, value, index } = token;
     if (!names.includes(name) || (flags.includes(name) && value !== undefined))
-      return `Unrecognized option: ${words[index]}`;
+      return `Unrecognized option: ${args[index]}`;
     if (valued.includes(name) && (value === undefined || value.startsWith("--")))
       return `Missing argument for option: ${name[0]}`;
     if (!options.has(name)) options.set(name, value ?? "");

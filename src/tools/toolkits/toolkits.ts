@@ -13,11 +13,11 @@ const TOOLKITS = new Map([
 
 /** Runs the toolkit that the first word names. Resolves with the exit code. */
 export async function runToolkit(
-  [name = "", ...words]: readonly string[],
+  [name = "", ...args]: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
   const toolkit = TOOLKITS.get(name);
-  if (toolkit !== undefined) return toolkit(words, terminal);
+  if (toolkit !== undefined) return toolkit(args, terminal);
   throw new ToolkitError(
     `usage: menagerie toolkit NAME [arguments]\nNAME is one of ${[...TOOLKITS.keys()].join(", ")}`,
     2,

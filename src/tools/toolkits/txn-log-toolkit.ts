@@ -19,8 +19,8 @@ const USAGE = `usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)
 type Options = ToolkitCall["options"];
 
 /** `zkTxnLogToolkit.sh`: prints a txn log, or writes a repaired or shortened copy of it (command-line 1.4). */
-export const txnLogToolkit: Toolkit = async (words, terminal) => {
-  const call = parseToolkitCall(words, ["chop", "dump", "help", "recover", "verbose", "yes"], ["zxid"]);
+export const txnLogToolkit: Toolkit = async (args, terminal) => {
+  const call = parseToolkitCall(args, ["chop", "dump", "help", "recover", "verbose", "yes"], ["zxid"]);
   if (typeof call === "string") {
     terminal.err(`${call}\n\n`);
     terminal.out(USAGE);

@@ -122,7 +122,7 @@ class Exchange implements AsyncSaslInitiator {
     return choice;
   }
 
-  explainRefusal(token: Uint8Array | null): string {
+  explainRejection(token: Uint8Array | null): string {
     const why = describeErrorCode(token === null ? undefined : errorCodeIn(token));
     return `the server refused the Kerberos ticket for ${this.#service}: ${why}`;
   }

@@ -41,12 +41,12 @@ const HASHES: ReadonlyMap<string, SignatureHash> = new Map(
   ).flatMap(([hash, oids]) => oids.split(" ").map((oid) => [oid, hash] as const)),
 );
 
-/** The values inside a sequence or an explicit tag. @throws MalformedCertificate if it is missing */
+/** The values inside a sequence or an explicit tag. @throws MalformedCertificateError if it is missing */
 export function childrenOf(value: DerValue | undefined): DerValue[] {
   return derValues(present(value).content);
 }
 
-/** @throws MalformedCertificate */
+/** @throws MalformedCertificateError */
 export function certificateFields({ raw }: X509Certificate): CertificateFields {
   const [signed, algorithm] = childrenOf(derValues(raw)[0]);
   const fields = childrenOf(signed);

@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { certificateFields, childrenOf } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
 import type { DerValue } from "./der.ts";
-import { certificateRefusal, oneLine, type Refusal } from "./refusal.ts";
+import { certificateRejection, oneLine, type Rejection } from "./refusal.ts";
 import { type RevocationList, revocationCode } from "./revocation-status.ts";
 
 /*
@@ -54,10 +54,10 @@ export function chainRejection(
   chain: readonly X509Certificate[],
   trust: Trust,
   use: CertificateUse,
-): Refusal | undefined {
+): Rejection | undefined {
   const leaf = chain[0]!;
   if (trust.anchors.some(({ raw }) => raw.equals(leaf.raw))) return trustedLeafRejection(chain, trust, use);
-  let first: Refusal | undefined;
+  let first: Rejection | undefined;
   for (const [at, certificate] of chain.entries()) {
     if (at > 0 && !hasSigned(certificate, chain[at - 1]!)) break;
     for (const anchor of trust.anchors.filter((each) => hasSigned(each, certificate))) {
@@ -87,13 +87,13 @@ function trustedLeafRejection(
   chain: readonly X509Certificate[],
   trust: Trust,
   { nowMs }: CertificateUse,
-): Refusal | undefined {
+): Rejection | undefined {
   const leaf = chain[0]!;
   const weak = weakness(leaf, "its certificate", true, trust);
   if (weak !== undefined || trust.revocationLists.length === 0) return weak;
   const issuer = [...chain, ...trust.anchors].find((each) => hasSigned(each, leaf));
   const code = revocationCode(leaf, issuer, trust.revocationLists, nowMs);
-  return code === undefined ? undefined : certificateRefusal({ code, message: code }, leaf, nowMs);
+  return code === undefined ? undefined : certificateRejection({ code, message: code }, leaf, nowMs);
 }
 
 /** @param path from the peer's certificate to an anchor, with verified signatures */
@@ -101,14 +101,14 @@ function pathRejection(
   path: readonly X509Certificate[],
   trust: Trust,
   use: CertificateUse,
-): Refusal | undefined {
+): Rejection | undefined {
   for (const [at, certificate] of path.entries()) {
     const issuer = path[at + 1];
     const what = at === 0 ? "its certificate" : "an authority of its certificate";
     const code =
       (at === 0 ? leafCode(certificate, use) : authorityCode(path, at, use)) ??
       (issuer === undefined ? anchorCode(certificate, trust) : statusCode(certificate, issuer, trust, use));
-    if (code !== undefined) return certificateRefusal({ code, message: code }, certificate, use.nowMs, what);
+    if (code !== undefined) return certificateRejection({ code, message: code }, certificate, use.nowMs, what);
     const weak = weakness(certificate, what, issuer === undefined, trust);
     if (weak !== undefined) return weak;
     const extension = unsupportedExtension(certificate);
@@ -168,7 +168,7 @@ function weakness(
   what: string,
   isAnchor: boolean,
   { allowsWeakCertificates }: Trust,
-): Refusal | undefined {
+): Rejection | undefined {
   const found = [keyWeakness(certificate), isAnchor ? undefined : signatureWeakness(certificate)].find(
     (each) => each !== undefined && !(each.isAllowable && allowsWeakCertificates),
   );
@@ -179,11 +179,11 @@ function weakness(
   return { code: "TOO_WEAK", reason: `${named(what, certificate)} ${found.text}: replace it${option}` };
 }
 
-function unknownAuthority(chain: readonly X509Certificate[], trust: Trust, use: CertificateUse): Refusal {
+function unknownAuthority(chain: readonly X509Certificate[], trust: Trust, use: CertificateUse): Rejection {
   const leaf = chain[0]!;
   const namesake = trust.anchors.find(({ subject }) => chain.some(({ issuer }) => issuer === subject));
   const code = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
-  if (namesake === undefined) return certificateRefusal({ code, message: code }, leaf, use.nowMs);
+  if (namesake === undefined) return certificateRejection({ code, message: code }, leaf, use.nowMs);
   return {
     code: "CERT_SIGNATURE_FAILURE",
     reason:

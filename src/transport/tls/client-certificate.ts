@@ -11,7 +11,7 @@ const VERSION_TAG = 0xa0;
 const EXTENSIONS_TAG = 0xa3;
 const SUBJECT_AT = 5;
 
-/** Reads the subject and the alternative names of a certificate. @throws MalformedCertificate */
+/** Reads the subject and the alternative names of a certificate. @throws MalformedCertificateError */
 export function certificateNames(certificate: Pick<X509Certificate, "raw">): CertificateNames {
   const [whole] = derValues(certificate.raw) as [DerValue];
   const [signed] = derValues(whole.content) as [DerValue];

@@ -22,14 +22,14 @@ export interface DerValue {
 }
 
 /** A certificate lacks a value that X.509 requires. */
-export class MalformedCertificate extends Error {
+export class MalformedCertificateError extends Error {
   override readonly name = "MalformedCertificate";
 }
 
 /** Checks that a required value is there. OpenSSL parses a certificate without looking into its extensions. */
 export function present(value: DerValue | undefined): DerValue {
   if (value !== undefined) return value;
-  throw new MalformedCertificate("a name in the certificate is malformed. Issue the certificate again");
+  throw new MalformedCertificateError("a name in the certificate is malformed. Issue the certificate again");
 }
 
 /** Splits `bytes` into consecutive values. A value whose length reaches beyond `bytes` is cut off there. */

@@ -1,13 +1,13 @@
 import type { Socket } from "node:net";
 import type { Timer } from "../../base/ports.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
-import { CLOSED, handshakeRefusal, type Refusal } from "./refusal.ts";
+import { CLOSED, handshakeRejection, type Rejection } from "./refusal.ts";
 import type { HandshakeObserver } from "./tls-acceptor.ts";
 
 /** How long a peer may take for the handshake. Apache has the same limit. */
 export const HANDSHAKE_MS = 10_000;
 
-const TIMEOUT: Refusal = {
+const TIMEOUT: Rejection = {
   code: "TIMEOUT",
   reason: `it did not finish the handshake within ${HANDSHAKE_MS} ms`,
 };
@@ -15,7 +15,7 @@ const TIMEOUT: Refusal = {
 /** Owns a socket until its handshake is over, and makes sure that there is exactly one outcome. */
 export class Handshake {
   /** What it means if the connection ends now. */
-  whenClosed: Refusal = CLOSED;
+  whenClosed: Rejection = CLOSED;
   readonly #observer: HandshakeObserver;
   readonly #timer: Timer;
   readonly #cleanups: (() => void)[] = [];
@@ -37,7 +37,7 @@ export class Handshake {
       // The socket below closes first, and only the encrypted one knows the reason.
       if (socket !== this.#socket) return;
       const isTlsError = socket.errored !== null && "encrypted" in socket;
-      this.fail(isTlsError ? handshakeRefusal(socket.errored) : this.whenClosed);
+      this.fail(isTlsError ? handshakeRejection(socket.errored) : this.whenClosed);
     };
     socket.on("error", ignore).on("end", closed).on("close", closed);
     this.atEnd(() => socket.off("end", closed).off("close", closed));
@@ -68,11 +68,11 @@ export class Handshake {
   }
 
   /** Closes the socket, after sending `farewell` if there is one, and tells the observer. */
-  fail(refusal: Refusal, farewell?: Uint8Array): void {
+  fail(rejection: Rejection, farewell?: Uint8Array): void {
     if (!this.finish()) return;
     if (farewell === undefined) this.#socket.destroy();
     else closeWith(this.#socket, farewell);
-    this.#observer.failed(refusal.reason, refusal);
+    this.#observer.failed(rejection.reason, rejection);
   }
 
   /** Closes the socket without telling the observer. */

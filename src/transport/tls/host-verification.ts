@@ -6,7 +6,7 @@ import {
   isAddressText,
 } from "../../base/certificate-hosts.ts";
 import type { CertificateNames } from "../../base/certificate-names.ts";
-import { oneLine, type Refusal } from "./refusal.ts";
+import { oneLine, type Rejection } from "./refusal.ts";
 
 /** Returns all addresses of a name. */
 export type ResolveHost = (name: string) => Promise<readonly string[]>;
@@ -30,11 +30,11 @@ const LOOKUPS_MAX = 16;
  * There is never a reverse look-up, because the owner of an address decides what it returns (CVE-2026-24281). Only
  * names that the authority has signed are resolved.
  */
-export async function hostRefusal(
+export async function hostRejection(
   names: CertificateNames,
   { host, address, knownHosts = [] }: ExpectedHost,
   resolve: ResolveHost = resolveBySystem,
-): Promise<Refusal | undefined> {
+): Promise<Rejection | undefined> {
   const fits = (candidate: string | undefined) =>
     candidate !== undefined && certificateMatchesHost(names, candidate);
   if (fits(host) || fits(address)) return undefined;

@@ -3,8 +3,8 @@ import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import type { Encryption } from "../client-connection.ts";
 import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
 import { certificateNames } from "./client-certificate.ts";
-import { type ExpectedHost, hostRefusal, type ResolveHost } from "./host-verification.ts";
-import { certificateRefusal, type Refusal } from "./refusal.ts";
+import { type ExpectedHost, hostRejection, type ResolveHost } from "./host-verification.ts";
+import { certificateRejection, type Rejection } from "./refusal.ts";
 
 /** What the other side of a handshake must show. */
 export interface PeerRules {
@@ -29,7 +29,7 @@ const CHAIN_LENGTH_MAX = 10;
 const DISPUTED = ["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID", "CERT_SIGNATURE_FAILURE", "INVALID_PURPOSE"];
 
 /** Decides about the peer of a finished handshake. It never rejects: anything unexpected is a refusal. */
-export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<Encryption | Refusal> {
+export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<Encryption | Rejection> {
   try {
     const agreed = { protocol: socket.getProtocol() ?? "TLS", cipher: socket.getCipher().standardName };
     const error = verifyErrorOf(socket);
@@ -43,8 +43,8 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
     const rejection = trustRejection(socket, shown.raw, error, rules);
     if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
-    const refusal = rules.expected && (await hostRefusal(certificate, rules.expected, rules.resolve));
-    return refusal ?? { ...agreed, certificate };
+    const hostMismatch = rules.expected && (await hostRejection(certificate, rules.expected, rules.resolve));
+    return hostMismatch ?? { ...agreed, certificate };
   } catch (error) {
     return { code: "UNREADABLE", reason: `its certificate cannot be read: ${(error as Error).message}` };
   }
@@ -63,10 +63,10 @@ function trustRejection(
   leaf: Buffer,
   error: VerifyError | null,
   { trust, role, nowMs }: PeerRules,
-): Refusal | undefined {
+): Rejection | undefined {
   // With weak certificates allowed, OpenSSL checks no strength at all, so its approval is not enough.
   if (error === null && !trust?.allowsWeakCertificates) return undefined;
-  const original = error === null ? undefined : certificateRefusal(error, new X509Certificate(leaf), nowMs);
+  const original = error === null ? undefined : certificateRejection(error, new X509Certificate(leaf), nowMs);
   if (trust === undefined || original?.code === "CERT_REVOKED") return original;
   const decrypts = role === "server" && socket.getCipher().standardName.startsWith("TLS_RSA_");
   const chain = hasIssuerCycle(trust.anchors) ? [new X509Certificate(leaf)] : chainOf(socket);

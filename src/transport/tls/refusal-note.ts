@@ -14,7 +14,7 @@ const NOTE_BYTES_MAX = 128;
 const TLS_ALERT = [0x15, 3, 3, 0, 2, 2, 70];
 
 /** The last bytes for a peer that was refused with `code`. */
-export function refusalNote(code: string): Buffer {
+export function rejectionNote(code: string): Buffer {
   if (code === "NOT_TLS") return Buffer.from(TLS_ALERT);
   const note = Buffer.from(`\0\0\0\0TLS refused: ${code}`, "latin1");
   note.writeInt32BE(note.length - LENGTH_BYTES + 1);
@@ -22,7 +22,7 @@ export function refusalNote(code: string): Buffer {
 }
 
 /** The reason in the first bytes of an encrypted connection; undefined when they are not a note. */
-export function readRefusalNote(bytes: Buffer): string | undefined {
+export function readRejectionNote(bytes: Buffer): string | undefined {
   const code = NOTE.exec(bytes.toString("latin1", LENGTH_BYTES, NOTE_BYTES_MAX))?.[1];
   return code === undefined ? undefined : refusedByPeer(code);
 }

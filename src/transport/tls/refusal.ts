@@ -1,7 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 
 /** Why a TLS connection was not established. */
-export interface Refusal {
+export interface Rejection {
   /** OpenSSL's code (`CERT_HAS_EXPIRED`) or one of ours (`NO_BYTES`, `NOT_TLS`, `TIMEOUT`, `WRONG_HOST`). */
   readonly code: string;
   /** One line for a log or an error. "It" is the other side. */
@@ -53,7 +53,7 @@ const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The connection ended without a TLS alert. */
-export const CLOSED: Refusal = {
+export const CLOSED: Rejection = {
   code: "CLOSED",
   reason:
     "it closed the connection during the handshake: it may not speak TLS here, or may not accept our certificate",
@@ -66,7 +66,7 @@ export function refusedByPeer(code: string): string {
 }
 
 /** Explains an error of a socket during its handshake. */
-export function handshakeRefusal(error: NodeJS.ErrnoException & { readonly reason?: string }): Refusal {
+export function handshakeRejection(error: NodeJS.ErrnoException & { readonly reason?: string }): Rejection {
   const { code = "UNKNOWN", message, reason = message } = error;
   const known = HANDSHAKE_PROBLEMS.find(([words]) => words.test(message));
   if (known === undefined && (code === "ECONNRESET" || code === "EPIPE")) return CLOSED;
@@ -74,12 +74,12 @@ export function handshakeRefusal(error: NodeJS.ErrnoException & { readonly reaso
 }
 
 /** Explains why the other side's certificate did not pass verification. */
-export function certificateRefusal(
+export function certificateRejection(
   { code = "UNKNOWN", message }: { readonly code?: string | undefined; readonly message: string },
   certificate: X509Certificate,
   nowMs: number,
   what = "its certificate",
-): Refusal {
+): Rejection {
   const problem = CERTIFICATE_PROBLEMS.get(code) ?? `is not accepted (${message})`;
   const detail = detailOf(code, certificate, nowMs);
   return { code, reason: `${what} (${oneLine(certificate.subject ?? "")}) ${problem}: ${detail}` };

@@ -1,14 +1,14 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Encryption } from "../client-connection.ts";
-import type { Refusal } from "./refusal.ts";
+import type { Rejection } from "./refusal.ts";
 
 /** Receives the outcome of one handshake: exactly one call, never synchronously. */
 export interface HandshakeObserver {
   /** The connection is encrypted. The peer's certificate, if it showed one, has passed every check. */
   succeeded(socket: TLSSocket, encryption: Encryption): void;
   /** The connection is closed. `reason` is one line for the log. */
-  failed(reason: string, refusal: Refusal): void;
+  failed(reason: string, rejection: Rejection): void;
 }
 
 /** The observer of an accepted connection, with what only the listener knows. */
@@ -19,7 +19,7 @@ export interface AcceptObserver extends HandshakeObserver {
    */
   readonly plain?: ((socket: Socket) => void) | undefined;
   /** Called when the peer begins a handshake, before any work is spent on it. Returning a refusal ends it. */
-  readonly admit?: (() => Refusal | undefined) | undefined;
+  readonly admit?: (() => Rejection | undefined) | undefined;
   /** Configured names that the peer may have; a wildcard certificate is checked by them. */
   readonly knownHosts?: readonly string[] | undefined;
   /** The last bytes to send to a peer whose certificate is refused with `code`, or that does not speak TLS. */

@@ -6,7 +6,7 @@ import { HANDSHAKE_MS, Handshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 import type { ResolveHost } from "./host-verification.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
-import { CLOSED, type Refusal } from "./refusal.ts";
+import { CLOSED, type Rejection } from "./refusal.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 
@@ -18,8 +18,8 @@ export interface TlsEndpointOptions extends TlsContextOptions {
   readonly resolve?: ResolveHost;
 }
 
-const NO_BYTES: Refusal = { code: "NO_BYTES", reason: "it sent nothing" };
-const NOT_TLS: Refusal = { code: "NOT_TLS", reason: "it does not speak TLS, and this port accepts only TLS" };
+const NO_BYTES: Rejection = { code: "NO_BYTES", reason: "it sent nothing" };
+const NOT_TLS: Rejection = { code: "NOT_TLS", reason: "it does not speak TLS, and this port accepts only TLS" };
 
 /**
  * Reads the stores of one family of `ssl.*` keys. Import this module lazily: most servers need no TLS.
@@ -54,9 +54,9 @@ export class TlsEndpoint implements TlsAcceptor {
 
   accept(socket: Socket, observer: AcceptObserver): () => void {
     const handshake = this.#begin(socket, observer);
-    const withoutTls = (refusal: Refusal, farewell?: AcceptObserver["farewell"]): void => {
+    const withoutTls = (rejection: Rejection, farewell?: AcceptObserver["farewell"]): void => {
       putBack();
-      if (observer.plain === undefined) handshake.fail(refusal, farewell?.(refusal.code));
+      if (observer.plain === undefined) handshake.fail(rejection, farewell?.(rejection.code));
       else if (handshake.finish()) observer.plain(socket);
     };
     const start = (): void => {
@@ -68,9 +68,9 @@ export class TlsEndpoint implements TlsAcceptor {
       handshake.whenClosed = CLOSED;
       // The time in the queue is not the peer's fault.
       handshake.clearDeadline();
-      const refusal = observer.admit?.();
-      if (refusal === undefined) handshake.atEnd(this.#queue.add(start));
-      else handshake.fail(refusal);
+      const rejection = observer.admit?.();
+      if (rejection === undefined) handshake.atEnd(this.#queue.add(start));
+      else handshake.fail(rejection);
     });
     handshake.whenClosed = NO_BYTES;
     const silenceMs = observer.plain ? this.#options.settings.handshakeDetectionTimeoutMs : HANDSHAKE_MS;

@@ -35,7 +35,7 @@ const PORTS = [
 ];
 
 /** For a server that does not say what the page shows. */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** Absolute paths of the pages. They are made in the reader's own directory. */
 const SYSTEM_PATHS = /(?<![\w.])\/(?=(?:etc|var\/lib|var\/log|opt|srv|tmp)\/)/g;
@@ -139,7 +139,7 @@ export class Reader implements AsyncDisposable {
     const hasEnded = async (): Promise<boolean> =>
       (await this.#ask(`kill -0 ${pid} 2>/dev/null; echo $?`)) !== "0";
     // The error below says more than a timeout would.
-    await until("the output", () => isShown() || hasEnded(), PATIENCE_MS).catch(() => {});
+    await until("the output", () => isShown() || hasEnded(), TIMEOUT_MS).catch(() => {});
     if (!isShown())
       throw new Error(
         `${step.command}\ndoes not print: ${this.#firstMissing(step, said())}\nbut:\n${said()}`,

@@ -34,7 +34,7 @@ const NAMES = ["a", "b", "c"];
 const ACTORS = ["one", "two", "three"];
 
 /** Draws requests that mostly succeed, often fail, and now and then are absurd; the same ones for the same seed. */
-class Dice {
+class SeededRandom {
   readonly #rng: Rng;
 
   constructor(seed: number) {
@@ -169,16 +169,16 @@ const SET_ACL = 7;
  * Several requests in one segment: their replies and the events between them come in one order. No setACL among them:
  * Apache checks the requests behind it against the old ACL for as long as it is not applied, we against the new one.
  */
-function batch(dice: Dice): WireRequest[] {
-  const length = 2 + dice.below(8);
-  const drawn = Array.from({ length }, () => (dice.below(3) === 0 ? dice.read() : dice.write()));
-  return [...drawn.filter((request) => request.op !== SET_ACL), getData(dice.path())];
+function batch(rng: SeededRandom): WireRequest[] {
+  const length = 2 + rng.below(8);
+  const drawn = Array.from({ length }, () => (rng.below(3) === 0 ? rng.read() : rng.write()));
+  return [...drawn.filter((request) => request.op !== SET_ACL), getData(rng.path())];
 }
 
 /** What one step may also be: things that happen to connections and sessions. */
-async function upheaval(t: Stage, dice: Dice, actors: Actor[], index: number): Promise<void> {
+async function upheaval(t: Stage, rng: SeededRandom, actors: Actor[], index: number): Promise<void> {
   const actor = actors[index]!;
-  switch (dice.below(4)) {
+  switch (rng.below(4)) {
     case 0:
       // One id only: two would be expanded in hash order.
       await actor.call(auth("digest", "ann:pw"));
@@ -205,18 +205,18 @@ async function upheaval(t: Stage, dice: Dice, actors: Actor[], index: number): P
 /** Three clients that do `steps` random things in turn; everything they see is compared. */
 export function randomScenario(seed: number, steps: number): Scenario {
   return scenario(`seed ${seed}, ${steps} steps`, async (t) => {
-    const dice = new Dice(seed);
+    const rng = new SeededRandom(seed);
     const actors: Actor[] = [];
     for (const name of ACTORS) actors.push(await t.connect(name));
     for (let step = 0; step < steps; step++) {
-      const index = dice.below(actors.length);
-      const roll = dice.below(100);
-      if (roll < 10) await actors[index]!.pipeline(batch(dice));
-      else if (roll < 50) await actors[index]!.call(dice.write());
-      else if (roll < 80) await actors[index]!.call(dice.read());
+      const index = rng.below(actors.length);
+      const roll = rng.below(100);
+      if (roll < 10) await actors[index]!.pipeline(batch(rng));
+      else if (roll < 50) await actors[index]!.call(rng.write());
+      else if (roll < 80) await actors[index]!.call(rng.read());
       else if (roll < 94)
-        await actors[index]!.call(dice.watch(t.transcript.zxidAt(BigInt(dice.below(steps)))));
-      else await upheaval(t, dice, actors, index);
+        await actors[index]!.call(rng.watch(t.transcript.zxidAt(BigInt(rng.below(steps)))));
+      else await upheaval(t, rng, actors, index);
     }
     for (const actor of actors) await actor.settle();
     await actors[0]!.call(getChildren2("/t"));

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { connectLazily } from "../../../src/client/index.ts";
 import { classPath, freePort, startSubject } from "../../support/apache.ts";
-import { badKeyStores, TestAuthority } from "../../support/test-authority.ts";
+import { badKeyStores, TestCa } from "../../support/test-authority.ts";
 import { until } from "../../support/until.ts";
 import { PROGRAMS, peers } from "../support/peers.ts";
 import { expectSameRun } from "../support/same-program.ts";
@@ -19,7 +19,7 @@ function file(name: string, text: string): string {
   return join(directory, name);
 }
 
-const authority = new TestAuthority();
+const authority = new TestCa();
 const trust = file("trust.pem", authority.pem);
 const alice = file("alice.pem", authority.issue("alice", { use: "client", hosts: [] }));
 const SERVER = {

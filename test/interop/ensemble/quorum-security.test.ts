@@ -15,7 +15,7 @@ import {
 } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
 import { Workload } from "../../support/history/history-workload.ts";
-import { TestAuthority } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/test-authority.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { SUBJECT } from "../support/suite.ts";
@@ -24,7 +24,7 @@ type Security = Pick<EnsembleOptions, "config" | "systemProperties">;
 
 const APACHE = "apache-3.9";
 /** A JVM's first handshake is slow on a busy machine. */
-const PATIENT = { initLimit: 40, syncLimit: 20 };
+const LONG_TIMEOUT = { initLimit: 40, syncLimit: 20 };
 const secrets = new QuorumSecrets();
 let kdc: Kdc;
 
@@ -40,20 +40,20 @@ afterAll(async () => {
 });
 
 function tls(keyStore?: string): Security {
-  return { config: { ...PATIENT, ...secrets.tls(keyStore) } };
+  return { config: { ...LONG_TIMEOUT, ...secrets.tls(keyStore) } };
 }
 
 function digest(password?: string): Security {
   // In FIPS mode, which is its default, Apache does not use DIGEST-MD5.
   const systemProperties = { ...secrets.digest(password), "zookeeper.fips-mode": "false" };
-  return { config: { ...PATIENT, ...SASL_REQUIRED }, systemProperties };
+  return { config: { ...LONG_TIMEOUT, ...SASL_REQUIRED }, systemProperties };
 }
 
 function kerberos(learner = "learner/127.0.0.1"): Security {
   const jaas =
     kdc.jaasSection("QuorumServer", "zkquorum/127.0.0.1") + kdc.jaasSection("QuorumLearner", learner);
   return {
-    config: { ...PATIENT, ...SASL_REQUIRED, "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST" },
+    config: { ...LONG_TIMEOUT, ...SASL_REQUIRED, "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST" },
     systemProperties: { [JAAS]: kdc.write(jaas), "java.security.krb5.conf": kdc.configFile },
   };
 }
@@ -147,7 +147,7 @@ describe("a mixed ensemble", () => {
 
 describe("a refusal is logged on both sides", () => {
   /** Starts two servers that must not form a quorum, and waits for one line in each log. */
-  async function expectRefusal(members: readonly MemberOptions[], lines: readonly RegExp[]): Promise<void> {
+  async function expectRejection(members: readonly MemberOptions[], lines: readonly RegExp[]): Promise<void> {
     await using ensemble = await EnsembleProcesses.create({ members });
     ensemble.launch(1, 2);
     for (const [at, line] of lines.entries())
@@ -156,16 +156,16 @@ describe("a refusal is logged on both sides", () => {
   }
 
   it("Apache refuses our certificate", () =>
-    expectRefusal(
+    expectRejection(
       [
         { kind: APACHE, ...tls() },
-        { kind: SUBJECT, ...tls(new TestAuthority("Other").issue("stranger")) },
+        { kind: SUBJECT, ...tls(new TestCa("Other").issue("stranger")) },
       ],
       [/PKIX path/, /it refused our certificate/],
     ));
 
   it("the passwords differ", () =>
-    expectRefusal(
+    expectRejection(
       [
         { kind: APACHE, ...digest() },
         { kind: SUBJECT, ...digest("other-s3cr3t") },
@@ -174,7 +174,7 @@ describe("a refusal is logged on both sides", () => {
     ));
 
   it("a principal has no host (CVE-2023-44981)", () =>
-    expectRefusal(
+    expectRejection(
       [
         { kind: SUBJECT, ...kerberos() },
         { kind: APACHE, ...kerberos("eve") },
@@ -183,7 +183,7 @@ describe("a refusal is logged on both sides", () => {
     ));
 
   it("a principal belongs to a host outside of the ensemble", () =>
-    expectRefusal(
+    expectRejection(
       [
         { kind: SUBJECT, ...kerberos() },
         { kind: SUBJECT, ...kerberos("learner/127.0.0.9") },

@@ -126,7 +126,7 @@ describe("damaged members, as real processes", () => {
         { members: [SUBJECT, SUBJECT, apache], config },
         3,
       );
-      const [member, lender] = [ensemble.member(1), ensemble.member(2)];
+      const [member, donor] = [ensemble.member(1), ensemble.member(2)];
       await writeValues(ensemble);
       await ensemble.kill(1, 2);
       damage(member, "log.", VALUES[1]!);
@@ -145,7 +145,7 @@ describe("damaged members, as real processes", () => {
       writeFileSync(log, damaged);
 
       // Without its log, the other server of ours has no records to lend.
-      rmSync(join(lender.dataDir, "version-2"), { recursive: true });
+      rmSync(join(donor.dataDir, "version-2"), { recursive: true });
       await ensemble.startMembers(2);
       member.become(SUBJECT);
       await ensemble.startMembers(1);

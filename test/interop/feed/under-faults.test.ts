@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { differenceFromLog } from "../../../sim/feed/stream-equals-log.ts";
 import { sleep } from "../../../src/base/real-time.ts";
 import { type ChangeEvent, type Client, op, type Zxid } from "../../../src/client/index.ts";
-import { TimeMachine } from "../../../src/history/time-machine.ts";
+import { HistoryReader } from "../../../src/history/time-machine.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { Stage } from "../../support/dashboard/stage.ts";
@@ -16,7 +16,7 @@ const READERS = Number(process.env.FEED_READERS ?? 1000);
 /** The multis before each fault and after the last one. */
 const MULTIS = Number(process.env.FEED_MULTIS ?? 25);
 const LAST = "/app/last";
-const PATIENCE_MS = 120_000 + MULTIS * 1000;
+const TIMEOUT_MS = 120_000 + MULTIS * 1000;
 
 /** Follows `/app` over HTTP to its last change. It moves to the next server whenever it is cut off or killed. */
 async function follow(
@@ -55,7 +55,7 @@ async function write(zk: Client): Promise<void> {
 
 async function logOf(dataDir: string, through: Zxid): Promise<Uint8Array[]> {
   const folder = join(dataDir, "version-2");
-  const files = new TimeMachine({ disk: createNodeDisk(), directory: { snapDir: folder, logDir: folder } });
+  const files = new HistoryReader({ disk: createNodeDisk(), directory: { snapDir: folder, logDir: folder } });
   const log: Uint8Array[] = [];
   for await (const records of files.txns(ZXID_ZERO, through))
     for (const { bytes } of records) log.push(Uint8Array.from(bytes));
@@ -95,7 +95,7 @@ test(
       })(),
     ]);
     await zk.create("/app");
-    await until("all readers", () => begun.size === READERS, PATIENCE_MS);
+    await until("all readers", () => begun.size === READERS, TIMEOUT_MS);
     for (let round = 0; round < 2; round++) {
       await write(writer);
       const { sid } = await stage.ensemble.leader();
@@ -106,7 +106,7 @@ test(
     await writer.close();
     const { zxid } = await zk.create(LAST);
     await following;
-    const log = await until("the log", () => logOf(stage.ensemble.member(1).dataDir, zxid), PATIENCE_MS);
+    const log = await until("the log", () => logOf(stage.ensemble.member(1).dataDir, zxid), TIMEOUT_MS);
     for (const events of [overHttp, overClientPort]) {
       expect(events.length).toBeGreaterThan(MULTIS * 12);
       expect(events.filter(({ kind }) => kind === "reset")).toEqual([]);
@@ -114,5 +114,5 @@ test(
     }
     expect(new Set(hashes.map((hash) => hash.digest("hex"))).size).toBe(1);
   },
-  2 * PATIENCE_MS,
+  2 * TIMEOUT_MS,
 );

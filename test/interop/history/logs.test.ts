@@ -2,27 +2,27 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect, op } from "../../../src/client/index.ts";
-import { TimeMachine } from "../../../src/history/time-machine.ts";
+import { HistoryReader } from "../../../src/history/time-machine.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { freePort, type Subject, startSubject } from "../../support/apache.ts";
-import { PastModel, txnsIn } from "../../support/past/past-model.ts";
+import { HistoryModel, txnsIn } from "../../support/past/past-model.ts";
 import { randomWrites } from "../../support/past/random-writes.ts";
-import { jsonLines, runPastCommand } from "../../support/past/run-command.ts";
+import { jsonLines, runHistoricalCommand } from "../../support/past/run-command.ts";
 import { temporaryDirectory } from "../../support/test-server.ts";
 
 const WRITES = Number(process.env.HISTORY_WRITES ?? 600);
-const PATIENT = { timeout: 600_000 };
+const LONG_TIMEOUT = { timeout: 600_000 };
 
 /** Each server is an ensemble of one, so that it can be reconfigured, and begins a new epoch at its restart. */
-describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of %s", PATIENT, (kind) => {
+describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of %s", LONG_TIMEOUT, (kind) => {
   const rng = createPrng(Number(process.env.HISTORY_SEED ?? 1));
   let server: Subject;
   let dataDir: string;
   const open = () => connect(server.address, { auth: [{ scheme: "digest", auth: "alice:secret" }] });
-  const run = (line: string) => runPastCommand(`${line} --data-dir ${dataDir}`);
+  const run = (line: string) => runHistoricalCommand(`${line} --data-dir ${dataDir}`);
   const machine = () => {
     const directory = { snapDir: `${dataDir}/version-2`, logDir: `${dataDir}/version-2` };
-    return new TimeMachine({ disk: createNodeDisk(), directory, savesIndex: true });
+    return new HistoryReader({ disk: createNodeDisk(), directory, savesIndex: true });
   };
 
   beforeAll(async () => {
@@ -57,7 +57,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
     expect(readdirSync(`${dataDir}/version-2/history`)).toContain("index.log.100000001.16");
     await server.start();
     await randomWrites(open, rng, WRITES / 2);
-  }, PATIENT.timeout);
+  }, LONG_TIMEOUT.timeout);
 
   afterAll(async () => {
     await server?.dispose();
@@ -82,7 +82,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
       "Undone with 2 changes",
     );
     expect((await run(`diff --from ${stat.pzxid} /config`)).out).toBe("No differences.\n");
-    const { out, err } = await runPastCommand(`history /config --server ${server.address}`);
+    const { out, err } = await runHistoricalCommand(`history /config --server ${server.address}`);
     expect(out + err).toContain(kind === "menagerie" ? "user alice" : "--data-dir");
   });
 
@@ -115,7 +115,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
 
   test("history, states, diff and undo equal the model, and a command writes nothing", async () => {
     await server.stop();
-    const model = new PastModel(txnsIn(`${dataDir}/version-2`));
+    const model = new HistoryModel(txnsIn(`${dataDir}/version-2`));
     const { steps, conflicts } = await model.expectAnswers(machine(), rng, Math.min(200, WRITES / 25));
     expect(Math.min(steps, conflicts)).toBeGreaterThan(0);
     rmSync(`${dataDir}/version-2/history`, { recursive: true });

@@ -7,11 +7,11 @@ import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
 import { freePort, type SubjectKind, startSubject } from "../../support/apache.ts";
-import { TestAuthority } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/test-authority.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-const authority = new TestAuthority();
+const authority = new TestCa();
 const operator = (name: string) => authority.issue(name, { use: "client", hosts: [] });
 
 async function start(kind: SubjectKind, keys: Record<string, string | boolean>) {
@@ -68,7 +68,7 @@ describe.each<SubjectKind>([SUBJECT, "apache-3.9"])("the same zoo.cfg on %s", (k
     });
     await expect(http()).rejects.toThrow();
     await expect(https("ruok")).rejects.toThrow();
-    await expect(https("ruok", new TestAuthority("Other").issue("ann"))).rejects.toThrow();
+    await expect(https("ruok", new TestCa("Other").issue("ann"))).rejects.toThrow();
     const zk = await connect(`127.0.0.1:${subject.port}`);
     await zk.setAcl("/", parseAcl("x509:CN=ann:cdrwa"));
     await zk.close();

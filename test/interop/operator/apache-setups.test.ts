@@ -5,7 +5,7 @@ import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
 import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
-import { type Built, build, buildAuthority, EXPIRED } from "../../support/certificate-builder.ts";
+import { type Built, build, buildCa, EXPIRED } from "../../support/certificate-builder.ts";
 
 const PASSWORD = "pw-of-the-setups";
 const USERS = ["app", "alice/host1@OTHER.COM", "bob/host1@OTHERxCOM"];
@@ -17,9 +17,9 @@ const SASL_CONFIG = {
   "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 };
 
-const oldAuthority = buildAuthority("Authority");
-const newAuthority = buildAuthority("Authority");
-const expiredAuthority = buildAuthority("Expired Authority", { days: EXPIRED });
+const oldAuthority = buildCa("Authority");
+const newAuthority = buildCa("Authority");
+const expiredAuthority = buildCa("Expired Authority", { days: EXPIRED });
 const expiredSelfSigned = build("self-signed", { days: EXPIRED });
 
 let directory: string;
@@ -120,7 +120,7 @@ describe.each<SubjectKind>(["menagerie", "apache-3.9"])("set-ups that work on Ap
     it("admits clients of both trusted authorities with the same name, but not of a third", async () => {
       expect(await admitsClientOf(oldAuthority)).toBe(true);
       expect(await admitsClientOf(newAuthority)).toBe(true);
-      expect(await admitsClientOf(buildAuthority("Authority"))).toBe(false);
+      expect(await admitsClientOf(buildCa("Authority"))).toBe(false);
     });
 
     it("ignores the expiry of a trust anchor, but not of a certificate that it issued", async () => {

@@ -70,8 +70,8 @@ test("each restores the other's snapshot, with the same answers and the same ref
   const sameJson = async (responses: Response[]) =>
     expect(await responses[0]!.json()).toEqual(await responses[1]!.json());
 
-  const refusals = { "digest root:wrong": 403, ip: 403, x509: 401, "nonsense x": 401, "digest a b": 401 };
-  for (const [Authorization, status] of Object.entries(refusals)) {
+  const rejections = { "digest root:wrong": 403, ip: 403, x509: 401, "nonsense x": 401, "digest a b": 401 };
+  for (const [Authorization, status] of Object.entries(rejections)) {
     await sameJson(await same((admin) => call(admin, "snap", { headers: { Authorization } }), status));
     await sameJson(
       await same((admin) => call(admin, "restore", { method: "POST", headers: { Authorization } }), status),

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { CURATOR, KAZOO } from "./shared-recipes.ts";
-import { begin, PATIENCE_MS, roundsOn, runPeer, section, startWorld } from "./shared-world.ts";
+import { begin, TIMEOUT_MS, roundsOn, runPeer, section, startWorld } from "./shared-world.ts";
 
-const TIMEOUT_MS = PATIENCE_MS + 60_000;
+const TEST_TIMEOUT_MS = TIMEOUT_MS + 60_000;
 
 // The recipes speak the client's protocol only, so what holds on our server must hold on Apache's.
 describe.each(["menagerie", "apache-3.8"] as const)("recipes on %s, shared with", (kind) => {
@@ -17,7 +17,7 @@ describe.each(["menagerie", "apache-3.8"] as const)("recipes on %s, shared with"
       await Promise.race([running, begin(world.zk)]);
       await Promise.all([play({ ...match, peer: running }), running]);
     },
-    TIMEOUT_MS,
+    TEST_TIMEOUT_MS,
   );
 });
 

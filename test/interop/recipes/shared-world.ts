@@ -19,7 +19,7 @@ export const BASE = "/shared";
 
 const PROGRAMS = join(import.meta.dirname, "peers");
 /** A peer that takes longer hangs. */
-export const PATIENCE_MS = 240_000;
+export const TIMEOUT_MS = 240_000;
 
 let classes: string | undefined;
 
@@ -55,7 +55,7 @@ export function runPeer(peer: Peer, address: string, recipe: string, rounds: num
   const env = { ...process.env, PYTHONPATH: peers().pythonPath };
   const child = spawn(program!, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   const kill = (): void => void child.kill("SIGKILL");
-  const timer = setTimeout(kill, PATIENCE_MS);
+  const timer = setTimeout(kill, TIMEOUT_MS);
   // Where our side has failed nobody waits for the peer: it must not outlive the run.
   process.once("exit", kill);
   let stdout = "";

@@ -4,7 +4,7 @@ import { Packer } from "./jute.ts";
 /** What can arrive: a whole frame, the end of the connection, or nothing for a long time (always a failure). */
 export type Arrival = Buffer | "closed" | "silence";
 
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 export interface HandshakeOptions {
   readonly protocolVersion?: number;
@@ -98,7 +98,7 @@ export class RawConnection {
   }
 
   /** The next frame, "closed" (again and again once closed), or "silence". */
-  next(patienceMs: number = PATIENCE_MS): Promise<Arrival> {
+  next(timeoutMs: number = TIMEOUT_MS): Promise<Arrival> {
     const first = this.#arrived.shift();
     if (first !== undefined) {
       if (first === "closed") this.#arrived.unshift("closed");
@@ -108,7 +108,7 @@ export class RawConnection {
       const timer = setTimeout(() => {
         this.#waiting = undefined;
         resolve("silence");
-      }, patienceMs);
+      }, timeoutMs);
       this.#waiting = (arrival) => {
         clearTimeout(timer);
         if (arrival === "closed") this.#arrived.unshift("closed");

@@ -2,7 +2,7 @@ import type { Subject } from "../../support/apache.ts";
 import { Actor } from "./actor.ts";
 import { type HandshakeOptions, RawConnection } from "./raw-connection.ts";
 import { closeSession } from "./requests.ts";
-import { Stagehand } from "./stagehand.ts";
+import { ScenarioDriver } from "./stagehand.ts";
 import { type Step, Transcript } from "./transcript.ts";
 
 /** `super:secret` of the digest scheme: every subject of the differential suite knows it. */
@@ -39,9 +39,9 @@ async function endSession(actor: Actor): Promise<void> {
 
 /** Plays one scenario on one server and returns what its clients saw. The server is left as it was found. */
 export async function play(scene: Scenario, subject: Subject): Promise<readonly Step[]> {
-  const stagehand = await Stagehand.enter(subject.port);
-  await stagehand.setStage();
-  const transcript = new Transcript(await stagehand.lastZxid());
+  const driver = await ScenarioDriver.enter(subject.port);
+  await driver.setStage();
+  const transcript = new Transcript(await driver.lastZxid());
   const actors: Actor[] = [];
   const open = async (name: string): Promise<Actor> => {
     const actor = new Actor(name, transcript, subject.port, await RawConnection.open(subject.port));
@@ -58,7 +58,7 @@ export async function play(scene: Scenario, subject: Subject): Promise<readonly 
     return [...transcript.steps];
   } finally {
     for (const actor of actors) await endSession(actor);
-    await stagehand.clear();
-    await stagehand.leave();
+    await driver.clear();
+    await driver.leave();
   }
 }

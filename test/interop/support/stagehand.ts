@@ -18,21 +18,21 @@ interface Reply {
 }
 
 /** A super user whose exchanges nobody reads: sets the stage of a scenario and clears it. */
-export class Stagehand {
+export class ScenarioDriver {
   readonly #connection: RawConnection;
 
   private constructor(connection: RawConnection) {
     this.#connection = connection;
   }
 
-  static async enter(port: number): Promise<Stagehand> {
+  static async enter(port: number): Promise<ScenarioDriver> {
     const connection = await RawConnection.open(port);
     connection.send(handshakeFrame({}));
     const answer = await connection.next();
     if (typeof answer === "string") throw new Error(`handshake of the stagehand: ${answer}`);
-    const stagehand = new Stagehand(connection);
-    await stagehand.ask(auth("digest", "super:secret"));
-    return stagehand;
+    const driver = new ScenarioDriver(connection);
+    await driver.ask(auth("digest", "super:secret"));
+    return driver;
   }
 
   async ask(request: WireRequest): Promise<Reply> {

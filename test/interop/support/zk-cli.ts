@@ -14,7 +14,7 @@ export interface CliAnswer {
   readonly events: readonly string[];
 }
 
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const JAVA_OPTIONS = [
   "-XX:+UseSerialGC",
   "-XX:TieredStopAtLevel=1",
@@ -77,7 +77,7 @@ export class ZkCli {
   async #until(isEnough: (lines: readonly string[]) => boolean): Promise<void> {
     const failure = (): string => `zkCli did not get that far:\n${this.#lines.join("\n")}`;
     const hasEnded = (): boolean => this.#child.exitCode !== null;
-    await this.#changes.until(() => isEnough(this.#lines) || hasEnded(), PATIENCE_MS, failure);
+    await this.#changes.until(() => isEnough(this.#lines) || hasEnded(), TIMEOUT_MS, failure);
     if (!isEnough(this.#lines)) throw new Error(failure());
   }
 
@@ -131,7 +131,7 @@ export function zkCliScript(address: string, words: readonly string[]): Promise<
   return new Promise((resolve, reject) => {
     const args = ["-c", 'exec "$@" 2>&1', "sh", script, "-server", address, ...words];
     const env = { ...process.env, CLIENT_JVMFLAGS: "-XX:TieredStopAtLevel=1" };
-    execFile("sh", args, { env, timeout: PATIENCE_MS }, (error, stdout) => {
+    execFile("sh", args, { env, timeout: TIMEOUT_MS }, (error, stdout) => {
       if (error !== null && typeof error.code !== "number") return reject(error);
       const lines = stdout.split("\n").map(maskCli);
       const isNoise = /^(SLF4J|log4j|WATCHER::|WatchedEvent .*type:None|$)/;

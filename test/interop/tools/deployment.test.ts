@@ -6,7 +6,7 @@ import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
 import { Image, REPOSITORY, stopProcess, type Variables } from "./deployment.ts";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const read = (name: string): string => readFileSync(join(REPOSITORY, name), "utf8");
 const MANIFEST = read("deploy/kubernetes.yaml");
 
@@ -139,10 +139,10 @@ test("the pods of the StatefulSet form an ensemble, and their probes tell alive 
   const all = await pods();
   const first = all[0]!;
   const server = first.start();
-  await until("the first pod is alive", () => first.passes("livenessProbe"), PATIENCE_MS);
+  await until("the first pod is alive", () => first.passes("livenessProbe"), TIMEOUT_MS);
   expect(first.passes("readinessProbe")).toBe(false);
   for (const pod of all.slice(1)) pod.start();
-  await until("all pods are ready", () => all.every((pod) => pod.passes("readinessProbe")), PATIENCE_MS);
+  await until("all pods are ready", () => all.every((pod) => pod.passes("readinessProbe")), TIMEOUT_MS);
   expect(all[2]!.shell("create", "/greeting", "hello")).toMatchObject({ status: 0 });
   expect(first.shell("get", "/greeting").stdout).toContain("hello\n");
   expect(first.run("zkServer.sh", "status").stdout).toMatch(/Mode: (follower|leader)/);

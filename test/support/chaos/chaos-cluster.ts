@@ -256,7 +256,7 @@ export class ChaosCluster {
       process.isQuorumOpen = ready.listen.quorum;
       process.isMasterOpen = ready.listen.observerMaster;
     }
-    for (const survey of ready.surveys) this.#disks.survey(node, process, survey);
+    for (const inspection of ready.inspections) this.#disks.inspection(node, process, inspection);
     for (const output of ready.output) this.#answer(process, output);
   }
 

@@ -46,10 +46,10 @@ export class ChaosDisks {
     }
   }
 
-  survey(
+  inspection(
     { store: { log } }: ChaosNode,
     process: Process,
-    { link, zxid }: PeerReady["surveys"][number],
+    { link, zxid }: PeerReady["inspections"][number],
   ): void {
     const atOrBelow = log.findLast((entry) => entry.zxid <= zxid)?.zxid;
     const above = log.find((entry) => entry.zxid > zxid)?.zxid;

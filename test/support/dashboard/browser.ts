@@ -6,7 +6,7 @@ import { type Browser, type BrowserContextOptions, chromium, type Locator, type 
 export const WIDE = { width: 1280, height: 800 };
 export const NARROW = { width: 390, height: 800 };
 /** Only ends a wait that would never end. No test is about how long something takes. */
-export const PATIENCE_MS = 45_000;
+export const TIMEOUT_MS = 45_000;
 
 /** Starts the Chromium that CHROMIUM names, or the one on PATH, without its background traffic. */
 export function launchChromium(): Promise<Browser> {
@@ -33,7 +33,7 @@ export class Tab implements AsyncDisposable {
   private constructor(page: Page, url: string) {
     this.page = page;
     this.#url = url;
-    page.setDefaultTimeout(PATIENCE_MS);
+    page.setDefaultTimeout(TIMEOUT_MS);
     page.on("console", (message) => message.type() === "error" && this.complaints.push(message.text()));
     page.on("pageerror", (error) => this.complaints.push(String(error.stack)));
     page.on("request", (request) => request.url().includes(url) || this.complaints.push(request.url()));

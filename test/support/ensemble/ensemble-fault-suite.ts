@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { SubjectKind } from "../apache.ts";
 import { Workload } from "../history/history-workload.ts";
 import { type EnsembleOptions, EnsembleProcesses } from "./ensemble.ts";
-import type { FaultStory } from "./ensemble-faults.ts";
+import type { FaultScript } from "./ensemble-faults.ts";
 import { verdict } from "./ensemble-verdict.ts";
 
 export interface FaultSuiteOptions {
   readonly kinds: readonly SubjectKind[];
-  readonly faults: readonly FaultStory[];
+  readonly faults: readonly FaultScript[];
   /** Bundle of our server; called before the ensemble is made. */
   readonly program?: () => Promise<string>;
   /** Further keys of every zoo.cfg. */

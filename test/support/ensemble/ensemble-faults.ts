@@ -9,7 +9,7 @@ const SERVICE = 40;
 const LEFT_TIMEOUT_MS = 4_000;
 
 /** Something that happens to an ensemble under load; the ensemble is whole again when it resolves. */
-export interface FaultStory {
+export interface FaultScript {
   readonly name: string;
   readonly run: (ensemble: EnsembleProcesses, workload: Workload) => Promise<void>;
 }
@@ -43,10 +43,10 @@ async function recovered(ensemble: EnsembleProcesses, workload: Workload): Promi
 }
 
 /** A fault of the leader: the others go on without it. */
-function leaderStory(
+function leaderScript(
   name: string,
   inject: (leader: Member, ensemble: EnsembleProcesses) => Promise<void> | void,
-): FaultStory {
+): FaultScript {
   return {
     name,
     run: async (ensemble, workload) => {
@@ -59,10 +59,10 @@ function leaderStory(
 }
 
 /** A fault of a minority without the leader: writes go on at once. */
-function followerStory(
+function followerScript(
   name: string,
   inject: (follower: Member, ensemble: EnsembleProcesses) => Promise<void> | void,
-): FaultStory {
+): FaultScript {
   return {
     name,
     run: async (ensemble, workload) => {
@@ -73,43 +73,43 @@ function followerStory(
   };
 }
 
-const killLeader = leaderStory("the leader is killed", (leader) => leader.kill());
-const stopLeader = leaderStory("the leader is stopped", (leader) => leader.stop());
-const pauseLeader = leaderStory("the leader stands still", (leader) => leader.pause());
-const cutLeader = leaderStory("the leader's links break", ({ sid }, ensemble) => {
+const killLeader = leaderScript("the leader is killed", (leader) => leader.kill());
+const stopLeader = leaderScript("the leader is stopped", (leader) => leader.stop());
+const pauseLeader = leaderScript("the leader stands still", (leader) => leader.pause());
+const cutLeader = leaderScript("the leader's links break", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.cut();
 });
-const silenceLeader = leaderStory("the leader's links fall silent", ({ sid }, ensemble) => {
+const silenceLeader = leaderScript("the leader's links fall silent", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence();
 });
-const muteLeader = leaderStory("nobody hears the leader any more", ({ sid }, ensemble) => {
+const muteLeader = leaderScript("nobody hears the leader any more", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence(sid);
 });
-export const deafenLeader = leaderStory("the leader hears nobody any more", ({ sid }, ensemble) => {
+export const deafenLeader = leaderScript("the leader hears nobody any more", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.silence(link.sids.find((each) => each !== sid));
 });
 
-const killFollower = followerStory("a follower is killed", (follower) => follower.kill());
-const stopFollower = followerStory("a follower is stopped", (follower) => follower.stop());
-const pauseFollower = followerStory("a follower stands still", (follower) => follower.pause());
-const pauseFollowerLong = followerStory(
+const killFollower = followerScript("a follower is killed", (follower) => follower.kill());
+const stopFollower = followerScript("a follower is stopped", (follower) => follower.stop());
+const pauseFollower = followerScript("a follower stands still", (follower) => follower.pause());
+const pauseFollowerLong = followerScript(
   "a follower stands still until it is dropped",
   async (follower, ensemble) => {
     follower.pause();
     await dropped(ensemble);
   },
 );
-export const cutFollower = followerStory("a follower's links break", ({ sid }, ensemble) => {
+export const cutFollower = followerScript("a follower's links break", ({ sid }, ensemble) => {
   for (const link of ensemble.linksAround(sid)) link.cut();
 });
-const muteFollower = followerStory(
+const muteFollower = followerScript(
   "nobody hears a follower, until it is dropped",
   async ({ sid }, ensemble) => {
     for (const link of ensemble.linksAround(sid)) link.silence(sid);
     await dropped(ensemble);
   },
 );
-const cutBetweenFollowers: FaultStory = {
+const cutBetweenFollowers: FaultScript = {
   name: "the links between followers break",
   run: async (ensemble, workload) => {
     const leader = await ensemble.leader();
@@ -120,7 +120,7 @@ const cutBetweenFollowers: FaultStory = {
 };
 
 /** The leader and as many others as still make no quorum, on one side of a broken network. */
-const cutMinority: FaultStory = {
+const cutMinority: FaultScript = {
   name: "a minority with the leader is cut off",
   run: async (ensemble, workload) => {
     const leader = await ensemble.leader();
@@ -132,7 +132,7 @@ const cutMinority: FaultStory = {
   },
 };
 
-const slowLinks: FaultStory = {
+const slowLinks: FaultScript = {
   name: "all links are slow",
   run: async (ensemble, workload) => {
     for (const link of ensemble.links) link.delay(40);
@@ -141,7 +141,7 @@ const slowLinks: FaultStory = {
   },
 };
 
-const killAll: FaultStory = {
+const killAll: FaultScript = {
   name: "all servers are killed at once",
   run: async (ensemble, workload) => {
     await ensemble.kill(...ensemble.members.map(({ sid }) => sid));
@@ -150,7 +150,7 @@ const killAll: FaultStory = {
 };
 
 /** One leader after the other, before the last one is back. */
-const killLeaders: FaultStory = {
+const killLeaders: FaultScript = {
   name: "as many leaders as can be spared are killed one after the other",
   run: async (ensemble, workload) => {
     const spared = Math.ceil(ensemble.participants.length / 2) - 1;
@@ -164,7 +164,7 @@ const killLeaders: FaultStory = {
 };
 
 /** One session ends, one is left to its timeout, while others go on. */
-const sessionsEnd: FaultStory = {
+const sessionsEnd: FaultScript = {
   name: "sessions end",
   run: async (_, workload) => {
     const [left, ended] = [await workload.addSession(LEFT_TIMEOUT_MS), await workload.addSession()];
@@ -175,7 +175,7 @@ const sessionsEnd: FaultStory = {
 };
 
 /** One of each kind, for runs that have no time for all. */
-export const CHIEF_FAULTS: readonly FaultStory[] = [
+export const CHIEF_FAULTS: readonly FaultScript[] = [
   sessionsEnd,
   killLeader,
   killFollower,
@@ -186,7 +186,7 @@ export const CHIEF_FAULTS: readonly FaultStory[] = [
   killAll,
 ];
 
-export const ALL_FAULTS: readonly FaultStory[] = [
+export const ALL_FAULTS: readonly FaultScript[] = [
   sessionsEnd,
   killLeader,
   killFollower,

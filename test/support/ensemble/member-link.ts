@@ -6,7 +6,7 @@ import { redirectReplies } from "./election-greeting.ts";
 /**
  * How long a dial to a quorum port waits for somebody to listen there: a leader opens it a moment after it was elected.
  */
-const LISTEN_PATIENCE_MS = 1000;
+const LISTEN_TIMEOUT_MS = 1000;
 const REDIAL_MS = 25;
 
 /** Election and quorum port of a member. */
@@ -64,7 +64,7 @@ class LinkProxy {
       from.resetAndDestroy();
       return;
     }
-    this.#dial(from, performance.now() + (this.#kind === "quorum" ? LISTEN_PATIENCE_MS : 0));
+    this.#dial(from, performance.now() + (this.#kind === "quorum" ? LISTEN_TIMEOUT_MS : 0));
   }
 
   #dial(from: Socket, deadline: number): void {

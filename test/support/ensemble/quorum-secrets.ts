@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { TestAuthority } from "../test-authority.ts";
+import { TestCa } from "../test-authority.ts";
 import { temporaryDirectory } from "../test-server.ts";
 
 /** The key or system property that names the JAAS file. */
@@ -26,7 +26,7 @@ const DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule requir
 
 /** Temporary stores and JAAS files for the links between servers. */
 export class QuorumSecrets {
-  readonly authority = new TestAuthority();
+  readonly authority = new TestCa();
   readonly #directory = temporaryDirectory("quorum-secrets");
   #count = 0;
 

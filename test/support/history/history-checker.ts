@@ -1,5 +1,5 @@
 import type { ServerTree } from "../server-tree.ts";
-import type { History } from "./history.ts";
+import type { OperationLog } from "./history.ts";
 import { createdZnodes, invented, multis, refusedWrites, sequenceNumbers } from "./history-checks-nodes.ts";
 import { oneOrder, sessionOrder } from "./history-checks-order.ts";
 import { reads } from "./history-checks-reads.ts";
@@ -9,7 +9,7 @@ import { indexHistory } from "./history-index.ts";
 
 /** What is there after a workload has stopped. */
 export interface Evidence {
-  readonly history: Pick<History, "writes" | "reads">;
+  readonly history: Pick<OperationLog, "writes" | "reads">;
   /** By server, after a sync. */
   readonly trees: ReadonlyMap<number, ServerTree>;
   /** Hex ids of the sessions that live. */

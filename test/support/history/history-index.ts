@@ -1,5 +1,5 @@
 import type { ServerTree, TreeNode } from "../server-tree.ts";
-import type { Action, History, ReadRecord, WriteOutcome, WriteRecord } from "./history.ts";
+import type { Action, OperationLog, ReadRecord, WriteOutcome, WriteRecord } from "./history.ts";
 import { LOAD_ROOT, writerOf } from "./history.ts";
 
 type Acknowledged = Extract<WriteOutcome, { readonly kind: "acknowledged" }>;
@@ -37,7 +37,7 @@ export function pathOf(record: WriteRecord, place: number): string | undefined {
 
 export const isCreate = ({ kind }: Action): boolean => kind.startsWith("create");
 
-export function indexHistory(history: Pick<History, "writes" | "reads">, tree: ServerTree): HistoryIndex {
+export function indexHistory(history: Pick<OperationLog, "writes" | "reads">, tree: ServerTree): HistoryIndex {
   const nodes: LoadNode[] = [];
   for (const node of tree.values()) {
     const writer = node.path.startsWith(LOAD_ROOT) ? writerOf(node.data) : undefined;

@@ -2,7 +2,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { LoadSession } from "../load-session.ts";
-import { COUNTERS, counterPath, History, LOAD_ROOT, QUEUE } from "./history.ts";
+import { COUNTERS, counterPath, OperationLog, LOAD_ROOT, QUEUE } from "./history.ts";
 
 export interface WorkloadOptions {
   /** Client addresses of the servers; the sessions begin on them in turn. */
@@ -20,7 +20,7 @@ export interface WorkloadOptions {
 
 /** Clients that write and read without an end, and what they were told. */
 export class Workload implements AsyncDisposable {
-  readonly history = new History();
+  readonly history = new OperationLog();
   readonly #options: WorkloadOptions;
   readonly #rng: Rng;
   readonly #sessions: LoadSession[] = [];

@@ -57,7 +57,7 @@ export interface ReadRecord {
 }
 
 /** What several sessions asked for and what they were told, in order of the events. */
-export class History {
+export class OperationLog {
   readonly writes: WriteRecord[] = [];
   readonly reads: ReadRecord[] = [];
   #events = 0;

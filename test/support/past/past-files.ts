@@ -1,13 +1,13 @@
 import { Database } from "../../../src/core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../../../src/core/tree/tree-types.ts";
-import { TimeMachine, type TimeMachineOptions } from "../../../src/history/time-machine.ts";
+import { HistoryReader, type TimeMachineOptions } from "../../../src/history/time-machine.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { encodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
 import { SnapshotEncoder } from "../../../src/storage/snapshot/snapshot-format.ts";
 import { logBytes, newDisk } from "../storage.ts";
 
 /** A data directory on the memory disk, whose files a test writes one by one. */
-export class PastFiles {
+export class HistoryFixture {
   readonly disk = newDisk();
   readonly directory = {
     dataDir: "/",
@@ -17,8 +17,8 @@ export class PastFiles {
     release: async () => {},
   };
 
-  machine(options: Partial<TimeMachineOptions> = {}): TimeMachine {
-    return new TimeMachine({ disk: this.disk, directory: this.directory, savesIndex: true, ...options });
+  machine(options: Partial<TimeMachineOptions> = {}): HistoryReader {
+    return new HistoryReader({ disk: this.disk, directory: this.directory, savesIndex: true, ...options });
   }
 
   log(txns: readonly LoggedTxn[]): this {

@@ -5,8 +5,8 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { dataFromJson } from "../../../src/cli/shell/data-text.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import { answer } from "../../../src/history/answers/answer.ts";
-import type { TimeMachine } from "../../../src/history/time-machine.ts";
-import type { HistoryLine, HistoryQuestion, PastZnodeJson } from "../../../src/protocol/history.ts";
+import type { HistoryReader } from "../../../src/history/time-machine.ts";
+import type { HistoryLine, HistoryQuery, HistoricalZnodeJson } from "../../../src/protocol/history.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
 import { logNames } from "../../../src/storage/directory/file-names.ts";
@@ -25,10 +25,10 @@ interface Plain {
 type View = Record<string, Plain>;
 
 /** All lines of an answer, without ACL checks. */
-export async function linesOf(machine: TimeMachine, question: HistoryQuestion): Promise<HistoryLine[]> {
+export async function linesOf(machine: HistoryReader, query: HistoryQuery): Promise<HistoryLine[]> {
   const lines: HistoryLine[] = [];
   const options = { machine, findActor: async () => undefined, nowMs: 0, nextTurn: async () => {} };
-  for await (const line of answer(question, options)) lines.push(line);
+  for await (const line of answer(query, options)) lines.push(line);
   return lines;
 }
 
@@ -41,7 +41,7 @@ export function txnsIn(logDir: string): LoggedTxn[] {
 }
 
 /** Applies every txn of `randomWrites` from the beginning to the naive tree, and remembers each state. */
-export class PastModel {
+export class HistoryModel {
   readonly zxids: number[] = [0];
   readonly #views = new Map<number, View>();
   readonly #changes: { zxid: number; time: number; session: string; path: string; contents: unknown[] }[] =
@@ -77,7 +77,7 @@ export class PastModel {
 
   /** Compares random questions of every kind. Returns how many undo steps and conflicts it has seen. */
   async expectAnswers(
-    machine: TimeMachine,
+    machine: HistoryReader,
     rng: Rng,
     rounds: number,
   ): Promise<{ steps: number; conflicts: number }> {
@@ -99,7 +99,7 @@ export class PastModel {
     return seen;
   }
 
-  async expectState(machine: TimeMachine, path: string, depth: number, at: number): Promise<void> {
+  async expectState(machine: HistoryReader, path: string, depth: number, at: number): Promise<void> {
     const lines = await linesOf(machine, { ask: "state", path, depth, at: String(at) });
     const found = lines.flatMap((line) =>
       line.type === "znode" && line.path !== CONFIG ? [[line.path, plainOf(line)]] : [],
@@ -108,7 +108,7 @@ export class PastModel {
     expect(Object.fromEntries(found), `${path} at ${at}`).toEqual(Object.fromEntries(expected));
   }
 
-  async expectChanges(machine: TimeMachine, top: string, depth: number, from: number): Promise<void> {
+  async expectChanges(machine: HistoryReader, top: string, depth: number, from: number): Promise<void> {
     const lines = await linesOf(machine, { ask: "changes", path: top, depth, from: String(from) });
     const found = lines.flatMap((line) => {
       if (line.type !== "change" || line.path === CONFIG) return [];
@@ -122,7 +122,7 @@ export class PastModel {
     expect(sorted(found)).toEqual(sorted(expected));
   }
 
-  async #expectDiff(machine: TimeMachine, path: string, from: number, to: number): Promise<void> {
+  async #expectDiff(machine: HistoryReader, path: string, from: number, to: number): Promise<void> {
     const lines = await linesOf(machine, { ask: "diff", path, from: String(from), to: String(to) });
     const found = lines.flatMap((line) =>
       line.type === "difference" && line.path !== CONFIG ? [[line.path, contentsOf(line)]] : [],
@@ -135,7 +135,7 @@ export class PastModel {
   }
 
   /** Every step must be possible and overwrite no later change, and every change must be taken back or named. */
-  async #expectUndo(machine: TimeMachine, top: string, from: number, to: number): Promise<HistoryLine[]> {
+  async #expectUndo(machine: HistoryReader, top: string, from: number, to: number): Promise<HistoryLine[]> {
     const lines = await linesOf(machine, { ask: "undo", path: top, from: String(from), to: String(to) });
     const [was, became] = [this.#views.get(from)!, this.#views.get(to)!];
     const tree = structuredClone(this.#views.get(this.zxids.at(-1)!)!);
@@ -202,7 +202,7 @@ function viewOf(tree: TreeModel): View {
   return view;
 }
 
-function plainOf(znode: PastZnodeJson): Plain {
+function plainOf(znode: HistoricalZnodeJson): Plain {
   const { ephemeralOwner: owner, ...stat } = znode.stat;
   const bytes = dataFromJson(znode);
   const numbers = Object.entries(stat).map(([name, value]) => [
@@ -224,8 +224,8 @@ function contentsOf({
   before,
   after,
 }: {
-  before: PastZnodeJson | null;
-  after: PastZnodeJson | null;
+  before: HistoricalZnodeJson | null;
+  after: HistoricalZnodeJson | null;
 }): unknown[] {
   return [before, after].map((znode) => (znode === null ? undefined : plainOf(znode).content));
 }

@@ -51,7 +51,7 @@ export class PeerDisks {
       this.#world.later(() => {
         if (node.peer === peer && !ends({ kind: "job", job: job.kind })) this.#doJob(node, job);
       });
-    for (const survey of ready.surveys) this.#survey(node, survey);
+    for (const inspection of ready.inspections) this.#inspection(node, inspection);
   }
 
   /** What the server's slow disk has been given is durable. */
@@ -114,7 +114,7 @@ export class PeerDisks {
     return true;
   }
 
-  #survey(node: PeerNode, { link, zxid }: PeerReady["surveys"][number]): void {
+  #inspection(node: PeerNode, { link, zxid }: PeerReady["inspections"][number]): void {
     const { log } = node.store;
     const atOrBelow = log.findLast((entry) => entry.zxid <= zxid)?.zxid;
     const above = log.find((entry) => entry.zxid > zxid)?.zxid;

@@ -340,7 +340,7 @@ it("an authorised restore may take longer to upload than any other request", asy
   view.authorize = () => "authorized";
   const { port } = await start({
     limits: { ...ADMIN_LIMITS_DEFAULT, requestTimeoutMs: 20 },
-    backups: { ...unusedServices.backups, refusal: () => undefined, restore },
+    backups: { ...unusedServices.backups, rejection: () => undefined, restore },
   });
   const head = "POST /commands/restore HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n";
   const socket = connect(port, "127.0.0.1");

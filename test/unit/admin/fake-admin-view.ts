@@ -301,5 +301,5 @@ export const unusedServices = {
     notices: () => [],
     members: () => [],
   },
-  backups: { refusal: unused, read: unused, snapshot: unused, restore: unused },
+  backups: { rejection: unused, read: unused, snapshot: unused, restore: unused },
 };

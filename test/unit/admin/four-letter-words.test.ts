@@ -76,8 +76,8 @@ describe("whitelist", () => {
   });
 
   it("refuses telnet's sequence like a word; with a star it does nothing", async () => {
-    const refusal = "telnet close is not executed because it is not in the whitelist.\n";
-    expect(await run(TELNET_CLOSE, whitelistOf([], false))).toBe(refusal);
+    const rejection = "telnet close is not executed because it is not in the whitelist.\n";
+    expect(await run(TELNET_CLOSE, whitelistOf([], false))).toBe(rejection);
     expect(await run(TELNET_CLOSE, whitelistOf(["*"], false))).toBe("");
   });
 

@@ -13,7 +13,7 @@ import { newDisk, zx } from "../../support/storage.ts";
 
 const PASSWORD = new BackupPassword(new Secret("right"));
 const sourceOf = (seed: number) => new ChangingSource(createPrng(seed));
-const refusal = (kind: string, text = "") => ({ kind, message: expect.stringContaining(text) });
+const rejection = (kind: string, text = "") => ({ kind, message: expect.stringContaining(text) });
 
 /** A full backup of 3 txns, and two incremental ones of 3 each. */
 async function threeBackups({ password = undefined as BackupPassword | undefined, isOneFile = false } = {}) {
@@ -39,7 +39,7 @@ describe("taking backups", () => {
     }
     for (const at of [{ zxid: zx(1) }, { timeMs: source.past.at(-1)!.timeMs + 1 }]) {
       await expect(restoreBackup(archive, at)).rejects.toMatchObject(
-        refusal("out-of-range", "can be restored"),
+        rejection("out-of-range", "can be restored"),
       );
     }
   });
@@ -50,7 +50,7 @@ describe("taking backups", () => {
     const next = source.past.findIndex(({ zxid }, at) => at > 9 && zxid % 2 ** 32 === 1);
     const [last, start] = [source.past[next - 1]!.zxid, zx(source.past[next]!.zxid - 1)];
     await expect(restoreBackup(archive, { zxid: zx(last + 1) })).rejects.toMatchObject(
-      refusal("out-of-range", "No txn"),
+      rejection("out-of-range", "No txn"),
     );
     expect((await restoreBackup(archive, { zxid: start })).position.zxid).toBe(last);
   });
@@ -101,7 +101,7 @@ describe("taking backups", () => {
     const { disk, source, take, paths } = await threeBackups();
     const wrong = { ...(await source.checkpoint()), digest: "1" };
     source.checkpoint = async () => wrong;
-    await expect(take({ isFull: true, keepCount: 1 })).rejects.toMatchObject(refusal("broken", "digest"));
+    await expect(take({ isFull: true, keepCount: 1 })).rejects.toMatchObject(rejection("broken", "digest"));
     expect(disk.paths()).toEqual(paths);
   });
 
@@ -115,7 +115,7 @@ describe("taking backups", () => {
     ],
   ])("refuses as %s: %s", async (kind, _what, other) => {
     const { disk, take, paths } = await threeBackups();
-    await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(refusal(kind, kind));
+    await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(rejection(kind, kind));
     expect(disk.paths()).toEqual(paths);
     expect(await take({ isFull: true }, other())).toMatchObject({
       added: [{ parent: null }],
@@ -130,9 +130,9 @@ describe("retention keeps the good backups", () => {
     ["diverged", () => sourceOf(1)],
   ])("from a %s source, also with --full or after damage", async (kind, other) => {
     const { disk, take, paths } = await threeBackups();
-    await expect(take({ isFull: true, keepCount: 1 }, other())).rejects.toMatchObject(refusal(kind));
+    await expect(take({ isFull: true, keepCount: 1 }, other())).rejects.toMatchObject(rejection(kind));
     disk.put(paths[2], Buffer.alloc(0));
-    await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(refusal(kind));
+    await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(rejection(kind));
     expect(disk.paths()).toEqual(paths);
   });
 
@@ -187,7 +187,7 @@ describe("damage", () => {
     for (let at = 11; at < whole.length; at += Math.floor(whole.length / 12)) places.push(at);
     for (const at of places) {
       disk.put(path, whole.subarray(0, at));
-      await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("cut", `${path} is cut`));
+      await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("cut", `${path} is cut`));
       disk.put(path, whole.with(at, whole[at]! ^ 1));
       await expect(restoreBackup(archive)).rejects.toThrow(new RegExp(`${path}.* is (broken|cut|foreign)`));
     }
@@ -196,7 +196,7 @@ describe("damage", () => {
   test("a missing part spoils only what follows it, and the next backup is a full one", async () => {
     const { disk, source, archive, take, paths } = await threeBackups();
     await disk.remove(paths[1]);
-    await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("missing", paths[1]));
+    await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("missing", paths[1]));
     const { zxid, model } = source.past[2]!;
     expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
     expect((await take()).warnings).toEqual([expect.stringContaining(paths[1])]);
@@ -207,11 +207,11 @@ describe("damage", () => {
     const { disk, archive, paths } = await threeBackups();
     const bytes = Buffer.from(disk.get(paths[1])!);
     disk.put(paths[2], bytes);
-    await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("foreign", paths[2]));
+    await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("foreign", paths[2]));
     bytes.writeInt32BE(2, 8);
     bytes.set(checksum(bytes.subarray(0, 64)), 64);
     disk.put(paths[2], bytes);
-    await expect(restoreBackup(archive)).rejects.toMatchObject(refusal("newer-format", "version 2"));
+    await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("newer-format", "version 2"));
   });
 
   test("a file that is not a backup is never overwritten", async () => {
@@ -219,7 +219,7 @@ describe("damage", () => {
     ports.disk.put("/notes", Buffer.from("my notes"));
     const archive = await openArchive({ location: "/notes" }, ports);
     await expect(takeBackup(sourceOf(1), archive, ports.rng)).rejects.toMatchObject(
-      refusal("foreign", "/notes"),
+      rejection("foreign", "/notes"),
     );
   });
 });
@@ -235,7 +235,7 @@ test("an encrypted backup shows nothing and needs its password, and a plain one 
     [plain, PASSWORD, "is not encrypted"],
   ] as const) {
     await expect(restoreBackup(new BackupArchive(archive.store, password))).rejects.toMatchObject(
-      refusal("password", text),
+      rejection("password", text),
     );
   }
 });

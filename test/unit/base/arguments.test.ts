@@ -6,7 +6,7 @@ import {
   callable,
   duration,
   integer,
-  type Kind,
+  type Schema,
   listOf,
   type OptionsOf,
   oneOf,
@@ -20,7 +20,7 @@ import { MisuseError as PublicMisuseError } from "../../../src/client/index.ts";
 import { aclEntries, sequentialPath, znodeData, znodePath } from "../../../src/protocol/argument-kinds.ts";
 
 /** What is said about a wrong value; "" about a right one. */
-function said(kind: Kind<unknown, "optional">, value: unknown): string {
+function said(kind: Schema<unknown, "optional">, value: unknown): string {
   try {
     kind.check(value, "call", "name");
     return "";
@@ -40,7 +40,7 @@ const OPTIONS = options({
 });
 
 describe("a wrong argument is named, with what was expected and what came", () => {
-  it.each<[Kind<unknown, "optional">, unknown, string]>([
+  it.each<[Schema<unknown, "optional">, unknown, string]>([
     [znodeData, 42, "call: name must be a Buffer, a Uint8Array or a string, not a number (42)"],
     [znodeData, { a: 1 }, "call: name must be a Buffer, a Uint8Array or a string, not an object"],
     [znodeData, [1, 2], "call: name must be a Buffer, a Uint8Array or a string, not an array"],
@@ -93,7 +93,7 @@ describe("a wrong argument is named, with what was expected and what came", () =
     expect(said(kind, value)).toBe(message);
   });
 
-  it.each<[Kind<unknown, "optional">, unknown]>([
+  it.each<[Schema<unknown, "optional">, unknown]>([
     [znodeData, null],
     [znodeData, Buffer.from("a")],
     [znodePath, "/"],

@@ -10,10 +10,10 @@ it("menagerie certs revoke shuts out every certificate of a key, for good, and n
   const dir = mkdtempSync(join(tmpdir(), "certs-revoke-"));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const read = (path: string) => readFileSync(join(dir, path), "utf8");
-  const run = (verb: CertsVerb, ...words: string[]) => {
+  const run = (verb: CertsVerb, ...args: string[]) => {
     const said: string[] = [];
     const say = (text: string) => void said.push(text);
-    return `${certs(verb, words, { dir }, { out: say, err: say })} ${said.join("")}`;
+    return `${certs(verb, args, { dir }, { out: say, err: say })} ${said.join("")}`;
   };
   run("init");
   run("client", "alice");

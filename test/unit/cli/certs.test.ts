@@ -19,24 +19,24 @@ afterEach(() => rmSync(directory, { recursive: true }));
 /** What the command prints; it must succeed. */
 function run(
   verb: CertsVerb,
-  words: readonly string[] = [],
+  args: readonly string[] = [],
   options: Partial<CertsOptions> = {},
   nowMs = NOW,
 ) {
-  const { out, err, code } = attempt(verb, words, options, nowMs);
+  const { out, err, code } = attempt(verb, args, options, nowMs);
   expect({ err, code }).toEqual({ err: "", code: 0 });
   return out;
 }
 
 function attempt(
   verb: CertsVerb,
-  words: readonly string[],
+  args: readonly string[],
   options: Partial<CertsOptions> = {},
   nowMs = NOW,
 ) {
   let [out, err] = ["", ""];
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
-  const code = certs(verb, words, { dir: join(directory, "certs"), ...options }, output, nowMs);
+  const code = certs(verb, args, { dir: join(directory, "certs"), ...options }, output, nowMs);
   return { out: out.replaceAll(directory, "DIR"), err: err.replaceAll(directory, "DIR"), code };
 }
 
@@ -72,11 +72,11 @@ describe("menagerie certs", () => {
       expect(contents[2]).toEqual(contents[0]);
       expect(contents[0]!.ca).toEqual([read("authority", "certificate.pem")]);
       // openssl knows no time but today's.
-      const words = ["verify", "-x509_strict", "-attime", String(NOW / 1000), "-purpose"];
+      const args = ["verify", "-x509_strict", "-attime", String(NOW / 1000), "-purpose"];
       const purposes = name === "alice" ? ["sslclient"] : ["sslserver", "sslclient"];
       for (const purpose of purposes)
         execFileSync("openssl", [
-          ...words,
+          ...args,
           purpose,
           "-CAfile",
           path("authority", "certificate.pem"),
@@ -210,8 +210,8 @@ describe("menagerie certs refuses with a reason", () => {
     ["init", [], { days: "0" }, /--days is "0": it must be 1 to 36500/],
     ["init", [], { name: "" }, /--name must have 1 to 64 characters/],
     ["init", [], { dir: "" }, /--dir is empty/],
-  ] as const)("without an authority: %s %j %j", (verb, words, options, message) => {
-    const { err, code } = attempt(verb, words, options);
+  ] as const)("without an authority: %s %j %j", (verb, args, options, message) => {
+    const { err, code } = attempt(verb, args, options);
     expect(err).toMatch(message);
     expect(code).toBe(2);
     expect(existsSync(path())).toBe(false);
@@ -232,12 +232,12 @@ describe("menagerie certs refuses with a reason", () => {
       ["damaged"],
       /no key with its certificate can be read from DIR\/certs\/damaged\/keystore.pem: /,
     ],
-  ] as const)("%s %j", (verb, words, message) => {
+  ] as const)("%s %j", (verb, args, message) => {
     run("init");
     run("client", ["damaged"]);
     writeFileSync(path("damaged", "keystore.pem"), "nonsense");
     const before = everything();
-    const { err, code } = attempt(verb, words);
+    const { err, code } = attempt(verb, args);
     expect(err).toMatch(message);
     expect(code).toBe(2);
     expect(everything()).toEqual(before);

@@ -2,8 +2,8 @@ import { userInfo } from "node:os";
 import { describe, expect, test } from "vitest";
 import { parseCall, scriptEnvironment, type Variables } from "../../../src/cli/script-environment.ts";
 
-const environmentOf = (words: readonly string[], variables: Variables = {}) =>
-  scriptEnvironment(parseCall(words), { ZOOBINDIR: "/opt/zk/bin", USER: "zk", HOSTNAME: "h1", ...variables });
+const environmentOf = (args: readonly string[], variables: Variables = {}) =>
+  scriptEnvironment(parseCall(args), { ZOOBINDIR: "/opt/zk/bin", USER: "zk", HOSTNAME: "h1", ...variables });
 
 describe("a call", () => {
   test.each([
@@ -14,8 +14,8 @@ describe("a call", () => {
     [["--config"], undefined, "--config", undefined],
     [["start", "--config", "/c"], undefined, "start", "--config"],
     [[], undefined, undefined, undefined],
-  ])("%j", (words, configDir, verb, configName) => {
-    expect(parseCall(words)).toEqual({ configDir, verb, configName });
+  ])("%j", (args, configDir, verb, configName) => {
+    expect(parseCall(args)).toEqual({ configDir, verb, configName });
   });
 });
 

@@ -138,7 +138,7 @@ beforeEach(() => {
 });
 
 /** What the call says, whether it throws or rejects. */
-async function refusal(name: string, args: readonly unknown[]): Promise<string> {
+async function rejection(name: string, args: readonly unknown[]): Promise<string> {
   const { sentBytes } = ports;
   let error: unknown;
   try {
@@ -168,7 +168,7 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
     for (const [at, arg] of args.entries()) {
       for (const [sample, value] of Object.entries(VALUES)) {
         if (arg.takes.includes(sample as Sample)) continue;
-        const said = await refusal(name, right.with(at, value));
+        const said = await rejection(name, right.with(at, value));
         expect(said, sample).toMatch(
           new RegExp(`^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} )`),
         );
@@ -178,7 +178,7 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
           const isOmitted = value === null && takes.includes("undefined");
           if (isOmitted || takes.includes(sample as Sample)) continue;
           const options = { ...(arg.right as object), [field]: value };
-          expect(await refusal(name, right.with(at, options)), sample).toMatch(
+          expect(await rejection(name, right.with(at, options)), sample).toMatch(
             new RegExp(`^${name}: ${field}\\b`),
           );
         }

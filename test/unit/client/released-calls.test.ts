@@ -90,7 +90,7 @@ describe("other objects as options", () => {
     const objects = [hold, (await zk.get(path)).stat, op.create("/a", { result: "path" })];
     const names = new Set([...objects, ...descriptions.map(({ fields }) => fields)].flatMap(Object.keys));
     const rejected = [...names].filter((name) =>
-      descriptions.some((options) => options.faultOf({ [name]: 1 })?.problem.startsWith("has no option")),
+      descriptions.some((options) => options.issueOf({ [name]: 1 })?.problem.startsWith("has no option")),
     );
     expect(rejected.sort(), "add these to API_NAMES in src/base/arguments/misspelling.ts").toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { formatAcl, formatPerms, OPEN_ACL, Perms, parseAcl, parsePerms } from "../../../src/client/acl.ts";
-import { chrootSlip, formatAddress, parseConnectString } from "../../../src/client/connect-string.ts";
+import { chrootWarning, formatAddress, parseConnectString } from "../../../src/client/connect-string.ts";
 import { parseEnsembleConfig } from "../../../src/client/ensemble-config.ts";
 import { KeeperError, MisuseError } from "../../../src/client/errors.ts";
 import { Stat } from "../../../src/protocol/records/data.ts";
@@ -75,8 +75,8 @@ describe("connect strings", () => {
   it("a chroot that looks like more servers is told", () => {
     const { servers, chroot } = parseConnectString("a:1/app,b:2/app");
     expect([servers.length, chroot]).toEqual([1, "/app,b:2/app"]);
-    expect(chrootSlip(chroot)).toMatch(/^all of "\/app,b:2\/app" is the chroot: write it once/);
-    expect(["", "/app", "/a,b", "/a:1/b,c"].map(chrootSlip).filter(Boolean)).toEqual([]);
+    expect(chrootWarning(chroot)).toMatch(/^all of "\/app,b:2\/app" is the chroot: write it once/);
+    expect(["", "/app", "/a,b", "/a:1/b,c"].map(chrootWarning).filter(Boolean)).toEqual([]);
   });
 
   it("addresses with colons get brackets", () => {

@@ -9,7 +9,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { readLoginSection } from "../../../src/config/login-section.ts";
 import { withoutPassword } from "../../../src/config/password-file.ts";
 import { openPortsLine } from "../../../src/server/open-ports.ts";
-import { TestAuthority } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/test-authority.ts";
 
 function resolve(entries: Record<string, string>, flags: string[] = []) {
   const readFile = (path: string) => (path.endsWith("myid") ? Buffer.from("1") : undefined);
@@ -101,7 +101,7 @@ it("counts the secure port as a port for clients in `menagerie check`", async ()
   const directory = mkdtempSync(join(tmpdir(), "check-tls-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const [configName, store] = [join(directory, "zoo.cfg"), join(directory, "store.pem")];
-  writeFileSync(store, new TestAuthority().issue("server"));
+  writeFileSync(store, new TestCa().issue("server"));
   writeFileSync(configName, `dataDir=${directory}\nsecureClientPort=2281\nssl.keyStore.location=${store}\n`);
   const printed: string[] = [];
   const print = (text: string) => void printed.push(text);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
-import { pathSlip } from "../../../src/config/value-slips.ts";
+import { pathWarning } from "../../../src/config/value-slips.ts";
 
 let directory: string;
 
@@ -83,7 +83,7 @@ describe("a value that is taken as it is written, with a warning", () => {
 
 test("a drive is nothing odd on Windows", () => {
   const setting = { key: "dataDir", value: "D:/data", origin: { kind: "file", file: "zoo.cfg" } } as const;
-  expect(pathSlip(setting, true)).toBeUndefined();
+  expect(pathWarning(setting, true)).toBeUndefined();
 });
 
 /** Apache reads ISO-8859-1, and so makes a directory with two letters for each of these. */

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import { clickHouseReplicas } from "../../../dashboard/faces/clickhouse-replicas.ts";
 import { curatorServices } from "../../../dashboard/faces/curator-services.ts";
-import type { Face, FaceZnode, Reader } from "../../../dashboard/faces/face.ts";
+import type { Viewer, ViewerZnode, Reader } from "../../../dashboard/faces/face.ts";
 import { solrCollections } from "../../../dashboard/faces/solr-collections.ts";
 import type { ZnodeStat } from "../../../src/dashboard/shared/api.ts";
 
 /** The rows that a face shows at `path`, each as one line of text. `tree` holds text or JSON by path. */
-async function rowsOf(face: Face, path: string, tree: Record<string, string | object>): Promise<string[]> {
+async function rowsOf(viewer: Viewer, path: string, tree: Record<string, string | object>): Promise<string[]> {
   const namesBelow = (parent: string): string[] => {
     const below = Object.keys(tree).filter((each) => each.startsWith(`${parent}/`));
     return [...new Set(below.map((each) => each.slice(parent.length + 1).split("/")[0]!))].sort();
   };
-  const znodeAt = (path: string, name: string): FaceZnode[] => {
+  const znodeAt = (path: string, name: string): ViewerZnode[] => {
     const data = tree[path];
     if (data === undefined) return [];
     const [text, json] = typeof data === "string" ? [data, {}] : [JSON.stringify(data), data];
@@ -23,8 +23,8 @@ async function rowsOf(face: Face, path: string, tree: Record<string, string | ob
     read: async (parent, names) => names.flatMap((name) => znodeAt(`${parent}/${name}`, name)),
   };
   const place = { path, children: namesBelow(path) };
-  expect(face.matches(place)).toBe(true);
-  return (await face.load(place, reader)).rows.map((row) =>
+  expect(viewer.matches(place)).toBe(true);
+  return (await viewer.load(place, reader)).rows.map((row) =>
     row
       .flatMap((cell) => (typeof cell === "string" ? cell : "text" in cell ? cell.text : []))
       .join(" ")

@@ -4,16 +4,16 @@ import { describe, expect, it } from "vitest";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
 import { DAY_MS } from "../../../src/tools/doctor/units.ts";
-import { type Built, build, buildAuthority, EXPIRED, EXTENSIONS } from "../../support/certificate-builder.ts";
+import { type Built, build, buildCa, EXPIRED, EXTENSIONS } from "../../support/certificate-builder.ts";
 import { SAVED } from "../../support/saved-text.ts";
 import { range } from "../../support/storage.ts";
-import { TestAuthority, validDays } from "../../support/test-authority.ts";
+import { TestCa, validDays } from "../../support/test-authority.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
 
 type Entries = Record<string, string | number | boolean | undefined>;
 
 const newDirectory = directories();
-const authority = new TestAuthority();
+const authority = new TestCa();
 const line = (host: string, port = 2888): string => `${host}:${port}:${port + 1000}`;
 const voters = (count: number): Entries =>
   Object.fromEntries(range(1, count).map((id) => [`server.${id}`, line(`zk${id}`)]));
@@ -40,7 +40,7 @@ class Site {
   }
 
   tls(
-    content: Parameters<TestAuthority["issue"]>[1] = {},
+    content: Parameters<TestCa["issue"]>[1] = {},
     issuer = authority,
     prefix = "ssl.quorum",
   ): Entries {
@@ -138,15 +138,15 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
     site.machine.nowMs = () => Date.now() + 20 * DAY_MS;
     return site.tls();
   },
-  "certificate-untrusted": (site) => site.tls({}, new TestAuthority("Other")),
+  "certificate-untrusted": (site) => site.tls({}, new TestCa("Other")),
   "certificate-wrong-host": (site) => site.tls({ hosts: ["zk2"] }),
   "certificate-wrong-usage": (site) => site.tls({ use: "client" }),
   "certificate-weak config-refused": (site) => {
-    const issuer = buildAuthority("Root");
+    const issuer = buildCa("Root");
     return site.tlsWith(build("zk1", { issuer, host: "zk1", hash: "sha1" }), issuer);
   },
   "authority-constrained authority-expiring": (site) => {
-    const issuer = buildAuthority("Root", { days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] });
+    const issuer = buildCa("Root", { days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] });
     return site.tlsWith(build("zk1", { issuer, host: "zk1" }), issuer);
   },
   "force-sync-off": { forceSync: "no" },

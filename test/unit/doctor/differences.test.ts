@@ -11,13 +11,13 @@ import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
 import { readDetails } from "../../../src/tools/doctor/live/read-server.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import {
-  type Blueprint,
+  type CertificateSpec,
   build,
-  buildAuthority,
+  buildCa,
   EXPIRED,
   EXTENSIONS,
 } from "../../support/certificate-builder.ts";
-import { TestAuthority } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/test-authority.ts";
 import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories, keptOutput } from "./stage.ts";
 
@@ -25,7 +25,7 @@ import { directories, keptOutput } from "./stage.ts";
 type Files = Readonly<Record<string, string>>;
 
 const newDirectory = directories();
-const authority = new TestAuthority();
+const authority = new TestCa();
 const members = (host: string): string =>
   `initLimit=10\nsyncLimit=5\n${[1, 2, 3].map((id) => `server.${id}=${host}${id}:2888:3888\n`).join("")}`;
 const flags = (text: string): Files => ({ "java.env": `SERVER_JVMFLAGS="$SERVER_JVMFLAGS ${text}"\n` });
@@ -40,8 +40,8 @@ const quorumTls = (hosts: string[], cfg = members("zk")): Files => ({
   "trust.pem": authority.pem,
   cfg: `sslQuorum=true\nssl.quorum.keyStore.location=DIR/key.pem\nssl.quorum.trustStore.location=DIR/trust.pem\n${cfg}`,
 });
-const issued = (root: Blueprint, own: Blueprint = {}, cfg = ""): Files => {
-  const issuer = buildAuthority("Root", root);
+const issued = (root: CertificateSpec, own: CertificateSpec = {}, cfg = ""): Files => {
+  const issuer = buildCa("Root", root);
   const stores = { "key.pem": build("zk1", { issuer, host: "zk1", ...own }).store, "trust.pem": issuer.pem };
   return { ...quorumTls([], members("zk") + cfg), ...stores };
 };

@@ -13,7 +13,7 @@ import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import type { Examination } from "../../../src/tools/doctor/check.ts";
 import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
 import { range } from "../../support/storage.ts";
-import { TestAuthority } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/test-authority.ts";
 import { startTestServer, stopTestServers } from "../../support/test-server.ts";
 import { until } from "../../support/until.ts";
 import { WireClient } from "../../support/wire-client.ts";
@@ -193,7 +193,7 @@ const REAL: Faults = {
     ),
   "handshakes-failing": async () => {
     const store = join(newDirectory(), "key.pem");
-    const authority = new TestAuthority();
+    const authority = new TestCa();
     writeFileSync(store, authority.issue("server"));
     const { server, port } = await startTestServer({
       secureClientPort: "0",

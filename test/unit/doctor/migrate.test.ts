@@ -5,7 +5,7 @@ import { readSettings } from "../../../src/config/settings.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { membershipIn, type ServerState } from "../../../src/tools/doctor/live/read-server.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
-import { MigrationStopped } from "../../../src/tools/migrate/migration.ts";
+import { MigrationStoppedError } from "../../../src/tools/migrate/migration.ts";
 import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
 import { SAVED } from "../../support/saved-text.ts";
@@ -69,7 +69,7 @@ describe("migrate run", () => {
         // The server that fails is neither that of the current step nor that of the next one.
         model.programs.delete(["4", "41"].includes(stoppedIn(model)) ? 2 : 1);
         const before = [...model.commands];
-        await expect(model.run()).rejects.toThrow(MigrationStopped);
+        await expect(model.run()).rejects.toThrow(MigrationStoppedError);
         expect(model.commands).toEqual(before);
       },
     ));

@@ -2,9 +2,9 @@ import { writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
-import { askHistory } from "../../../src/client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/ask-history.ts";
 import { type Client, connect, op, parseAcl } from "../../../src/client/index.ts";
-import { jsonLines, runPastCommand } from "../../support/past/run-command.ts";
+import { jsonLines, runHistoricalCommand } from "../../support/past/run-command.ts";
 import { startTestServer, stopTestServers, type TestServer } from "../../support/test-server.ts";
 
 const ALICE = "--auth alice:secret";
@@ -34,8 +34,8 @@ afterAll(async () => {
 });
 
 const online = (line: string, prompt?: () => Promise<string>) =>
-  runPastCommand(`${line} --server ${address}`, prompt);
-const offline = (line: string) => runPastCommand(`${line} --data-dir ${server.dataDir}`);
+  runHistoricalCommand(`${line} --server ${address}`, prompt);
+const offline = (line: string) => runHistoricalCommand(`${line} --data-dir ${server.dataDir}`);
 const text = async (path: string) => Buffer.from((await zk.get(path)).data!).toString();
 const created = async (path: string, data = "") => (await zk.create(path, { data })).stat.czxid;
 
@@ -207,7 +207,7 @@ test("long answers arrive whole, and only four are open at once", async () => {
   const data = "ü".repeat(70_000);
   await created("/big", data);
   await zk.set("/big", data);
-  const answers = [1, 2, 3, 4, 5].map(() => askHistory(zk, { ask: "changes", path: "/big" }));
+  const answers = [1, 2, 3, 4, 5].map(() => sendHistoryQuery(zk, { ask: "changes", path: "/big" }));
   for (const answer of answers.slice(0, 4)) expect((await answer.next()).value.after.data).toBe(data);
   await expect(answers[4]!.next()).rejects.toMatchObject({ code: "BUSY" });
   for (const answer of answers) await answer.return(undefined);

@@ -3,14 +3,14 @@ import { keepLimits } from "../../../src/config/schema/history-options.ts";
 import { OPEN_ACL } from "../../../src/core/tree/acl-cache.ts";
 import { ActorJournal } from "../../../src/history/actor-journal.ts";
 import { addKeysOfTxn } from "../../../src/history/index/keys.ts";
-import { parseMoment } from "../../../src/history/moment.ts";
-import type { TimeMachine } from "../../../src/history/time-machine.ts";
+import { parsePointInTime } from "../../../src/history/moment.ts";
+import type { HistoryReader } from "../../../src/history/time-machine.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../src/protocol/txn.ts";
 import { WorkShare } from "../../../src/server/history/work-share.ts";
 import { purge } from "../../../src/storage/retention.ts";
-import { PastFiles } from "../../support/past/past-files.ts";
+import { HistoryFixture } from "../../support/past/past-files.ts";
 import { linesOf } from "../../support/past/past-model.ts";
 import { range, TURNS, zx } from "../../support/storage.ts";
 import { createBody } from "../../support/tree.ts";
@@ -46,18 +46,18 @@ function creates(from: number, to: number, prefix = "n"): LoggedTxn[] {
 }
 
 /** The zxids of the changes, and the notes between them. */
-async function listed(machine: TimeMachine, path = "/", last?: number): Promise<(number | string)[]> {
+async function listed(machine: HistoryReader, path = "/", last?: number): Promise<(number | string)[]> {
   const lines = await linesOf(machine, { ask: "changes", path, depth: -1, dataBytesMax: 0, last });
   return lines.flatMap<number | string>((line) =>
     line.type === "change" ? Number(line.zxid) : line.type === "note" ? line.text : [],
   );
 }
 
-function stateAt(files: PastFiles, at: number) {
+function stateAt(files: HistoryFixture, at: number) {
   return files.machine().state({ path: "/", depth: 0, at: zx(at) });
 }
 
-function flip(files: PastFiles, path: string, from: number, to: number): void {
+function flip(files: HistoryFixture, path: string, from: number, to: number): void {
   files.disk.put(
     path,
     files.disk.get(path)!.map((byte, at) => (at >= from && at < to ? byte ^ 1 : byte)),
@@ -67,7 +67,7 @@ function flip(files: PastFiles, path: string, from: number, to: number): void {
 describe("the index", () => {
   const INDEX = "/d/history/index.log.1.16";
   async function indexed() {
-    const files = new PastFiles().log(creates(1, 10)).log(creates(11, 12));
+    const files = new HistoryFixture().log(creates(1, 10)).log(creates(11, 12));
     const machine = files.machine();
     const update = () => machine.index.update(async (work) => work());
     await update();
@@ -115,7 +115,7 @@ describe("the index", () => {
 
   test.each([15, 16, 17, 19])("finds the changes below a znode at level %i", async (level) => {
     const chain = range(1, 20).map((depth) => txn(depth, createBody("/d".repeat(depth))));
-    const machine = new PastFiles()
+    const machine = new HistoryFixture()
       .log(chain)
       .log(creates(21, 26, "d/".repeat(15)))
       .machine();
@@ -137,7 +137,7 @@ describe("the index", () => {
   });
 
   test("is not needed on a full disk", async () => {
-    const files = new PastFiles().log(creates(1, 10)).log(creates(11, 12));
+    const files = new HistoryFixture().log(creates(1, 10)).log(creates(11, 12));
     files.disk.capacityBytes = files.disk.usedBytes;
     expect(await listed(files.machine(), "/n8")).toEqual([8]);
   });
@@ -160,7 +160,7 @@ describe("the index", () => {
 
 describe("an incomplete log", () => {
   test("a gap is named, and the list goes on at the next snapshot", async () => {
-    const files = new PastFiles().log(creates(1, 2)).snapshot(creates(1, 5)).log(creates(6, 7));
+    const files = new HistoryFixture().log(creates(1, 2)).snapshot(creates(1, 5)).log(creates(6, 7));
     expect(await listed(files.machine())).toEqual([
       1,
       2,
@@ -176,7 +176,7 @@ describe("an incomplete log", () => {
 
   test("a gap before a new epoch is found by the digest, or by a snapshot in it", async () => {
     const opening = (digest?: number) =>
-      new PastFiles()
+      new HistoryFixture()
         .log(creates(1, 2))
         .log([txn(EPOCH + 1, { type: OpCode.createSession, timeOut: 1 }, digest)]);
     expect((await stateAt(opening(2), EPOCH + 1)).get("/")!.stat.numChildren).toBe(3);
@@ -185,7 +185,7 @@ describe("an incomplete log", () => {
   });
 
   test("a txn that does not fit ends the list", async () => {
-    const files = new PastFiles().log([
+    const files = new HistoryFixture().log([
       ...creates(1, 1),
       txn(2, { type: OpCode.setData, path: "/n1", data: null, version: 5 }),
     ]);
@@ -193,7 +193,7 @@ describe("an incomplete log", () => {
   });
 
   test("a server shows no txn that is not committed", async () => {
-    const machine = new PastFiles()
+    const machine = new HistoryFixture()
       .log(creates(1, 5))
       .machine({ server: { committed: () => zx(3), timer: TURNS } });
     expect(await listed(machine)).toEqual([1, 2, 3]);
@@ -202,7 +202,7 @@ describe("an incomplete log", () => {
   });
 
   test("a server forgets the txns that a new leader has truncated", async () => {
-    const files = new PastFiles().log(creates(1, 2)).log(creates(3, 4)).log(creates(5, 6));
+    const files = new HistoryFixture().log(creates(1, 2)).log(creates(3, 4)).log(creates(5, 6));
     let committed = 3;
     const machine = files.machine({ server: { committed: () => zx(committed), timer: TURNS } });
     expect(await listed(machine)).toEqual([1, 2, 3]);
@@ -213,7 +213,7 @@ describe("an incomplete log", () => {
   });
 
   test("txns that were logged twice count once, and a damaged end is named", async () => {
-    const files = new PastFiles().log(creates(1, 3)).log(creates(2, 5));
+    const files = new HistoryFixture().log(creates(1, 3)).log(creates(2, 5));
     expect(await listed(files.machine(), "/", 2)).toEqual([4, 5]);
     flip(files, "/d/log.2", 17_000, 17_001);
     expect(await listed(files.machine())).toEqual([
@@ -226,7 +226,7 @@ describe("an incomplete log", () => {
   });
 
   test("a damaged snapshot is passed over", async () => {
-    const files = new PastFiles().log(creates(1, 3)).snapshot(creates(1, 2));
+    const files = new HistoryFixture().log(creates(1, 3)).snapshot(creates(1, 2));
     flip(files, "/d/snapshot.2", 900, 901);
     expect((await stateAt(files, 3)).get("/")!.stat.numChildren).toBe(4);
   });
@@ -242,7 +242,7 @@ describe("history.keep", () => {
     ["8min 1GiB", 4],
     ["0MB", 8],
   ])("%s reaches back to zxid %i", async (text, oldest) => {
-    const files = new PastFiles();
+    const files = new HistoryFixture();
     for (let zxid = 2; zxid <= 12; zxid += 2)
       files.snapshot(creates(1, zxid)).log(creates(zxid + 1, zxid + 2));
     const keep = keepLimits.parse(text, "property");
@@ -260,7 +260,7 @@ describe("history.keep", () => {
 });
 
 test("the journal knows a session across restarts, until its logs are purged", async () => {
-  const { disk } = new PastFiles().log(creates(1, 1));
+  const { disk } = new HistoryFixture().log(creates(1, 1));
   const journal = () => new ActorJournal(disk, "/d");
   for (const zxid of [1, 10])
     await journal().append(
@@ -274,7 +274,7 @@ test("the journal knows a session across restarts, until its logs are purged", a
 });
 
 test("moments are read as people write them", () => {
-  const read = (text: string) => parseMoment(text, new Date(2030, 0, 31, 3).getTime());
+  const read = (text: string) => parsePointInTime(text, new Date(2030, 0, 31, 3).getTime());
   for (const text of ["0x12", "0X12", "18"]) expect(read(text)).toEqual({ zxid: 18 });
   for (const text of ["4:00", "23h", "23 hours ago", "2030-01-30 04:00:00,000"]) {
     expect(read(text)).toEqual({ timeMs: new Date(2030, 0, 30, 4).getTime() });

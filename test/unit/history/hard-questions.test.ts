@@ -3,12 +3,12 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, CREATOR_ACL, connect, op } from "../../../src/client/index.ts";
 import { TreeLoader } from "../../../src/core/tree/tree-loader.ts";
 import { answer } from "../../../src/history/answers/answer.ts";
-import { parseMoment } from "../../../src/history/moment.ts";
-import type { HistoryLine, HistoryQuestion } from "../../../src/protocol/history.ts";
-import { PastFiles } from "../../support/past/past-files.ts";
+import { parsePointInTime } from "../../../src/history/moment.ts";
+import type { HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
+import { HistoryFixture } from "../../support/past/past-files.ts";
 import { txnsIn } from "../../support/past/past-model.ts";
 import { randomWrites } from "../../support/past/random-writes.ts";
-import { runPastCommand } from "../../support/past/run-command.ts";
+import { runHistoricalCommand } from "../../support/past/run-command.ts";
 import { zx } from "../../support/storage.ts";
 import { startTestServer, stopTestServers, type TestServer } from "../../support/test-server.ts";
 
@@ -33,20 +33,20 @@ afterAll(async () => {
   await stopTestServers();
 });
 
-const run = (line: string) => runPastCommand(`${line} --server 127.0.0.1:${server.port}`);
+const run = (line: string) => runHistoricalCommand(`${line} --server 127.0.0.1:${server.port}`);
 const logged = () => txnsIn(`${server.dataDir}/version-2`);
 
-async function ask(files: PastFiles, question: HistoryQuestion, bytesMax = Infinity): Promise<HistoryLine[]> {
+async function ask(files: HistoryFixture, query: HistoryQuery, bytesMax = Infinity): Promise<HistoryLine[]> {
   const nothing = async () => undefined;
   const options = { machine: files.machine(), findActor: nothing, nextTurn: nothing, nowMs: 0, bytesMax };
   const lines: HistoryLine[] = [];
-  for await (const line of answer(question, options)) if (line.type !== "note") lines.push(line);
+  for await (const line of answer(query, options)) if (line.type !== "note") lines.push(line);
   return lines;
 }
 
 test("the undo of one txn has the same plan as the undo of its range in the whole tree", async () => {
   const txns = logged();
-  const files = new PastFiles().log(txns).snapshot(txns.slice(0, 30), txns.slice(30, 40));
+  const files = new HistoryFixture().log(txns).snapshot(txns.slice(0, 30), txns.slice(30, 40));
   for (const { zxid } of txns.map(({ header }) => header)) {
     expect(await ask(files, { ask: "undo", path: "/", zxid: `${zxid}` })).toEqual(
       await ask(files, { ask: "undo", path: "/", from: `${zxid - 1}`, to: `${zxid}` }),
@@ -57,8 +57,8 @@ test("the undo of one txn has the same plan as the undo of its range in the whol
 test("a question is refused beyond its memory, which small questions about a large tree do not reach", async () => {
   await zk.createAll("/large/child", { data: "x".repeat(50_000) });
   const { mzxid } = await zk.set("/large", "small");
-  for (const files of [new PastFiles().log(logged()), new PastFiles().log(logged()).snapshot(logged())]) {
-    const limited = (question: HistoryQuestion) => ask(files, question, 30_000);
+  for (const files of [new HistoryFixture().log(logged()), new HistoryFixture().log(logged()).snapshot(logged())]) {
+    const limited = (query: HistoryQuery) => ask(files, query, 30_000);
     await expect(limited({ ask: "state", path: "/large", depth: -1 })).rejects.toThrow("30000 bytes");
     await expect(limited({ ask: "changes", path: "/", depth: -1 })).rejects.toThrow("--data-dir");
     await expect(limited({ ask: "diff", path: "/", from: "0" })).rejects.toThrow("15000 bytes");
@@ -79,7 +79,7 @@ test("a number that never was a zxid is no moment", async () => {
     ...txn,
     header: { ...txn.header, zxid: zx(2 ** 32 + txn.header.zxid) },
   }));
-  const files = new PastFiles().snapshot([]).log(txns);
+  const files = new HistoryFixture().snapshot([]).log(txns);
   await expect(ask(files, { ask: "undo", path: "/", from: "1800000000" })).rejects.toThrow("No txn has");
   for (const at of ["0", "0x100000000", "0x100000002"])
     expect(await ask(files, { ask: "state", path: "/", at })).toHaveLength(2);
@@ -124,7 +124,7 @@ test("a time in the future is pointed out", async () => {
 });
 
 test.each(["2030-01-31 4:00 UTC", "2030-01-31T05:00:00 01:00"])("%s is a time", (text) => {
-  expect(parseMoment(text, 0)).toEqual({ timeMs: Date.UTC(2030, 0, 31, 4) });
+  expect(parsePointInTime(text, 0)).toEqual({ timeMs: Date.UTC(2030, 0, 31, 4) });
 });
 
 test.each([

@@ -3,14 +3,14 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { connect } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import type { LoggedTxn } from "../../../src/protocol/txn.ts";
-import { PastFiles } from "../../support/past/past-files.ts";
-import { linesOf, PastModel, txnsIn } from "../../support/past/past-model.ts";
+import { HistoryFixture } from "../../support/past/past-files.ts";
+import { linesOf, HistoryModel, txnsIn } from "../../support/past/past-model.ts";
 import { randomWrites } from "../../support/past/random-writes.ts";
 import { startTestServer, stopTestServers } from "../../support/test-server.ts";
 
 const WRITES = Number(process.env.HISTORY_WRITES ?? 200);
 let txns: LoggedTxn[];
-let model: PastModel;
+let model: HistoryModel;
 
 beforeAll(async () => {
   const { port, dataDir } = await startTestServer({
@@ -21,7 +21,7 @@ beforeAll(async () => {
   });
   await randomWrites(() => connect(`127.0.0.1:${port}`), createPrng(1), WRITES);
   txns = txnsIn(`${dataDir}/version-2`);
-  model = new PastModel(txns);
+  model = new HistoryModel(txns);
 }, 120_000);
 afterAll(stopTestServers);
 
@@ -39,7 +39,7 @@ test.each(["current", "old"])(
   { timeout: 120_000 },
   async (format) => {
     const logged = format === "old" ? txns.map(inOldFormat) : txns;
-    const files = new PastFiles().snapshot([]).log(logged.slice(0, 51));
+    const files = new HistoryFixture().snapshot([]).log(logged.slice(0, 51));
     for (let at = 50; at + 1 < logged.length; at += 50) {
       files
         .log(logged.slice(at + 1, at + 51))
@@ -53,7 +53,7 @@ test.each(["current", "old"])(
 );
 
 test("history begins where the oldest snapshot stops being fuzzy, and says so", async () => {
-  const machine = new PastFiles()
+  const machine = new HistoryFixture()
     .snapshot(txns.slice(0, 100), txns.slice(100, 110))
     .log(txns.slice(50))
     .machine();

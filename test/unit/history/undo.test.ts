@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { runPast } from "../../../src/cli/history/run-past.ts";
+import { runHistorical } from "../../../src/cli/history/run-past.ts";
 import { plainConsole } from "../../../src/cli/shell/console.ts";
 import { painter } from "../../../src/cli/shell/painter.ts";
 import type { ShellClient } from "../../../src/cli/shell/shell-client.ts";
-import { askHistory } from "../../../src/client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/ask-history.ts";
 import { type ACL, type Client, connect, op, Perms, parseAcl } from "../../../src/client/index.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";
 import { COUNTER_MAX, counterMarker, counterOf } from "../../../src/protocol/counter-marker.ts";
 import { Queue } from "../../../src/recipes/index.ts";
-import { runPastCommand } from "../../support/past/run-command.ts";
+import { runHistoricalCommand } from "../../support/past/run-command.ts";
 import { startTestServer, stopTestServers, type TestServer } from "../../support/test-server.ts";
 
 const OPEN = parseAcl("world:anyone:cdrwa");
@@ -43,7 +43,7 @@ const newPath = () => `/case${paths++}`;
 const text = async (path: string) => Buffer.from((await zk.get(path)).data ?? []).toString();
 const names = async (path: string) => (await zk.children(path)).children.sort();
 const undo = (words: string, prompt?: () => Promise<string>) =>
-  runPastCommand(
+  runHistoricalCommand(
     `undo ${words} --server 127.0.0.1:${server.port} --auth ann:s3cr3t --auth bob:s3cr3t`,
     prompt,
   );
@@ -69,8 +69,8 @@ async function undoStepwise(words: string, afterWrite: (count: number) => unknow
       };
     },
   }) as ShellClient;
-  await runPast("undo", [...words.split(" "), "--yes"], {
-    ask: (question) => askHistory(zk, question),
+  await runHistorical("undo", [...words.split(" "), "--yes"], {
+    ask: (query) => sendHistoryQuery(zk, query),
     client,
     prompt: undefined,
     console: plainConsole({ out: print, err: print }),
@@ -92,7 +92,7 @@ async function visibleTo(client: Client, path: string): Promise<string> {
   await client.get(path).then(({ data }) => seen.push(Buffer.from(data ?? []).toString()), denied);
   await client.children(path).then(({ children }) => seen.push(children), denied);
   await (async () => {
-    for await (const line of askHistory(client, { ask: "changes", path, depth: -1 })) seen.push(line);
+    for await (const line of sendHistoryQuery(client, { ask: "changes", path, depth: -1 })) seen.push(line);
   })().catch(denied);
   return JSON.stringify(seen);
 }

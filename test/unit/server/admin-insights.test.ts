@@ -9,7 +9,7 @@ import { allOptions } from "../../../src/config/schema.ts";
 import { ServerStats } from "../../../src/core/pipeline/accounting/server-stats.ts";
 import { RecentChanges } from "../../../src/server/admin/change-feed.ts";
 import { DiskWatch } from "../../../src/server/admin/disk-watch.ts";
-import { LoadHistory } from "../../../src/server/admin/load-history.ts";
+import { LoadSamples } from "../../../src/server/admin/load-history.ts";
 import { memberLocations } from "../../../src/server/admin/member-locations.ts";
 import { settingsInEffect } from "../../../src/server/admin/settings-in-effect.ts";
 import { FeedHub } from "../../../src/server/feed/feed-hub.ts";
@@ -25,7 +25,7 @@ function recording() {
   const clock = { now: () => ({ elapsedMs: ports.nowMs + state.lateMs, wallMs: ports.nowMs }) };
   const parts = { timeline: new Timeline(clock), stats: new ServerStats(), syncs: new Summary() };
   const gauges = () => ({ connections: 300, outstanding_requests: 0 });
-  const history = new LoadHistory({
+  const history = new LoadSamples({
     ...parts,
     clock,
     timer: ports.timer,
@@ -111,7 +111,7 @@ test("a follower records changes only while somebody asks for them", () => {
   const feed = new RecentChanges(
     new FeedHub({
       machine: () => cluster.peer(1).server!,
-      readPast: async () => "unused",
+      readHistorical: async () => "unused",
       clock: ports.clock,
       timer: ports.timer,
       log: SILENT_LOG,

@@ -7,7 +7,7 @@ import type { Database } from "../../../src/core/tree/database.ts";
 import type { JobDone, StorageJob } from "../../../src/core/zab/peer-face.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { encodeTxn } from "../../../src/protocol/txn.ts";
-import { StorageDesk } from "../../../src/server/ensemble/storage-desk.ts";
+import { StorageManager } from "../../../src/server/ensemble/storage-desk.ts";
 import { LogWorker } from "../../../src/server/log-worker.ts";
 import { type OpenStorage, openStorage } from "../../../src/server/open-storage.ts";
 import { type DatabaseServer, ServedSnapshot } from "../../../src/server/served-snapshot.ts";
@@ -25,7 +25,7 @@ let storage: OpenStorage;
 let snapshots: SnapshotWorker;
 let persisted: number[];
 let failures: unknown[];
-let desk: StorageDesk;
+let storageManager: StorageManager;
 /** What serves clients. */
 let served: DatabaseServer | undefined;
 
@@ -53,7 +53,7 @@ async function open(on: VirtualDisk): Promise<void> {
     failed: (error) => failures.push(error),
     observe() {},
   });
-  desk = new StorageDesk({
+  storageManager = new StorageManager({
     storage,
     disk,
     log: SILENT_LOG,
@@ -76,17 +76,17 @@ async function open(on: VirtualDisk): Promise<void> {
 }
 
 async function append(...zxids: number[]): Promise<void> {
-  desk.append(zxids.map((zxid) => ({ zxid: zx(zxid), bytes: txn(zxid) })));
-  await clock.runUntil(desk.drained());
+  storageManager.append(zxids.map((zxid) => ({ zxid: zx(zxid), bytes: txn(zxid) })));
+  await clock.runUntil(storageManager.drained());
 }
 
 function perform(job: StorageJob): Promise<JobDone> {
-  return clock.runUntil(desk.perform(job));
+  return clock.runUntil(storageManager.perform(job));
 }
 
 /** What the leader sends: these txns, in a database whose last one it is. */
 function fromLeader(zxids: readonly number[]): Database {
-  const database = storage.kit.createDatabase();
+  const database = storage.storageFactory.createDatabase();
   for (const zxid of zxids) database.replay(txn(zxid, `/leader${zxid.toString(16)}`));
   return database;
 }
@@ -135,14 +135,14 @@ describe("installSnapshot", () => {
     const end = EPOCH_2 + 1;
     await perform({ kind: "installSnapshot", zxid: zx(50), database: fromLeader(range(1, 50)) });
     await append(end);
-    expect(await desk.survey(1, zx(10))).toMatchObject({ atOrBelow: undefined, above: end });
-    expect(await desk.survey(1, zx(end))).toMatchObject({ atOrBelow: end, above: undefined });
+    expect(await storageManager.inspection(1, zx(10))).toMatchObject({ atOrBelow: undefined, above: end });
+    expect(await storageManager.inspection(1, zx(end))).toMatchObject({ atOrBelow: end, above: undefined });
   });
 
   it("waits for a snapshot that is being written, and lets none begin", async () => {
     for (const zxid of range(1, 10)) storage.database.replay(txn(zxid));
     snapshots.start();
-    const installing = desk.perform({
+    const installing = storageManager.perform({
       kind: "installSnapshot",
       zxid: zx(5),
       database: fromLeader(range(1, 5)),
@@ -189,7 +189,7 @@ describe("truncate", () => {
     snapshots.start();
     // The leader is lost: the tree is brought to the end of the log, whatever of it is committed.
     served = undefined;
-    desk.append([{ zxid: zx(11), bytes: set }]);
+    storageManager.append([{ zxid: zx(11), bytes: set }]);
     storage.database.replay(set);
     await clock.runUntil(snapshots.idle());
     expect(failures).toEqual([]);
@@ -242,7 +242,7 @@ describe("truncate", () => {
 });
 
 it("reload finds what is on the disk", async () => {
-  desk.append([{ zxid: zx(11), bytes: txn(11) }]);
+  storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
   const done = await perform({ kind: "reload" });
   expect(done).toMatchObject({ kind: "recovered", lastZxid: 11 });
   await append(12);
@@ -250,7 +250,7 @@ it("reload finds what is on the disk", async () => {
 });
 
 it("a job on a broken disk rejects", async () => {
-  desk.append([{ zxid: zx(11), bytes: txn(11) }]);
+  storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
   disk.cutPowerAt(disk.changes);
   await expect(perform({ kind: "reload" })).rejects.toThrow();
 });
@@ -258,16 +258,16 @@ it("a job on a broken disk rejects", async () => {
 describe("what others want of the log", () => {
   async function read(after: number, through: number): Promise<number[]> {
     const zxids: number[] = [];
-    for await (const records of desk.readLog(zx(after), zx(through)))
+    for await (const records of storageManager.readLog(zx(after), zx(through)))
       zxids.push(...records.map(({ zxid }) => zxid));
     return zxids;
   }
 
   it("is what is durable", async () => {
     expect(await read(3, 6)).toEqual([4, 5, 6]);
-    desk.append([{ zxid: zx(11), bytes: txn(11) }]);
+    storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
     expect(await read(8, 11)).toEqual([9, 10]);
-    expect(await desk.survey(4, zx(9))).toMatchObject({
+    expect(await storageManager.inspection(4, zx(9))).toMatchObject({
       kind: "logSurveyed",
       link: 4,
       zxid: 9,
@@ -277,15 +277,15 @@ describe("what others want of the log", () => {
   });
 
   it("is not offered again where it could not be read", async () => {
-    desk.logFailed(zx(5));
-    expect(await desk.survey(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined });
-    expect(await desk.survey(1, zx(5))).toMatchObject({ atOrBelow: 5, above: 6 });
+    storageManager.logFailed(zx(5));
+    expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined });
+    expect(await storageManager.inspection(1, zx(5))).toMatchObject({ atOrBelow: 5, above: 6 });
   });
 
   it("is refused when a purge has taken its beginning since the survey, though an epoch begins where the rest does", async () => {
     await perform({ kind: "reload" });
     await append(EPOCH_2 + 1, EPOCH_2 + 2);
-    expect(await desk.survey(1, zx(4))).toMatchObject({ atOrBelow: 4, above: 5 });
+    expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: 4, above: 5 });
     expect(await read(4, EPOCH_2 + 2)).toEqual([...range(5, 10), EPOCH_2 + 1, EPOCH_2 + 2]);
     await disk.remove("/data/version-2/log.1");
     await expect(read(4, EPOCH_2 + 2)).rejects.toThrow("it does not have 0x4 any more");
@@ -310,16 +310,16 @@ describe("what others want of the log", () => {
     ])("%s", async (_, logs) => {
       await openBridged(logs);
       for (const zxid of [4, 10, 30]) {
-        const { atOrBelow, above } = await desk.survey(1, zx(zxid));
+        const { atOrBelow, above } = await storageManager.inspection(1, zx(zxid));
         expect([zxid, atOrBelow, above]).toEqual([zxid, undefined, undefined]);
       }
-      expect(await desk.survey(1, zx(EPOCH_2 + 1))).toMatchObject({ atOrBelow: EPOCH_2 + 1, above: end });
+      expect(await storageManager.inspection(1, zx(EPOCH_2 + 1))).toMatchObject({ atOrBelow: EPOCH_2 + 1, above: end });
     });
   });
 
   it("is nothing when the file is gone meanwhile", async () => {
     await disk.remove("/data/version-2/log.1");
-    expect(await desk.survey(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined, bytes: 0 });
+    expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined, bytes: 0 });
   });
 });
 

@@ -10,8 +10,8 @@ import { AuthStatus, encodeAuthStep } from "../../../src/protocol/quorum-auth.ts
 import { GuardedNetwork } from "../../../src/server/ensemble/security/guarded-network.ts";
 import { HeldLink } from "../../../src/server/ensemble/security/held-link.ts";
 import { PeerAdmission } from "../../../src/server/ensemble/security/peer-admission.ts";
-import { principalRefusal, servicePrincipalAt } from "../../../src/server/ensemble/security/peer-identity.ts";
-import { RefusalLog } from "../../../src/server/ensemble/security/refusal-log.ts";
+import { principalRejection, servicePrincipalAt } from "../../../src/server/ensemble/security/peer-identity.ts";
+import { RejectionLog } from "../../../src/server/ensemble/security/refusal-log.ts";
 import { logIn } from "../../../src/server/ensemble/security/sasl-dialogue.ts";
 import { openInitiators, type SaslAcceptors } from "../../../src/server/section-login.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
@@ -62,7 +62,7 @@ async function guardedPort(
   const listener = await new GuardedNetwork({
     network,
     timer: clock,
-    refusals: new RefusalLog(log, clock),
+    rejections: new RejectionLog(log, clock),
     timeoutMs: TIMEOUT_MS,
     admit(held) {
       Object.assign(held.link, { certificate });
@@ -213,12 +213,12 @@ describe("Kerberos principals", () => {
     "zk/s2.other@R",
     "",
   ])("%j is never a server", (principal) =>
-    expect(principalRefusal(principal, 2, viewOf(3), "zk/s2")).toContain("its principal"),
+    expect(principalRejection(principal, 2, viewOf(3), "zk/s2")).toContain("its principal"),
   );
 
   it("may be shared by all servers unless the service principal has _HOST", () => {
-    expect(principalRefusal("zk/s1@R", 2, viewOf(3), "zk/s1")).toBeUndefined();
-    expect(principalRefusal("zk/s1@R", 2, viewOf(3), "zk/_HOST")).toBeDefined();
+    expect(principalRejection("zk/s1@R", 2, viewOf(3), "zk/s1")).toBeUndefined();
+    expect(principalRejection("zk/s1@R", 2, viewOf(3), "zk/_HOST")).toBeDefined();
     expect(["zk/_HOST", "zk/_HOST@R", "zk/s1"].map((each) => servicePrincipalAt(each, "S2"))).toEqual([
       "zk/s2",
       "zk/s2@R",

@@ -8,7 +8,7 @@ import { metricsPorts } from "../../../src/config/metrics-ports.ts";
 import { fourLetterWord } from "../../support/apache.ts";
 import { EXPORTER, scrape } from "../../support/scrape.ts";
 import { dataDirWithCounters } from "../../support/sequence-counters.ts";
-import { TestAuthority } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/test-authority.ts";
 import { startTestServer, stopTestServers, temporaryDirectory } from "../../support/test-server.ts";
 
 afterEach(stopTestServers);
@@ -100,7 +100,7 @@ it("has port 7000 by default, and no port without the provider", () => {
 });
 
 it("serves HTTPS to scrapers with a trusted certificate only", async () => {
-  const authority = new TestAuthority();
+  const authority = new TestCa();
   const folder = temporaryDirectory("metrics");
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, "ca.pem"), authority.pem);
@@ -124,5 +124,5 @@ it("serves HTTPS to scrapers with a trusted certificate only", async () => {
     });
   expect(await statusWith(authority.issue("prometheus"))).toBe(200);
   expect(await statusWith()).toBe("refused");
-  expect(await statusWith(new TestAuthority("Other").issue("stranger"))).toBe("refused");
+  expect(await statusWith(new TestCa("Other").issue("stranger"))).toBe("refused");
 });

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { encodeNotification } from "../../../src/core/election/notification.ts";
 import type { PeerReady } from "../../../src/core/zab/peer-face.ts";
 import type { DataRepair } from "../../../src/server/ensemble/repair/data-repair.ts";
-import { RecordBorrower } from "../../../src/server/ensemble/repair/record-borrower.ts";
+import { RecordFetcher } from "../../../src/server/ensemble/repair/record-borrower.ts";
 import {
   encodeReadable,
   type RepairMessage,
@@ -31,9 +31,9 @@ function borrowing(doubt?: Doubt) {
   const foundation = {
     ports,
     config,
-    storage: { kit: { recordBytesMax: 4096 } },
+    storage: { storageFactory: { recordBytesMax: 4096 } },
   } as unknown as ServerFoundation;
-  const filling = { wantedFrom: () => 5, offer: vi.fn(), lenders: { rewind: vi.fn() } };
+  const filling = { wantedFrom: () => 5, offer: vi.fn(), donors: { rewind: vi.fn() } };
   const repair = {
     isDamaged: true,
     isReady: false,
@@ -54,16 +54,16 @@ function borrowing(doubt?: Doubt) {
     },
     step: vi.fn(),
   };
-  const borrower = new RecordBorrower(foundation, links, repair as unknown as DataRepair);
-  borrower.withRequests({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
+  const fetcher = new RecordFetcher(foundation, links, repair as unknown as DataRepair);
+  fetcher.withRequests({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
   return {
     repair,
     requests,
     step: links.step,
     hear: (from: number, request?: RepairMessage) =>
-      borrower.notified({ kind: "notification", from, payload: VOTE }, request),
+      fetcher.notified({ kind: "notification", from, payload: VOTE }, request),
     lend: (skip: number, bytes: Uint8Array) =>
-      borrower.answered(1, { kind: "records", after: zx(5), skip, bytes }),
+      fetcher.answered(1, { kind: "records", after: zx(5), skip, bytes }),
     tick(count: number): void {
       for (let done = 0; done < count; done++) ports.tick();
     },

@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
-import { RefusalLog } from "../../../src/server/ensemble/security/refusal-log.ts";
+import { RejectionLog } from "../../../src/server/ensemble/security/refusal-log.ts";
 import { ManualPorts } from "../../support/manual-ports.ts";
 
 test("a repeated refusal is logged once in a period, and a flood of different ones is cut off", () => {
   const ports = new ManualPorts();
   const warn = vi.spyOn(ports.log, "warn");
-  const log = new RefusalLog(ports.log, ports.clock);
+  const log = new RejectionLog(ports.log, ports.clock);
   for (let attempt = 0; attempt < 5; attempt++) log.wasRefused("s2:3888", "wrong password");
   expect(warn).toHaveBeenCalledTimes(1);
   ports.nowMs += 3_600_000;

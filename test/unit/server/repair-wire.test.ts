@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decodeNotification, encodeNotification } from "../../../src/core/election/notification.ts";
 import { makeZxid, ZXID_NONE } from "../../../src/protocol/zxid.ts";
 import {
-  encodeLentRecords,
+  encodeDonatedRecords,
   repairMessageIn,
   withRepairMessage,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
@@ -23,7 +23,7 @@ describe("the messages of a repair", () => {
 
   it("carry records behind a notification that nobody counts", () => {
     const bytes = Buffer.from("records");
-    const payload = encodeLentRecords(2, REQUEST, bytes);
+    const payload = encodeDonatedRecords(2, REQUEST, bytes);
     expect(decodeNotification(payload)).toMatchObject({ state: "observing", config: null });
     expect(repairMessageIn(payload)).toEqual({ ...REQUEST, kind: "records", bytes });
   });

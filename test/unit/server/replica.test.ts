@@ -47,7 +47,7 @@ function create() {
   const done: string[] = [];
   const failures: unknown[] = [];
   const turns: number[][] = [];
-  const performers = {
+  const handlers = {
     append: (entries: Ready["append"]) => void done.push(`append ${entries.map((e) => e.zxid).join(",")}`),
     send: (output: Ready["output"][number]) => {
       done.push(`send ${output.connection}`);
@@ -62,11 +62,11 @@ function create() {
     machine,
     clock: time,
     timer: time,
-    performers,
+    handlers,
     failed: (error) => failures.push(error),
     observe: (...turn) => turns.push(turn),
   });
-  return { machine, time, done, failures, turns, performers, replica };
+  return { machine, time, done, failures, turns, handlers, replica };
 }
 
 const closed = (connection: number): Input => ({ kind: "connectionClosed", connection });
@@ -111,8 +111,8 @@ describe("Replica", () => {
   });
 
   it("takes what a resumed connection hands over as the next turn's input", () => {
-    const { machine, time, performers, replica } = create();
-    performers.resumeReading = () => void replica.step(closed(9));
+    const { machine, time, handlers, replica } = create();
+    handlers.resumeReading = () => void replica.step(closed(9));
     replica.step(closed(1));
     machine.next = { resumeReading: [4] };
     time.runNext();
@@ -189,7 +189,7 @@ describe("Replica", () => {
         },
         soon: (callback) => callback(),
       },
-      performers: create().performers,
+      handlers: create().handlers,
       failed: (error) => expect.unreachable(String(error)),
       observe() {},
       late: (delayMs) => late.push(delayMs),

@@ -66,7 +66,7 @@ test("the marker that allows an empty start is used up", async () => {
 
 test("a mended log stays mended", async () => {
   const disk = diskWith(LOG, Buffer.from("a??d"));
-  await (await damagedFiles(disk)).mend({ file: { name: "log.1" }, offset: 1 } as LogHole, Buffer.from("bc"));
+  await (await damagedFiles(disk)).repair({ file: { name: "log.1" }, offset: 1 } as LogHole, Buffer.from("bc"));
   expect(Buffer.from(disk.reboot("lost").get(LOG)!).toString()).toBe("abcd");
 });
 

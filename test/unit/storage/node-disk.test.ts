@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { DiskError } from "../../../src/base/ports.ts";
 import { holderOf } from "../../../src/storage/directory/directory-holder.ts";
 import { TxnLog } from "../../../src/storage/log/txn-log.ts";
-import { createNodeClaimSystem } from "../../../src/storage/node-claim-system.ts";
+import { createNodeLockSystem } from "../../../src/storage/node-claim-system.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { diskError } from "../../../src/storage/node-errors.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
@@ -234,7 +234,7 @@ function targetOf(fd: string): string | undefined {
 }
 
 it("the holder of a directory is the process that answers, and not the one that left a claim", async () => {
-  const system = createNodeClaimSystem();
+  const system = createNodeLockSystem();
   const lock = await disk.lock(dir);
   const holder = await holderOf(system, dir);
   const silent = await holderOf({ ...system, isAnswered: async () => false }, dir);
@@ -243,7 +243,7 @@ it("the holder of a directory is the process that answers, and not the one that 
 });
 
 it("a socket that refuses proves that its process is gone, and a missing one proves nothing", async () => {
-  const system = createNodeClaimSystem();
+  const system = createNodeLockSystem();
   writeFileSync(join(dir, "left"), "");
   expect(await system.isAnswered(dir, "left")).toBe(false);
   expect(await system.isAnswered(dir, "missing")).toBeUndefined();

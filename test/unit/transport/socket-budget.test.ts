@@ -9,8 +9,8 @@ describe("SocketBudget", () => {
     [-1, 2000],
   ])("with a limit of %i open files admits %i of 2000 clients", (filesMax, admitted) => {
     const budget = new SocketBudget(filesMax);
-    const refusals = Array.from({ length: 2000 }, () => budget.take());
-    expect(refusals.filter((refusal) => refusal === undefined)).toHaveLength(admitted);
+    const rejections = Array.from({ length: 2000 }, () => budget.take());
+    expect(rejections.filter((rejection) => rejection === undefined)).toHaveLength(admitted);
   });
 
   it("is shared by the listeners, and is not used up by refused connections", () => {

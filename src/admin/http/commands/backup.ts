@@ -1,5 +1,5 @@
 import { isExactZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import { BackupError, type BackupQuestion } from "../../backups.ts";
+import { BackupError, type BackupQuery } from "../../backups.ts";
 import { type AdminCommand, ALL_ON_ROOT, reply } from "../command.ts";
 
 /** Writes a snapshot, and sends it unless the parameter `streaming` says otherwise. */
@@ -37,13 +37,13 @@ export const backup: AdminCommand = {
   needsServer: true,
   requires: { ...ALL_ON_ROOT, reachesData: true },
   async run({ backups, caller, parameters }) {
-    const { checkpoint, chunks } = await backups.read(caller, questionOf(parameters));
+    const { checkpoint, chunks } = await backups.read(caller, queryOf(parameters));
     const headers = { "Backup-Checkpoint": JSON.stringify(checkpoint), "Cache-Control": "no-store" };
     return { fields: [], headers, ...(chunks && { file: { read: () => chunks } }) };
   },
 };
 
-function questionOf(parameters: ReadonlyMap<string, string>): BackupQuestion {
+function queryOf(parameters: ReadonlyMap<string, string>): BackupQuery {
   const part = parameters.get("part") ?? "checkpoint";
   if (part === "checkpoint" || part === "snapshot") return { part };
   if (part !== "txns") throw new BackupError(400, "The parameter part must be checkpoint, snapshot or txns");

@@ -7,10 +7,10 @@ import { NO_OPTIONS, type ShellCommand } from "../command.ts";
  */
 export const addAuth: ShellCommand = {
   options: NO_OPTIONS,
-  wordsMin: 1,
-  wordsMax: 2,
-  async run(words, context) {
-    const [scheme = "", auth = null] = words.words;
+  argsMin: 1,
+  argsMax: 2,
+  async run(args, context) {
+    const [scheme = "", auth = null] = args.args;
     try {
       await context.client.addAuth(scheme, auth);
       return { scheme, accepted: true };

@@ -11,13 +11,13 @@ const MODES: Readonly<Record<string, WatchMode>> = {
 /** `addWatch [-m mode] path`: adds a persistent watch. The znode need not exist. */
 export const addWatch: ShellCommand = {
   options: { rows: [{ name: "m", description: "mode", hasValue: true }] },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const modeText = words.value("m")?.toUpperCase() ?? "PERSISTENT_RECURSIVE";
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const modeText = args.value("m")?.toUpperCase() ?? "PERSISTENT_RECURSIVE";
     const mode = Object.hasOwn(MODES, modeText) ? MODES[modeText] : undefined;
     if (mode === undefined) throw new CommandError(context.synopsis);
-    const path = checkPath(words.words[0]!);
+    const path = checkPath(args.args[0]!);
     await context.shell.addWatch(path, mode);
     return { path, mode };
   },

@@ -13,16 +13,16 @@ export const config: ShellCommand = {
       { name: "c", description: "client connection string" },
     ],
   },
-  wordsMin: 0,
-  wordsMax: 0,
-  async run(words, context) {
+  argsMin: 0,
+  argsMax: 0,
+  async run(args, context) {
     const { text, version, members, stat } = await context.client
-      .config(words.has("w") ? { watch: context.watcher("data", CONFIG_PATH) } : {})
+      .config(args.has("w") ? { watch: context.watcher("data", CONFIG_PATH) } : {})
       .catch((error: unknown) => {
         throw commandError(error, "") ?? error;
       });
-    context.out(words.has("c") ? clientLine(text) : text);
-    if (words.has("s")) for (const line of statLines(stat)) context.out(line);
+    context.out(args.has("c") ? clientLine(text) : text);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return {
       version: version ?? null,
       members: members.map(({ id, role, clientAddress }) => ({

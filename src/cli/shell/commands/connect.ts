@@ -1,12 +1,12 @@
-import { LITERAL_WORDS, type ShellCommand } from "../command.ts";
+import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 
 /** `connect [host:port]`: opens a new session, by default on the same servers, without waiting for the connection. */
 export const connect: ShellCommand = {
-  options: LITERAL_WORDS,
-  wordsMin: 0,
-  wordsMax: 1,
-  async run(words, context) {
-    await context.shell.connect(words.words[0]);
+  options: LITERAL_ARGS,
+  argsMin: 0,
+  argsMax: 1,
+  async run(args, context) {
+    await context.shell.connect(args.args[0]);
     return undefined;
   },
 };

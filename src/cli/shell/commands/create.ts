@@ -7,7 +7,7 @@ import { readAcl } from "../acl-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { errorText, keeperErrorCode } from "../error-text.ts";
-import type { ParsedWords } from "../option-parser.ts";
+import type { ParsedArgs } from "../option-parser.ts";
 import { checkPath } from "../path-check.ts";
 
 /** `create [-s] [-e] [-c] [-t ttl] path [data] [acl]`: creates a znode. If `data` is omitted, its data is null. */
@@ -20,13 +20,13 @@ export const create: ShellCommand = {
       { name: "t", description: "ttl", hasValue: true },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 3,
-  async run(words, context) {
-    const { mode, ttlMs } = readMode(words);
-    const [path = "", data = null, aclText] = words.words;
+  argsMin: 1,
+  argsMax: 3,
+  async run(args, context) {
+    const { mode, ttlMs } = readMode(args);
+    const [path = "", data = null, aclText] = args.args;
     const acl = aclText === undefined ? OPEN_ACL : readAcl(aclText, (line) => context.err(line));
-    checkPath(path, words.has("s") ? "sequential" : "path");
+    checkPath(path, args.has("s") ? "sequential" : "path");
     refuseEmptyAcl(acl, context);
     try {
       const created = await context.client.create(path, {
@@ -54,9 +54,9 @@ function refuseEmptyAcl(acl: readonly ACL[], context: CommandContext): void {
   throw new CommandError(errorText("INVALIDACL", "null"), ShellExit.failed, "INVALIDACL");
 }
 
-function readMode(words: ParsedWords): { readonly mode: CreateMode; readonly ttlMs: number | undefined } {
-  const [isEphemeral, isSequential, isContainer] = [words.has("e"), words.has("s"), words.has("c")];
-  const ttlText = words.value("t");
+function readMode(args: ParsedArgs): { readonly mode: CreateMode; readonly ttlMs: number | undefined } {
+  const [isEphemeral, isSequential, isContainer] = [args.has("e"), args.has("s"), args.has("c")];
+  const ttlText = args.value("t");
   if (isContainer && (isEphemeral || isSequential)) {
     throw new CommandError(
       "-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.",

@@ -12,17 +12,17 @@ import type { ShellClient } from "../shell-client.ts";
  */
 export const delQuota: ShellCommand = {
   options: { rows: quotaOptions("flags"), group: "optional" },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = words.words[0]!;
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = args.args[0]!;
     const { client } = context;
     const at = checkPath(limitsPath(path));
     if ((await client.exists(at)) === null) {
       context.out(`Quota does not exist for ${path}`);
       return { path, limits: null };
     }
-    const letter = Object.keys(QUOTA_FIELDS).find((name) => words.has(name));
+    const letter = Object.keys(QUOTA_FIELDS).find((name) => args.has(name));
     if (letter === undefined) {
       await removeQuota(client, QUOTA_PATH + path);
       return { path, limits: null };

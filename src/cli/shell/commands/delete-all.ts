@@ -2,7 +2,7 @@ import { KeeperError } from "../../../client/errors.ts";
 import { type DeleteOp, op } from "../../../client/operations.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import type { ParsedWords } from "../option-parser.ts";
+import type { ParsedArgs } from "../option-parser.ts";
 import { checkPath } from "../path-check.ts";
 import type { ShellClient } from "../shell-client.ts";
 import { inParallel, walk } from "../walk.ts";
@@ -12,16 +12,16 @@ const BATCH_DEFAULT = 1000;
 /** `deleteall path [-b batch size]`: deletes a znode and all its descendants, leaves first. */
 export const deleteAll: ShellCommand = {
   options: { rows: [{ name: "b", description: "batch size", hasValue: true }] },
-  wordsMin: 1,
-  wordsMax: 1,
+  argsMin: 1,
+  argsMax: 1,
   run: removeSubtree,
 };
 
 /** Implements `deleteall` and `rmr`. */
-export async function removeSubtree(words: ParsedWords, context: CommandContext): Promise<unknown> {
-  const text = words.value("b") ?? String(BATCH_DEFAULT);
+export async function removeSubtree(args: ParsedArgs, context: CommandContext): Promise<unknown> {
+  const text = args.value("b") ?? String(BATCH_DEFAULT);
   if (!/^[+-]?\d{1,9}$/.test(text)) throw new CommandError("-b argument must be an int value");
-  const root = checkPath(words.words[0]!);
+  const root = checkPath(args.args[0]!);
   const met = await walk(context.client, root, { signal: context.signal });
   // A session's requests are executed in order, so the batches can be pipelined, deepest paths first.
   const paths = [...met.values()].sort((a, b) => b.depth - a.depth).map(({ path }) => path);

@@ -24,14 +24,14 @@ interface Difference {
  */
 export const diff: ShellCommand = {
   options: { rows: [{ name: "d", description: "print the data that differs" }] },
-  wordsMin: 2,
-  wordsMax: 2,
-  async run(words, context) {
-    const [path = "", other = ""] = words.words;
+  argsMin: 2,
+  argsMax: 2,
+  async run(args, context) {
+    const [path = "", other = ""] = args.args;
     const here = await readSubtree(context.client, checkPath(path), () => undefined, context.signal);
     const there = await readOther(other, path, context);
     const differences = [...compare(here, there)];
-    for (const difference of differences) print(difference, path, words.has("d"), context);
+    for (const difference of differences) print(difference, path, args.has("d"), context);
     if (context.isJson) context.emit({ path, other, differences });
     if (differences.length > 0)
       throw new CommandError(

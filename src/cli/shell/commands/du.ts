@@ -17,11 +17,11 @@ interface Usage {
 /** `du [-L levels] path`: prints the data size and znode count of each subtree, one level deep by default. */
 export const du: ShellCommand = {
   options: { rows: [LEVELS_OPTION] },
-  wordsMin: 0,
-  wordsMax: 1,
-  async run(words, context) {
-    const root = checkPath(words.words[0] ?? "/");
-    const levels = readLevels(words.value("L")) ?? 1;
+  argsMin: 0,
+  argsMax: 1,
+  async run(args, context) {
+    const root = checkPath(args.args[0] ?? "/");
+    const levels = readLevels(args.value("L")) ?? 1;
     const met = await walk(context.client, root, { signal: context.signal, onDenied: () => undefined });
     const usage = new Map<string, Usage>();
     for (const { path, depth } of met.values()) usage.set(path, { path, depth, bytes: 0, znodes: 1 });

@@ -10,10 +10,10 @@ import { readSubtree } from "../znode-export.ts";
 /** `export path [file]`: writes a subtree as JSON to a file or to standard output. Ephemeral znodes are skipped. */
 export const exportTree: ShellCommand = {
   options: { rows: [] },
-  wordsMin: 1,
-  wordsMax: 2,
-  async run(words, context) {
-    const [path = "", file] = words.words;
+  argsMin: 1,
+  argsMax: 2,
+  async run(args, context) {
+    const [path = "", file] = args.args;
     const bar = await progressBar("export", context.isJson);
     const subtree = await readSubtree(context.client, checkPath(path), bar.update, context.signal).finally(
       () => bar.end(),

@@ -16,22 +16,22 @@ export const find: ShellCommand = {
       { name: "e", description: "ephemeral znodes only" },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const root = checkPath(words.words[0]!);
-    const depthMax = readLevels(words.value("L")) ?? Number.POSITIVE_INFINITY;
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const root = checkPath(args.args[0]!);
+    const depthMax = readLevels(args.value("L")) ?? Number.POSITIVE_INFINITY;
     const onDenied = (path: string): void => context.err(`${path}: not readable`);
     const met = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
-    const pattern = words.value("name");
+    const pattern = args.value("name");
     const named = levelOrder(met, root).filter(
       (path) => pattern === undefined || matchesGlob(pattern, nameOf(path)),
     );
-    const text = words.value("data");
+    const text = args.value("data");
     const kept = new Set<string>();
     await inParallel(named, async (path) => {
       context.signal.throwIfAborted();
-      if (await holds(context.client, path, text, words.has("e"))) kept.add(path);
+      if (await holds(context.client, path, text, args.has("e"))) kept.add(path);
     });
     const paths = named.filter((path) => kept.has(path));
     for (const path of paths) context.out(path);

@@ -7,13 +7,13 @@ import { statJson, statLines } from "../stat-text.ts";
 /** `getAcl [-s] path`: prints a znode's ACL, with two lines per entry. */
 export const getAcl: ShellCommand = {
   options: { rows: [{ name: "s", description: "stats" }] },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = checkPath(words.words[0]!);
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
     const { acl, stat } = await context.client.getAcl(path);
     for (const line of aclLines(acl)) context.out(line);
-    if (words.has("s")) for (const line of statLines(stat)) context.out(line);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { path, acl: acl.map((entry) => formatAcl([entry])), stat: statJson(stat) };
   },
 };

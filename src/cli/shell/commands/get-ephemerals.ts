@@ -4,10 +4,10 @@ import { checkPath } from "../path-check.ts";
 /** `getEphemerals [path]`: prints this session's ephemeral znodes, optionally only those that start with `path`. */
 export const getEphemerals: ShellCommand = {
   options: NO_OPTIONS,
-  wordsMin: 0,
-  wordsMax: 1,
-  async run(words, context) {
-    const [prefix] = words.words;
+  argsMin: 0,
+  argsMax: 1,
+  async run(args, context) {
+    const [prefix] = args.args;
     const paths = await context.client.ephemerals(prefix === undefined ? "/" : checkPath(prefix));
     context.out(`[${paths.join(", ")}]`);
     return { paths };

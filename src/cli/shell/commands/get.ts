@@ -1,7 +1,7 @@
 import type { ShellCommand } from "../command.ts";
 import { base64, dataJson, dataText } from "../data-text.ts";
 import { hexDump } from "../hex-dump.ts";
-import { isWatchWord } from "../old-words.ts";
+import { isWatchArg } from "../old-words.ts";
 import { checkPath } from "../path-check.ts";
 import { statJson, statLines } from "../stat-text.ts";
 
@@ -15,21 +15,21 @@ export const get: ShellCommand = {
       { name: "x", description: "Output data in hexdump format" },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 1,
-  isOldWord: isWatchWord,
-  async run(words, context) {
-    const [path = "", watchWord] = words.words;
-    if (watchWord !== undefined)
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  async run(args, context) {
+    const [path = "", watchArg] = args.args;
+    if (watchArg !== undefined)
       context.err("'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.");
-    const isWatching = words.has("w") || watchWord !== undefined;
+    const isWatching = args.has("w") || watchArg !== undefined;
     const { data, stat } = await context.client.get(
       checkPath(path),
       isWatching ? { watch: context.watcher("data", path) } : {},
     );
-    const format = words.has("x") ? hexDump : words.has("b") ? base64 : undefined;
+    const format = args.has("x") ? hexDump : args.has("b") ? base64 : undefined;
     context.out(format === undefined ? dataText(data) : format(data ?? Buffer.from("null")));
-    if (words.has("s")) for (const line of statLines(stat)) context.out(line);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { path, ...dataJson(data), stat: statJson(stat) };
   },
 };

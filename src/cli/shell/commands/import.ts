@@ -20,21 +20,21 @@ export const importTree: ShellCommand = {
       { name: "n", description: "change nothing, only check and count" },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 2,
-  async run(words, context) {
-    const [file = "", path] = words.words;
+  argsMin: 1,
+  argsMax: 2,
+  async run(args, context) {
+    const [file = "", path] = args.args;
     const { signal } = context;
     const exported = await readExport(file, context.err);
     const root = checkPath(path ?? exported.root);
     const target = clientTarget(context.client);
-    const existing = words.has("f") ? "overwrite" : "keep";
+    const existing = args.has("f") ? "overwrite" : "keep";
     const plan = await planImport(target, exported, { root, existing, signal }).catch((error: unknown) => {
       if (!(error instanceof ImportError)) throw error;
       throw new CommandError(`Nothing was imported: ${error.message}`, ShellExit.failed, error.code);
     });
     for (const warning of plan.warnings.splice(0)) context.err(warning);
-    const isDry = words.has("n");
+    const isDry = args.has("n");
     if (!isDry) {
       const bar = await progressBar("import", context.isJson);
       try {

@@ -8,10 +8,10 @@ import { limitsPath, statsPath } from "../quota-znodes.ts";
 /** `listquota path`: prints the limits and the usage stored in the path's quota znodes. */
 export const listQuota: ShellCommand = {
   options: NO_OPTIONS,
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = words.words[0]!;
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = args.args[0]!;
     context.err(`absolute path is ${limitsPath(path)}`);
     checkPath(limitsPath(path));
     try {

@@ -1,8 +1,8 @@
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { errorText } from "../error-text.ts";
-import { isWatchWord } from "../old-words.ts";
-import type { ParsedWords } from "../option-parser.ts";
+import { isWatchArg } from "../old-words.ts";
+import type { ParsedArgs } from "../option-parser.ts";
 import { checkPath } from "../path-check.ts";
 import { statJson, statLines } from "../stat-text.ts";
 import { byCodeUnit, inParallel, listings, walk } from "../walk.ts";
@@ -19,28 +19,28 @@ export const ls: ShellCommand = {
       { name: "R", description: "recurse" },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 1,
-  isOldWord: isWatchWord,
-  async run(words, context) {
-    if (words.has("?")) for (const line of HELP) context.out(line);
-    if (words.words.length > 1) {
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  async run(args, context) {
+    if (args.has("?")) for (const line of HELP) context.out(line);
+    if (args.args.length > 1) {
       context.err("'ls path [watch]' has been deprecated. Please use 'ls [-w] path' instead.");
     }
-    const isWatching = words.has("w") || words.words.length > 1;
-    return list(words, context, isWatching, words.has("s"));
+    const isWatching = args.has("w") || args.args.length > 1;
+    return list(args, context, isWatching, args.has("s"));
   },
 };
 
 /** Implements `ls` and `ls2`. */
 export async function list(
-  words: ParsedWords,
+  args: ParsedArgs,
   context: CommandContext,
   isWatching: boolean,
   withStat: boolean,
 ): Promise<unknown> {
-  const path = checkPath(words.words[0]!);
-  if (words.has("R")) return listAll(path, context, isWatching);
+  const path = checkPath(args.args[0]!);
+  if (args.has("R")) return listAll(path, context, isWatching);
   const { children, stat } = await context.client.children(
     path,
     isWatching ? { watch: context.watcher("children", path) } : {},

@@ -6,7 +6,7 @@ import { zxidFromHex } from "../../../protocol/zxid.ts";
 import type { ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import { commandError } from "../error-text.ts";
-import type { ParsedWords } from "../option-parser.ts";
+import type { ParsedArgs } from "../option-parser.ts";
 import { statJson, statLines } from "../stat-text.ts";
 
 const MIXED =
@@ -25,31 +25,31 @@ export const reconfig: ShellCommand = {
       { name: "remove", description: "comma-separated list of server IDs to remove", hasValue: true },
     ],
   },
-  wordsMin: 0,
-  wordsMax: 0,
-  async run(words, context) {
-    const request = await readRequest(words, context.synopsis);
+  argsMin: 0,
+  argsMax: 0,
+  async run(args, context) {
+    const request = await readRequest(args, context.synopsis);
     const { text, stat } = await context.client.reconfig(request).catch((error: unknown) => {
       throw commandError(error, "") ?? error;
     });
     context.out(`Committed new configuration:\n${text}`);
-    if (words.has("s")) for (const line of statLines(stat)) context.out(line);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { text, stat: statJson(stat) };
   },
 };
 
-async function readRequest(words: ParsedWords, synopsis: string): Promise<ReconfigOptions> {
-  const isWhole = words.has("file") || words.has("members");
-  const isPartial = words.has("add") || words.has("remove");
+async function readRequest(args: ParsedArgs, synopsis: string): Promise<ReconfigOptions> {
+  const isWhole = args.has("file") || args.has("members");
+  const isPartial = args.has("add") || args.has("remove");
   if (!isWhole && !isPartial) throw new CommandError(synopsis);
-  const version = words.value("v");
+  const version = args.value("v");
   if (version !== undefined && !/^\+?[0-9a-fA-F]{1,16}$/.test(version))
     throw new CommandError("-v must be followed by a long (configuration version)");
   if (isWhole && isPartial) throw new CommandError(MIXED);
-  if (words.has("file") && words.has("members")) throw new CommandError(CONFLICTING);
-  const [joining, leaving] = [words.value("add")?.toLowerCase(), words.value("remove")?.toLowerCase()];
-  const file = words.value("file");
-  const members = file === undefined ? words.value("members")?.toLowerCase() : await membersOf(file);
+  if (args.has("file") && args.has("members")) throw new CommandError(CONFLICTING);
+  const [joining, leaving] = [args.value("add")?.toLowerCase(), args.value("remove")?.toLowerCase()];
+  const file = args.value("file");
+  const members = file === undefined ? args.value("members")?.toLowerCase() : await membersOf(file);
   const fromConfig = version === undefined ? undefined : zxidFromHex(version.replace(/^\+/, ""));
   return { joining, leaving, members, fromConfig };
 }

@@ -13,12 +13,12 @@ const MARKER_ACL = parseAcl("world:anyone:crw");
 /** `redact path`: hides all earlier values of a znode from history, feed and undo, for everybody and for good. */
 export const redact: ShellCommand = {
   options: NO_OPTIONS,
-  wordsMin: 1,
+  argsMin: 1,
   // More words are an error below. A warning could be missed, and their secrets would stay readable.
-  wordsMax: Number.POSITIVE_INFINITY,
-  async run({ words }, { client, out }) {
-    if (words.length > 1) throw new CommandError("redact takes one path. Nothing was redacted");
-    const path = checkPath(words[0]!);
+  argsMax: Number.POSITIVE_INFINITY,
+  async run({ args }, { client, out }) {
+    if (args.length > 1) throw new CommandError("redact takes one path. Nothing was redacted");
+    const path = checkPath(args[0]!);
     await requireSupport(client);
     const exists = await writeMarker(client, path).catch((error) => {
       throw explained(error, path);

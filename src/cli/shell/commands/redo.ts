@@ -1,12 +1,12 @@
-import { LITERAL_WORDS, type ShellCommand } from "../command.ts";
+import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 
 /** `redo cmdno`: runs a command from the history again. Without a number it does nothing. */
 export const redo: ShellCommand = {
-  options: LITERAL_WORDS,
-  wordsMin: 0,
-  wordsMax: 1,
-  async run(words, context) {
-    const [number] = words.words;
+  options: LITERAL_ARGS,
+  argsMin: 0,
+  argsMax: 1,
+  async run(args, context) {
+    const [number] = args.args;
     if (number !== undefined) await context.shell.redo(number);
     return undefined;
   },

@@ -24,12 +24,12 @@ export const removeWatches: ShellCommand = {
       { name: "l", description: "remove locally when there is no server connection" },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = checkPath(words.words[0]!);
-    const kind = KINDS.find(([name]) => words.has(name))?.[1] ?? "any";
-    await context.shell.removeWatches(path, kind, words.has("l"));
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
+    const kind = KINDS.find(([name]) => args.has(name))?.[1] ?? "any";
+    await context.shell.removeWatches(path, kind, args.has("l"));
     return { path, kind };
   },
 };

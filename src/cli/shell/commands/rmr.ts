@@ -4,10 +4,10 @@ import { deleteAll, removeSubtree } from "./delete-all.ts";
 /** `rmr path`: the ZooKeeper 3.4 name of `deleteall`. */
 export const rmr: ShellCommand = {
   options: deleteAll.options,
-  wordsMin: 1,
-  wordsMax: 1,
-  run(words, context) {
+  argsMin: 1,
+  argsMax: 1,
+  run(args, context) {
     context.err("The command 'rmr' has been deprecated. Please use 'deleteall' instead.");
-    return removeSubtree(words, context);
+    return removeSubtree(args, context);
   },
 };

@@ -18,18 +18,18 @@ export const setAcl: ShellCommand = {
       { name: "R", description: "recursive" },
     ],
   },
-  wordsMin: 2,
-  wordsMax: 2,
-  async run(words, context) {
-    const [path = "", aclText = ""] = words.words;
+  argsMin: 2,
+  argsMax: 2,
+  async run(args, context) {
+    const [path = "", aclText = ""] = args.args;
     const acl = readAcl(aclText, (line) => context.err(line));
-    const aversion = readVersion(words.value("v"));
+    const aversion = readVersion(args.value("v"));
     checkPath(path);
     if (acl.length === 0)
       throw new CommandError(errorText("INVALIDACL", "null"), ShellExit.failed, "INVALIDACL");
-    if (words.has("R")) return setOnAll(path, acl, aversion, context);
+    if (args.has("R")) return setOnAll(path, acl, aversion, context);
     const stat = await context.client.setAcl(path, acl, { aversion });
-    if (words.has("s")) for (const line of statLines(stat)) context.out(line);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { path, stat: statJson(stat) };
   },
 };

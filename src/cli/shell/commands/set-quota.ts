@@ -3,7 +3,7 @@ import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../core/tree/quot
 import { childOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../../../protocol/path.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import type { ParsedWords } from "../option-parser.ts";
+import type { ParsedArgs } from "../option-parser.ts";
 import { checkPath } from "../path-check.ts";
 import { QUOTA_FIELDS, quotaOptions } from "../quota-options.ts";
 import { LIMITS_NAME, limitsPath, limitsText, statsPath } from "../quota-znodes.ts";
@@ -13,15 +13,15 @@ import { walk } from "../walk.ts";
 /** `setquota -n|-b|-N|-B val path`: sets one quota limit for a subtree and keeps the other limits. */
 export const setQuota: ShellCommand = {
   options: { rows: quotaOptions("values"), group: "required" },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = words.words[0]!;
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = args.args[0]!;
     if (path.startsWith(QUOTA_PATH)) {
       context.err(`cannot set a quota under the path: ${QUOTA_PATH}`);
       return { path, limits: null };
     }
-    const change = readLimit(words, context);
+    const change = readLimit(args, context);
     if (change === undefined) return { path, limits: null };
     checkPath(path);
     if ((await context.client.exists(path)) === null) throw new CommandError(`${path} does not exist.`);
@@ -36,10 +36,10 @@ export const setQuota: ShellCommand = {
  * Parses the limit. For an invalid value it prints a message and returns undefined, and the exit code is still 0, as in
  * Apache's shell.
  */
-function readLimit(words: ParsedWords, context: CommandContext): Partial<QuotaNumbers> | undefined {
-  const letter = Object.keys(QUOTA_FIELDS).find((name) => words.has(name))!;
+function readLimit(args: ParsedArgs, context: CommandContext): Partial<QuotaNumbers> | undefined {
+  const letter = Object.keys(QUOTA_FIELDS).find((name) => args.has(name))!;
   const field = QUOTA_FIELDS[letter]!;
-  const text = words.value(letter) ?? "";
+  const text = args.value(letter) ?? "";
   const isCount = field === "count" || field === "countHardLimit";
   const max = isCount ? 2 ** 31 - 1 : Number.MAX_SAFE_INTEGER;
   const value = Number(text);

@@ -1,6 +1,6 @@
 import type { ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import { isVersionWord } from "../old-words.ts";
+import { isVersionArg } from "../old-words.ts";
 import { checkPath } from "../path-check.ts";
 import { statJson, statLines } from "../stat-text.ts";
 import { readVersion } from "../versions.ts";
@@ -16,21 +16,21 @@ export const set: ShellCommand = {
       { name: "b", description: "Supply data in base64 format" },
     ],
   },
-  wordsMin: 2,
-  wordsMax: 2,
-  isOldWord: isVersionWord,
-  async run(words, context) {
-    const [path = "", text = "", versionWord] = words.words;
-    let version = readVersion(words.value("v"));
-    if (version === undefined && isVersionWord(versionWord)) {
+  argsMin: 2,
+  argsMax: 2,
+  isLegacyArg: isVersionArg,
+  async run(args, context) {
+    const [path = "", text = "", versionArg] = args.args;
+    let version = readVersion(args.value("v"));
+    if (version === undefined && isVersionArg(versionArg)) {
       context.err(
         "'set path data [version]' has been deprecated. Please use 'set [-s] [-v version] path data' instead.",
       );
-      version = readVersion(versionWord);
+      version = readVersion(versionArg);
     }
-    const data = words.has("b") ? fromBase64(text) : text;
+    const data = args.has("b") ? fromBase64(text) : text;
     const stat = await context.client.set(checkPath(path), data, { version });
-    if (words.has("s")) for (const line of statLines(stat)) context.out(line);
+    if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { path, stat: statJson(stat) };
   },
 };

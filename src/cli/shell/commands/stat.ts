@@ -1,21 +1,21 @@
 import type { ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { errorText } from "../error-text.ts";
-import { isWatchWord } from "../old-words.ts";
+import { isWatchArg } from "../old-words.ts";
 import { checkPath } from "../path-check.ts";
 import { statJson, statLines } from "../stat-text.ts";
 
 /** `stat [-w] path`: prints a znode's Stat. `-w` sets the watch even if the znode does not exist. */
 export const stat: ShellCommand = {
   options: { rows: [{ name: "w", description: "watch" }] },
-  wordsMin: 1,
-  wordsMax: 1,
-  isOldWord: isWatchWord,
-  async run(words, context) {
-    const [path = "", watchWord] = words.words;
-    if (watchWord !== undefined)
+  argsMin: 1,
+  argsMax: 1,
+  isLegacyArg: isWatchArg,
+  async run(args, context) {
+    const [path = "", watchArg] = args.args;
+    if (watchArg !== undefined)
       context.err("'stat path [watch]' has been deprecated. Please use 'stat [-w] path' instead.");
-    const isWatching = words.has("w") || watchWord !== undefined;
+    const isWatching = args.has("w") || watchArg !== undefined;
     const found = await context.client.exists(
       checkPath(path),
       isWatching ? { watch: context.watcher("data", path) } : {},

@@ -7,10 +7,10 @@ const DEADLINE_MS = 30_000;
 /** `sync path`: waits until this server has seen everything that was committed before. */
 export const sync: ShellCommand = {
   options: NO_OPTIONS,
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = checkPath(words.words[0]!);
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
     try {
       await context.client.sync(path, { deadlineMs: DEADLINE_MS });
       context.out("Sync is OK");

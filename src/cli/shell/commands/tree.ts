@@ -8,16 +8,16 @@ import { inParallel, type Met, walk } from "../walk.ts";
 /** `tree [-L levels] [-s] path`: draws a subtree. `-s` adds each znode's size and version. */
 export const tree: ShellCommand = {
   options: { rows: [LEVELS_OPTION, { name: "s", description: "sizes and versions" }] },
-  wordsMin: 0,
-  wordsMax: 1,
-  async run(words, context) {
-    const root = checkPath(words.words[0] ?? "/");
-    const depthMax = readLevels(words.value("L")) ?? Number.POSITIVE_INFINITY;
+  argsMin: 0,
+  argsMax: 1,
+  async run(args, context) {
+    const root = checkPath(args.args[0] ?? "/");
+    const depthMax = readLevels(args.value("L")) ?? Number.POSITIVE_INFINITY;
     const denied = new Set<string>();
     const onDenied = (path: string): void => void denied.add(path);
     const met = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
     const notes = new Map<string, string>();
-    if (words.has("s")) {
+    if (args.has("s")) {
       await inParallel(met.keys(), async (path) => {
         const stat = await context.client.exists(path);
         if (stat === null) return;

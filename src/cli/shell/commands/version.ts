@@ -5,10 +5,10 @@ import { CommandError } from "../command-error.ts";
 /** `version`: prints the version of this shell. */
 export const version: ShellCommand = {
   options: NO_OPTIONS,
-  wordsMin: 0,
-  wordsMax: 0,
-  async run(words, context) {
-    if (words.words.length > 0) throw new CommandError("version ");
+  argsMin: 0,
+  argsMax: 0,
+  async run(args, context) {
+    if (args.args.length > 0) throw new CommandError("version ");
     context.out(`ZooKeeper CLI version: ${VERSION_TEXT}`);
     return { version: VERSION_TEXT };
   },

@@ -16,17 +16,17 @@ export const watch: ShellCommand = {
       { name: "n", description: "stop after this many changes", hasValue: true },
     ],
   },
-  wordsMin: 1,
-  wordsMax: 1,
-  async run(words, context) {
-    const path = checkPath(words.words[0]!);
-    const count = readCount(words.value("n"));
-    const mode = words.has("1") ? "persistent" : "persistent-recursive";
+  argsMin: 1,
+  argsMax: 1,
+  async run(args, context) {
+    const path = checkPath(args.args[0]!);
+    const count = readCount(args.value("n"));
+    const mode = args.has("1") ? "persistent" : "persistent-recursive";
     const found = await context.client.watch(path, { mode, signal: context.signal });
     let seen = 0;
     try {
       for await (const event of found) {
-        await show(event, words.has("d"), context);
+        await show(event, args.has("d"), context);
         if (++seen >= count) break;
       }
     } finally {

@@ -7,7 +7,7 @@ import type { Outbox } from "./outbox.ts";
 import type { Replies } from "./replies.ts";
 
 /** The dependencies of {@link ConnectAnswers}. */
-export interface ConnectAnswerParts {
+export interface ConnectAnswerDeps {
   readonly replies: Replies;
   readonly connections: Connections;
   readonly outbox: Outbox;
@@ -16,9 +16,9 @@ export interface ConnectAnswerParts {
 
 /** Writes the ConnectResponse that either gives a connection its session or refuses it. */
 export class ConnectAnswers {
-  readonly #parts: ConnectAnswerParts;
+  readonly #parts: ConnectAnswerDeps;
 
-  constructor(parts: ConnectAnswerParts) {
+  constructor(parts: ConnectAnswerDeps) {
     this.#parts = parts;
   }
 

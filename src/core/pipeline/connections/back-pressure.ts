@@ -61,7 +61,7 @@ export class BackPressure {
   }
 
   /** Returns the reason why a frame of this size must be rejected now, or undefined if it can be accepted. */
-  refusalOf(frameBytes: number): string | undefined {
+  rejectionOf(frameBytes: number): string | undefined {
     const { largeRequestThresholdBytes, largeRequestsMaxBytes } = this.#limits;
     if (largeRequestThresholdBytes < 0 || frameBytes <= largeRequestThresholdBytes) return undefined;
     const largeBytes = this.#all.largeBytes - this.#untaken.largeBytes;
@@ -124,7 +124,7 @@ export class BackPressure {
   }
 
   /** Returns the reason to close a connection after a read that had to run before a write, if there is one. */
-  refusalOfForcedRead(connection: Connection): string | undefined {
+  rejectionOfForcedRead(connection: Connection): string | undefined {
     const bytes = connection.output?.length ?? 0;
     if (bytes < OUTPUT_BYTES_LARGE) return undefined;
     const cause = `the reads before a write have ${bytes} bytes of replies`;

@@ -124,7 +124,7 @@ export class Request {
   /** Whether it is safe to retain: the instance is not reused, and it owns its frame's memory. */
   readonly isKept: boolean;
   /** If this is not OK, the request is answered with this code and not processed (THROTTLEDOP, NOTREADONLY). */
-  refusal: ErrorCode = ErrorCode.OK;
+  rejection: ErrorCode = ErrorCode.OK;
 
   constructor(
     operation: QueuedOperation,
@@ -174,7 +174,7 @@ export class Request {
       this.ids,
       this.receivedAtMs,
     );
-    kept.refusal = this.refusal;
+    kept.rejection = this.rejection;
     return kept;
   }
 }

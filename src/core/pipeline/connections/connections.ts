@@ -14,7 +14,7 @@ import { Connection, type Request } from "./connection.ts";
 import type { SessionQueues } from "./session-queues.ts";
 
 /** The dependencies of {@link Connections}. */
-export interface ConnectionsParts {
+export interface ConnectionsDeps {
   readonly byId: Map<ConnectionId, Connection>;
   readonly sessionlessTimeoutMs: number;
   readonly authority: AclAuthority;
@@ -34,9 +34,9 @@ export class Connections {
   readonly silent: ExpiryBuckets<Connection>;
   /** Connections whose handshake has just completed and that have buffered frames to process. */
   toResume: Connection[] = [];
-  readonly #parts: ConnectionsParts;
+  readonly #parts: ConnectionsDeps;
 
-  constructor(parts: ConnectionsParts) {
+  constructor(parts: ConnectionsDeps) {
     this.#parts = parts;
     this.byId = parts.byId;
     this.silent = new ExpiryBuckets(parts.sessionlessTimeoutMs);
@@ -100,7 +100,7 @@ export class Connections {
     for (let next = queue.peek(); next !== undefined && !next.isPending; next = queue.peek()) {
       queue.shift();
       stats.summaries.read_commitproc_time_ms.add(turn.elapsedMs - next.receivedAtMs);
-      if (next.refusal === ErrorCode.OK) stats.countOperation(next.operation);
+      if (next.rejection === ErrorCode.OK) stats.countOperation(next.operation);
       stats.counters.stale_replies++;
       pressure.finished(next);
     }

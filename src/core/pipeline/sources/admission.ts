@@ -11,7 +11,7 @@ import { operationOf } from "../../operations/index.ts";
 import type { ConnectionOperation, ConnectionOutcome } from "../../operations/operation.ts";
 import { ping } from "../../operations/ping.ts";
 import { saslOutcome } from "../../operations/sasl.ts";
-import { SaslDesk } from "../../sasl/sasl-desk.ts";
+import { SaslManager } from "../../sasl/sasl-desk.ts";
 import type { TicketChecked } from "../../sasl/sasl-login.ts";
 import { LENGTH_BYTES, NO_ZXID } from "../answers/replies.ts";
 import { type Connection, REQUEST_HEADER_BYTES, Request } from "../connections/connection.ts";
@@ -28,7 +28,7 @@ export class Admission {
   readonly #handshakes: Handshakes;
   readonly #next: Stage;
   readonly #reader: JuteReader;
-  readonly #sasl: SaslDesk;
+  readonly #sasl: SaslManager;
   readonly #requiredSchemes: readonly string[];
   /** This instance is reused for every frame. */
   readonly #request = new Request(ping, null, null, 0, new Uint8Array(0), [], 0, false);
@@ -38,7 +38,7 @@ export class Admission {
     this.#handshakes = handshakes;
     this.#next = next;
     this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
-    this.#sasl = new SaslDesk(context.given.sasl, context.options.auth);
+    this.#sasl = new SaslManager(context.given.sasl, context.options.auth);
     this.#requiredSchemes = context.options.auth.requiredSchemes;
   }
 
@@ -85,9 +85,9 @@ export class Admission {
   /** A frame of a connection that has a session. */
   #openFrame(connection: Connection, bytes: Uint8Array): void {
     if (connection.phase !== "open") return;
-    const refusal = this.#context.pressure.refusalOf(bytes.length);
-    if (refusal !== undefined) {
-      this.#refuseLarge(connection, refusal);
+    const rejection = this.#context.pressure.rejectionOf(bytes.length);
+    if (rejection !== undefined) {
+      this.#refuseLarge(connection, rejection);
       return;
     }
     if (bytes.length < REQUEST_HEADER_BYTES) {
@@ -123,7 +123,7 @@ export class Admission {
     request.frame = bytes;
     request.ids = connection.ids;
     request.receivedAtMs = this.#context.turn.elapsedMs;
-    request.refusal = ErrorCode.OK;
+    request.rejection = ErrorCode.OK;
     this.#next.take(request);
   }
 

@@ -62,9 +62,9 @@ export class Handshakes {
       );
       return;
     }
-    const refusal = this.#refusalOf(request);
-    if (refusal !== undefined) {
-      this.#refuseConnection(connection, refusal);
+    const rejection = this.#rejectionOf(request);
+    if (rejection !== undefined) {
+      this.#refuseConnection(connection, rejection);
       return;
     }
     const timeoutMs = negotiateTimeout(request.timeOut, this.#timeouts);
@@ -73,7 +73,7 @@ export class Handshakes {
   }
 
   /** Returns the reason to close the connection without a response, or undefined if the handshake may proceed. */
-  #refusalOf(request: ConnectRequest): string | undefined {
+  #rejectionOf(request: ConnectRequest): string | undefined {
     const { turn, stats, database } = this.#context;
     const kind = request.sessionId.isZero() ? (this.#makesLocalSessions ? "local" : "global") : "renew";
     const throttle = this.#throttle;

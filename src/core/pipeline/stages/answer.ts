@@ -19,11 +19,11 @@ export class Answer implements Stage {
   }
 
   take(request: Request): void {
-    const { connection, operation, refusal, txn } = request;
+    const { connection, operation, rejection, txn } = request;
     // There is no one to reply to: the request is internal or came from another server's client.
     if (connection === null) return;
     const { stats } = this.#context;
-    const isRefused = refusal !== ErrorCode.OK || txn?.body.type === OpCode.error;
+    const isRefused = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
     if (!isRefused) stats.countOperation(operation);
     if (connection.phase === "closed") stats.counters.stale_replies++;
     else if (txn !== null) this.#answerWrite(request, connection, txn, isRefused);
@@ -68,11 +68,11 @@ export class Answer implements Stage {
   /** Replies to a request that an earlier stage rejected, with the error code in `request.refusal`. */
   #refuse(request: Request, connection: Connection): void {
     const { answerCounts, database, replies, stats } = this.#context;
-    const { refusal, xid } = request;
-    replies.headerOnly(connection, xid, database.lastProcessedZxid, refusal);
-    if (refusal === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
+    const { rejection, xid } = request;
+    replies.headerOnly(connection, xid, database.lastProcessedZxid, rejection);
+    if (rejection === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
     // Apache's read-only server rejects writes before counting them, so they are not counted here either.
-    if (refusal !== ErrorCode.NOTREADONLY) answerCounts.answered(request, connection, true);
+    if (rejection !== ErrorCode.NOTREADONLY) answerCounts.answered(request, connection, true);
   }
 
   /** Closes a local session. This needs no txn, so the reply carries the last applied zxid. */

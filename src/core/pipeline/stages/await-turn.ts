@@ -106,7 +106,7 @@ export class AwaitTurn implements Stage {
   }
 
   #boundOutput(connection: Connection): void {
-    const reason = this.#context.pressure.refusalOfForcedRead(connection);
+    const reason = this.#context.pressure.rejectionOfForcedRead(connection);
     if (reason === undefined || connection.phase === "closed") return;
     this.#context.outbox.event({
       kind: "connectionExpired",

@@ -23,9 +23,9 @@ export class Enqueue implements Stage {
 
   take(request: Request): void {
     const { pressure, stats } = this.#context;
-    const { connection, refusal } = request;
+    const { connection, rejection } = request;
     stats.counters.prep_processor_request_queued++;
-    if (refusal === ErrorCode.OK && this.#isToWait(request)) {
+    if (rejection === ErrorCode.OK && this.#isToWait(request)) {
       const kept = request.keep();
       kept.isPending = true;
       pressure.accepted(kept);

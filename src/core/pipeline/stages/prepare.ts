@@ -10,7 +10,7 @@ import { type TxnBody, writeTxn } from "../../../protocol/txn.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { AclAuthority } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
-import type { PrepareContext, ReconfigDesk, WriteOperation } from "../../operations/operation.ts";
+import type { PrepareContext, ReconfigHandler, WriteOperation } from "../../operations/operation.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { DIGEST_VERSION } from "../../tree/digest.ts";
 import { namespaceOf } from "../accounting/server-stats.ts";
@@ -35,7 +35,7 @@ export class Prepare implements Stage, PrepareContext {
   readonly isReconfigEnabled: boolean;
   readonly listsEphemeralsInCloseSession: boolean;
   readonly budget: TxnBudget;
-  readonly reconfigDesk: ReconfigDesk | undefined;
+  readonly reconfigHandler: ReconfigHandler | undefined;
   readonly #context: Context;
   readonly #next: Stage;
   readonly #reader: JuteReader;
@@ -52,7 +52,7 @@ export class Prepare implements Stage, PrepareContext {
     this.isReconfigEnabled = options.allowsReconfig;
     this.listsEphemeralsInCloseSession = options.listsEphemeralsInCloseSession;
     this.budget = new TxnBudget(options.fieldBytesMax);
-    this.reconfigDesk = given.reconfigDesk;
+    this.reconfigHandler = given.reconfigHandler;
     this.#context = context;
     this.#next = next;
     this.#reader = new JuteReader(new Uint8Array(0), options.fieldBytesMax);

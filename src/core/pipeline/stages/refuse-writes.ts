@@ -15,7 +15,7 @@ export class RefuseWrites implements Stage {
   }
 
   take(request: Request): void {
-    if (request.needsTxn || request.operation.type === OpCode.sync) request.refusal = ErrorCode.NOTREADONLY;
+    if (request.needsTxn || request.operation.type === OpCode.sync) request.rejection = ErrorCode.NOTREADONLY;
     this.#next.take(request);
   }
 }

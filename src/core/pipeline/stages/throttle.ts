@@ -61,7 +61,7 @@ export class Throttle implements Stage {
       stats.summaries.request_throttle_queue_time_ms.add(waitedMs);
       const { throttledOpWaitTimeMs } = this.#limits;
       const isTooLate = throttledOpWaitTimeMs > 0 && waitedMs > throttledOpWaitTimeMs && !isExempt(request);
-      if (isTooLate) request.refusal = ErrorCode.THROTTLEDOP;
+      if (isTooLate) request.rejection = ErrorCode.THROTTLEDOP;
       this.#next.take(request);
     }
   }

@@ -27,8 +27,8 @@ export class UpgradeSession implements Stage {
   }
 
   take(request: Request): void {
-    const { session, refusal } = request;
-    if (session?.isLocal === true && request.needsTxn && refusal === ErrorCode.OK)
+    const { session, rejection } = request;
+    if (session?.isLocal === true && request.needsTxn && rejection === ErrorCode.OK)
       this.#upgradeIfNeeded(request, session);
     this.#next.take(request);
   }
@@ -39,7 +39,7 @@ export class UpgradeSession implements Stage {
     // On a leader, `Prepare` reports EPHEMERALONLOCALSESSION in the proper order of checks, for each operation of a
     // multi. A learner forwards a multi rather than rejecting it, because an earlier operation may fail first.
     const isRefusedHere = !makesTxns && request.operation.type !== OpCode.multi;
-    if (decision === "refuse" && isRefusedHere) request.refusal = ErrorCode.EPHEMERALONLOCALSESSION;
+    if (decision === "refuse" && isRefusedHere) request.rejection = ErrorCode.EPHEMERALONLOCALSESSION;
     if (decision !== "upgrade") return;
     sessions.upgrade(session, turn.elapsedMs);
     outbox.event({ kind: "sessionUpgraded", session: session.id });

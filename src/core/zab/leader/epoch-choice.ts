@@ -8,7 +8,7 @@ import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { EpochRoll } from "./epoch-roll.ts";
-import { refusalOf } from "./introduction.ts";
+import { rejectionOf } from "./introduction.ts";
 import type { Leadership } from "./leadership.ts";
 
 /** The parts of the leader that have to do with the choice of an epoch. */
@@ -77,9 +77,9 @@ export class EpochChoice {
     const introduction = decodeLearnerInfo(data);
     const { sid, protocolVersion } = introduction;
     const acceptedEpoch = epochOf(zxid);
-    const refusal = refusalOf(introduction, acceptedEpoch, this.#context, learners);
-    if (refusal !== undefined || sid === undefined) {
-      learners.close(learner, refusal ?? "it has no server id");
+    const rejection = rejectionOf(introduction, acceptedEpoch, this.#context, learners);
+    if (rejection !== undefined || sid === undefined) {
+      learners.close(learner, rejection ?? "it has no server id");
       return;
     }
     learner.sid = sid;
@@ -166,9 +166,9 @@ export class EpochChoice {
     const currentEpoch = reader.readInt();
     if (data.length >= 12 && isKnown(learner.sid, context.view))
       this.#lost = Math.max(this.#lost, reader.readZxid()) as Zxid;
-    const refusal = this.#historyRefusal(currentEpoch, zxid);
-    if (refusal !== undefined) {
-      learners.close(learner, refusal);
+    const rejection = this.#historyRejection(currentEpoch, zxid);
+    if (rejection !== undefined) {
+      learners.close(learner, rejection);
       return;
     }
     learner.lastZxid = zxid;
@@ -184,7 +184,7 @@ export class EpochChoice {
   }
 
   /** Returns why a learner with this history cannot be synchronised, or undefined if it can. */
-  #historyRefusal(currentEpoch: number, zxid: Zxid): string | undefined {
+  #historyRejection(currentEpoch: number, zxid: Zxid): string | undefined {
     const { currentEpoch: ownEpoch, lastZxid: ownZxid } = this.#context;
     if (!this.#isAcknowledged && isAhead(currentEpoch, zxid, ownEpoch, ownZxid)) {
       return (

@@ -14,7 +14,7 @@ const EPOCH_LEAP_MAX = 65_536;
 const STRANGERS_MAX = 64;
 
 /** Returns why the leader refuses a learner with this introduction, or undefined if it accepts it. */
-export function refusalOf(
+export function rejectionOf(
   { sid, protocolVersion, configVersion }: LearnerIntroduction,
   acceptedEpoch: number,
   { view, sid: own, acceptedEpoch: ownEpoch }: PeerContext,

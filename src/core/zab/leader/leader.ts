@@ -6,7 +6,7 @@ import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { LogEntry } from "../../ready.ts";
 import { PacketType, requireData } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkAccepted, LinkId, LogSurveyed } from "../peer-face.ts";
+import type { LinkAccepted, LinkId, LogInspected } from "../peer-face.ts";
 import type { Role, RoleEnd, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import { ServedLearners } from "../serving-learners/served-learners.ts";
@@ -295,8 +295,8 @@ export class Leader implements Role {
     this.#advanced();
   }
 
-  logSurveyed(survey: LogSurveyed): void {
-    this.#admission.logSurveyed(survey);
+  logInspected(inspection: LogInspected): void {
+    this.#admission.logInspected(inspection);
   }
 
   /** Starts serving, now that a quorum has this leader's history (quorum-protocol 3.9). */
@@ -323,7 +323,7 @@ export class Leader implements Role {
       epochs: this.#roll,
       quorum: this.#contact,
       completeBeforeEpoch: epoch,
-      reconfigDesk: this.#reconfiguration,
+      reconfigHandler: this.#reconfiguration,
     });
     context.event({ kind: "serving", state: "leading", epoch });
     this.#end.established(epoch);

@@ -2,7 +2,7 @@ import { makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { encodeLineagePing, encodeNewLeader, UPTODATE_PACKET } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkId, LogSurveyed } from "../peer-face.ts";
+import type { LinkId, LogInspected } from "../peer-face.ts";
 import { LearnerSync } from "../serving-learners/learner-sync.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
@@ -33,10 +33,10 @@ export class LearnerAdmission {
     if (this.#sync.start(learner, undefined, this.#learners)) this.#forward(learner);
   }
 
-  logSurveyed(survey: LogSurveyed): void {
-    const learner = this.#learners.get(survey.link);
+  logInspected(inspection: LogInspected): void {
+    const learner = this.#learners.get(inspection.link);
     if (learner?.phase !== "surveying") return;
-    if (this.#sync.start(learner, survey, this.#learners)) this.#forward(learner);
+    if (this.#sync.start(learner, inspection, this.#learners)) this.#forward(learner);
   }
 
   snapshotSent(link: LinkId): void {

@@ -1,7 +1,7 @@
 import type { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ReconfigRequest } from "../../../protocol/records/proto.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
-import type { ReconfigDesk } from "../../operations/operation.ts";
+import type { ReconfigHandler } from "../../operations/operation.ts";
 import { type Membership, memberOf, sameQuorumAddresses } from "../../quorum/membership.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
@@ -11,7 +11,7 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import type { Outstanding } from "./proposals.ts";
 
 /** The leader's handling of reconfig requests (quorum-protocol 5.3, 5.7). */
-export class Reconfiguration implements ReconfigDesk {
+export class Reconfiguration implements ReconfigHandler {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
   #decided: Membership | undefined;

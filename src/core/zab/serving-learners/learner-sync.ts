@@ -7,9 +7,9 @@ import type { SyncMode } from "../role.ts";
 import { BegunWalk } from "./begun-walk.ts";
 import type { ServedLearner } from "./served-learner.ts";
 import type { ServedLearners } from "./served-learners.ts";
-import { type LogSurvey, planSync, type SyncPlan } from "./sync-plan.ts";
+import { type LogInspection, planSync, type SyncPlan } from "./sync-plan.ts";
 
-type DecidedPlan = Exclude<SyncPlan, { readonly mode: "survey" | "wait" }>;
+type DecidedPlan = Exclude<SyncPlan, { readonly mode: "inspect" | "wait" }>;
 
 /** Brings a learner up to date with the leader (quorum-protocol 3.4). Packets are sent in the order they are queued. */
 export class LearnerSync {
@@ -28,7 +28,7 @@ export class LearnerSync {
    * - A quorum must have the history first (phase `waiting`). Call again when more learners have it.
    * - Too many learners are being synchronized. The link has been closed.
    */
-  start(learner: ServedLearner, survey: LogSurvey | undefined, learners: ServedLearners): boolean {
+  start(learner: ServedLearner, inspection: LogInspection | undefined, learners: ServedLearners): boolean {
     const { currentEpoch, database, ensemble, out } = this.#context;
     const { committed } = database;
     const plan = planSync({
@@ -40,12 +40,12 @@ export class LearnerSync {
       epoch: currentEpoch,
       isHistorySafe: this.#isHistorySafeWith(learner),
       cutsExactly: learner.isOurs,
-      survey,
+      inspection,
       snapshotSizeFactor: ensemble.snapshotSizeFactor,
     });
-    if (plan.mode === "survey") {
+    if (plan.mode === "inspect") {
       learner.phase = "surveying";
-      out.survey({ link: learner.link, zxid: learner.lastZxid });
+      out.inspection({ link: learner.link, zxid: learner.lastZxid });
       return false;
     }
     if (plan.mode === "wait") {
@@ -53,9 +53,9 @@ export class LearnerSync {
       return false;
     }
     const inFlight = countSyncing(learners, plan.mode);
-    const refusal = this.#refusalOf(learner, plan.mode, inFlight);
-    if (refusal !== undefined) {
-      learners.close(learner, refusal);
+    const rejection = this.#rejectionOf(learner, plan.mode, inFlight);
+    if (rejection !== undefined) {
+      learners.close(learner, rejection);
       return false;
     }
     learner.syncMode = plan.mode;
@@ -78,7 +78,7 @@ export class LearnerSync {
    * Returns the reason to refuse a sync because too many are running, or undefined. Participants are needed for the
    * quorum, so only observers are refused (quorum-protocol 3.11).
    */
-  #refusalOf({ isObserver }: ServedLearner, mode: SyncMode, inFlight: number): string | undefined {
+  #rejectionOf({ isObserver }: ServedLearner, mode: SyncMode, inFlight: number): string | undefined {
     const { snapSyncsMax, diffSyncsMax } = this.#context.ensemble;
     const [max, what, option] =
       mode === "SNAP"

@@ -19,7 +19,7 @@ import {
   UPTODATE_PACKET,
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkAccepted, LinkId, LogSurveyed } from "../peer-face.ts";
+import type { LinkAccepted, LinkId, LogInspected } from "../peer-face.ts";
 import { encodeProbeAnswer, isProbe } from "../session-probe.ts";
 import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";
@@ -137,8 +137,8 @@ export class ObserverMaster {
       return;
     }
     learner.lastZxid = zxid;
-    const refusal = this.#aheadOfUs(zxid);
-    if (refusal !== undefined) this.#learners.close(learner, refusal);
+    const rejection = this.#aheadOfUs(zxid);
+    if (rejection !== undefined) this.#learners.close(learner, rejection);
     else if (this.#sync.start(learner, undefined, this.#learners)) this.#forward(learner);
   }
 
@@ -153,9 +153,9 @@ export class ObserverMaster {
     return `it has ${zxidText(zxid)}, and ${zxidText(lastProcessedZxid)} is the last that is committed here`;
   }
 
-  logSurveyed(survey: LogSurveyed): void {
-    const learner = this.#learners.get(survey.link);
-    if (learner?.phase === "surveying" && this.#sync.start(learner, survey, this.#learners))
+  logInspected(inspection: LogInspected): void {
+    const learner = this.#learners.get(inspection.link);
+    if (learner?.phase === "surveying" && this.#sync.start(learner, inspection, this.#learners))
       this.#forward(learner);
   }
 

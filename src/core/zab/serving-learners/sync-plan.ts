@@ -20,12 +20,12 @@ export interface SyncFacts {
   /** Whether the learner truncates its log correctly whatever the log contains. True for Menagerie servers. */
   readonly cutsExactly: boolean;
   /** A summary of the log on disk. Undefined if the log has not been examined yet, null if it must not be used. */
-  readonly survey: LogSurvey | null | undefined;
+  readonly inspection: LogInspection | null | undefined;
   /** `snapshotSizeFactor`: the most log data to send from disk, as a fraction of the snapshot's size. */
   readonly snapshotSizeFactor: number;
 }
 
-export interface LogSurvey {
+export interface LogInspection {
   readonly atOrBelow: Zxid | undefined;
   readonly above: Zxid | undefined;
   readonly bytes: number;
@@ -45,7 +45,7 @@ export type SyncPlan =
   | { readonly mode: "TRUNC"; readonly zxid: Zxid; readonly after: Zxid; readonly diskThrough: undefined }
   | { readonly mode: "SNAP"; readonly zxid: Zxid }
   /** The log on disk must be examined first. */
-  | { readonly mode: "survey" }
+  | { readonly mode: "inspect" }
   /** A quorum must have the leader's history first. */
   | { readonly mode: "wait" };
 
@@ -63,7 +63,7 @@ export type SyncPlan =
  * part undetected.
  */
 export function planSync(facts: SyncFacts): SyncPlan {
-  const { peer, committed, before, last, isSnapshotForced, survey } = facts;
+  const { peer, committed, before, last, isSnapshotForced, inspection } = facts;
   const snapshot = snapshotFor(facts);
   if (isSnapshotForced) return snapshot;
   if (peer === last) return diff(last, peer);
@@ -77,9 +77,9 @@ export function planSync(facts: SyncFacts): SyncPlan {
     if (counterOf(peer) === 0) return diff(last, at);
     return canCut(facts, at) ? trunc(at) : snapshot;
   }
-  if (facts.snapshotSizeFactor < 0 || survey === null) return snapshot;
-  if (survey === undefined) return { mode: "survey" };
-  return planFromDisk(facts, survey) ?? snapshot;
+  if (facts.snapshotSizeFactor < 0 || inspection === null) return snapshot;
+  if (inspection === undefined) return { mode: "inspect" };
+  return planFromDisk(facts, inspection) ?? snapshot;
 }
 
 function snapshotFor(facts: SyncFacts): SyncPlan {
@@ -94,12 +94,12 @@ function snapshotFor(facts: SyncFacts): SyncPlan {
  * Plans a DIFF that reads from disk up to where the in-memory log starts. Returns undefined unless the log on disk
  * contains the learner's last txn and is small enough to send.
  */
-function planFromDisk(facts: SyncFacts, survey: LogSurvey): SyncPlan | undefined {
+function planFromDisk(facts: SyncFacts, inspection: LogInspection): SyncPlan | undefined {
   const { peer, committed, before, last, snapshotSizeFactor } = facts;
-  if (survey.atOrBelow !== peer || survey.above === undefined) return undefined;
-  if (snapshotSizeFactor > 0 && survey.bytes > snapshotSizeFactor * survey.snapshotBytes) return undefined;
+  if (inspection.atOrBelow !== peer || inspection.above === undefined) return undefined;
+  if (snapshotSizeFactor > 0 && inspection.bytes > snapshotSizeFactor * inspection.snapshotBytes) return undefined;
   const through = committed.length === 0 ? last : before;
-  if (through === undefined || through < survey.above) return undefined;
+  if (through === undefined || through < inspection.above) return undefined;
   return { mode: "DIFF", zxid: last, after: peer, diskThrough: through };
 }
 

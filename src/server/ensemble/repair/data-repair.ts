@@ -15,14 +15,14 @@ import { HoleFilling } from "../../../storage/repair/hole-filling.ts";
 import { findExtent, type LogExtent } from "../../../storage/repair/log-extent.ts";
 import { type DataFiles, findGap, findHole, type LogHole } from "../../../storage/repair/log-hole.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
-import type { StorageKit, StoragePorts } from "../../storage-kit.ts";
+import type { StorageFactory, StoragePorts } from "../../storage-kit.ts";
 import type { Timeline } from "../../timeline.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
-import { RecordBorrower } from "./record-borrower.ts";
+import { RecordFetcher } from "./record-borrower.ts";
 import type { ExchangeLinks } from "./repair-exchange.ts";
 import type { Doubt } from "./resume-rule.ts";
 
-const MENDED = "mended the log with txns from other servers";
+const REPAIRED = "mended the log with txns from other servers";
 const MANUAL = "See docs/recovery.md";
 /** If at most so many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
@@ -30,7 +30,7 @@ const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 /** The disk's side of a member's repair (decision 44). After the start, it changes files only within storage jobs. */
 export class DataRepair {
   readonly damagedFiles: DamagedFiles;
-  readonly #kit: StorageKit;
+  readonly #storageFactory: StorageFactory;
   readonly #files: DataFiles;
   readonly #epochs: EpochFiles;
   readonly #log: Log;
@@ -40,12 +40,12 @@ export class DataRepair {
   #doubt: Doubt | undefined;
   #committed: Zxid = ZXID_NONE;
   #isResuming = false;
-  #borrower: RecordBorrower | undefined;
+  #fetcher: RecordFetcher | undefined;
   #timeline: Timeline | undefined;
 
-  constructor(kit: StorageKit, directory: DataDirectory, { disk, clock, log }: StoragePorts) {
-    this.#kit = kit;
-    this.#files = { disk, directory, recordBytesMax: kit.recordBytesMax };
+  constructor(storageFactory: StorageFactory, directory: DataDirectory, { disk, clock, log }: StoragePorts) {
+    this.#storageFactory = storageFactory;
+    this.#files = { disk, directory, recordBytesMax: storageFactory.recordBytesMax };
     this.#epochs = new EpochFiles(disk, directory.snapDir);
     this.#log = log;
     this.damagedFiles = new DamagedFiles(this.#files, clock.now().wallMs);
@@ -107,7 +107,7 @@ export class DataRepair {
     this.#damage = damage;
     this.#filling = gap ? new GapFilling(gap, predecessorsIn(lineage)) : hole && new HoleFilling(hole);
     this.#isResuming = false;
-    this.#borrower?.progressed();
+    this.#fetcher?.progressed();
     return this.#noData();
   }
 
@@ -129,11 +129,11 @@ export class DataRepair {
   }
 
   /** Creates the network's side of the repair, once the member is put together. */
-  createBorrower(foundation: ServerFoundation, links: ExchangeLinks): RecordBorrower {
+  createFetcher(foundation: ServerFoundation, links: ExchangeLinks): RecordFetcher {
     this.#timeline = foundation.timeline;
     this.#timeline.add("start", "warn", `The data is damaged: ${this.#damage?.finding}`);
-    this.#borrower = new RecordBorrower(foundation, links, this);
-    return this.#borrower;
+    this.#fetcher = new RecordFetcher(foundation, links, this);
+    return this.#fetcher;
   }
 
   /** Decides that the unreadable end of the log was never acknowledged, or that only the digest is wrong. */
@@ -145,9 +145,9 @@ export class DataRepair {
   async reload(): Promise<Recovered<Database> & { readonly repairedEpoch?: number }> {
     if (!this.isReady) return this.#noData();
     const tolerated = this.#filling?.result === undefined ? this.#damage?.suspectAfter : undefined;
-    if (tolerated === undefined) await this.#mendLog();
+    if (tolerated === undefined) await this.#repairLogFile();
     const { directory } = this.#files;
-    const { recovered, damage } = await diagnose(this.#kit.recover(directory));
+    const { recovered, damage } = await diagnose(this.#storageFactory.recover(directory));
     const isTolerated = tolerated !== undefined && damage?.suspectAfter === tolerated;
     if (damage !== undefined && !isTolerated) return await this.begin(damage);
     const { current } = await openEpochs(this.#epochs, directory.snapDir, recovered!.lastZxid);
@@ -172,19 +172,19 @@ export class DataRepair {
     );
   }
 
-  async #mendLog(): Promise<void> {
+  async #repairLogFile(): Promise<void> {
     const filling = this.#filling!;
     if (filling instanceof GapFilling) {
       const { firstZxid, bytes, records } = filling.result!;
       await this.damagedFiles.addLog(firstZxid, bytes);
-      this.#log.info({ file: logName(firstZxid), txns: records }, MENDED);
+      this.#log.info({ file: logName(firstZxid), txns: records }, REPAIRED);
       return;
     }
     const { hole, result } = filling;
     const place = { file: hole.file.name, offset: hole.offset };
     if (result !== undefined) {
-      await this.damagedFiles.mend(hole, result.bytes);
-      this.#log.info({ ...place, txns: result.records }, MENDED);
+      await this.damagedFiles.repair(hole, result.bytes);
+      this.#log.info({ ...place, txns: result.records }, REPAIRED);
       return;
     }
     await this.damagedFiles.keepCopy(hole.file.name);
@@ -215,7 +215,7 @@ export class DataRepair {
 
   #noData(): Recovered<Database> {
     return {
-      target: this.#kit.createDatabase(),
+      target: this.#storageFactory.createDatabase(),
       lastZxid: ZXID_NONE,
       origin: "untrusted-empty",
       snapshotZxid: undefined,

@@ -11,13 +11,13 @@ import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } fro
 import { mayResume, type VoterState } from "./resume-rule.ts";
 
 /** After so many ticks without progress, the member stops waiting for single records. */
-const BORROW_TICKS = 2;
+const FETCH_TICKS = 2;
 /** The interval between reminders in the log that the member is still waiting. */
 const REMINDER_MS = 60_000;
 const NO_BYTES = Buffer.alloc(0);
 
 /** Asks the other members for the records that this one has lost, and tells the machine when a repair is ready. */
-export class RecordBorrower {
+export class RecordFetcher {
   readonly #foundation: ServerFoundation;
   readonly #links: ExchangeLinks;
   readonly #repair: DataRepair;
@@ -26,7 +26,7 @@ export class RecordBorrower {
   /** The state of each member that is running, as its last notification shows it. */
   readonly #states = new Map<number, VoterState>();
   /** The members that have answered, each with the start of a record that is too large for one answer. */
-  readonly #lenders = new Map<number, Buffer>();
+  readonly #donors = new Map<number, Buffer>();
   /** Votes that the machine gets later. With them it would find the leader and fetch a whole snapshot at once. */
   readonly #heldVotes = new Map<number, NotificationReceived>();
   /** The machine's current notification to each member, to be repeated with a new request. */
@@ -81,13 +81,13 @@ export class RecordBorrower {
 
   /** Handles the records that a member has sent. */
   answered(from: number, { after, skip, bytes }: RepairMessage): void {
-    const begun = this.#lenders.get(from) ?? NO_BYTES;
+    const begun = this.#donors.get(from) ?? NO_BYTES;
     if (after === ZXID_NONE || after !== this.#wantedFrom(from) || skip !== begun.length) return;
     const received = Buffer.concat([begun, bytes]);
     const records = framedRecordsIn(received);
     const isPart =
-      records.length === 0 && bytes.length > 0 && skip < this.#foundation.storage.kit.recordBytesMax;
-    this.#lenders.set(from, isPart ? received : NO_BYTES);
+      records.length === 0 && bytes.length > 0 && skip < this.#foundation.storage.storageFactory.recordBytesMax;
+    this.#donors.set(from, isPart ? received : NO_BYTES);
     if (isPart) this.#ask(from);
     if (this.#repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
     if (this.#repair.isReady) this.#links.step({ kind: "repairReady" });
@@ -97,7 +97,7 @@ export class RecordBorrower {
   /** Other records are wanted from now on. */
   progressed(): void {
     this.#idleTicks = this.#resumeTicks = 0;
-    for (const sid of this.#lenders.keys()) this.#lenders.set(sid, NO_BYTES);
+    for (const sid of this.#donors.keys()) this.#donors.set(sid, NO_BYTES);
   }
 
   stop(): void {
@@ -106,8 +106,8 @@ export class RecordBorrower {
 
   /** A lender that was damaged may now have records that it skipped before. */
   #rewind(sid: number): void {
-    this.#repair.filling?.lenders.rewind(sid);
-    this.#lenders.delete(sid);
+    this.#repair.filling?.donors.rewind(sid);
+    this.#donors.delete(sid);
   }
 
   #wantedFrom(sid: number): Zxid {
@@ -118,7 +118,7 @@ export class RecordBorrower {
   #request(to: number, vote: Uint8Array, after: Zxid = this.#wantedFrom(to)): Uint8Array {
     const { doubt, extent, committed } = this.#repair;
     const kind = doubt === undefined ? "damaged" : "doubtful";
-    const skip = this.#lenders.get(to)?.length ?? 0;
+    const skip = this.#donors.get(to)?.length ?? 0;
     const bytes = encodeReadable(extent.lastZxid, committed);
     return withRepairMessage(vote, { kind, after, skip, bytes });
   }
@@ -129,7 +129,7 @@ export class RecordBorrower {
   }
 
   #releaseVotes(): void {
-    if (this.#repair.filling !== undefined && this.#idleTicks < BORROW_TICKS) return;
+    if (this.#repair.filling !== undefined && this.#idleTicks < FETCH_TICKS) return;
     const votes = [...this.#heldVotes.values()];
     this.#heldVotes.clear();
     for (const vote of votes) this.#links.step(vote);
@@ -149,7 +149,7 @@ export class RecordBorrower {
     this.#idleTicks++;
     const when = this.#mayResume();
     this.#resumeTicks = when === "no" ? 0 : this.#resumeTicks + 1;
-    if (this.#resumeTicks >= (when === "soon" ? BORROW_TICKS : ensemble.initLimitTicks))
+    if (this.#resumeTicks >= (when === "soon" ? FETCH_TICKS : ensemble.initLimitTicks))
       this.#repair.resume();
     if (this.#repair.isReady) {
       this.#links.step({ kind: "repairReady" });

@@ -5,7 +5,7 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import type { Recovered } from "../../../storage/recovery/recovery.ts";
 import { diagnose } from "../../../storage/repair/diagnosis.ts";
-import type { StorageKit, StoragePorts } from "../../storage-kit.ts";
+import type { StorageFactory, StoragePorts } from "../../storage-kit.ts";
 import { loadDataRepair } from "../optional-parts.ts";
 import type { DataRepair } from "./data-repair.ts";
 
@@ -13,25 +13,25 @@ import type { DataRepair } from "./data-repair.ts";
  * Recovers the data of a member of an ensemble. If the data has damage that the other members can repair, the result is
  * an empty database and the repair.
  *
- * @throws StartRefused if the data can be neither served nor repaired
+ * @throws StartRejectedError if the data can be neither served nor repaired
  */
 export async function recoverMember(
   config: Config,
   ports: StoragePorts,
-  kit: StorageKit,
+  storageFactory: StorageFactory,
   directory: DataDirectory,
 ): Promise<{ readonly recovered: Recovered<Database>; readonly repair?: DataRepair }> {
   const epochs = new EpochFiles(ports.disk, directory.snapDir);
-  const createRepair = async () => new (await loadDataRepair()).DataRepair(kit, directory, ports);
+  const createRepair = async () => new (await loadDataRepair()).DataRepair(storageFactory, directory, ports);
   const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
   await interrupted?.damagedFiles.moveReplacedAside();
   const canRepair = hasOtherVoters(config) && (await remembersEpochs(epochs));
-  const diagnosis = await diagnose(kit.recover(directory, canRepair));
+  const diagnosis = await diagnose(storageFactory.recover(directory, canRepair));
   if (diagnosis.damage !== undefined && canRepair) {
     const repair = interrupted ?? (await createRepair());
     return { recovered: await repair.begin(diagnosis.damage), repair };
   }
-  if (diagnosis.recovered === undefined) throw diagnosis.refusal;
+  if (diagnosis.recovered === undefined) throw diagnosis.rejection;
   if (interrupted !== undefined) {
     await epochs.unfence();
     ports.log.warn({}, "the data of this server was damaged at its last start, and is readable again");

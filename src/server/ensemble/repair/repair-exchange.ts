@@ -5,8 +5,8 @@ import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
 import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import { SafetyHalt } from "../safety/safety-halt.ts";
-import type { RecordBorrower } from "./record-borrower.ts";
-import { encodeLentRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
+import type { RecordFetcher } from "./record-borrower.ts";
+import { encodeDonatedRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
 import { VoteFilter } from "./vote-filter.ts";
 
 /** What the exchange needs from the other parts of a member. */
@@ -26,7 +26,7 @@ export interface ExchangeLinks {
 export class RepairExchange {
   readonly #foundation: ServerFoundation;
   readonly #links: ExchangeLinks;
-  readonly #borrower: RecordBorrower | undefined;
+  readonly #fetcher: RecordFetcher | undefined;
   readonly #halt: SafetyHalt;
   readonly #votes: VoteFilter;
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
@@ -35,7 +35,7 @@ export class RepairExchange {
   constructor(foundation: ServerFoundation, machine: Peer, links: ExchangeLinks) {
     this.#foundation = foundation;
     this.#links = links;
-    this.#borrower = foundation.storage.repair?.createBorrower(foundation, links);
+    this.#fetcher = foundation.storage.repair?.createFetcher(foundation, links);
     this.#halt = new SafetyHalt(foundation, links, machine.lineage!);
     this.#votes = new VoteFilter(foundation, links, machine);
   }
@@ -44,9 +44,9 @@ export class RepairExchange {
   received(input: NotificationReceived): void {
     const message = repairMessageIn(input.payload);
     const isMember = isKnown(input.from, this.#links.view());
-    const borrower = isMember && this.#borrower?.isActive ? this.#borrower : undefined;
+    const fetcher = isMember && this.#fetcher?.isActive ? this.#fetcher : undefined;
     if (message?.kind === "records") {
-      borrower?.answered(input.from, message);
+      fetcher?.answered(input.from, message);
       return;
     }
     if (message?.kind === "objection" || message?.kind === "halted") {
@@ -57,14 +57,14 @@ export class RepairExchange {
     const request = isLineage ? undefined : message;
     if (isMember) this.#halt.voteReceived(input.from, isLineage ? message.bytes : undefined);
     if (request !== undefined && isMember) void this.#lend(input.from, request);
-    if (borrower !== undefined) borrower.notified(input, request);
+    if (fetcher !== undefined) fetcher.notified(input, request);
     else if (isMember) this.#votes.notified(input, request);
     else this.#links.step(input);
   }
 
   /** A notification could not be sent to that server. */
   unreachable(sid: number): void {
-    if (this.#borrower?.isActive) this.#borrower.unreachable(sid);
+    if (this.#fetcher?.isActive) this.#fetcher.unreachable(sid);
   }
 
   /** Called when the decisions of a turn have been carried out. */
@@ -74,18 +74,18 @@ export class RepairExchange {
 
   /** Returns the decisions of a turn, with this member's lineage, or its request for records, in its notifications. */
   withRequests(ready: PeerReady): PeerReady {
-    return this.#borrower?.isActive ? this.#borrower.withRequests(ready) : this.#halt.withLineage(ready);
+    return this.#fetcher?.isActive ? this.#fetcher.withRequests(ready) : this.#halt.withLineage(ready);
   }
 
   close(): void {
-    this.#borrower?.stop();
+    this.#fetcher?.stop();
     this.#halt.stop();
     this.#votes.stop();
   }
 
   async #lend(to: number, first: RepairMessage): Promise<void> {
     const { config, ports, storage } = this.#foundation;
-    const { recordBytesMax } = storage.kit;
+    const { recordBytesMax } = storage.storageFactory;
     if (first.after < 0 || first.skip > recordBytesMax + RECORD_FRAME_BYTES) return;
     const isBusy = this.#requests.has(to);
     this.#requests.set(to, first);
@@ -95,7 +95,7 @@ export class RepairExchange {
     const records = await readFramedRecords(files, first.after, end);
     this.#links.notify(
       to,
-      encodeLentRecords(config.files.serverId, first, records.subarray(first.skip, end)),
+      encodeDonatedRecords(config.files.serverId, first, records.subarray(first.skip, end)),
     );
     const newest = this.#requests.get(to)!;
     this.#requests.delete(to);

@@ -39,7 +39,7 @@ export function withRepairMessage(notification: Uint8Array, message: RepairMessa
 }
 
 /** Encodes the answer of server `sid` to a request. */
-export function encodeLentRecords(sid: number, request: RepairMessage, bytes: Uint8Array): Uint8Array {
+export function encodeDonatedRecords(sid: number, request: RepairMessage, bytes: Uint8Array): Uint8Array {
   return encodeStandalone(sid, { ...request, kind: "records", bytes });
 }
 

@@ -6,14 +6,14 @@ import type {
   Network,
   Timer,
 } from "../../../base/ports.ts";
-import { HeldLink, LinkEnded } from "./held-link.ts";
-import type { RefusalLog } from "./refusal-log.ts";
+import { HeldLink, LinkEndedError } from "./held-link.ts";
+import type { RejectionLog } from "./refusal-log.ts";
 
 /** The handshakes of one kind of link. Each rejects with an Error whose message is one line for the log. */
 export interface GuardedNetworkOptions {
   readonly network: Network;
   readonly timer: Timer;
-  readonly refusals: RefusalLog;
+  readonly rejections: RejectionLog;
   /** How long a handshake may take. */
   readonly timeoutMs: number;
   /** Runs on an accepted link. */
@@ -67,7 +67,7 @@ export class GuardedNetwork implements Network {
   }
 
   #accept(link: NetLink, accepted: Serve, unfinished: Set<Cancel>): NetLinkHandler {
-    const { admit, refusals } = this.#options;
+    const { admit, rejections } = this.#options;
     const [oldest] = unfinished;
     if (unfinished.size >= HANDSHAKES_MAX)
       oldest?.(`${HANDSHAKES_MAX} newer connections are waiting to be admitted`);
@@ -76,7 +76,7 @@ export class GuardedNetwork implements Network {
       unfinished.delete(cancel);
       if (error === undefined) held.release(accepted(link));
       // Port probes and dials that were given up end by themselves. They are not refusals.
-      else if (!(error instanceof LinkEnded)) refusals.refused(link.remote, error.message);
+      else if (!(error instanceof LinkEndedError)) rejections.refused(link.remote, error.message);
     });
     unfinished.add(cancel);
     return held;

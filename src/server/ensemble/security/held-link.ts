@@ -7,7 +7,7 @@ const HELD_BYTES_MAX = 640 * 1024;
 const EMPTY: Buffer = Buffer.alloc(0);
 
 /** The connection ended while more bytes were expected. */
-export class LinkEnded extends Error {
+export class LinkEndedError extends Error {
   override readonly name = "LinkEnded";
 }
 
@@ -58,7 +58,7 @@ export class HeldLink implements NetLinkHandler {
       if (this.#failure !== undefined) throw this.#failure;
       const found = inspect(this.#bytes);
       if (found !== undefined) return found;
-      if (this.isClosed) throw new LinkEnded(this.#closeReason);
+      if (this.isClosed) throw new LinkEndedError(this.#closeReason);
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });

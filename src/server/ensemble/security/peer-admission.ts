@@ -9,7 +9,7 @@ import { foreignHello } from "../../../protocol/foreign-hello.ts";
 import { startsWithAuthStep } from "../../../protocol/quorum-auth.ts";
 import type { SaslAcceptors } from "../../section-login.ts";
 import type { HeldLink } from "./held-link.ts";
-import { falseClaim, hostsOf, principalRefusal } from "./peer-identity.ts";
+import { falseClaim, hostsOf, principalRejection } from "./peer-identity.ts";
 import { acceptLogin } from "./sasl-dialogue.ts";
 
 /** What decides whether a peer is admitted. */
@@ -82,7 +82,7 @@ export class PeerAdmission {
     const { acceptors, ensemble } = this.#options;
     if (acceptors === undefined) return undefined;
     if (await this.#beginsLogin(held))
-      return acceptLogin(held, acceptors.begin(), (user) => this.#refusal(sid, user));
+      return acceptLogin(held, acceptors.begin(), (user) => this.#rejection(sid, user));
     if (!ensemble.sasl.serverRequires) return undefined;
     throw new Error(
       "it did not log in by SASL, and this server has quorum.auth.serverRequireSasl=true. " +
@@ -105,8 +105,8 @@ export class PeerAdmission {
 
   async #authorize(held: HeldLink, claim: Claim): Promise<void> {
     const { view, ensemble } = this.#options;
-    const refusal = this.#refusal(claim.sid, claim.user);
-    if (refusal !== undefined) throw new Error(refusal);
+    const rejection = this.#rejection(claim.sid, claim.user);
+    if (rejection !== undefined) throw new Error(rejection);
     const hosts = hostsOf(view(), claim.sid);
     const credential = `its certificate ${JSON.stringify(held.link.certificate?.subject)}`;
     if (hosts.length > 0) {
@@ -128,11 +128,11 @@ export class PeerAdmission {
     return certificate === undefined || certifies === undefined || certifies(certificate, hosts);
   }
 
-  #refusal(sid: number | undefined, user: string | undefined): string | undefined {
+  #rejection(sid: number | undefined, user: string | undefined): string | undefined {
     const { ensemble, view, acceptors } = this.#options;
     // A DIGEST-MD5 user is not tied to a host.
     if (user === undefined || acceptors?.mechanism !== "GSSAPI") return undefined;
-    return principalRefusal(user, sid, view(), ensemble.sasl.kerberosServicePrincipal);
+    return principalRejection(user, sid, view(), ensemble.sasl.kerberosServicePrincipal);
   }
 
   #noteJoining(held: HeldLink, claim: Claim): void {

@@ -27,7 +27,7 @@ export function servicePrincipalAt(configured: string, host: string): string {
  *
  * @param sid undefined while the peer has not said which server it is
  */
-export function principalRefusal(
+export function principalRejection(
   principal: string,
   sid: number | undefined,
   view: QuorumView,

@@ -16,7 +16,7 @@ import {
   openCredentials,
   type QuorumCredentials,
 } from "./quorum-credentials.ts";
-import { RefusalLog } from "./refusal-log.ts";
+import { RejectionLog } from "./refusal-log.ts";
 import { logIn } from "./sasl-dialogue.ts";
 
 type Ports = ServerFoundation["ports"];
@@ -29,7 +29,7 @@ export class QuorumSecurity {
   readonly #config: Config;
   readonly #credentials: QuorumCredentials;
   readonly #admission: PeerAdmission;
-  readonly #shared: Pick<GuardedNetworkOptions, "network" | "timer" | "refusals">;
+  readonly #shared: Pick<GuardedNetworkOptions, "network" | "timer" | "rejections">;
   #view: QuorumView;
 
   /** @throws {@link ServerFailure} or ConfigError if a store, a keytab or a login cannot be used */
@@ -48,10 +48,10 @@ export class QuorumSecurity {
     this.#config = config;
     this.#credentials = credentials;
     this.#view = view;
-    const refusals = new RefusalLog(log, clock);
+    const rejections = new RejectionLog(log, clock);
     const network =
-      credentials.tls === undefined ? ports.network : this.#encrypted(credentials.tls, refusals);
-    this.#shared = { network, timer, refusals };
+      credentials.tls === undefined ? ports.network : this.#encrypted(credentials.tls, rejections);
+    this.#shared = { network, timer, rejections };
     this.#admission = new PeerAdmission({
       ensemble: config.ensemble,
       timer,
@@ -86,7 +86,7 @@ export class QuorumSecurity {
   setView(view: QuorumView): void {
     this.#view = view;
     this.#admission.review((held, reason) => {
-      this.#shared.refusals.refused(held.link.remote, reason);
+      this.#shared.rejections.refused(held.link.remote, reason);
       held.abort(reason);
     });
   }
@@ -95,11 +95,11 @@ export class QuorumSecurity {
     closeCredentials(this.#credentials);
   }
 
-  #encrypted(endpoint: TlsEndpoint, refusals: RefusalLog): Network {
+  #encrypted(endpoint: TlsEndpoint, rejections: RejectionLog): Network {
     const { hasTls, isPortUnified } = this.#config.ensemble;
     const knownHosts = (): string[] => hostsOf(this.#view);
     return createNodeNetwork(
-      new LinkEncryption({ endpoint, dialsTls: hasTls, acceptsPlain: isPortUnified, knownHosts, refusals }),
+      new LinkEncryption({ endpoint, dialsTls: hasTls, acceptsPlain: isPortUnified, knownHosts, rejections }),
     );
   }
 

@@ -5,7 +5,7 @@ const INTERRUPTIONS_UNTIL_LOGGED = 5;
 const LINES_PER_PERIOD_MAX = 256;
 
 /** A refused server tries again all the time, so each reason is logged once a minute for each host. */
-export class RefusalLog {
+export class RejectionLog {
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #counts = new Map<string, number>();

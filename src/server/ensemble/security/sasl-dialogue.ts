@@ -1,7 +1,7 @@
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import { AuthStatus, type AuthStep, decodeAuthStep, encodeAuthStep } from "../../../protocol/quorum-auth.ts";
 import type { AsyncSaslAcceptor, AsyncSaslInitiator } from "../../../transport/async-sasl.ts";
-import { type HeldLink, LinkEnded } from "./held-link.ts";
+import { type HeldLink, LinkEndedError } from "./held-link.ts";
 
 /** How many challenges one exchange may have (quorum-protocol 1.8). */
 const CHALLENGES_MAX = 5;
@@ -27,7 +27,7 @@ export async function logIn(
     if (answer.status === AuthStatus.success) return verifySuccess(initiator, answer.token);
     if (answer.status !== AuthStatus.inProgress)
       throw new Error(
-        `it refused our SASL login (its log says why): ${initiator.explainRefusal(answer.token)}`,
+        `it refused our SASL login (its log says why): ${initiator.explainRejection(answer.token)}`,
       );
     token = orThrow(await initiator.respond(answer.token ?? NO_TOKEN)) ?? NO_TOKEN;
   }
@@ -38,7 +38,7 @@ async function readAnswer(held: HeldLink): Promise<AuthStep> {
   try {
     return await held.read(decodeAuthStep);
   } catch (error) {
-    if (!(error instanceof LinkEnded || error instanceof JuteError)) throw error;
+    if (!(error instanceof LinkEndedError || error instanceof JuteError)) throw error;
     const advice = "Check that it has quorum.auth.enableSasl=true, and see its log";
     throw new Error(`it did not answer our SASL login (${error.message}). ${advice}`);
   }
@@ -54,22 +54,22 @@ async function verifySuccess(initiator: AsyncSaslInitiator, token: Uint8Array | 
 /**
  * Answers the login of a server that has dialed this one.
  *
- * @param refusalOf says why an authenticated user may not connect; it is asked before the peer hears of a success
+ * @param rejectionOf says why an authenticated user may not connect; it is asked before the peer hears of a success
  * @returns the user or principal
  * @throws Error with one line that says why the login failed
  */
 export async function acceptLogin(
   held: HeldLink,
   acceptor: AsyncSaslAcceptor,
-  refusalOf: (user: string) => string | undefined,
+  rejectionOf: (user: string) => string | undefined,
 ): Promise<string> {
   for (let challenges = 0; challenges <= CHALLENGES_MAX; challenges++) {
     const { token } = await held.read(decodeAuthStep);
     const answer = await acceptor.answer(token ?? NO_TOKEN);
     if (answer.kind === "refused") refuse(held, `its SASL login failed: ${answer.reason}`, answer.token);
     if (answer.kind === "accepted") {
-      const refusal = refusalOf(answer.user);
-      if (refusal !== undefined) refuse(held, refusal);
+      const rejection = rejectionOf(answer.user);
+      if (rejection !== undefined) refuse(held, rejection);
       send(held, AuthStatus.success, answer.token);
       return answer.user;
     }

@@ -57,16 +57,16 @@ async function load(
   flags: readonly string[],
 ): Promise<LoadFacts & { config: Config | undefined }> {
   let config: Config | undefined;
-  let refusals: string[] = [];
+  let rejections: string[] = [];
   try {
     config = loadConfig(file, flags);
     await checkStart(config, SILENT_LOG);
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof ServerFailure)) throw error;
-    refusals = error.message.split("\n");
+    rejections = error.message.split("\n");
   }
   const notices = (config?.notices ?? []).filter(({ level, key }) => level !== "info" || key !== undefined);
-  return { config, refusals, notices: notices.map(({ message }) => message) };
+  return { config, rejections, notices: notices.map(({ message }) => message) };
 }
 
 async function hostFacts(file: string, config: Config, machine: Machine): Promise<HostFacts> {

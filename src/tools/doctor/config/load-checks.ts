@@ -2,14 +2,14 @@ import type { Check, CheckText } from "../check.ts";
 
 /** The messages of the server's own configuration loader. They already name the line and the value. */
 export interface LoadFacts {
-  readonly refusals: readonly string[];
+  readonly rejections: readonly string[];
   readonly notices: readonly string[];
 }
 
 /** A check that explains the messages that match its pattern, unless an earlier row matches them too. */
 type Explanation = CheckText & { readonly pattern: RegExp };
 
-const REFUSALS: readonly Explanation[] = [
+const REJECTIONS: readonly Explanation[] = [
   {
     id: "myid-missing",
     level: "error",
@@ -179,7 +179,7 @@ const NOTICES: readonly Explanation[] = [
 ];
 
 /** The checks of what the loader says about a file. */
-export const LOAD_CHECKS = [...checksOf(REFUSALS, "refusals"), ...checksOf(NOTICES, "notices")];
+export const LOAD_CHECKS = [...checksOf(REJECTIONS, "rejections"), ...checksOf(NOTICES, "notices")];
 
 function checksOf(rows: readonly Explanation[], source: keyof LoadFacts): Check<LoadFacts>[] {
   return rows.map((row) => ({

@@ -1,6 +1,6 @@
 import type { Config } from "../../../config/config.ts";
 import type { Machine } from "../machine.ts";
-import type { Directories, FileSurvey } from "./survey-files.ts";
+import type { Directories, FileScan } from "./survey-files.ts";
 import type { TrialStart } from "./trial-start.ts";
 
 /** The data to examine. */
@@ -12,7 +12,7 @@ export interface DataTarget {
 }
 
 /** Everything that the checks of a data directory look at. */
-export interface DataFacts extends DataTarget, Directories, FileSurvey, TrialStart {
+export interface DataFacts extends DataTarget, Directories, FileScan, TrialStart {
   /** The entries of both version-2 directories. */
   readonly entries: readonly { readonly name: string; readonly path: string }[];
   /** Whether a member has found damage and waits for data from its peers. */

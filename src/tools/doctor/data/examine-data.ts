@@ -3,19 +3,19 @@ import { type Disk, DiskError } from "../../../base/ports.ts";
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
 import { createNodeDisk } from "../../../storage/node-disk.ts";
-import { BadInput, type Examination, runChecks } from "../check.ts";
+import { BadInputError, type Examination, runChecks } from "../check.ts";
 import type { Machine } from "../machine.ts";
 import type { DataFacts, DataTarget } from "./data-facts.ts";
 import { DIRECTORY_CHECKS } from "./directory-checks.ts";
 import { RECOVERY_CHECKS } from "./recovery-checks.ts";
-import { namesIn, surveyFiles } from "./survey-files.ts";
+import { namesIn, scanFiles } from "./survey-files.ts";
 import { TRAFFIC_CHECKS } from "./traffic-checks.ts";
 import { TREE_CHECKS, treeFacts } from "./tree-checks.ts";
 import { trialStart } from "./trial-start.ts";
 
 /**
  * Examines the data of one server, which may be running. It takes no lock and writes nothing.
- * @throws BadInput if a directory cannot be read, or if one that was named directly holds no data
+ * @throws BadInputError if a directory cannot be read, or if one that was named directly holds no data
  */
 export async function examineData(
   target: DataTarget,
@@ -24,11 +24,11 @@ export async function examineData(
 ): Promise<Examination> {
   const facts = await gather(disk, target, machine).catch((error: unknown) => {
     if (!(error instanceof DiskError)) throw error;
-    throw new BadInput(`${error.message}. Check the path, and run the doctor as the user of the server.`);
+    throw new BadInputError(`${error.message}. Check the path, and run the doctor as the user of the server.`);
   });
   const { entries, recovered, config, snapDir } = facts;
   if (entries.length === 0 && config === undefined)
-    throw new BadInput(`${target.dataDir} holds no ZooKeeper data. Name a dataDir, or the server's zoo.cfg.`);
+    throw new BadInputError(`${target.dataDir} holds no ZooKeeper data. Name a dataDir, or the server's zoo.cfg.`);
   const findings = runChecks([...RECOVERY_CHECKS, ...DIRECTORY_CHECKS, ...TRAFFIC_CHECKS], facts);
   const gaps = [...facts.gaps];
   if (entries.length === 0)
@@ -50,14 +50,14 @@ async function gather(disk: Disk, target: DataTarget, machine: Machine): Promise
   for (const directory of new Set([snapDir, logDir]))
     for (const name of await namesIn(disk, directory)) entries.push({ name, path: pathIn(directory, name) });
   const directory = { ...target, snapDir, logDir, release: async () => {} };
-  const survey = await surveyFiles(disk, directory, machine);
+  const scan = await scanFiles(disk, directory, machine);
   machine.onStep?.("Loading the tree");
   // In these cases a trial would report a gap that a real start does not have.
   const isIncomplete =
-    survey.unreadable.length > 0 || installNames(entries.map(({ name }) => name)).length > 0;
-  const trial = isIncomplete ? { refusals: [] } : await trialStart(disk, directory, survey, target.config);
+    scan.unreadable.length > 0 || installNames(entries.map(({ name }) => name)).length > 0;
+  const trial = isIncomplete ? { rejections: [] } : await trialStart(disk, directory, scan, target.config);
   const isUnderRepair = await new EpochFiles(disk, snapDir).isFenced();
-  return { ...directory, ...survey, ...trial, entries, machine, isUnderRepair };
+  return { ...directory, ...scan, ...trial, entries, machine, isUnderRepair };
 }
 
 /** An operator may also name version-2 itself, or a copy of it under any name. */

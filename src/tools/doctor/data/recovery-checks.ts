@@ -20,7 +20,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     meaning: "If the server gets the same error, it cannot start from that file.",
     remedy:
       "Run the doctor as the server's user. If the error stays, check permissions, links and the kernel log.",
-    find: (facts) => [...facts.unreadable, ...refusals("data-inaccessible")(facts)],
+    find: (facts) => [...facts.unreadable, ...rejections("data-inaccessible")(facts)],
   },
   {
     id: "log-damaged",
@@ -28,7 +28,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A log that the next start needs has a damaged record.",
     meaning: "This server has lost transactions that may have been acknowledged. Its disk may be failing.",
     remedy: REPAIR,
-    find: refusals("log-corrupt"),
+    find: rejections("log-corrupt"),
   },
   {
     id: "log-gap",
@@ -36,7 +36,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "Transactions are missing between the snapshot and the end of the log.",
     meaning: "A log file was deleted or cut. Apache before 3.9.4 starts anyway, and serves wrong data.",
     remedy: `Put the missing file back if you have it. ${REPAIR}`,
-    find: refusals("log-gap"),
+    find: rejections("log-gap"),
   },
   {
     id: "log-zeroed",
@@ -65,7 +65,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "The log has different transactions with the same zxid.",
     meaning: "Files of a backup or of another server were copied over existing data.",
     remedy: `On a standalone server, move the files of the unwanted history out of version-2. In an ensemble: ${RESYNC}`,
-    find: refusals("log-order"),
+    find: rejections("log-order"),
   },
   {
     id: "snapshot-missing",
@@ -75,7 +75,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     remedy:
       "If you named a dataLogDir, name the server's zoo.cfg instead. " +
       `Otherwise check dataDir and its mount. After 3.4, start once with snapshot.trust.empty=true. ${REPAIR}`,
-    find: refusals("snapshot-missing"),
+    find: rejections("snapshot-missing"),
   },
   {
     id: "no-usable-snapshot",
@@ -83,7 +83,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "Every snapshot is damaged.",
     meaning: "The server cannot rebuild its tree from this directory.",
     remedy: REPAIR,
-    find: refusals("snapshots-unreadable"),
+    find: rejections("snapshots-unreadable"),
   },
   {
     id: "format-too-new",
@@ -91,7 +91,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "A file has a newer format than this release reads.",
     meaning: "A later release has written the data, and this one refuses to start on it.",
     remedy: "Use the release that wrote the file.",
-    find: refusals("newer-format"),
+    find: rejections("newer-format"),
   },
   {
     id: "snapshot-damaged",
@@ -215,7 +215,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "acceptedEpoch or currentEpoch holds no valid number.",
     meaning: "The member does not know what it has promised to a leader, and does not start.",
     remedy: RESYNC,
-    find: refusals("epoch-file"),
+    find: rejections("epoch-file"),
   },
   {
     id: "epochs-inconsistent",
@@ -223,7 +223,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     when: "acceptedEpoch is lower than currentEpoch or than the epoch of the data.",
     meaning: "The files come from different servers or times, and the member does not start.",
     remedy: RESYNC,
-    find: refusals("epoch-order"),
+    find: rejections("epoch-order"),
   },
   {
     id: "current-epoch-behind",
@@ -278,9 +278,9 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
 ];
 
 /** Finds the refusals of one kind, without the list of remedies that the server would log after them. */
-function refusals(wanted: string): (facts: DataFacts) => string[] {
+function rejections(wanted: string): (facts: DataFacts) => string[] {
   return (facts) =>
-    facts.refusals
+    facts.rejections
       .filter(({ reason }) => reason === wanted)
       .map(({ message }) => message.split(" Nothing on disk was changed")[0]!);
 }

@@ -1,7 +1,7 @@
 import { type Disk, DiskError } from "../../../base/ports.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import { logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
-import { NewerSnapshot } from "../../../storage/snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError } from "../../../storage/snapshot/snapshot-decoder.ts";
 import { verifySnapshot } from "../../../storage/snapshot/snapshot-reader.ts";
 import type { Machine } from "../machine.ts";
 import { MINUTE_MS } from "../units.ts";
@@ -15,7 +15,7 @@ interface DataFile {
 }
 
 /** The result of verifying the checksums of all logs and snapshots. */
-export interface FileSurvey {
+export interface FileScan {
   /** Newest first. */
   readonly snapshots: (DataFile & { readonly damage: string | undefined })[];
   /** Oldest first. */
@@ -39,12 +39,12 @@ export function namesIn(disk: Disk, directory: string): Promise<string[]> {
 }
 
 /** Reads every file. Snapshots come first, so that the logs of a running server reach at least as far as they do. */
-export async function surveyFiles(
+export async function scanFiles(
   disk: Disk,
   { snapDir, logDir }: Directories,
   machine: Machine,
-): Promise<FileSurvey> {
-  const survey: FileSurvey = {
+): Promise<FileScan> {
+  const files: FileScan = {
     snapshots: [],
     logs: [],
     unreadable: [],
@@ -62,7 +62,7 @@ export async function surveyFiles(
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       const wasPurged = !(await namesIn(disk, directory)).includes(name);
-      if (!wasPurged) survey.unreadable.push(`${pathIn(directory, name)}: ${error.message}.`);
+      if (!wasPurged) files.unreadable.push(`${pathIn(directory, name)}: ${error.message}.`);
     }
   };
   for (const [at, snapshot] of snapshotNames(await namesIn(disk, snapDir)).entries()) {
@@ -76,20 +76,20 @@ export async function surveyFiles(
         Math.abs(machine.nowMs() - mtimeMs) < MINUTE_MS &&
         /ends inside|unexpected end/.test(damage ?? "");
       if (mayGrow)
-        survey.gaps.push(`${path}, which is incomplete but new. Run the doctor again in a minute.`);
-      else survey.snapshots.push({ path, zxid: snapshot.zxid, bytes: size, damage });
+        files.gaps.push(`${path}, which is incomplete but new. Run the doctor again in a minute.`);
+      else files.snapshots.push({ path, zxid: snapshot.zxid, bytes: size, damage });
     });
   }
   for (const { name, zxid } of logNames(await namesIn(disk, logDir))) {
     await visit(logDir, name, async (path) => {
-      const scan = await scanLog(disk, path, survey.traffic);
-      survey.logs.push({ path, zxid, bytes: machine.stat(path)?.size ?? 0, ...scan });
+      const scan = await scanLog(disk, path, files.traffic);
+      files.logs.push({ path, zxid, bytes: machine.stat(path)?.size ?? 0, ...scan });
     });
   }
-  return survey;
+  return files;
 }
 
 function leaveNewerToRecovery(error: unknown): undefined {
-  if (!(error instanceof NewerSnapshot)) throw error;
+  if (!(error instanceof NewerSnapshotError)) throw error;
   return undefined;
 }

@@ -6,14 +6,14 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
 import { type Recovered, recover } from "../../../storage/recovery/recovery.ts";
-import { StartRefused } from "../../../storage/start-refused.ts";
+import { StartRejectedError } from "../../../storage/start-refused.ts";
 import { frozenDisk } from "./frozen-disk.ts";
 import { RECORD_BYTES_MAX } from "./scan-log.ts";
-import type { FileSurvey } from "./survey-files.ts";
+import type { FileScan } from "./survey-files.ts";
 
 /** What would happen if a server started on the data. */
 export interface TrialStart {
-  readonly refusals: StartRefused[];
+  readonly rejections: StartRejectedError[];
   recovered?: Recovered<Database> | undefined;
   /** The first txn after which the tree had another digest than the recorded one. */
   mismatchZxid?: Zxid;
@@ -25,14 +25,14 @@ export interface TrialStart {
 export async function trialStart(
   realDisk: Disk,
   directory: DataDirectory,
-  survey: FileSurvey,
+  scan: FileScan,
   config: Config | undefined,
 ): Promise<TrialStart> {
-  const disk = frozenDisk(realDisk, lengthsOf(survey));
-  const trial: TrialStart = { refusals: [] };
+  const disk = frozenDisk(realDisk, lengthsOf(scan));
+  const trial: TrialStart = { rejections: [] };
   const refused = (error: unknown): undefined => {
-    if (!(error instanceof StartRefused)) throw error;
-    trial.refusals.push(error);
+    if (!(error instanceof StartRejectedError)) throw error;
+    trial.rejections.push(error);
   };
   const limits = { recordBytesMax: RECORD_BYTES_MAX, fieldBytesMax: RECORD_BYTES_MAX };
   const createTarget = () =>
@@ -55,7 +55,7 @@ export async function trialStart(
   return trial;
 }
 
-function lengthsOf({ snapshots, logs }: FileSurvey): Map<string, number> {
+function lengthsOf({ snapshots, logs }: FileScan): Map<string, number> {
   return new Map([
     ...snapshots.map(({ path, bytes }) => [path, bytes] as const),
     ...logs.map(({ path, bytes, end }) => [path, end.kind === "clean" ? end.offset : bytes] as const),

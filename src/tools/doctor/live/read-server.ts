@@ -112,9 +112,9 @@ async function settingsOf(monitor: MemberMonitor): Promise<FileSettings> {
 
 /** Lets several readers share each answer, so that they describe the same moment and add no load. */
 function askingOnce(member: Member): Member {
-  const once = (ask: (question: string) => Promise<string>) => {
+  const once = (ask: (query: string) => Promise<string>) => {
     const answers = new Map<string, Promise<string>>();
-    return (question: string) => answers.get(question) ?? answers.set(question, ask(question)).get(question)!;
+    return (query: string) => answers.get(query) ?? answers.set(query, ask(query)).get(query)!;
   };
   return {
     ...member,

@@ -17,34 +17,34 @@ const GROUP: OptionTable = {
   group: "required",
 };
 
-function parse(words: readonly string[], table = TABLE): unknown {
-  const parsed = parseOptions(words, table);
+function parse(args: readonly string[], table = TABLE): unknown {
+  const parsed = parseOptions(args, table);
   const given = table.rows
     .filter(({ name }) => parsed.has(name))
     .map(({ name }) => [name, parsed.value(name)]);
-  return { words: parsed.words, given: Object.fromEntries(given) };
+  return { args: parsed.args, given: Object.fromEntries(given) };
 }
 
 describe("options anywhere, joined, with values in every form", () => {
   it.each([
-    [["/a", "-s"], { words: ["/a"], given: { s: undefined } }],
-    [["-sw", "/a"], { words: ["/a"], given: { s: undefined, w: undefined } }],
-    [["-v1", "/a"], { words: ["/a"], given: { v: "1" } }],
-    [["-v=1", "/a"], { words: ["/a"], given: { v: "1" } }],
-    [["-v", "-1", "/a"], { words: ["/a"], given: { v: "-1" } }],
-    [["-sv3"], { words: [], given: { s: undefined, v: "3" } }],
-    [["-v", "1", "-v", "2"], { words: [], given: { v: "1" } }],
-    [["-v", '"1"'], { words: [], given: { v: "1" } }],
-    [["--", "/n", "-5"], { words: ["/n", "-5"], given: {} }],
-    [["-", "x"], { words: ["-", "x"], given: {} }],
-    [["-add", "1=h:1:2;3"], { words: [], given: { add: "1=h:1:2;3" } }],
-    [["-v", "-zz"], { words: [], given: { v: "-zz" } }],
-  ])("%j", (words, expected) => {
-    expect(parse(words)).toEqual(expected);
+    [["/a", "-s"], { args: ["/a"], given: { s: undefined } }],
+    [["-sw", "/a"], { args: ["/a"], given: { s: undefined, w: undefined } }],
+    [["-v1", "/a"], { args: ["/a"], given: { v: "1" } }],
+    [["-v=1", "/a"], { args: ["/a"], given: { v: "1" } }],
+    [["-v", "-1", "/a"], { args: ["/a"], given: { v: "-1" } }],
+    [["-sv3"], { args: [], given: { s: undefined, v: "3" } }],
+    [["-v", "1", "-v", "2"], { args: [], given: { v: "1" } }],
+    [["-v", '"1"'], { args: [], given: { v: "1" } }],
+    [["--", "/n", "-5"], { args: ["/n", "-5"], given: {} }],
+    [["-", "x"], { args: ["-", "x"], given: {} }],
+    [["-add", "1=h:1:2;3"], { args: [], given: { add: "1=h:1:2;3" } }],
+    [["-v", "-zz"], { args: [], given: { v: "-zz" } }],
+  ])("%j", (args, expected) => {
+    expect(parse(args)).toEqual(expected);
   });
 
   it("takes no word for an option where a command says so", () => {
-    expect(parse(["-1"], { rows: [], isLiteral: true })).toEqual({ words: ["-1"], given: {} });
+    expect(parse(["-1"], { rows: [], isLiteral: true })).toEqual({ args: ["-1"], given: {} });
   });
 });
 
@@ -67,7 +67,7 @@ describe("errors in Apache's words", () => {
       GROUP,
       "AlreadySelectedException: The option 'b' was specified but an option from this group has already been selected: 'n'",
     ],
-  ])("%j", (words, table, text) => {
-    expect(() => parse(words, table)).toThrow(`org.apache.commons.cli.${text}`);
+  ])("%j", (args, table, text) => {
+    expect(() => parse(args, table)).toThrow(`org.apache.commons.cli.${text}`);
   });
 });

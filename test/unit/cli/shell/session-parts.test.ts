@@ -5,8 +5,8 @@ import { afterAll, describe, expect, it } from "vitest";
 import { clientSettings } from "../../../../src/cli/shell/client-settings.ts";
 import { matchesGlob } from "../../../../src/cli/shell/commands/find.ts";
 import { complete } from "../../../../src/cli/shell/completion.ts";
-import { History } from "../../../../src/cli/shell/history.ts";
-import { HistoryFile } from "../../../../src/cli/shell/history-file.ts";
+import { LineHistory } from "../../../../src/cli/shell/history.ts";
+import { LineHistoryFile } from "../../../../src/cli/shell/history-file.ts";
 import { readArguments, takeJson } from "../../../../src/cli/shell/program-arguments.ts";
 import { levelOrder, type Met, walk } from "../../../../src/cli/shell/walk.ts";
 import { WatchLedger } from "../../../../src/cli/shell/watch-ledger.ts";
@@ -33,9 +33,9 @@ describe("the words of the call", () => {
 
   it("finds --json everywhere but behind --", () => {
     expect(readArguments(["--json", "ls", "/"])).toMatchObject({ isJson: true, command: ["ls", "/"] });
-    expect(takeJson(["ls", "/", "--json"])).toEqual({ words: ["ls", "/"], isJson: true });
+    expect(takeJson(["ls", "/", "--json"])).toEqual({ args: ["ls", "/"], isJson: true });
     expect(takeJson(["set", "--", "/a", "--json"])).toEqual({
-      words: ["set", "--", "/a", "--json"],
+      args: ["set", "--", "/a", "--json"],
       isJson: false,
     });
   });
@@ -58,8 +58,8 @@ describe("the words of the call", () => {
 });
 
 describe("history and redo", () => {
-  const typed = (lines: readonly string[]): History => {
-    const history = new History();
+  const typed = (lines: readonly string[]): LineHistory => {
+    const history = new LineHistory();
     for (const line of lines) {
       history.begin(line);
       history.end();
@@ -73,7 +73,7 @@ describe("history and redo", () => {
     const numbers = history.recent().map(({ number }) => number);
     expect(numbers).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20]);
     expect(history.recent().at(-1)).toEqual({ number: 20, text: "history" });
-    expect(new History().recent()).toEqual([{ number: 0, text: undefined }]);
+    expect(new LineHistory().recent()).toEqual([{ number: 0, text: undefined }]);
   });
 
   it.each([
@@ -106,17 +106,17 @@ describe("the history file", () => {
   const file = join(directory, "history");
 
   it("keeps lines for the next session, and no secrets", () => {
-    const history = new HistoryFile({ ZKCLI_HISTORY: file });
+    const history = new LineHistoryFile({ ZKCLI_HISTORY: file });
     for (const line of ["ls /", "addauth digest me:secret", "  addauth digest me:secret", " ", "get /a"])
       history.add(line);
-    expect(new HistoryFile({ ZKCLI_HISTORY: file }).lines).toEqual(["ls /", "get /a"]);
+    expect(new LineHistoryFile({ ZKCLI_HISTORY: file }).lines).toEqual(["ls /", "get /a"]);
     expect(readFileSync(file, "utf8")).not.toContain("secret");
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
   it("is none when the variable is empty, and no trouble when it cannot be written", () => {
     for (const name of ["", "/no/such/directory/history"]) {
-      const history = new HistoryFile({ ZKCLI_HISTORY: name });
+      const history = new LineHistoryFile({ ZKCLI_HISTORY: name });
       history.add("ls /");
       expect(history.lines).toEqual([]);
     }

@@ -18,15 +18,15 @@ describe("tokenize", () => {
     ["a\tb", ["a", "b"]],
     ["čšž", ["čšž"]],
     ["a\u00a0b", ["a\u00a0b"]],
-  ])("%j", (line, words) => {
-    expect(tokenize(line)).toEqual(words);
+  ])("%j", (line, args) => {
+    expect(tokenize(line)).toEqual(args);
   });
 
   it("gives back any words that were quoted with a quote they do not hold", () => {
-    const word = fc.string({ unit: fc.constantFrom("a", " ", "'", "/", "-") });
+    const arg = fc.string({ unit: fc.constantFrom("a", " ", "'", "/", "-") });
     fc.assert(
-      fc.property(fc.array(word), (words) => {
-        expect(tokenize(words.map((each) => `"${each}"`).join(" "))).toEqual(words);
+      fc.property(fc.array(arg), (args) => {
+        expect(tokenize(args.map((each) => `"${each}"`).join(" "))).toEqual(args);
       }),
     );
   });

@@ -54,14 +54,14 @@ it("builds about 32 MiB of replies in a turn, and serves those who had to wait f
 it("refuses large reads before a write once the replies of a turn pass 512 MiB, until the next turn", () => {
   const outbox = new Outbox();
   const pressure = new BackPressure(serverOptions().limits, outbox);
-  const refusalAfter = (length: number) => {
+  const rejectionAfter = (length: number) => {
     const connection = { output: { length } } as Connection;
     outbox.becameFull(connection);
-    return pressure.refusalOfForcedRead(connection);
+    return pressure.rejectionOfForcedRead(connection);
   };
-  for (let i = 0; i < 4; i++) expect(refusalAfter(128 * MIB)).toBeUndefined();
-  expect(refusalAfter(MIB)).toContain("limit 536870912 bytes");
-  expect(refusalAfter(100)).toBeUndefined();
+  for (let i = 0; i < 4; i++) expect(rejectionAfter(128 * MIB)).toBeUndefined();
+  expect(rejectionAfter(MIB)).toContain("limit 536870912 bytes");
+  expect(rejectionAfter(100)).toBeUndefined();
   outbox.take();
-  expect(refusalAfter(MIB)).toBeUndefined();
+  expect(rejectionAfter(MIB)).toBeUndefined();
 });

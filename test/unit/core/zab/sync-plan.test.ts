@@ -21,7 +21,7 @@ function facts(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): Sy
     epoch: 3,
     isHistorySafe: true,
     cutsExactly,
-    survey: null,
+    inspection: null,
     snapshotSizeFactor: 0.33,
   };
 }
@@ -29,7 +29,7 @@ function facts(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): Sy
 /** Mode and point of a plan, and how many txns follow. */
 function planned(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): string {
   const plan = planSync(facts(peer, committed, cutsExactly));
-  if (plan.mode === "survey" || plan.mode === "wait") return plan.mode;
+  if (plan.mode === "inspect" || plan.mode === "wait") return plan.mode;
   if (plan.mode === "SNAP") return `SNAP ${plan.zxid.toString(16)}`;
   const rest = committed.filter((zxid) => zxid > plan.after).length;
   return `${plan.mode} ${plan.zxid.toString(16)} + ${rest}`;
@@ -97,7 +97,7 @@ it("the log on disk is sent up to where memory begins, unless it is large beside
     planSync({
       ...facts(at(1, 5), LATER, true),
       before: at(1, 0x22),
-      survey: { atOrBelow: at(1, 5), above: at(1, 6), bytes, snapshotBytes: 1000 },
+      inspection: { atOrBelow: at(1, 5), above: at(1, 6), bytes, snapshotBytes: 1000 },
     });
   expect(planWith(300)).toEqual({ mode: "DIFF", zxid: at(3, 3), after: at(1, 5), diskThrough: at(1, 0x22) });
   expect(planWith(400).mode).toBe("SNAP");

@@ -34,7 +34,7 @@ function acceptor(users: Readonly<Record<string, string>>, seed = 2): DigestMd5A
 }
 
 /** What the server makes of a response that `edit` has changed. */
-function refusal(edit: (response: string) => string, users = { bob: "secret" }): string {
+function rejection(edit: (response: string) => string, users = { bob: "secret" }): string {
   const server = acceptor(users);
   const challenge = server.answer(bytes("")) as Extract<SaslAnswer, { kind: "challenge" }>;
   const response = text(initiator("bob", "secret").respond(challenge.token));
@@ -139,12 +139,12 @@ describe("DIGEST-MD5 as the server", () => {
   });
 
   it("tells a wrong password from an unknown user, to its own log", () => {
-    expect(refusal((response) => response, { bob: "other" })).toBe('wrong password for user "bob"');
-    expect(refusal((response) => response, { ann: "secret" } as never)).toBe('there is no user "bob"');
+    expect(rejection((response) => response, { bob: "other" })).toBe('wrong password for user "bob"');
+    expect(rejection((response) => response, { ann: "secret" } as never)).toBe('there is no user "bob"');
   });
 
   it("knows nobody by the names that every object has", () => {
-    expect(refusal((response) => response.replace('"bob"', '"__proto__"'))).toBe(
+    expect(rejection((response) => response.replace('"bob"', '"__proto__"'))).toBe(
       'there is no user "__proto__"',
     );
   });
@@ -178,7 +178,7 @@ describe("DIGEST-MD5 as the server", () => {
     ["quotes around qop", (r: string) => r.replace("qop=auth", 'qop="auth"'), "accepted"],
     ["an unknown directive", (r: string) => `${r},zoo=animals`, "accepted"],
   ])("takes a response where %s", (_what, edit, expected) => {
-    expect(refusal(edit)).toBe(expected);
+    expect(rejection(edit)).toBe(expected);
   });
 
   it.each([
@@ -196,7 +196,7 @@ describe("DIGEST-MD5 as the server", () => {
     ["too much", (r: string) => `${r},x="${"y".repeat(5000)}"`, /more than 4096/],
     ["an open quote", (r: string) => `${r},x="`, /cannot be read/],
   ])("refuses a response with %s", (_what, edit, expected) => {
-    expect(refusal(edit)).toMatch(expected);
+    expect(rejection(edit)).toMatch(expected);
   });
 
   it("never lets noise in, and never throws", () => {

@@ -187,8 +187,8 @@ describe("votes", () => {
       to,
       notification: { state: 0, leader: 1, zxid: z(1, 2), round, peerEpoch: 1 },
     });
-    const rings = expect.stringMatching(/offers 1:2/);
+    const detectedBy = expect.stringMatching(/offers 1:2/);
     const votes = [vote(2, 3, 1), vote(1, 2, 1), vote(2, 1, 1), vote(1, 2, 1), vote(1, 2, 2)];
-    expect(show(new Votes(), new FakeFacts(), ...votes)).toEqual([quiet, rings, quiet, quiet, rings]);
+    expect(show(new Votes(), new FakeFacts(), ...votes)).toEqual([quiet, detectedBy, quiet, quiet, detectedBy]);
   });
 });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { DiskOperation } from "../../../../sim/virtual-disk.ts";
 import { openDataDirectory } from "../../../../src/storage/directory/data-directory.ts";
-import { StartRefused } from "../../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
 import { newDisk } from "../../../support/storage.ts";
 
-async function refusal(promise: Promise<unknown>): Promise<StartRefused> {
+async function rejection(promise: Promise<unknown>): Promise<StartRejectedError> {
   const error = await promise.catch((reason: unknown) => reason);
-  expect(error).toBeInstanceOf(StartRefused);
-  return error as StartRefused;
+  expect(error).toBeInstanceOf(StartRejectedError);
+  return error as StartRejectedError;
 }
 
 describe("openDataDirectory", () => {
@@ -33,7 +33,7 @@ describe("openDataDirectory", () => {
   it.each(["dataDir", "dataLogDir"])("does not create %s with datadir.autocreate=false", async (key) => {
     const disk = newDisk();
     if (key === "dataLogDir") await disk.makeDirectory("/data/version-2");
-    const refused = await refusal(
+    const refused = await rejection(
       openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/log", isAutocreated: false }),
     );
     expect(refused.reason).toBe("directory-missing");
@@ -51,7 +51,7 @@ describe("openDataDirectory", () => {
     for (const operation of operations) {
       const disk = newDisk();
       disk.inject({ operation, code });
-      const refused = await refusal(openDataDirectory({ disk, dataDir: "/data" }));
+      const refused = await rejection(openDataDirectory({ disk, dataDir: "/data" }));
       expect(refused.reason).toBe("directory-inaccessible");
       expect(refused.message).toContain("dataDir /data");
       expect(refused.message).toContain(hint);
@@ -61,7 +61,7 @@ describe("openDataDirectory", () => {
   it("refuses a directory that another server has, until that gives it back", async () => {
     const disk = newDisk();
     const first = await openDataDirectory({ disk, dataDir: "/data" });
-    const refused = await refusal(openDataDirectory({ disk, dataDir: "/data" }));
+    const refused = await rejection(openDataDirectory({ disk, dataDir: "/data" }));
     expect(refused.reason).toBe("directory-in-use");
     expect(refused.message).toContain("/data is in use by another virtual server");
     expect(refused.message).toContain("a dataDir of its own");
@@ -72,7 +72,7 @@ describe("openDataDirectory", () => {
   it("refuses a log directory that another server has, and gives back what it had claimed", async () => {
     const disk = newDisk();
     const first = await openDataDirectory({ disk, dataDir: "/one", dataLogDir: "/log" });
-    expect((await refusal(openDataDirectory({ disk, dataDir: "/two", dataLogDir: "/log" }))).reason).toBe(
+    expect((await rejection(openDataDirectory({ disk, dataDir: "/two", dataLogDir: "/log" }))).reason).toBe(
       "directory-in-use",
     );
     await (await openDataDirectory({ disk, dataDir: "/two" })).release();
@@ -85,7 +85,7 @@ describe("openDataDirectory", () => {
   ])("refuses %s in the wrong directory", async (path, reason, key) => {
     const disk = newDisk();
     disk.put(path, Buffer.of(1));
-    const refused = await refusal(openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/log" }));
+    const refused = await rejection(openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/log" }));
     expect(refused).toMatchObject({ reason, file: path });
     expect(refused.message).toContain(`where ${key} wants it`);
     const same = await openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/data" });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import {
-  type ClaimHolder,
-  type ClaimSystem,
-  claimDirectory,
+  type LockHolder,
+  type LockSystem,
+  lockDirectory,
 } from "../../../../src/storage/directory/directory-claim.ts";
 import { RecordedLog } from "../../../support/test-server.ts";
 
-type Holder = Partial<ClaimHolder> & {
+type Holder = Partial<LockHolder> & {
   pid: number;
   /** The mounted file system through which it sees the directory. */
   device?: string;
@@ -25,11 +25,11 @@ class World {
   /** Who listens, and from where it can be reached. */
   readonly #sockets = new Map<string, { owner: string; reach: string }>();
 
-  claim(system: ClaimSystem) {
-    return claimDirectory(system, "/data", this.log);
+  claim(system: LockSystem) {
+    return lockDirectory(system, "/data", this.log);
   }
 
-  boot({ device = "8:1", hasSockets = true, ...holder }: Holder): ClaimSystem {
+  boot({ device = "8:1", hasSockets = true, ...holder }: Holder): LockSystem {
     const self = { startTicks: "100", scope: "boot-1 pid:[1]", host: "alpha", kernel: "boot-1", ...holder };
     const key = (pid: number, ticks: string) => `${self.scope} ${pid} ${ticks}`;
     const reach = `${self.kernel} ${device}`;
@@ -76,7 +76,7 @@ class World {
     };
   }
 
-  kill(system: ClaimSystem): void {
+  kill(system: LockSystem): void {
     this.alive.delete(`${system.self.scope} ${system.self.pid} ${system.self.startTicks}`);
   }
 }

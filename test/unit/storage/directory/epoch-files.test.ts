@@ -53,7 +53,7 @@ describe("EpochFiles", () => {
     async (text) => {
       const { epochs } = await files(text);
       await expect(epochs.readAccepted()).rejects.toMatchObject({
-        name: "StartRefused",
+        name: "StartRejectedError",
         reason: "epoch-file",
       });
       await expect(epochs.readAccepted()).rejects.toThrow(`${DIR}/acceptedEpoch should hold an epoch`);

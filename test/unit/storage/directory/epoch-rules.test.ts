@@ -42,7 +42,7 @@ describe("epochs at the start", () => {
     ["acceptedEpoch lost", undefined, 4, makeZxid(2, 1), "acceptedEpoch is missing"],
   ])("refuses %s, and changes nothing", async (_, accepted, current, lastZxid, message) => {
     const { epochs, stored } = await open(accepted, current, lastZxid);
-    expect(epochs).toMatchObject({ name: "StartRefused", reason: "epoch-order" });
+    expect(epochs).toMatchObject({ name: "StartRejectedError", reason: "epoch-order" });
     expect((epochs as unknown as Error).message).toContain(message);
     expect((epochs as unknown as Error).message).toContain("Run menagerie recover");
     expect(stored).toEqual([accepted, current]);

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
 import type { DataDirectory } from "../../../../src/storage/directory/data-directory.ts";
-import { surveyLog } from "../../../../src/storage/log/log-survey.ts";
+import { inspectLog } from "../../../../src/storage/log/log-survey.ts";
 import { logBytes, newDisk, openDirectory, range, traced, zx } from "../../../support/storage.ts";
 
 const NOTHING = { atOrBelow: undefined, above: undefined };
@@ -22,8 +22,8 @@ beforeEach(async () => {
 /** The server has begun with snapshot.13. */
 const KNOWN = { wholeFrom: zx(0x13), snapshotSizeFactor: 0 };
 
-function survey(zxid: number, through = 0x1_0000_0004, known = KNOWN) {
-  return surveyLog({ disk, directory, zxid: zx(zxid), through: zx(through), ...known });
+function inspection(zxid: number, through = 0x1_0000_0004, known = KNOWN) {
+  return inspectLog({ disk, directory, zxid: zx(zxid), through: zx(through), ...known });
 }
 
 function sizes(...names: string[]): number {
@@ -39,14 +39,14 @@ describe("surveyLog", () => {
     ["at the end", 0x1_0000_0004, 0x1_0000_0004, undefined],
     ["behind the end", 0x2_0000_0000, 0x1_0000_0004, undefined],
   ])("finds what is around a zxid: %s", async (_, zxid, atOrBelow, above) => {
-    expect(await survey(zxid)).toMatchObject({ atOrBelow, above, snapshotBytes: 123 });
+    expect(await inspection(zxid)).toMatchObject({ atOrBelow, above, snapshotBytes: 123 });
   });
 
   it("tells the size of what would have to be read", async () => {
-    expect((await survey(7)).bytes).toBe(sizes("log.5", "log.a", "log.100000001"));
-    expect((await survey(9)).bytes).toBe(sizes("log.a", "log.100000001"));
-    expect((await survey(19)).bytes).toBe(sizes("log.100000001"));
-    expect((await survey(0x2_0000_0000)).bytes).toBe(0);
+    expect((await inspection(7)).bytes).toBe(sizes("log.5", "log.a", "log.100000001"));
+    expect((await inspection(9)).bytes).toBe(sizes("log.a", "log.100000001"));
+    expect((await inspection(19)).bytes).toBe(sizes("log.100000001"));
+    expect((await inspection(0x2_0000_0000)).bytes).toBe(0);
   });
 
   it("sees nothing beyond the last durable record, where the file is being written", async () => {
@@ -54,10 +54,10 @@ describe("surveyLog", () => {
     const whole = logBytes(range(10, 19));
     disk.put("/data/version-2/log.a", whole.subarray(0, whole.length - 7));
     disk.put("/data/version-2/log.100000001", Buffer.from("half a header"));
-    expect(await survey(7, 18, begun)).toMatchObject({ atOrBelow: 7, above: 8 });
-    expect(await survey(17, 18, begun)).toMatchObject({ atOrBelow: 17, above: 18 });
-    expect(await survey(18, 18, begun)).toMatchObject({ atOrBelow: 18, above: undefined, bytes: 0 });
-    expect(await survey(12, 11, begun)).toMatchObject({ atOrBelow: 11, above: undefined });
+    expect(await inspection(7, 18, begun)).toMatchObject({ atOrBelow: 7, above: 8 });
+    expect(await inspection(17, 18, begun)).toMatchObject({ atOrBelow: 17, above: 18 });
+    expect(await inspection(18, 18, begun)).toMatchObject({ atOrBelow: 18, above: undefined, bytes: 0 });
+    expect(await inspection(12, 11, begun)).toMatchObject({ atOrBelow: 11, above: undefined });
   });
 
   it("reads no file that it does not need", async () => {
@@ -70,7 +70,7 @@ describe("surveyLog", () => {
         return watched.openRead(path);
       },
     };
-    await surveyLog({ disk: counting, directory, zxid: zx(12), through: zx(0x1_0000_0004), ...KNOWN });
+    await inspectLog({ disk: counting, directory, zxid: zx(12), through: zx(0x1_0000_0004), ...KNOWN });
     expect(new Set(opened)).toEqual(new Set(["/data/version-2/log.a"]));
   });
 
@@ -78,7 +78,7 @@ describe("surveyLog", () => {
     const empty = newDisk();
     const nowhere = await openDirectory(empty);
     expect(
-      await surveyLog({ disk: empty, directory: nowhere, zxid: zx(5), through: zx(9), ...KNOWN }),
+      await inspectLog({ disk: empty, directory: nowhere, zxid: zx(5), through: zx(9), ...KNOWN }),
     ).toEqual({
       atOrBelow: undefined,
       above: undefined,
@@ -88,7 +88,7 @@ describe("surveyLog", () => {
   });
 
   it("offers nothing in front of the log", async () => {
-    expect(await survey(3)).toMatchObject(NOTHING);
+    expect(await inspection(3)).toMatchObject(NOTHING);
   });
 
   describe("for a learner that is older than the snapshot with which the server has begun", () => {
@@ -97,8 +97,8 @@ describe("surveyLog", () => {
     const end = E1 + 4;
 
     it("offers the log over the beginning of an epoch if no snapshot stands there", async () => {
-      expect(await survey(12, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 12, above: 13 });
-      expect(await survey(19, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 19, above: E1 + 1 });
+      expect(await inspection(12, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 12, above: 13 });
+      expect(await inspection(19, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 19, above: E1 + 1 });
     });
 
     it.each([
@@ -107,23 +107,23 @@ describe("surveyLog", () => {
     ])("but not if one does: %s", async (_, bridge) => {
       disk.put(`/data/version-2/snapshot.${bridge.toString(16)}`, Buffer.alloc(1));
       for (const begun of [bridge, E1 + 2]) {
-        expect(await survey(12, end, begunAt(begun))).toMatchObject(NOTHING);
-        expect(await survey(19, end, begunAt(begun))).toMatchObject(NOTHING);
+        expect(await inspection(12, end, begunAt(begun))).toMatchObject(NOTHING);
+        expect(await inspection(19, end, begunAt(begun))).toMatchObject(NOTHING);
       }
-      expect(await survey(E1 + 1, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: E1 + 1, above: E1 + 2 });
+      expect(await inspection(E1 + 1, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: E1 + 1, above: E1 + 2 });
     });
 
     it("nor if one may have been purged", async () => {
       await disk.remove("/data/version-2/snapshot.4");
       await disk.remove("/data/version-2/snapshot.13");
       disk.put(`/data/version-2/snapshot.${(E1 + 1).toString(16)}`, Buffer.alloc(1));
-      expect(await survey(12, end, begunAt(E1 + 2))).toMatchObject(NOTHING);
+      expect(await inspection(12, end, begunAt(E1 + 2))).toMatchObject(NOTHING);
     });
 
     it("nor with a hole inside an epoch, in the same file", async () => {
       disk.put("/data/version-2/log.a", logBytes([...range(10, 14), ...range(17, 19)]));
-      expect(await survey(12)).toMatchObject(NOTHING);
-      expect(await survey(17)).toMatchObject({ atOrBelow: 17, above: 18 });
+      expect(await inspection(12)).toMatchObject(NOTHING);
+      expect(await inspection(17)).toMatchObject({ atOrBelow: 17, above: 18 });
     });
 
     it("and looks through no more than would be sent", async () => {
@@ -137,7 +137,7 @@ describe("surveyLog", () => {
         },
       };
       const known = { wholeFrom: zx(E1 + 2), snapshotSizeFactor: 0.33 };
-      const found = await surveyLog({ disk: counting, directory, zxid: zx(12), through: zx(end), ...known });
+      const found = await inspectLog({ disk: counting, directory, zxid: zx(12), through: zx(end), ...known });
       expect(found.bytes).toBeGreaterThan(0.33 * found.snapshotBytes);
       expect(opened).toBe(1);
     });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
-import { CannotTruncate, truncateLog } from "../../../../src/storage/log/log-truncate.ts";
+import { TruncationError, truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import {
   contentsOf,
   logBytes,
@@ -119,7 +119,7 @@ describe("truncateLog", () => {
   it("refuses, and changes nothing, when no snapshot would be left or the log is damaged", async () => {
     const noSnapshot = diskWith({ "log.1": range(1, 30) }, ["snapshot.14"]);
     const before = contentsOf(noSnapshot);
-    await expect(truncate(noSnapshot, 12)).rejects.toThrow(CannotTruncate);
+    await expect(truncate(noSnapshot, 12)).rejects.toThrow(TruncationError);
     await expect(truncate(noSnapshot, 12)).rejects.toThrow("has no snapshot at or below it");
     expect(contentsOf(noSnapshot)).toEqual(before);
     const damaged = diskWith({ "log.1": range(1, 30) });

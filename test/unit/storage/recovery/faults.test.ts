@@ -10,7 +10,7 @@ import { truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import { TxnLog } from "../../../../src/storage/log/txn-log.ts";
 import { recover } from "../../../../src/storage/recovery/recovery.ts";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.ts";
-import { StartRefused } from "../../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
 import {
   cleanTail,
   contentsOf,
@@ -48,12 +48,12 @@ async function lastOf(disk: VirtualDisk): Promise<number> {
   return lastZxid;
 }
 
-async function refusal(disk: VirtualDisk, recovering: () => Promise<unknown>): Promise<StartRefused> {
+async function rejection(disk: VirtualDisk, recovering: () => Promise<unknown>): Promise<StartRejectedError> {
   const before = contentsOf(disk);
   const error = await recovering().catch((reason: unknown) => reason);
-  expect(error).toBeInstanceOf(StartRefused);
+  expect(error).toBeInstanceOf(StartRejectedError);
   expect(contentsOf(disk)).toEqual(before);
-  return error as StartRefused;
+  return error as StartRejectedError;
 }
 
 it("F40: the last txn of an epoch and the first of the next one stand in one file", async () => {
@@ -129,7 +129,7 @@ describe("F58: a corrupt record in the middle of a log", () => {
     const bytes = Buffer.from(disk.get(path)!);
     bytes[records[9]!.offset + 40]! ^= 1;
     disk.put(path, bytes);
-    const refused = await refusal(disk, () => recoverZxids(disk));
+    const refused = await rejection(disk, () => recoverZxids(disk));
     expect(refused).toMatchObject({ reason: "log-corrupt", file: path, offset: records[9]!.offset });
     expect(refused.message).toContain("Txns up to 0x9 are readable");
   });
@@ -144,7 +144,7 @@ describe("F58: a corrupt record in the middle of a log", () => {
       if (damage === "end byte") bytes[records[10]!.offset - 1] = 0;
       else bytes.writeInt32BE(0, records[9]!.offset + 8);
       disk.put(path, bytes);
-      expect((await refusal(disk, () => recoverZxids(disk))).reason).toBe("log-corrupt");
+      expect((await rejection(disk, () => recoverZxids(disk))).reason).toBe("log-corrupt");
     }
   });
 });
@@ -179,13 +179,13 @@ describe("F59: the newest snapshot is corrupt, and an older one and logs are the
     expect((await open(vectorDisk("ensemble/s1"))).snapshotZxid).toBe(makeZxid(1, 0x20));
     const disk = vectorDisk("ensemble/s1");
     damage(disk, "snapshot.100000020");
-    const refused = await refusal(disk, () => open(disk));
+    const refused = await rejection(disk, () => open(disk));
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain("0x0 is followed by 0x100000021");
     expect(refused.message).toContain("snapshot.100000020");
     // The same when it is gone.
     await disk.remove(`${DIR}/snapshot.100000020`);
-    expect((await refusal(disk, () => open(disk))).reason).toBe("log-gap");
+    expect((await rejection(disk, () => open(disk))).reason).toBe("log-gap");
   });
 });
 
@@ -243,7 +243,7 @@ describe("F59: txns that only the newest snapshot holds, where an epoch begins b
     ["of the zxid at which the epoch begins, without digests", EPOCH_2, false],
   ])("F59: the start is refused: %s", async (_, snapshot, isDigested) => {
     const disk = await damaged(10, snapshot, isDigested);
-    const refused = await refusal(disk, () => open(disk));
+    const refused = await rejection(disk, () => open(disk));
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain("0xa is followed by 0x200000001");
     expect(refused.message).toContain(`snapshot.${snapshot.toString(16)}`);

@@ -3,7 +3,7 @@ import { VirtualClock } from "../../../../sim/virtual-clock.ts";
 import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
 import { TxnLog } from "../../../../src/storage/log/txn-log.ts";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.ts";
-import { StartRefused } from "../../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
 import {
   contentsOf,
   logBytes,
@@ -48,12 +48,12 @@ async function diskWith(
 
 type Options = Parameters<typeof recoverZxids>[1];
 
-async function refusal(disk: VirtualDisk, options: Options = {}): Promise<StartRefused> {
+async function rejection(disk: VirtualDisk, options: Options = {}): Promise<StartRejectedError> {
   const before = contentsOf(disk);
   const error = await recoverZxids(disk, options).catch((reason: unknown) => reason);
-  expect(error).toBeInstanceOf(StartRefused);
+  expect(error).toBeInstanceOf(StartRejectedError);
   expect(contentsOf(disk)).toEqual(before);
-  return error as StartRefused;
+  return error as StartRejectedError;
 }
 
 describe("nothing found", () => {
@@ -107,17 +107,17 @@ describe("nothing found", () => {
   ])("but %s tells of lost data", async (_name, files, reason) => {
     const disk = newDisk();
     for (const [name, bytes] of Object.entries(files)) disk.put(`${DIR}/${name}`, bytes);
-    expect((await refusal(disk)).reason).toBe(reason);
+    expect((await rejection(disk)).reason).toBe(reason);
   });
 });
 
 describe("a log without a snapshot", () => {
   it("is refused, with the way out if it is complete", async () => {
-    const refused = await refusal(await diskWith({ "log.1": range(1, 5) }, []));
+    const refused = await rejection(await diskWith({ "log.1": range(1, 5) }, []));
     expect(refused.reason).toBe("snapshot-missing");
     expect(refused.message).toContain("No snapshot found, but there are log entries");
     expect(refused.message).toContain("zookeeper.snapshot.trust.empty=true");
-    const incomplete = await refusal(await diskWith({ "log.7": range(7, 9) }, []));
+    const incomplete = await rejection(await diskWith({ "log.7": range(7, 9) }, []));
     expect(incomplete.message).not.toContain("trust.empty");
   });
 
@@ -135,7 +135,7 @@ describe("a log without a snapshot", () => {
     // Once is enough.
     const again = await recoverZxids(disk.reboot("lost"));
     expect(again).toMatchObject({ lastZxid: 5, snapshotZxid: 5, recordsReplayed: 0 });
-    const refused = await refusal(await diskWith({ "log.7": range(7, 9) }, []), { isEmptySnapshotTrusted });
+    const refused = await rejection(await diskWith({ "log.7": range(7, 9) }, []), { isEmptySnapshotTrusted });
     expect(refused.reason).toBe("snapshot-missing");
   });
 
@@ -224,7 +224,7 @@ describe("snapshot and log", () => {
   it("F59: refuses when it does not, and names the snapshot that cannot be used", async () => {
     const disk = await diskWith({ "log.15": range(21, 30) }, [0, 20]);
     disk.put(`${DIR}/snapshot.14`, Buffer.from(disk.get(`${DIR}/snapshot.14`)!.subarray(0, 90)));
-    const refused = await refusal(disk);
+    const refused = await rejection(disk);
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain("0x0 is followed by 0x15");
     expect(refused.message).toContain(`${DIR}/snapshot.14: `);
@@ -239,12 +239,12 @@ describe("snapshot and log", () => {
   it("refuses formats newer than its own", async () => {
     const newer = logBytes(range(1, 3));
     newer.writeInt32BE(3, 4);
-    expect((await refusal(await diskWith({ "log.1": newer }))).reason).toBe("newer-format");
+    expect((await rejection(await diskWith({ "log.1": newer }))).reason).toBe("newer-format");
     const disk = await diskWith({ "log.1": range(1, 5) }, [0, 3]);
     const snapshot = Buffer.from(disk.get(`${DIR}/snapshot.3`)!);
     snapshot.writeInt32BE(3, 4);
     disk.put(`${DIR}/snapshot.3`, snapshot);
-    const refused = await refusal(disk);
+    const refused = await rejection(disk);
     expect(refused.reason).toBe("newer-format");
     expect(refused.message).toContain(`${DIR}/snapshot.3 was written by a newer version`);
   });
@@ -255,7 +255,7 @@ describe("snapshot and log", () => {
       if (zxid === 2) bytes.writeInt32BE(99, 28);
       return bytes;
     };
-    const refused = await refusal(await diskWith({ "log.1": logBytes([1, 2, 3], payload) }));
+    const refused = await rejection(await diskWith({ "log.1": logBytes([1, 2, 3], payload) }));
     expect(refused.reason).toBe("log-corrupt");
     expect(refused.message).toContain("(txn 0x2): a txn that cannot be decoded: unknown transaction type 99");
   });
@@ -273,7 +273,7 @@ describe("gaps and repetitions", () => {
       "0x2 is followed by 0x100000005",
     ],
   ])("a gap %s is refused", async (_name, logs, snapshots, text) => {
-    const refused = await refusal(await diskWith(logs, snapshots));
+    const refused = await rejection(await diskWith(logs, snapshots));
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain(text);
     expect(refused.offset).toBeGreaterThan(0);
@@ -290,9 +290,9 @@ describe("gaps and repetitions", () => {
     expect((await recoverZxids(await diskWith(late), { createTarget })).lastZxid).toBe(E1 + 5);
     const bytes = logBytes(range(1, 6));
     const torn = { ...late, "log.1": bytes.subarray(0, bytes.length - 9) };
-    expect((await refusal(await diskWith(torn), { createTarget })).message).toContain("ends at offset");
+    expect((await rejection(await diskWith(torn), { createTarget })).message).toContain("ends at offset");
     const inside = { "log.1": [1, 2, 5] };
-    expect((await refusal(await diskWith(inside), { createTarget })).reason).toBe("log-gap");
+    expect((await rejection(await diskWith(inside), { createTarget })).reason).toBe("log-gap");
   });
 
   it("a record that is there twice is taken once", async () => {
@@ -306,7 +306,7 @@ describe("gaps and repetitions", () => {
   it("a zxid with two contents is refused", async () => {
     let seen = 0;
     const payload = (zxid: number) => payloadOf(zxid, Buffer.from(zxid === 2 ? `${seen++}` : "x"));
-    const refused = await refusal(await diskWith({ "log.1": logBytes([1, 2, 3, 2], payload) }));
+    const refused = await rejection(await diskWith({ "log.1": logBytes([1, 2, 3, 2], payload) }));
     expect(refused.reason).toBe("log-order");
     expect(refused.message).toContain("0x3 is followed by a different 0x2");
   });
@@ -353,7 +353,7 @@ describe("a refusal says how to go on without the rest, and what is lost then", 
     ["nothing in front", { "log.5": range(5, 9) }, [0], 0],
   ])("%s", async (_, logs, snapshots, last) => {
     const disk = await diskWith(logs, snapshots);
-    const outcome = await follow(disk, (await refusal(disk)).message);
+    const outcome = await follow(disk, (await rejection(disk)).message);
     expect(outcome).toContain(last === 0 ? "begins empty" : `every txn up to 0x${last}`);
     expect((await recoverZxids(disk.reboot("kept"))).lastZxid).toBe(last);
   });
@@ -434,7 +434,7 @@ describe("the end of the log", () => {
       "log-corrupt",
     ],
   ])("torn with %s is refused", async (_name, logs, reason) => {
-    expect((await refusal(await diskWith(logs))).reason).toBe(reason);
+    expect((await rejection(await diskWith(logs))).reason).toBe(reason);
   });
 
   it("may be damaged below the snapshot in files that are not needed", async () => {

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.ts";
-import { StartRefused } from "../../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
 import {
   logBytes,
   newDisk,
@@ -30,8 +30,8 @@ async function restored(): Promise<VirtualDisk> {
 it("snapshot and log of different days: each way out is told with what it loses, and the last one works", async () => {
   const disk = await restored();
   const refused = await recoverZxids(disk).catch((error: unknown) => error);
-  expect(refused).toBeInstanceOf(StartRefused);
-  const { message } = refused as StartRefused;
+  expect(refused).toBeInstanceOf(StartRejectedError);
+  const { message } = refused as StartRejectedError;
   expect(message).toContain(
     "txns are missing: 0x1e is followed by 0x29, at offset 16 of /data/version-2/log.29",
   );
@@ -54,7 +54,7 @@ it("snapshot and log of different days: each way out is told with what it loses,
 /** It ends as a snapshot does, but cannot be read. */
 const DAMAGED_SNAPSHOT = Buffer.from("eeeeeeeeeeeeeeee000000012f", "hex");
 
-async function refusalOf(disk: VirtualDisk): Promise<string> {
+async function rejectionOf(disk: VirtualDisk): Promise<string> {
   return recoverZxids(disk).then(
     () => "no refusal",
     (error: Error) => error.message,
@@ -69,13 +69,13 @@ it.each([
   const disk = newDisk();
   disk.put(`${DIR}/snapshot.0`, DAMAGED_SNAPSHOT);
   disk.put(`${DIR}/log.${first.toString(16)}`, logBytes([first]));
-  expect((await refusalOf(disk)).includes("Move the damaged snapshots out")).toBe(isOffered);
+  expect((await rejectionOf(disk)).includes("Move the damaged snapshots out")).toBe(isOffered);
 });
 
 it("the way out of a gap also moves the damaged snapshots behind it", async () => {
   const disk = await restored();
   disk.put(`${DIR}/snapshot.2d`, DAMAGED_SNAPSHOT);
-  expect(await refusalOf(disk)).toContain(`all later log files and ${DIR}/snapshot.2d out of it`);
+  expect(await rejectionOf(disk)).toContain(`all later log files and ${DIR}/snapshot.2d out of it`);
 });
 
 it.each([
@@ -85,5 +85,5 @@ it.each([
   const disk = newDisk();
   const first = makeZxid(epoch, 1);
   disk.put(`${DIR}/log.${first.toString(16)}`, logBytes([first]));
-  expect(await refusalOf(disk)).toContain(advice);
+  expect(await rejectionOf(disk)).toContain(advice);
 });

@@ -4,7 +4,7 @@ import { Int64 } from "../../../../src/protocol/int64.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { adlerOf } from "../../../../src/storage/checksum.ts";
 import { type SnapshotCompression, snapshotNames } from "../../../../src/storage/directory/file-names.ts";
-import { NewerSnapshot, SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
+import { NewerSnapshotError, SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
 import type { ZxidDigest } from "../../../../src/storage/snapshot/snapshot-port.ts";
 import { readSnapshot, verifySnapshot } from "../../../../src/storage/snapshot/snapshot-reader.ts";
 import { SnapshotStore, type SnapshotStoreOptions } from "../../../../src/storage/snapshot/snapshot-store.ts";
@@ -228,7 +228,7 @@ describe("reading", () => {
     const read = () => verifySnapshot(fileOf(name), { disk, directory: DIR });
     bytes.writeInt32BE(3, 4);
     disk.put(path, bytes);
-    await expect(read()).rejects.toThrow(NewerSnapshot);
+    await expect(read()).rejects.toThrow(NewerSnapshotError);
     for (const version of [-1, 0, 1, 16, 0x0200_0002]) {
       bytes.writeInt32BE(version, 4);
       disk.put(path, bytes);

@@ -15,13 +15,13 @@ import { DEFAULT_TLS_SETTINGS, type TlsSettings } from "../../../../src/transpor
 import {
   type Built,
   build,
-  buildAuthority,
+  buildCa,
   EXPIRED,
   EXTENSIONS,
 } from "../../../support/certificate-builder.ts";
-import { badKeyStores, TestAuthority, validDays } from "../../../support/test-authority.ts";
+import { badKeyStores, TestCa, validDays } from "../../../support/test-authority.ts";
 
-const authority = new TestAuthority();
+const authority = new TestCa();
 const good = authority.issue("good");
 const bad = badKeyStores(authority);
 const crl = authority.revocationList([bad.revoked.pem]);
@@ -148,12 +148,12 @@ describe("certificates", () => {
 describe("Java's rules of trust", () => {
   const { anyUsage, codeSigning, lastAuthority, onlyCrlSign, onlyExampleNames, serverAuth, unknownCritical } =
     EXTENSIONS;
-  const root = buildAuthority("Root");
-  const old = buildAuthority("Old", { days: EXPIRED });
-  const twins = [1, 2].map(() => buildAuthority("Twin"));
-  const rsaTwins = [1, 2].map(() => buildAuthority("RSA Twin", { rsaBits: 2048 }));
+  const root = buildCa("Root");
+  const old = buildCa("Old", { days: EXPIRED });
+  const twins = [1, 2].map(() => buildCa("Twin"));
+  const rsaTwins = [1, 2].map(() => buildCa("RSA Twin", { rsaBits: 2048 }));
   const short = build("Short", { days: EXPIRED, extensions: [lastAuthority] });
-  const constrained = buildAuthority("Constrained", { days: EXPIRED, extensions: [onlyExampleNames] });
+  const constrained = buildCa("Constrained", { days: EXPIRED, extensions: [onlyExampleNames] });
   const trusted = {
     expired: build("pinned", { days: EXPIRED }),
     "same subject": build("pinned"),
@@ -161,8 +161,8 @@ describe("Java's rules of trust", () => {
   };
   const anchors = [root, old, ...twins, ...rsaTwins, short, constrained, ...Object.values(trusted)];
   const trust = anchors.map(({ pem }) => pem).join("");
-  const under = (issuer: Built, blueprint: Parameters<typeof build>[1] = {}) =>
-    build("peer", { issuer, ...blueprint });
+  const under = (issuer: Built, spec: Parameters<typeof build>[1] = {}) =>
+    build("peer", { issuer, ...spec });
   const weak = { allowsWeakCertificates: true };
 
   /** The verdicts on `peer` as a client and as a server. */
@@ -178,7 +178,7 @@ describe("Java's rules of trust", () => {
       Object.entries({
         ...trusted,
         "an expired root": under(old),
-        "an intermediate of an expired root": under(buildAuthority("Middle", { issuer: old })),
+        "an intermediate of an expired root": under(buildCa("Middle", { issuer: old })),
         "the first authority of a name": under(twins[0]!),
         "the second authority of a name": under(twins[1]!),
         "the first RSA authority of a name": under(rsaTwins[0]!),
@@ -195,31 +195,31 @@ describe("Java's rules of trust", () => {
     ["a future leaf", under(twins[1]!, { days: [1, 2] }), /is not valid yet/],
     [
       "an expired intermediate",
-      under(buildAuthority("Middle", { issuer: old, days: EXPIRED })),
+      under(buildCa("Middle", { issuer: old, days: EXPIRED })),
       /\(CN=Middle\) has expired/,
     ],
-    ["a third authority of the name", under(buildAuthority("Twin")), /unknown authority.*another key/],
+    ["a third authority of the name", under(buildCa("Twin")), /unknown authority.*another key/],
     ["a copy of a trusted name", build("pinned", { days: EXPIRED }), /unknown authority/],
     ["an issuer that is a leaf", under(build("Leaf", { issuer: old })), /is not an authority/],
     ["an issuer that is a trusted leaf", under(trusted.expired), /is not an authority/],
     [
       "an issuer that may not sign",
-      under(buildAuthority("Middle", { issuer: old, extensions: [onlyCrlSign] })),
+      under(buildCa("Middle", { issuer: old, extensions: [onlyCrlSign] })),
       /authority/,
     ],
-    ["a path that is too long", under(buildAuthority("Middle", { issuer: short })), /path length/],
+    ["a path that is too long", under(buildCa("Middle", { issuer: short })), /path length/],
     ["another usage", under(old, { extensions: [codeSigning] }), /not issued for this use/],
     ["an unknown critical extension", under(old, { extensions: [unknownCritical] }), /critical extension/],
     ["a name outside the root's constraints", under(constrained), /name constraints|subtree/],
     [
       "a name outside an intermediate's constraints",
-      under(buildAuthority("Middle", { issuer: old, extensions: [onlyExampleNames] })),
+      under(buildCa("Middle", { issuer: old, extensions: [onlyExampleNames] })),
       /name constraints|subtree/,
     ],
     ["MD5", under(rsaTwins[0]!, { hash: "md5" }), /signed with MD5/],
     [
       "a tiny key of an issuer",
-      under(buildAuthority("Tiny", { issuer: root, rsaBits: 768 })),
+      under(buildCa("Tiny", { issuer: root, rsaBits: 768 })),
       /only 768 bits/,
     ],
   ])("rejects %s, also with allowWeakCertificates", async (_, peer, words) => {
@@ -228,10 +228,10 @@ describe("Java's rules of trust", () => {
   });
 
   it("refuses an expired client when trusted authorities have signed each other", async () => {
-    const [a, b] = [buildAuthority("A"), buildAuthority("B")];
+    const [a, b] = [buildCa("A"), buildCa("B")];
     const crossed = [
-      buildAuthority("A", { issuer: b, keyOf: a }),
-      buildAuthority("B", { issuer: a, keyOf: b }),
+      buildCa("A", { issuer: b, keyOf: a }),
+      buildCa("B", { issuer: a, keyOf: b }),
     ];
     const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
     const verdict = async (peer: Built) => (await meet(server, await side({}, { key: peer.store }))).atServer;

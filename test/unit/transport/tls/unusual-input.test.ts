@@ -8,7 +8,7 @@ import { expiryWarnings, readStores } from "../../../../src/transport/tls/read-s
 import { readTlsFiles } from "../../../../src/transport/tls/tls-material.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
 import { authority, firstFailure, secureServer, tlsAs } from "../../../support/secure-server.ts";
-import { TestAuthority, validDays } from "../../../support/test-authority.ts";
+import { TestCa, validDays } from "../../../support/test-authority.ts";
 
 // The leak is in native memory, which a test cannot measure reliably. So this watches the call that causes it.
 it("accepts and refuses peers without the call that leaks their certificate chains", async () => {
@@ -18,11 +18,11 @@ it("accepts and refuses peers without the call that leaks their certificate chai
 
   await using alice = await connect(secure, { tls: tlsAs(authority.issue("alice")) });
   await using nobody = await connect(secure, { tls: tlsAs() });
-  const refusal = await firstFailure(secure, tlsAs(new TestAuthority("Other").issue("alice")));
+  const rejection = await firstFailure(secure, tlsAs(new TestCa("Other").issue("alice")));
 
   expect(await alice.whoAmI()).toContainEqual({ scheme: "x509", user: "CN=alice" });
   expect(await nobody.whoAmI()).toEqual([{ scheme: "ip", user: "127.0.0.1" }]);
-  expect(refusal).toContain("unknown authority");
+  expect(rejection).toContain("unknown authority");
   expect(leakingCall).toHaveBeenCalledTimes(0);
 });
 
@@ -45,7 +45,7 @@ it.each([" ", ""])("reads a PEM file whose line ends have become %j", async (lin
 });
 
 it("warns of a trust store whose last certificate is cut off", async () => {
-  const cut = authority.pem + new TestAuthority("Next").pem.slice(0, 200);
+  const cut = authority.pem + new TestCa("Next").pem.slice(0, 200);
   const { lines } = await secureServer({}, { "ssl.trustStore.location": cut });
 
   expect(lines.filter((line) => line.includes("is cut off"))).toEqual([
