@@ -2,7 +2,7 @@
 // plain integers. Both sides run this one bundle, so that they differ in nothing else.
 import { Summary } from "../src/base/summary.ts";
 import { NamespaceSummaries, ServerStats } from "../src/core/pipeline/accounting/server-stats.ts";
-import { ServerMetrics } from "../src/server/server-metrics.ts";
+import { ServerMetrics } from "../src/server/observability/server-metrics.ts";
 
 if (process.argv[2] === "--without-metrics") {
   process.argv.splice(2, 1);

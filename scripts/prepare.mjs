@@ -9,7 +9,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..");
-const SOURCES = ["src", "dashboard", "scripts", "package.json", "package-lock.json"];
+const SOURCES = ["src", "dashboard-ui", "scripts", "package.json", "package-lock.json"];
 
 /** Returns the modification time of a file, or of the newest file under a directory. */
 function lastChange(path) {

@@ -1,4 +1,4 @@
-// Runs the proofs in proof/, which docs/reliability.md describes.
+// Runs the proofs in reliability/, which docs/reliability.md describes.
 //
 //   npm run prove                     a short run of the simulator and of every proof
 //   npm run prove -- --full           all of them at full size, which takes many hours
@@ -10,7 +10,7 @@ import { join, resolve } from "node:path";
 import { build } from "esbuild";
 
 process.chdir(join(import.meta.dirname, ".."));
-const PROOFS = readdirSync("proof").filter((name) => existsSync(`proof/${name}/main.ts`));
+const PROOFS = readdirSync("reliability").filter((name) => existsSync(`reliability/${name}/main.ts`));
 
 let child;
 let isInterrupted = false;
@@ -30,10 +30,10 @@ async function node(...args) {
 }
 
 async function prove(name, args) {
-  const outfile = resolve(`.cache/proof/${name}.mjs`);
+  const outfile = resolve(`.cache/reliability/${name}.mjs`);
   await build({
     absWorkingDir: process.cwd(),
-    entryPoints: [`proof/${name}/main.ts`],
+    entryPoints: [`reliability/${name}/main.ts`],
     outfile,
     bundle: true,
     platform: "node",

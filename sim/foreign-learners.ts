@@ -1,8 +1,8 @@
 import { PacketType } from "../src/core/zab/packets.ts";
-import type { PeerInput } from "../src/core/zab/peer-face.ts";
+import type { PeerInput } from "../src/core/zab/peer-io.ts";
 import { withInt } from "./bugs/packet-bytes.ts";
 import type { Stage } from "./features/feature.ts";
-import type { PeerMutation } from "./peer-hooks.ts";
+import type { PeerMutation } from "./observe/peer-hooks.ts";
 
 /** The offset of the protocol version in a LearnerInfo, and the version that Apache's servers send. */
 const VERSION_AT = 8;

@@ -1,12 +1,20 @@
 import { isMainThread } from "node:worker_threads";
+import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
 import { runMatrix } from "./damage/matrix-command.ts";
-import type { EnsembleRun } from "./ensemble-run.ts";
-import { KNOWN_BUGS, type KnownBug } from "./planted-bugs.ts";
 import { runRecoveryMatrix } from "./recovery/recovery-command.ts";
-import { matrixCase, matrixOptions, number, recoverySelection, run, USAGE, values } from "./run-options.ts";
-import { SeedRange } from "./seed-range.ts";
-import { runInThreads, serveSeeds } from "./seed-threads.ts";
-import { Tally } from "./tally.ts";
+import type { EnsembleRun } from "./run/ensemble-run.ts";
+import {
+  matrixCase,
+  matrixOptions,
+  number,
+  recoverySelection,
+  run,
+  USAGE,
+  values,
+} from "./run/run-options.ts";
+import { SeedRange } from "./run/seed-range.ts";
+import { runInThreads, serveSeeds } from "./run/seed-threads.ts";
+import { Tally } from "./run/tally.ts";
 
 /** scripts/sim.mjs bundles and runs this file. See docs/simulation.md. */
 

@@ -1,11 +1,11 @@
 import type { Rng } from "../src/base/ports.ts";
-import type { WorkloadClient } from "./ensemble-workload.ts";
 import type { Feature } from "./features/feature.ts";
-import type { Trace } from "./trace.ts";
-import type { VirtualClock } from "./virtual-clock.ts";
-import type { CrashKind } from "./virtual-disk.ts";
-import type { VirtualMember } from "./virtual-member.ts";
-import type { VirtualNetwork } from "./virtual-network.ts";
+import type { Trace } from "./observe/trace.ts";
+import type { WorkloadClient } from "./run/ensemble-workload.ts";
+import type { VirtualClock } from "./virtual/virtual-clock.ts";
+import type { CrashKind } from "./virtual/virtual-disk.ts";
+import type { VirtualMember } from "./virtual/virtual-member.ts";
+import type { VirtualNetwork } from "./virtual/virtual-network.ts";
 
 export interface NemesisOptions {
   readonly rng: Rng;

@@ -2,17 +2,17 @@ import type { Log } from "../src/base/ports.ts";
 import { Database } from "../src/core/tree/database.ts";
 import { PacketType } from "../src/core/zab/packets.ts";
 import { counterOf, type Zxid } from "../src/protocol/zxid.ts";
-import { ClientExchange } from "./client-exchange.ts";
-import { ClientStream } from "./client-stream.ts";
-import { DurableView } from "./durable-view.ts";
-import { quorumRuleIn } from "./membership-txn.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "./observation.ts";
-import { type QuorumRule, quorumRuleOf } from "./quorum-rule.ts";
-import { ElectionStream, QuorumStream, type SeenPacket } from "./quorum-stream.ts";
-import type { Trace } from "./trace.ts";
-import { show, TxnHistory } from "./txn-history.ts";
-import type { VirtualDisk } from "./virtual-disk.ts";
-import type { ConnectionInfo, NetworkTap } from "./virtual-network.ts";
+import { ClientExchange } from "./observe/client-exchange.ts";
+import { ClientStream } from "./observe/client-stream.ts";
+import { DurableView } from "./observe/durable-view.ts";
+import { quorumRuleIn } from "./observe/membership-txn.ts";
+import type { Checker, Facts, LearnerLink, Observation } from "./observe/observation.ts";
+import { type QuorumRule, quorumRuleOf } from "./observe/quorum-rule.ts";
+import { ElectionStream, QuorumStream, type SeenPacket } from "./observe/quorum-stream.ts";
+import type { Trace } from "./observe/trace.ts";
+import { show, TxnHistory } from "./observe/txn-history.ts";
+import type { VirtualDisk } from "./virtual/virtual-disk.ts";
+import type { ConnectionInfo, NetworkTap } from "./virtual/virtual-network.ts";
 
 /** The ports of every server. */
 export const CLIENT_PORT = 2181;

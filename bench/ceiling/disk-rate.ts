@@ -1,4 +1,4 @@
-import { fourLetterWord } from "../../test/support/apache.ts";
+import { fourLetterWord } from "../../test/support/servers/apache.ts";
 import { RingFile } from "./ring-file.ts";
 
 const MEASURE_MS = 200;

@@ -1,7 +1,7 @@
 import { prepareTree } from "./bench-tree.ts";
 import { runConnectClose } from "./connect-close.ts";
-import { Herd } from "./crowd.ts";
 import { runFailover } from "./failover.ts";
+import { Herd } from "./herd.ts";
 import type { JobResult, LoadJob, LoadReply } from "./jobs.ts";
 import { securePort } from "./load-socket.ts";
 import { populate, verifyTree } from "./populate.ts";

@@ -1,9 +1,9 @@
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { fourLetterWord } from "../../test/support/apache.ts";
 import { prepareMember, type ServerLine, serverLines } from "../../test/support/ensemble/ensemble-files.ts";
 import { freePort } from "../../test/support/free-port.ts";
+import { fourLetterWord } from "../../test/support/servers/apache.ts";
 import { output } from "../machine.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
 import { plantTree } from "./big-tree.ts";

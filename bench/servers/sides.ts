@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
+import { EXPORTER, scrape } from "../../test/support/clients/scrape.ts";
 import { freePort } from "../../test/support/free-port.ts";
-import { EXPORTER, scrape } from "../../test/support/scrape.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
 import { bundled, REPOSITORY } from "../places.ts";
 import { apacheOf } from "./apache.ts";

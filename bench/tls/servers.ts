@@ -1,7 +1,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../test/support/free-port.ts";
-import { TestCa } from "../../test/support/test-authority.ts";
+import { TestCa } from "../../test/support/security/test-ca.ts";
 import type { SubjectName } from "../options.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";

@@ -14,10 +14,10 @@ export async function buildPages(root, out) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: [
-      { in: "dashboard/main.tsx", out: "dashboard" },
-      { in: "dashboard/styles/index.css", out: "dashboard" },
-      { in: "dashboard/index.html", out: "index" },
-      { in: "dashboard/icon.svg", out: "icon" },
+      { in: "dashboard-ui/main.tsx", out: "dashboard" },
+      { in: "dashboard-ui/styles/index.css", out: "dashboard" },
+      { in: "dashboard-ui/index.html", out: "index" },
+      { in: "dashboard-ui/icon.svg", out: "icon" },
     ],
     loader: { ".html": "copy", ".svg": "copy" },
     target: ["chrome123", "firefox121", "safari17.5"],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { BackupArchive, isReadable, type Part } from "../../src/backup/backup-archive.ts";
-import { isRejection } from "../../src/backup/backup-refused.ts";
+import { isRejection } from "../../src/backup/backup-rejected-error.ts";
 import { directorySource } from "../../src/backup/directory-source.ts";
 import { seriesOf } from "../../src/backup/format/part-name.ts";
 import { restoreBackup, verifyBackups } from "../../src/backup/restore-backup.ts";
@@ -11,8 +11,8 @@ import { takeBackup } from "../../src/backup/take-backup.ts";
 import { writeDataDirectory } from "../../src/backup/write-data-directory.ts";
 import { DiskError, type Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { StartRejectedError } from "../../src/storage/start-refused.ts";
-import { type CrashKind, VirtualDisk } from "../virtual-disk.ts";
+import { StartRejectedError } from "../../src/storage/start-rejected-error.ts";
+import { type CrashKind, VirtualDisk } from "../virtual/virtual-disk.ts";
 import { ChangingSource, modelOf } from "./changing-source.ts";
 
 const ROUNDS = 8;
@@ -83,7 +83,13 @@ export class BackupSimulation {
       await work();
       return true;
     } catch (error) {
-      if (!(error instanceof DiskError || error instanceof StartRejectedError || isRejection(error, "unreachable")))
+      if (
+        !(
+          error instanceof DiskError ||
+          error instanceof StartRejectedError ||
+          isRejection(error, "unreachable")
+        )
+      )
         throw error;
       this.interrupted++;
       return false;

@@ -1,4 +1,4 @@
-import { BackupRejectedError } from "../../src/backup/backup-refused.ts";
+import { BackupRejectedError } from "../../src/backup/backup-rejected-error.ts";
 import { checkpointOf } from "../../src/backup/checkpoint.ts";
 import { emptyDatabase, encodeSnapshot } from "../../src/backup/snapshot-stream.ts";
 import type { Source } from "../../src/backup/source.ts";

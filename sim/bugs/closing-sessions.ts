@@ -1,9 +1,9 @@
 import { SessionTracker } from "../../src/core/session/session-tracker.ts";
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { PeerInput } from "../../src/core/zab/peer-face.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { withInt } from "./packet-bytes.ts";
 
 const EPHEMERAL_SEQUENTIAL = 3;

@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { DurableSend, LinkSend, Packet, PeerInput, PeerReady } from "../../src/core/zab/peer-face.ts";
+import type { DurableSend, LinkSend, Packet, PeerInput, PeerReady } from "../../src/core/zab/peer-io.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { typeOf, zxidOf } from "./packet-bytes.ts";
 
 /** Sends the packets that `early` selects immediately, although they should wait for the disk. */

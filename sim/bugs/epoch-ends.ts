@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { PeerInput } from "../../src/core/zab/peer-face.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
 import { epochOf } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { newLeaderAckBeforeLog } from "./early-acks.ts";
 import { typeOf, zxidOf } from "./packet-bytes.ts";
 

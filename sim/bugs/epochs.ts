@@ -1,8 +1,8 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { PeerContext } from "../../src/core/zab/peer-context.ts";
-import type { PeerInput } from "../../src/core/zab/peer-face.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
 import { epochOf, makeZxid } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { epochBeforeLog } from "./early-acks.ts";
 import { withInt, withLong } from "./packet-bytes.ts";
 

@@ -1,4 +1,4 @@
-import type { PlantedBug } from "../ensemble-run.ts";
+import type { PlantedBug } from "../run/ensemble-run.ts";
 
 /** A known kind of bug, planted to verify that the checkers detect it. */
 export interface KnownBug extends PlantedBug {

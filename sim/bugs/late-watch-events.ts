@@ -1,5 +1,5 @@
 import { FrameReader } from "../../src/protocol/frame.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 
 const XID_EVENT = -1;
 

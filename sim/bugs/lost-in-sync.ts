@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { LinkSend, PeerInput, PeerReady } from "../../src/core/zab/peer-face.ts";
+import type { LinkSend, PeerInput, PeerReady } from "../../src/core/zab/peer-io.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { typeOf } from "./packet-bytes.ts";
 
 /** ZOOKEEPER-4394: the COMMIT of a proposal that was sent with a DIFF is lost. */

@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { DurableSend, PeerInput, PeerReady } from "../../src/core/zab/peer-face.ts";
+import type { DurableSend, PeerInput, PeerReady } from "../../src/core/zab/peer-io.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { typeOf, zxidOf } from "./packet-bytes.ts";
 
 const isAck = ({ bytes }: DurableSend): boolean => typeOf(bytes) === PacketType.ACK;

@@ -1,12 +1,12 @@
 import { NO_CHANGE_SINK } from "../../src/core/tree/tree-types.ts";
 import { Oracle } from "../../src/core/zab/oracle.ts";
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { DurablePacket } from "../../src/core/zab/peer-face.ts";
+import type { DurablePacket } from "../../src/core/zab/peer-io.ts";
 import { decodeTxn } from "../../src/protocol/txn.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { LogTailGatherer } from "../../src/storage/log/log-tail.ts";
 import { DamagedFiles } from "../../src/storage/repair/damaged-files.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import type { KnownBug } from "./known-bug.ts";
 import { typeOf, withInt, withLong, zxidOf } from "./packet-bytes.ts";
 

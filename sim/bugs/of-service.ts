@@ -1,5 +1,5 @@
 import { closesBeforeCreate, closingSessionsWrite } from "./closing-sessions.ts";
-import { outlivesLeader, ownTimeInTxns, revalidatesByItself, touchesLost } from "./false-words.ts";
+import { outlivesLeader, ownTimeInTxns, revalidatesByItself, touchesLost } from "./false-messages.ts";
 import type { KnownBug } from "./known-bug.ts";
 import { lateWatchEvents } from "./late-watch-events.ts";
 import { several } from "./several.ts";
@@ -13,7 +13,13 @@ export const BUGS_OF_SERVICE: readonly KnownBug[] = [
     seed: 2,
     mutate: () => several(revalidatesByItself, outlivesLeader),
   },
-  { name: "touches-lost", source: "quorum-protocol 3.12", detectedBy: ["expiry"], seed: 1, mutate: touchesLost },
+  {
+    name: "touches-lost",
+    source: "quorum-protocol 3.12",
+    detectedBy: ["expiry"],
+    seed: 1,
+    mutate: touchesLost,
+  },
   {
     name: "own-time-in-txns",
     source: "quorum-protocol 4.1, S20",

@@ -1,4 +1,4 @@
-import { revalidatesByItself } from "./false-words.ts";
+import { revalidatesByItself } from "./false-messages.ts";
 import { type KnownBug, UNCUT } from "./known-bug.ts";
 import { commitLostInDiff, holeInLog, servesBeforeUpToDate, snapshotNotInstalled } from "./lost-in-sync.ts";
 import { newLeaderAckNotAwaited, newLeaderBeforeSnapshotEnds, proposalAckFirst } from "./newleader-order.ts";

@@ -1,7 +1,7 @@
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
-import { revalidatesByItself } from "./false-words.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
+import { revalidatesByItself } from "./false-messages.ts";
 import { withLong } from "./packet-bytes.ts";
 import { several } from "./several.ts";
 

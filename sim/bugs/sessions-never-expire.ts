@@ -1,4 +1,4 @@
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 
 /** L5: the leader keeps resetting the session timeouts, so the sessions of dead clients never expire. */
 export function sessionsNeverExpire(): PeerMutation {

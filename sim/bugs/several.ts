@@ -1,5 +1,5 @@
-import type { PeerInput } from "../../src/core/zab/peer-face.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 
 /** Chains several mutations, for bugs that show only in combination. */
 export function several(...make: readonly (() => PeerMutation)[]): PeerMutation {

@@ -1,6 +1,6 @@
 import type { LogEntry } from "../../src/core/ready.ts";
-import type { PeerInput } from "../../src/core/zab/peer-face.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 
 /**
  * ZOOKEEPER-4712, -4541, -4502: a server changes role without waiting for pending log writes. The old role's last

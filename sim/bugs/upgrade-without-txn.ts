@@ -1,4 +1,4 @@
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 
 /** quorum-protocol 4.7: a server treats its local sessions as global without a createSession txn. */
 export function upgradeWithoutTxn(): PeerMutation {

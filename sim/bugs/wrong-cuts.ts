@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { LinkSend, Packet, PeerInput } from "../../src/core/zab/peer-face.ts";
+import type { LinkSend, Packet, PeerInput } from "../../src/core/zab/peer-io.ts";
 import { counterOf, epochOf, ZXID_ZERO, type Zxid } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { typeOf, withInt, withLong, zxidOf } from "./packet-bytes.ts";
 
 const typeOfSend = (send: LinkSend | undefined): number | undefined =>

@@ -5,7 +5,7 @@ import type { Peer } from "../../src/core/zab/peer.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
 
 /** Calls `change` once on each database of a peer, before the database is used. */
 function eachDatabase(change: (database: Database, peer: Peer) => void): PeerMutation {

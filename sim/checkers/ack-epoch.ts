@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf, ZXID_ZERO } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 /**
  * S12, S18: a learner stores an epoch before it sends ACKEPOCH, its acceptance counts for only one leader, and the

@@ -1,4 +1,4 @@
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
 
 /** No server exits by itself, for example on a broken invariant, unless a disk fault was injected. */
 export class Alive implements Checker {

@@ -1,4 +1,4 @@
-import type { Checker } from "../observation.ts";
+import type { Checker } from "../observe/observation.ts";
 import { AckEpoch } from "./ack-epoch.ts";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
 import { Alive } from "./alive.ts";

@@ -1,7 +1,7 @@
 import { epochOf } from "../../src/protocol/zxid.ts";
-import { quorumRuleIn } from "../membership-txn.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import { quorumRuleIn } from "../observe/membership-txn.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 /**
  * S9, S15, S23: when a txn is committed, a quorum has it on disk. A reconfig needs quorums of both the old and the new

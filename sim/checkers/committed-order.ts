@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf, makeZxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
 
 const DECIDES: ReadonlySet<number> = new Set([
   PacketType.COMMIT,

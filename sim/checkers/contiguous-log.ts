@@ -1,6 +1,6 @@
 import { counterOf, epochOf, ZXID_ZERO } from "../../src/protocol/zxid.ts";
-import type { Checker, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 /** S16: each record has the next zxid of its epoch, or starts a higher epoch. */
 export class ContiguousLog implements Checker {

@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import type { QuorumRule } from "../quorum-rule.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import type { QuorumRule } from "../observe/quorum-rule.ts";
 
 /**
  * quorum-protocol 2.8: a server with weight 0 is never elected. A leader keeps leading if a reconfig removes its

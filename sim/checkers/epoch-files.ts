@@ -1,6 +1,6 @@
 import { epochOf } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 /** S10, S11: stored epochs never decrease, and neither currentEpoch nor any record's epoch exceeds acceptedEpoch. */
 export class EpochFiles implements Checker {

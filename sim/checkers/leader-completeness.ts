@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 /**
  * S8, S9: a leader has every committed txn when it starts to serve.

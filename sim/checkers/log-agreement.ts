@@ -1,4 +1,4 @@
-import type { Checker, Facts, Observation } from "../observation.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
 
 /** S3, S5, S16: a zxid identifies the same txn, with the same predecessor, in every log. */
 export class LogAgreement implements Checker {

@@ -1,7 +1,7 @@
 import { counterOf, type Zxid, zxidToHex } from "../../src/protocol/zxid.ts";
-import { membershipIn } from "../membership-txn.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import { membershipIn } from "../observe/membership-txn.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 /** S23: a server activates only committed configurations, stores them unchanged, and never returns to an older one. */
 export class Membership implements Checker {

@@ -1,4 +1,4 @@
-import type { Checker, Facts, Observation } from "../observation.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
 
 /** After the faults, every metric is a number, and the gauges of the data agree with the committed txns. */
 export class Metrics implements Checker {

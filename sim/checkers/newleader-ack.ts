@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { counterOf, epochOf, type Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, LearnerLink, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 interface Sync {
   readonly link: LearnerLink;

@@ -1,4 +1,4 @@
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
 
 /** No server stops serving to protect data, as long as no disk forgets a txn that it has acknowledged. */
 export class NoHalt implements Checker {

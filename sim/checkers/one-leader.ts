@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf } from "../../src/protocol/zxid.ts";
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
 
 /** S1: each epoch has only one leader, which cannot lead it again after a restart. */
 export class OneLeader implements Checker {

@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 const [LOOKING, LEADING] = [0, 2];
 

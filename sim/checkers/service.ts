@@ -1,6 +1,6 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { counterOf, epochOf } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../observation.ts";
+import type { Checker, Facts, LearnerLink, Observation } from "../observe/observation.ts";
 
 const LOOKING = 0;
 

@@ -1,4 +1,4 @@
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
 
 /**
  * S26: a server can start from its own data after a power failure at any moment. A repair must not hide a violation, so

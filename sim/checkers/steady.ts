@@ -1,4 +1,4 @@
-import type { Checker, Observation } from "../observation.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
 
 /** quorum-protocol 3.14: without faults no client is disconnected, even when an epoch runs out of zxids. */
 export class Steady implements Checker {

@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf, type Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, LearnerLink, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 const { COMMIT, COMMITANDACTIVATE, INFORM, INFORMANDACTIVATE, LEADERINFO, TRUNC } = PacketType;
 const COMMITS: ReadonlySet<number> = new Set([COMMIT, COMMITANDACTIVATE, INFORM, INFORMANDACTIVATE]);

@@ -1,5 +1,5 @@
-import type { Checker, Facts, Observation } from "../observation.ts";
-import { show } from "../txn-history.ts";
+import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
 
 const LOOKING = 0;
 

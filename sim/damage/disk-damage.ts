@@ -1,9 +1,9 @@
 import { nextZxid } from "../../src/protocol/zxid.ts";
 import { logNames, snapshotNames } from "../../src/storage/directory/file-names.ts";
 import { filesFrom } from "../../src/storage/log/log-reader.ts";
-import { DATA_DIRECTORY, dataFileNames, LOG_DIRECTORY } from "../durable-view.ts";
 import { type Feature, pick, type Stage } from "../features/feature.ts";
-import type { VirtualMember } from "../virtual-member.ts";
+import { DATA_DIRECTORY, dataFileNames, LOG_DIRECTORY } from "../observe/durable-view.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
 
 const SECTOR_BYTES = 512;

@@ -1,5 +1,5 @@
 import { MATRIX_CASES, type MatrixResult, runMatrixCase } from "./matrix.ts";
-import type { ScriptedClusterOptions } from "./trio.ts";
+import type { ScriptedClusterOptions } from "./scripted-cluster.ts";
 
 const GROUPS: readonly (readonly [string, (copies: number) => boolean])[] = [
   ["a majority holds each entry", (copies) => copies >= 2],

@@ -1,10 +1,10 @@
 import { invariant } from "../../src/base/invariant.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { makeZxid } from "../../src/protocol/zxid.ts";
-import { DATA_DIRECTORY } from "../durable-view.ts";
 import { pick } from "../features/feature.ts";
+import { DATA_DIRECTORY } from "../observe/durable-view.ts";
 import { damageRecord, recordsOf } from "./record-damage.ts";
-import { ScriptedCluster, type ScriptedClusterOptions } from "./trio.ts";
+import { ScriptedCluster, type ScriptedClusterOptions } from "./scripted-cluster.ts";
 
 /**
  * The experiment of "Protocol-Aware Recovery for Consensus-Based Storage" (CTRL, FAST 2018): three servers have the
@@ -74,7 +74,12 @@ function commitEntries(): Promise<Files[]> {
   });
 }
 
-function startDamaged({ members, world, clock }: ScriptedCluster, disks: Files[], number: number, seed: number): void {
+function startDamaged(
+  { members, world, clock }: ScriptedCluster,
+  disks: Files[],
+  number: number,
+  seed: number,
+): void {
   const rng = createPrng(seed);
   for (const { sid, disk } of members) {
     for (const [path, bytes] of disks[sid - 1]!) disk.put(path, bytes);
@@ -97,5 +102,7 @@ async function becomesAvailable(cluster: ScriptedCluster): Promise<boolean> {
   for (const { disk } of cluster.members) disk.cutPowerAt(Number.POSITIVE_INFINITY);
   const writer = cluster.client();
   void writer.repeat(100, () => writer.setShared().then(() => writer.stop()));
-  return (await cluster.advanceUntil(WAIT_MS, () => writer.acknowledged > 0)) && (await cluster.settle(WAIT_MS));
+  return (
+    (await cluster.advanceUntil(WAIT_MS, () => writer.acknowledged > 0)) && (await cluster.settle(WAIT_MS))
+  );
 }

@@ -1,9 +1,9 @@
 import type { Rng } from "../../src/base/ports.ts";
-import type { WorkloadClient } from "../ensemble-workload.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
+import type { WorkloadClient } from "../run/ensemble-workload.ts";
 import type { Shape } from "../shapes/shape.ts";
-import type { VirtualClock } from "../virtual-clock.ts";
-import type { VirtualMember } from "../virtual-member.ts";
+import type { VirtualClock } from "../virtual/virtual-clock.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import type { World } from "../world.ts";
 
 /** The parts of a run on which a feature acts. */

@@ -1,5 +1,5 @@
-import type { QuorumRule } from "../quorum-rule.ts";
-import type { VirtualMember } from "../virtual-member.ts";
+import type { QuorumRule } from "../observe/quorum-rule.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { type Feature, pick, type Stage } from "./feature.ts";
 
 /** The value of `oraclePath`. */

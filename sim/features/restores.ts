@@ -3,8 +3,8 @@ import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
 import { SnapshotEncoder } from "../../src/storage/snapshot/snapshot-format.ts";
-import type { PeerMutation } from "../peer-hooks.ts";
-import { show } from "../txn-history.ts";
+import type { PeerMutation } from "../observe/peer-hooks.ts";
+import { show } from "../observe/txn-history.ts";
 import { emptyDatabase } from "../world.ts";
 import { type Feature, pick, type Stage } from "./feature.ts";
 

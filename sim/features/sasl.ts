@@ -1,4 +1,4 @@
-import type { VirtualMember } from "../virtual-member.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { type Feature, pick, type Stage } from "./feature.ts";
 
 const JAAS_FILE = "/conf/jaas.conf";

@@ -1,5 +1,5 @@
 import { op } from "../../src/client/operations.ts";
-import type { Act } from "../ensemble-workload.ts";
+import type { Act } from "../run/ensemble-workload.ts";
 import type { Mode } from "./mode.ts";
 
 /** Returns the additional client actions for a mode. */

@@ -1,5 +1,5 @@
 import { leaderGivesUpAtEpochEnd, nextEpochAckedBeforeStored } from "../bugs/epoch-ends.ts";
-import { revalidatesByItself } from "../bugs/false-words.ts";
+import { revalidatesByItself } from "../bugs/false-messages.ts";
 import type { KnownBug } from "../bugs/known-bug.ts";
 import {
   readOnlyAcceptsEpoch,

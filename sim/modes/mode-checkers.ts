@@ -4,7 +4,7 @@ import { Logins } from "../checkers/logins.ts";
 import { Phantoms } from "../checkers/phantoms.ts";
 import { ReadOnly } from "../checkers/read-only.ts";
 import { Steady } from "../checkers/steady.ts";
-import type { Checker } from "../observation.ts";
+import type { Checker } from "../observe/observation.ts";
 import type { Mode } from "./mode.ts";
 
 /** Creates the checkers for the properties that depend on the mode. */

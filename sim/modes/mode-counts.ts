@@ -1,7 +1,7 @@
 import { PacketType } from "../../src/core/zab/packets.ts";
 import { epochOf } from "../../src/protocol/zxid.ts";
-import type { Greeting } from "../client-exchange.ts";
-import type { Checker, Observation } from "../observation.ts";
+import type { Greeting } from "../observe/client-exchange.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
 
 const LOOKING = 0;
 

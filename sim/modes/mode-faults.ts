@@ -1,7 +1,7 @@
 import type { Rng } from "../../src/base/ports.ts";
-import type { Trace } from "../trace.ts";
-import type { VirtualClock } from "../virtual-clock.ts";
-import type { VirtualNetwork } from "../virtual-network.ts";
+import type { Trace } from "../observe/trace.ts";
+import type { VirtualClock } from "../virtual/virtual-clock.ts";
+import type { VirtualNetwork } from "../virtual/virtual-network.ts";
 import type { Mode } from "./mode.ts";
 
 export interface ModeFaultsOptions {

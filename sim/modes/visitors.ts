@@ -1,6 +1,6 @@
 import type { Rng } from "../../src/base/ports.ts";
-import type { WorkloadClient } from "../ensemble-workload.ts";
-import type { VirtualClock } from "../virtual-clock.ts";
+import type { WorkloadClient } from "../run/ensemble-workload.ts";
+import type { VirtualClock } from "../virtual/virtual-clock.ts";
 import type { Mode } from "./mode.ts";
 
 export interface VisitorsOptions {

@@ -95,5 +95,5 @@ const queue: Planner = async (turn) => {
   return { name: "dequeue", args: [items[0]!], write: { type: "delete", path: `${path}/${names[0]}` } };
 };
 
-/** How each object is made of znodes. proof/linearizability/porcupine/models.go says how each must behave. */
+/** How each object is made of znodes. reliability/linearizability/porcupine/models.go says how each must behave. */
 export const PLANNERS: Readonly<Record<Model, Planner>> = { register, set, counter, lock, queue };

@@ -1,7 +1,7 @@
 import { createPrng } from "../../src/base/prng.ts";
-import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../ensemble-run.ts";
-import type { Act } from "../ensemble-workload.ts";
 import { modeOf } from "../modes/mode.ts";
+import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../run/ensemble-run.ts";
+import type { Act } from "../run/ensemble-workload.ts";
 import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
 import { ObjectSession } from "./object-session.ts";
 

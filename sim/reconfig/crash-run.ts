@@ -1,16 +1,16 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { loadDataRepair } from "../../src/server/ensemble/optional-parts.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
-import { WorkloadClient } from "../ensemble-workload.ts";
-import type { Checker } from "../observation.ts";
-import { hookPeers } from "../peer-hooks.ts";
+import type { Checker } from "../observe/observation.ts";
+import { hookPeers } from "../observe/peer-hooks.ts";
+import { Trace, type Write } from "../observe/trace.ts";
+import { WorkloadClient } from "../run/ensemble-workload.ts";
 import { membershipTextOf, type Shape, shapeOf } from "../shapes/shape.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
-import { Trace, type Write } from "../trace.ts";
-import { VirtualClock } from "../virtual-clock.ts";
-import type { ConnectionInfo, NetworkTap } from "../virtual-link.ts";
-import { VirtualMember } from "../virtual-member.ts";
-import { VirtualNetwork } from "../virtual-network.ts";
+import { VirtualClock } from "../virtual/virtual-clock.ts";
+import type { ConnectionInfo, NetworkTap } from "../virtual/virtual-link.ts";
+import { VirtualMember } from "../virtual/virtual-member.ts";
+import { VirtualNetwork } from "../virtual/virtual-network.ts";
 import { World } from "../world.ts";
 import { type Change, PORT_SHIFT } from "./changes.ts";
 
@@ -233,7 +233,8 @@ class CrashRun {
 
   #result(failed: string | undefined, isStepReached = false): CrashResult {
     const { violation } = this.#world;
-    if (violation !== undefined) return { isStepReached, failure: `${violation.checker}: ${violation.message}` };
+    if (violation !== undefined)
+      return { isStepReached, failure: `${violation.checker}: ${violation.message}` };
     const states = this.members.map(({ host, peer }) => `${host} ${peer?.state ?? "down"}`).join(", ");
     return { isStepReached, failure: failed && `the ${failed} failed: ${states}` };
   }

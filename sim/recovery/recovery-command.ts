@@ -1,4 +1,4 @@
-import type { ScriptedClusterOptions } from "../damage/trio.ts";
+import type { ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
 import { allCaseNames } from "./cases.ts";
 import { runRecoveryCase } from "./recovery-run.ts";
 import { RULES } from "./rules.ts";

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { ScriptedCluster, type ScriptedClusterOptions } from "../damage/trio.ts";
-import { DATA_DIRECTORY } from "../durable-view.ts";
-import type { Checker } from "../observation.ts";
-import { CONFIG_FILE } from "../virtual-config.ts";
-import type { VirtualMember } from "../virtual-member.ts";
+import { ScriptedCluster, type ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
+import { DATA_DIRECTORY } from "../observe/durable-view.ts";
+import type { Checker } from "../observe/observation.ts";
+import { CONFIG_FILE } from "../virtual/virtual-config.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { parseCase, SCHEDULES, type Step } from "./cases.ts";
 import { buildDisk } from "./disk-states.ts";
 import type { Phase, RecoveryHistory, Service, StartingDisk } from "./history.ts";
@@ -24,7 +24,10 @@ export interface RecoveryResult {
 }
 
 /** Runs one case. The seed chooses the timing, and which server gets which disk. */
-export async function runRecoveryCase(name: string, options: ScriptedClusterOptions): Promise<RecoveryResult> {
+export async function runRecoveryCase(
+  name: string,
+  options: ScriptedClusterOptions,
+): Promise<RecoveryResult> {
   const { states, schedule } = parseCase(name);
   const timeline = await recordTimeline();
   const seed = createHash("sha256").update(`${options.seed} ${name}`).digest().readUIntBE(0, 3);
@@ -42,7 +45,12 @@ export async function runRecoveryCase(name: string, options: ScriptedClusterOpti
         member.configure(`db.autocreate=false\n${Buffer.from(member.disk.get(CONFIG_FILE)!)}`);
       options.write?.(`server ${member.sid} is ${states[at]}: ${disk.records.filter(isWrite).join(" ")}`);
     }
-    const operator = new Operator(cluster, members, messages, timeline.txns.map(({ id }) => id).filter(isWrite));
+    const operator = new Operator(
+      cluster,
+      members,
+      messages,
+      timeline.txns.map(({ id }) => id).filter(isWrite),
+    );
     const phases: Phase[] = [];
     for (const step of SCHEDULES[schedule]) {
       options.write?.(`=== phase ${phases.length + 1}: ${JSON.stringify(step)}`);

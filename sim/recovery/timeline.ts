@@ -1,7 +1,7 @@
 import { invariant } from "../../src/base/invariant.ts";
 import { recordsOf } from "../damage/record-damage.ts";
-import { ScriptedCluster } from "../damage/trio.ts";
-import { DATA_DIRECTORY } from "../durable-view.ts";
+import { ScriptedCluster } from "../damage/scripted-cluster.ts";
+import { DATA_DIRECTORY } from "../observe/durable-view.ts";
 
 /** The files of a data directory, by name. */
 export type Files = Map<string, Buffer>;

@@ -1,7 +1,7 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { Client } from "../../src/client/client.ts";
 import { KeeperError } from "../../src/client/errors.ts";
-import type { VirtualMember } from "../virtual-member.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { readMembership, type SeenMembership } from "./seen-membership.ts";
 import { type Shape, serverLine } from "./shape.ts";
 import { zooCfgOf } from "./zoo-cfg.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../src/client/client.ts";
-import { quorumRuleOf } from "../quorum-rule.ts";
+import { quorumRuleOf } from "../observe/quorum-rule.ts";
 
 /** The ensemble's configuration as an operator reads it. */
 export interface SeenMembership {

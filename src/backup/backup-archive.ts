@@ -1,4 +1,4 @@
-import { BackupRejectedError, damaged, isRejection } from "./backup-refused.ts";
+import { BackupRejectedError, damaged, isRejection } from "./backup-rejected-error.ts";
 import type { Chunks } from "./format/byte-stream.ts";
 import type { BackupPassword } from "./format/frame-seal.ts";
 import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
@@ -67,7 +67,10 @@ export class BackupArchive {
   async filledCatalog(): Promise<Catalog> {
     const catalog = await this.catalog();
     if (catalog.length > 0) return catalog;
-    throw new BackupRejectedError("missing", `There is no backup in ${this.store.location}: check the location`);
+    throw new BackupRejectedError(
+      "missing",
+      `There is no backup in ${this.store.location}: check the location`,
+    );
   }
 
   /** Returns the parts that lead to `last`, beginning with their full backup. @throws BackupRejectedError */

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import type { Clock, Disk } from "../base/ports.ts";
-import { HistoryReader } from "../history/time-machine.ts";
+import { HistoryReader } from "../history/history-reader.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../storage/directory/file-names.ts";
-import { BackupRejectedError } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import { loadDirectory, markedDamage } from "./load-directory.ts";
 import { encodeSnapshot } from "./snapshot-stream.ts";

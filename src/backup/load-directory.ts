@@ -8,10 +8,10 @@ import { type LogName, logNames, pathIn } from "../storage/directory/file-names.
 import { COMMITTED, decodeSafetyRecord } from "../storage/directory/safety-record.ts";
 import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
-import { findingOf } from "../storage/recovery/recovery-refusals.ts";
+import { findingOf } from "../storage/recovery/recovery-rejections.ts";
 import { loadNewestSnapshot, type SkippedSnapshot } from "../storage/recovery/snapshot-load.ts";
-import { StartRejectedError } from "../storage/start-refused.ts";
-import { damaged } from "./backup-refused.ts";
+import { StartRejectedError } from "../storage/start-rejected-error.ts";
+import { damaged } from "./backup-rejected-error.ts";
 import { databaseOptions, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
 
 const LOG_DAMAGE = ["log-corrupt", "log-gap", "log-order"];

@@ -3,7 +3,7 @@ import { decodeText, firstLine } from "../base/decode-text.ts";
 import type { Disk, DiskError, Rng } from "../base/ports.ts";
 import { Secret } from "../base/secret.ts";
 import { BackupArchive } from "./backup-archive.ts";
-import { BackupRejectedError } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { BackupPassword } from "./format/frame-seal.ts";
 import { isPartName } from "./format/part-name.ts";
 import type { Progress } from "./progress.ts";
@@ -45,7 +45,10 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
   const password = firstLine(bytes);
   // Random bytes can have a line end near their start, which would silently make a very short password.
   if (password === "" || /[^\P{Cc}\t\r\n]/u.test(decodeText(bytes))) {
-    throw new BackupRejectedError("password", `${path} is empty or not text: write the password on its first line`);
+    throw new BackupRejectedError(
+      "password",
+      `${path} is empty or not text: write the password on its first line`,
+    );
   }
   return new BackupPassword(new Secret(password));
 }

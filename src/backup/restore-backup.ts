@@ -1,6 +1,6 @@
 import type { Database } from "../core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../core/tree/tree-types.ts";
-import type { PointInTime } from "../history/moment.ts";
+import type { PointInTime } from "../history/point-in-time.ts";
 import { JuteError } from "../protocol/jute-reader.ts";
 import { decodeTxn } from "../protocol/txn.ts";
 import { counterOf, type Zxid, zxidText } from "../protocol/zxid.ts";
@@ -14,7 +14,7 @@ import {
   isReadable,
   type Part,
 } from "./backup-archive.ts";
-import { BackupRejectedError, damaged } from "./backup-refused.ts";
+import { BackupRejectedError, damaged } from "./backup-rejected-error.ts";
 import { mismatchOf, type Position, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
@@ -133,7 +133,11 @@ async function restorePart(
 }
 
 /** Applies the txns up to `at`, and reads the others to verify them. Returns where it stopped, if it left any out. */
-async function applyUntil(at: PointInTime | undefined, state: State, txns: Txns): Promise<Position | undefined> {
+async function applyUntil(
+  at: PointInTime | undefined,
+  state: State,
+  txns: Txns,
+): Promise<Position | undefined> {
   let { position } = state;
   let isPast = false;
   for await (const bytes of txns) {

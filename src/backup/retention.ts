@@ -6,7 +6,7 @@ import {
   isReadable,
   type Part,
 } from "./backup-archive.ts";
-import { type BackupRejectedError, isRejection } from "./backup-refused.ts";
+import { type BackupRejectedError, isRejection } from "./backup-rejected-error.ts";
 import { isOfEarlierSeries, seriesOf } from "./format/part-name.ts";
 
 /** Which series stay. */

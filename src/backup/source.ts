@@ -1,7 +1,7 @@
-import { HistoryUnavailableError } from "../history/past-unknown.ts";
-import type { HistoryReader } from "../history/time-machine.ts";
+import { HistoryUnavailableError } from "../history/history-errors.ts";
+import type { HistoryReader } from "../history/history-reader.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { BackupRejectedError } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-rejected-error.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { Chunks } from "./format/byte-stream.ts";
 import type { Txns } from "./format/txn-stream.ts";
@@ -24,6 +24,8 @@ export async function* loggedTxns(past: HistoryReader, after: Zxid, through: Zxi
   try {
     for await (const records of past.txns(after, through)) for (const { bytes } of records) yield bytes;
   } catch (error) {
-    throw error instanceof HistoryUnavailableError ? new BackupRejectedError("log-gone", error.message) : error;
+    throw error instanceof HistoryUnavailableError
+      ? new BackupRejectedError("log-gone", error.message)
+      : error;
   }
 }

@@ -9,7 +9,7 @@ import {
   isReadable,
   type Part,
 } from "./backup-archive.ts";
-import { BackupRejectedError, damagedSource, isRejection } from "./backup-refused.ts";
+import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
 import { type Birth, type Checkpoint, mismatchOf, topBirths } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";

@@ -4,7 +4,7 @@ import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid } from "../protocol/
 import { writeAtomically } from "../storage/directory/atomic-file.ts";
 import { openDataDirectory } from "../storage/directory/data-directory.ts";
 import { isSnapshotLeftover, pathIn, snapshotName } from "../storage/directory/file-names.ts";
-import { BackupRejectedError } from "./backup-refused.ts";
+import { BackupRejectedError } from "./backup-rejected-error.ts";
 import type { ServerDirectories } from "./directory-source.ts";
 import { counted, type Progress } from "./progress.ts";
 import type { RestoredData } from "./restore-backup.ts";

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import type { RunningServer } from "../server/server-face.ts";
+import type { RunningServer } from "../server/running-server.ts";
 
 /** The part of Node's `process` that this module uses. */
 export type SignalledProcess = Pick<NodeJS.Process, "once" | "pid" | "kill" | "exit">;

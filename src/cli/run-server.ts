@@ -1,10 +1,10 @@
 import type { Config } from "../config/config.ts";
 import { ConfigError } from "../config/config-error.ts";
 import { configFromArguments, loadConfig } from "../config/load.ts";
-import { ExitCode, ServerFailure } from "../server/exit-code.ts";
-import { ProcessLog } from "../server/process-log.ts";
-import type { RunningServer } from "../server/server-face.ts";
+import { ProcessLog } from "../server/logging/process-log.ts";
+import type { RunningServer } from "../server/running-server.ts";
 import { startServer } from "../server/start-server.ts";
+import { ExitCode, ServerFailure } from "../server/startup/exit-code.ts";
 import { endOnSignal } from "./end-on-signal.ts";
 import { LogOutput, standardStream } from "./log-output.ts";
 import type { Output } from "./output.ts";

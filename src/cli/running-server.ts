@@ -1,7 +1,7 @@
 import { DiskError } from "../base/ports.ts";
 import { ConfigError } from "../config/config-error.ts";
 import { holderOf } from "../storage/directory/directory-holder.ts";
-import { createNodeLockSystem } from "../storage/node-claim-system.ts";
+import { createNodeLockSystem } from "../storage/node-lock-system.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
 /** A server that has the data directory of a configuration open, however it was started. */

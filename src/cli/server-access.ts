@@ -8,7 +8,7 @@ import { remoteServers } from "./commands/dashboard.ts";
 import { fileProblem } from "./file-problems.ts";
 import type { Output } from "./output.ts";
 import type { Variables } from "./script-environment.ts";
-import { clientProperties } from "./shell/client-properties.ts";
+import { clientProperties } from "./shell/session/client-properties.ts";
 
 /** The options with which `doctor`, `migrate` and `top` reach running servers. */
 export interface AccessOptions {

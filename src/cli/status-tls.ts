@@ -2,8 +2,8 @@ import type { TlsOptions } from "../client/options.ts";
 import { loadSettings } from "../config/load.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
-import { tlsOptions } from "./shell/client-tls.ts";
-import { GivenProperties } from "./shell/given-properties.ts";
+import { tlsOptions } from "./shell/session/client-tls.ts";
+import { GivenProperties } from "./shell/session/given-properties.ts";
 
 const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
   ["location", "type", "password", "passwordPath"].map((part) => `ssl.${store}.${part}`),

@@ -1,5 +1,5 @@
 import { integer, type Schema, string } from "../base/arguments/index.ts";
-import { aclEntries } from "../protocol/argument-kinds.ts";
+import { aclEntries } from "../protocol/argument-schemas.ts";
 import type { ACL } from "../protocol/records/data.ts";
 import { MisuseError } from "./errors.ts";
 

@@ -4,14 +4,14 @@ import {
   duration,
   integer,
   isIntegerText,
-  type Schema,
   listOf,
   type OptionsOf,
   oneOf,
   options,
+  type Schema,
   string,
 } from "../base/arguments/index.ts";
-import { aclEntries, version, znodeData } from "../protocol/argument-kinds.ts";
+import { aclEntries, version, znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
 import type { WatchCallback } from "./types.ts";
 

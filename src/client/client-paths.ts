@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { Data } from "../protocol/argument-kinds.ts";
+import type { Data } from "../protocol/argument-schemas.ts";
 
 /** Prepends the chroot to a client path, which gives the path that the server sees. */
 export function withChroot(chroot: string, path: string): string {

@@ -1,14 +1,14 @@
 import {
   bytes,
   callable,
-  type Schema,
   misuse,
   nonEmptyString,
   oneOf,
+  type Schema,
   string,
 } from "../base/arguments/index.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
-import { aclEntries, type Data, znodeData, znodePath } from "../protocol/argument-kinds.ts";
+import { aclEntries, type Data, znodeData, znodePath } from "../protocol/argument-schemas.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
 import type { MultiResult } from "../protocol/multi.ts";
 import { OpCode } from "../protocol/opcode.ts";
@@ -16,7 +16,7 @@ import { CONFIG_PATH } from "../protocol/path.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { OPEN_ACL } from "./acl.ts";
-import { CallDispatcher } from "./call-desk.ts";
+import { CallDispatcher } from "./call-dispatcher.ts";
 import {
   type AclVersionOptions,
   BATCHES,
@@ -59,8 +59,8 @@ import * as requests from "./path-request.ts";
 import { PersistentWatches } from "./persistent-watches.ts";
 import { createProtected, randomGuid } from "./protected-create.ts";
 import { reconfigRequest } from "./reconfig.ts";
-import { SessionNotifier } from "./session-desk.ts";
-import { StateTracker } from "./state-desk.ts";
+import { SessionNotifier } from "./session-notifier.ts";
+import { StateTracker } from "./state-tracker.ts";
 import { createAll, deleteAll, ensureServerPath } from "./subtrees.ts";
 import type {
   AclResult,
@@ -111,7 +111,11 @@ export class Client implements AsyncDisposable {
     });
     const tracing = new CallTracing(() => this.#machine.session?.id);
     this.#dispatcher = new CallDispatcher(this.#host, where.chroot, options.requestDeadlineMs, tracing);
-    this.#watches = new PersistentWatches(this.#dispatcher, this.#host, () => this.#machine.endError !== undefined);
+    this.#watches = new PersistentWatches(
+      this.#dispatcher,
+      this.#host,
+      () => this.#machine.endError !== undefined,
+    );
     this.#feeds = new ClientFeeds(this.#machine, this.#dispatcher, () => this.#connectFeeds());
     FEEDS_OF.set(this, this.#feeds);
     for (const { scheme, auth } of options.auth ?? []) this.addAuth(scheme, auth, FOR_EVER).catch(ignore);
@@ -386,7 +390,10 @@ export class Client implements AsyncDisposable {
     const given = CALL.given(options, "removeWatches");
     const { type, tables } = WATCH_KINDS[kind];
     const fields = { number: type, extra: tables };
-    await this.#dispatcher.submit(new Call(OpCode.removeWatches, withChroot(this.chroot, path), fields), given);
+    await this.#dispatcher.submit(
+      new Call(OpCode.removeWatches, withChroot(this.chroot, path), fields),
+      given,
+    );
     this.#watches.removed(path, tables);
   }
 
@@ -455,7 +462,9 @@ export class Client implements AsyncDisposable {
   async reconfig(options: ReconfigOptions): Promise<EnsembleConfig> {
     const given = RECONFIG.given(options, "reconfig");
     const extra = reconfigRequest(given);
-    return configOf(await this.#dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given));
+    return configOf(
+      await this.#dispatcher.submit<GetResult>(new Call(OpCode.reconfig, null, { extra }), given),
+    );
   }
 
   /**

@@ -1,4 +1,4 @@
-import { integer, type Schema, listOf, nonEmptyString, parts, string } from "../base/arguments/index.ts";
+import { integer, listOf, nonEmptyString, parts, type Schema, string } from "../base/arguments/index.ts";
 import { validatePath } from "../protocol/path.ts";
 import { MisuseError } from "./errors.ts";
 

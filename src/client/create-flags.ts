@@ -1,5 +1,5 @@
 import type { Issue, Schema } from "../base/arguments/index.ts";
-import { sequentialPath, znodePath } from "../protocol/argument-kinds.ts";
+import { sequentialPath, znodePath } from "../protocol/argument-schemas.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import type { CreateMode } from "./call-options.ts";
 

@@ -1,6 +1,6 @@
 /** `menagerie`: a client for Menagerie and Apache ZooKeeper servers. See docs/client.md. */
 
-export type { Data } from "../protocol/argument-kinds.ts";
+export type { Data } from "../protocol/argument-schemas.ts";
 export { ErrorCode, type ErrorName } from "../protocol/error-code.ts";
 export type { ChangeEvent } from "../protocol/feed.ts";
 export { Int64 } from "../protocol/int64.ts";

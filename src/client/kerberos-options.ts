@@ -1,11 +1,11 @@
 import {
-  Schema,
   mustBe,
   nonEmptyString,
   type OptionsOf,
   oneOf,
   options,
   parts,
+  Schema,
 } from "../base/arguments/index.ts";
 
 const SERVICE = "a principal such as zookeeper/_HOST or zookeeper/zk1.example.com";

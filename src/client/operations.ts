@@ -1,16 +1,16 @@
 import {
-  type Issue,
   type Fields,
-  Schema,
+  type Issue,
   listOf,
   mustBe,
   type Options,
   type OptionsOf,
   oneOf,
   options,
+  Schema,
   string,
 } from "../base/arguments/index.ts";
-import { type Data, znodeData, znodePath } from "../protocol/argument-kinds.ts";
+import { type Data, znodeData, znodePath } from "../protocol/argument-schemas.ts";
 import { expectedVersion, ZNODE } from "./call-options.ts";
 import { creationIssue } from "./create-flags.ts";
 

@@ -5,7 +5,6 @@ import {
   duration,
   integer,
   isBytes,
-  Schema,
   listOf,
   mustBe,
   nonEmptyString,
@@ -13,6 +12,7 @@ import {
   oneOf,
   options,
   parts,
+  Schema,
   string,
 } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";

@@ -1,6 +1,6 @@
-import { znodePath } from "../protocol/argument-kinds.ts";
+import { znodePath } from "../protocol/argument-schemas.ts";
 import { OpCode } from "../protocol/opcode.ts";
-import type { CallDispatcher } from "./call-desk.ts";
+import type { CallDispatcher } from "./call-dispatcher.ts";
 import { WATCH, type WatchOptions } from "./call-options.ts";
 import { withChroot } from "./client-paths.ts";
 import { ConnectionError } from "./errors.ts";

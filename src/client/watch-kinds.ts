@@ -1,5 +1,5 @@
-import { type Schema, oneOf } from "../base/arguments/index.ts";
-import { WatcherType } from "./machine/watch-desk.ts";
+import { oneOf, type Schema } from "../base/arguments/index.ts";
+import { WatcherType } from "./machine/client-watch-manager.ts";
 import type { WatchTable } from "./machine/watch-registry.ts";
 import type { WatchKind } from "./types.ts";
 

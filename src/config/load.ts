@@ -7,7 +7,7 @@ import { fullPath } from "./full-path.ts";
 import { givenSettings } from "./given-settings.ts";
 import { type ConfigSources, resolveConfig } from "./resolve-config.ts";
 import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./settings.ts";
-import { isCasuallyRelative, pathWarning } from "./value-slips.ts";
+import { isCasuallyRelative, pathWarning } from "./value-warnings.ts";
 
 /**
  * Reads a configuration file, the dynamic file it names, `myid`, and the system properties among `flags` (the words of

@@ -3,7 +3,7 @@ import { type ConfigProblem, showHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
 import type { Option, Options, ValuesOf } from "./option.ts";
 import type { FileSettings, Setting } from "./settings.ts";
-import { commentWarning, hasComment, pathWarning } from "./value-slips.ts";
+import { commentWarning, hasComment, pathWarning } from "./value-warnings.ts";
 
 /** Reads options from the raw settings. It collects all errors and warnings, so that an operator sees them at once. */
 export class OptionReader {
@@ -71,7 +71,11 @@ export class OptionReader {
     return undefined;
   }
 
-  refuse(setting: Setting, reason: string, { allowed, advice, isSecret = false }: RejectionDetails = {}): void {
+  refuse(
+    setting: Setting,
+    reason: string,
+    { allowed, advice, isSecret = false }: RejectionDetails = {},
+  ): void {
     const now = hasComment(setting.value) ? COMMENT_ADVICE : advice;
     this.problems.push({
       reason,

@@ -94,7 +94,7 @@ export interface ConnectionOutput {
   readonly isClosing: boolean;
 }
 
-/** The work for the host, to be performed in any order. `zab/peer-face.ts` extends it for ensemble members. */
+/** The work for the host, to be performed in any order. `zab/peer-io.ts` extends it for ensemble members. */
 export interface Ready {
   /** To be appended to the log, in this order. */
   readonly append: readonly LogEntry[];

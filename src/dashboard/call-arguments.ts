@@ -1,14 +1,14 @@
 import {
   integer,
-  Schema,
   listOf,
   mustBe,
   nonEmptyString,
   oneOf,
+  Schema,
   strictOptions,
   string,
 } from "../base/arguments/index.ts";
-import { znodePath } from "../protocol/argument-kinds.ts";
+import { znodePath } from "../protocol/argument-schemas.ts";
 import { LIMITS } from "./limits.ts";
 import { PATHS_MAX } from "./shared/api.ts";
 

@@ -7,7 +7,7 @@ import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
 import type { Answers, Operator, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
-import { readHistorical, readStops } from "./tree/past.ts";
+import { readHistorical, readStops } from "./tree/historical.ts";
 import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readable, readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { search } from "./tree/search.ts";

@@ -1,6 +1,6 @@
 import { type Disk, DiskError, type DiskReader } from "../base/ports.ts";
 import { pathIn } from "../storage/directory/file-names.ts";
-import { HistoryUnavailableError } from "./past-unknown.ts";
+import { HistoryUnavailableError } from "./history-errors.ts";
 
 /** The files from which history is read. */
 export interface HistoryFiles {

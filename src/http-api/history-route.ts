@@ -1,13 +1,8 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
-import { sendHistoryQuery } from "../client/feed/ask-history.ts";
-import {
-  type ClosingLine,
-  HistoryError,
-  type HistoryLine,
-  type HistoryQuery,
-} from "../protocol/history.ts";
+import { sendHistoryQuery } from "../client/feed/send-history-query.ts";
+import { type ClosingLine, HistoryError, type HistoryLine, type HistoryQuery } from "../protocol/history.ts";
 import type { ApiCall } from "./api-call.ts";
 import { ApiError } from "./api-error.ts";
 

@@ -3,7 +3,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { OpenFeed } from "../admin/api-host.ts";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
 import { strictOptions, string } from "../base/arguments/index.ts";
-import { znodePath } from "../protocol/argument-kinds.ts";
+import { znodePath } from "../protocol/argument-schemas.ts";
 import {
   type ChangeEvent,
   FEED_START_FORMS,

@@ -9,7 +9,7 @@ import {
 } from "../base/arguments/index.ts";
 import { ZNODE } from "../client/call-options.ts";
 import { type Client, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
-import { version, znodePath } from "../protocol/argument-kinds.ts";
+import { version, znodePath } from "../protocol/argument-schemas.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";

@@ -86,7 +86,8 @@ export function encodeFeedReply(feed: number, answer: FeedPage | FeedEndedError)
 /** Reads what follows the reply header. The result shares no memory with the frame. @throws JuteError */
 export function readFeedReply(reader: JuteReader): { feed: number; answer: FeedPage | FeedEndedError } {
   const { feed, endCode, endMessage, from, events } = FeedReply.read(reader);
-  if (endCode !== "") return { feed, answer: new FeedEndedError(endCode as FeedEndedError["code"], endMessage) };
+  if (endCode !== "")
+    return { feed, answer: new FeedEndedError(endCode as FeedEndedError["code"], endMessage) };
   return { feed, answer: { from, events: (events ?? []).map(eventOf) } };
 }
 

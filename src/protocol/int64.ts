@@ -1,4 +1,4 @@
-import { Schema, mustBe } from "../base/arguments/index.ts";
+import { mustBe, Schema } from "../base/arguments/index.ts";
 
 const HEX = "1 to 16 hex digits, with or without 0x in front";
 const hexDigits: Schema<string> = new Schema(HEX, (value) =>

@@ -1,4 +1,4 @@
-import { Schema, mustBe } from "../base/arguments/index.ts";
+import { mustBe, Schema } from "../base/arguments/index.ts";
 
 /**
  * This is the only file that knows the layout of a zxid: the epoch in the high 32 bits and a counter in the low 32.

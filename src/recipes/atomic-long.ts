@@ -1,8 +1,8 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { aFunction, bigint, checkPlace } from "./argument-kinds.ts";
 import { type Counted, INT64 } from "./counter.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { aFunction, bigint, checkPlace } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { SharedValue } from "./shared-value.ts";
 
 export const ATOMIC_LONG = options({

@@ -1,10 +1,10 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { znodeData } from "../protocol/argument-kinds.ts";
-import { checkNoOptions, checkPlace } from "./argument-kinds.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, retryAcrossSessions } from "./persist.ts";
-import { Wakeup } from "./wakeup.ts";
+import { znodeData } from "../protocol/argument-schemas.ts";
+import { checkNoOptions, checkPlace } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { isCode, retryAcrossSessions } from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
 
 export const BARRIER_CLOSE = options({
   /** The data to store in the barrier's znode. Default: empty. */

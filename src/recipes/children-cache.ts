@@ -1,8 +1,8 @@
 import { string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { aFunction, checkNoOptions } from "./argument-kinds.ts";
-import { CacheView } from "./cache-view.ts";
+import { aFunction, checkNoOptions } from "./internal/argument-schemas.ts";
+import { CacheView } from "./internal/cache-view.ts";
 import type { CachedNode, CacheEvent } from "./tree-cache.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { checkPlace, number } from "./argument-kinds.ts";
-import { WAIT, type WaitOptions } from "./patience.ts";
+import { checkPlace, number } from "./internal/argument-schemas.ts";
+import { WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { textOf, utf8 } from "./internal/znode-path.ts";
 import { SharedValue, type ValueCodec } from "./shared-value.ts";
-import { textOf, utf8 } from "./znode-path.ts";
 
 export const COUNTER = options({
   /** The value to start from if the znode does not exist yet. Default: 0. */

@@ -1,10 +1,10 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError, type WatchCallback, type WatchEvent } from "../client/index.ts";
-import { znodeData } from "../protocol/argument-kinds.ts";
+import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count, layout } from "./argument-kinds.ts";
-import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { checkPlace, count, layout } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import {
   deleteEphemeral,
   deleteOnce,
@@ -12,9 +12,9 @@ import {
   isSession,
   isSessionRenewed,
   retryAcrossSessions,
-} from "./persist.ts";
-import { Wakeup } from "./wakeup.ts";
-import { hexGuid } from "./znode-path.ts";
+} from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
+import { hexGuid } from "./internal/znode-path.ts";
 
 export const DOUBLE_BARRIER = options({
   /** The number of members that must enter before any of them proceeds. */

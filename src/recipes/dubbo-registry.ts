@@ -1,11 +1,11 @@
-import { type Schema, nonEmptyString, oneOf } from "../base/arguments/index.ts";
+import { nonEmptyString, oneOf, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { aFunction, checkPlace, znodeName } from "./argument-kinds.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { WAIT, type WaitOptions } from "./patience.ts";
+import { aFunction, checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ERRORS, type ErrorOptions } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
-import { ERRORS, type ErrorOptions } from "./report.ts";
 
 const category: Schema<DubboCategory> = oneOf("providers", "consumers", "routers", "configurators");
 /** The kinds of URLs below a service. */

@@ -1,12 +1,12 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, type Data, MisuseError } from "../client/index.ts";
-import { znodeData } from "../protocol/argument-kinds.ts";
+import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, znodeName } from "./argument-kinds.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ERRORS } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
-import { ERRORS } from "./report.ts";
 import type { CacheEvent } from "./tree-cache.ts";
 
 export const GROUP_MEMBER = options({

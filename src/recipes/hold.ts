@@ -1,10 +1,10 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import type { Client, ClientState, Int64, Zxid } from "../client/index.ts";
-import { DeletionWatch } from "./deletion-watch.ts";
-import { lookingSignal } from "./looking-signal.ts";
+import { DeletionWatch } from "./internal/deletion-watch.ts";
+import { lookingSignal } from "./internal/looking-signal.ts";
+import type { OwnedZnode } from "./internal/owned-znode.ts";
+import { deleteEphemeral, isSession } from "./internal/retry.ts";
 import { type LossReason, LostError } from "./lost-error.ts";
-import type { OwnedZnode } from "./owned-znode.ts";
-import { deleteEphemeral, isSession } from "./persist.ts";
 
 export const HOLD = options({
   /**

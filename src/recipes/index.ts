@@ -3,7 +3,6 @@
  * the same recipe, its znode layout is used, so Java, Python and Node processes can interoperate. See docs/recipes/.
  */
 
-export type { Layout } from "./argument-kinds.ts";
 export { AtomicLong, type AtomicLongOptions } from "./atomic-long.ts";
 export { Barrier, type BarrierCloseOptions } from "./barrier.ts";
 export { ChildrenCache } from "./children-cache.ts";
@@ -12,7 +11,11 @@ export { DoubleBarrier, type DoubleBarrierOptions } from "./double-barrier.ts";
 export { type DubboCategory, DubboRegistry } from "./dubbo-registry.ts";
 export { GroupMember, type GroupMemberOptions } from "./group-member.ts";
 export { Hold, type HoldOptions } from "./hold.ts";
-export type { PutOptions, TakeOptions } from "./item-store.ts";
+export type { Layout } from "./internal/argument-schemas.ts";
+export type { WaitOptions } from "./internal/deadline.ts";
+export type { PutOptions, TakeOptions } from "./internal/item-store.ts";
+export type { QueueLayoutName } from "./internal/queue-layout.ts";
+export type { ErrorListener, ErrorOptions } from "./internal/report.ts";
 export { type LeaderEvent, LeaderLatch, type LeaderLatchOptions } from "./leader-latch.ts";
 export {
   LeaderSelector,
@@ -27,13 +30,10 @@ export { MemberQueue, type MemberQueueJoinOptions, type MemberQueueOptions } fro
 export { MultiHold, MultiLock } from "./multi-lock.ts";
 export { NodeCache } from "./node-cache.ts";
 export { Party, type PartyOptions } from "./party.ts";
-export type { WaitOptions } from "./patience.ts";
 export { PersistentNode, type PersistentNodeOptions } from "./persistent-node.ts";
 export { PersistentTtlNode, type PersistentTtlNodeOptions } from "./persistent-ttl-node.ts";
 export { PriorityQueue, type PriorityQueueOptions, Queue, type QueueOptions } from "./queue.ts";
-export type { QueueLayoutName } from "./queue-layout.ts";
 export { ReadWriteLock } from "./read-write-lock.ts";
-export type { ErrorListener, ErrorOptions } from "./report.ts";
 export { Semaphore, type SemaphoreOptions } from "./semaphore.ts";
 export {
   formatInstance,

@@ -1,12 +1,12 @@
 import { type OptionsOf, options, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError, type Zxid } from "../client/index.ts";
-import { checkPlace } from "./argument-kinds.ts";
-import { Campaign } from "./campaign.ts";
-import { nextLower } from "./contention.ts";
-import { Emitter } from "./emitter.ts";
 import { HOLD, type Hold } from "./hold.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { ERRORS, report } from "./report.ts";
+import { checkPlace } from "./internal/argument-schemas.ts";
+import { Campaign } from "./internal/campaign.ts";
+import { nextLower } from "./internal/contention.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Emitter } from "./internal/emitter.ts";
+import { ERRORS, report } from "./internal/report.ts";
 
 export const LEADER_LATCH = options({
   /** The id under which this candidate appears in {@link LeaderLatch.participants}. Default: a random UUID. */

@@ -1,10 +1,10 @@
-import { isNumber, Schema, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { aFunction, checkPlace, layout } from "./argument-kinds.ts";
-import { Campaign } from "./campaign.ts";
 import { HOLD, type Hold } from "./hold.ts";
+import { aFunction, checkPlace, layout } from "./internal/argument-schemas.ts";
+import { Campaign } from "./internal/campaign.ts";
+import { lookingSignal } from "./internal/looking-signal.ts";
 import { exclusiveRules } from "./lock.ts";
-import { lookingSignal } from "./looking-signal.ts";
 
 export const LEADER_SELECTOR = options({
   /** The id under which this candidate appears in {@link LeaderSelector.participants}. Default: a random UUID. */

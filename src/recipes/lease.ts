@@ -1,12 +1,12 @@
-import { callable, Schema, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { callable, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count, number } from "./argument-kinds.ts";
+import { checkPlace, count, number } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { isCode, isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
+import { textOf } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
 import { LostError } from "./lost-error.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, retry } from "./persist.ts";
-import { textOf } from "./znode-path.ts";
 
 const DURATION = "a number of ms from 1000";
 

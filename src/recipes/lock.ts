@@ -1,14 +1,14 @@
 import { anything, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { znodeData } from "../protocol/argument-kinds.ts";
+import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
-import { aFunction, checkPlace, type Layout, layout } from "./argument-kinds.ts";
-import { Contention, type ContentionRules, nextLower } from "./contention.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
-import { inBatches } from "./in-batches.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, retry } from "./persist.ts";
-import { textOf } from "./znode-path.ts";
+import { aFunction, checkPlace, type Layout, layout } from "./internal/argument-schemas.ts";
+import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { inBatches } from "./internal/in-batches.ts";
+import { isCode, retry } from "./internal/retry.ts";
+import { textOf } from "./internal/znode-path.ts";
 
 export const LOCK = options({
   /** Whether to name the znodes as Curator or as kazoo does, to interoperate with that library. Default: "curator". */

@@ -1,12 +1,13 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, type KeeperError, op, type Zxid } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkNoOptions, checkPlace } from "./argument-kinds.ts";
-import { claim } from "./claim.ts";
 import { Hold } from "./hold.ts";
-import { ItemStore, itemData, PUT } from "./item-store.ts";
-import { ensurePersistent, type OwnedZnode } from "./owned-znode.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { checkNoOptions, checkPlace } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ItemStore, itemData, PUT } from "./internal/item-store.ts";
+import { ensurePersistent, type OwnedZnode } from "./internal/owned-znode.ts";
+import { claim } from "./internal/ownership-state.ts";
+import { kazooPriorities, kazooQueue } from "./internal/queue-layout.ts";
 import {
   deleteEphemeral,
   isCode,
@@ -15,10 +16,9 @@ import {
   outcomeOf,
   retry,
   retryAcrossSessions,
-} from "./persist.ts";
-import { kazooPriorities, kazooQueue } from "./queue-layout.ts";
-import { Wakeup } from "./wakeup.ts";
-import { hexGuid } from "./znode-path.ts";
+} from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
+import { hexGuid } from "./internal/znode-path.ts";
 
 export const LOCKING_QUEUE_PUT = options({
   /** The item's priority. Lower numbers are taken first. Default: 100. */

@@ -1,12 +1,18 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { znodeData } from "../protocol/argument-kinds.ts";
+import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count } from "./argument-kinds.ts";
-import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { deleteEphemeral, isCode, isSession, isSessionRenewed, retryAcrossSessions } from "./persist.ts";
-import { Wakeup } from "./wakeup.ts";
+import { checkPlace, count } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
+import {
+  deleteEphemeral,
+  isCode,
+  isSession,
+  isSessionRenewed,
+  retryAcrossSessions,
+} from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
 
 export const MEMBER_QUEUE = options({
   /** The number of members that must join before any of them proceeds. */

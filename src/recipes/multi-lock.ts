@@ -1,11 +1,11 @@
-import { type Schema, listOf } from "../base/arguments/index.ts";
+import { listOf, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { znodePath } from "../protocol/argument-kinds.ts";
-import { aClient } from "./argument-kinds.ts";
+import { znodePath } from "../protocol/argument-schemas.ts";
 import type { Hold } from "./hold.ts";
+import { aClient } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { lookingSignal } from "./internal/looking-signal.ts";
 import { LOCK, Lock, type LockOptions } from "./lock.ts";
-import { lookingSignal } from "./looking-signal.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
 
 const paths: Schema<readonly string[]> = listOf(znodePath, "paths such as /name/name");
 

@@ -1,6 +1,6 @@
 import type { Client } from "../client/index.ts";
-import { checkNoOptions } from "./argument-kinds.ts";
-import { CacheView } from "./cache-view.ts";
+import { checkNoOptions } from "./internal/argument-schemas.ts";
+import { CacheView } from "./internal/cache-view.ts";
 import type { CachedNode } from "./tree-cache.ts";
 
 /**

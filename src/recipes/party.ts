@@ -1,13 +1,13 @@
 import { type OptionsOf, oneOf, options, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, znodeName } from "./argument-kinds.ts";
-import { inBatches } from "./in-batches.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, retryAcrossSessions } from "./persist.ts";
+import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { inBatches } from "./internal/in-batches.ts";
+import { ERRORS } from "./internal/report.ts";
+import { isCode, retryAcrossSessions } from "./internal/retry.ts";
+import { hexGuid, textOf } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
-import { ERRORS } from "./report.ts";
-import { hexGuid, textOf } from "./znode-path.ts";
 
 export const PARTY = options({
   /** The name under which this member is listed. Default: empty. */

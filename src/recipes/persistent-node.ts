@@ -1,22 +1,22 @@
 import { type Complete, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, type Data, MisuseError, type Stat } from "../client/index.ts";
-import { aclEntries, znodeData } from "../protocol/argument-kinds.ts";
-import { checkPlace, ownData } from "./argument-kinds.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
+import { checkPlace, ownData } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ERRORS, report } from "./internal/report.ts";
 import {
   BUSY_PAUSE_MS,
   deleteEphemeral,
   deleteOnce,
   isCode,
   isEnded,
-  isTransient,
   isSession,
   isSessionExpired,
+  isTransient,
   retry,
   withinSession,
-} from "./persist.ts";
-import { ERRORS, report } from "./report.ts";
-import { Wakeup } from "./wakeup.ts";
+} from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
 
 export const PERSISTENT_NODE = options({
   /**

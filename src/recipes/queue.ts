@@ -1,15 +1,15 @@
-import { integer, type Schema, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import { integer, type OptionsOf, oneOf, options, type Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
-import { checkPlace } from "./argument-kinds.ts";
-import { ItemStore, itemData, PUT, type PutOptions, TAKE, type TakeOptions } from "./item-store.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
+import { checkPlace } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ItemStore, itemData, PUT, type PutOptions, TAKE, type TakeOptions } from "./internal/item-store.ts";
 import {
   curatorPriorityQueue,
   curatorQueue,
   kazooPriorities,
   kazooQueue,
   zookeeperQueue,
-} from "./queue-layout.ts";
+} from "./internal/queue-layout.ts";
 
 const FIFO_LAYOUTS = { zookeeper: zookeeperQueue, kazoo: kazooQueue, curator: curatorQueue } as const;
 const PRIORITY_LAYOUTS = { kazoo: kazooQueue, curator: curatorPriorityQueue } as const;

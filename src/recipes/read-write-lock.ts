@@ -1,14 +1,14 @@
-import { type Complete, Schema, mustBe } from "../base/arguments/index.ts";
+import { type Complete, mustBe, Schema } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { parentOf } from "../protocol/path.ts";
-import { checkPlace } from "./argument-kinds.ts";
-import { Contention, type ContentionRules, contenderPrefix, nextLower } from "./contention.ts";
 import { Hold } from "./hold.ts";
+import { checkPlace } from "./internal/argument-schemas.ts";
+import { Contention, type ContentionRules, contenderPrefix, nextLower } from "./internal/contention.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned } from "./internal/owned-znode.ts";
+import { retry } from "./internal/retry.ts";
 import { LOCK, type LockOptions } from "./lock.ts";
 import { LostError } from "./lost-error.ts";
-import { createOwned } from "./owned-znode.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { retry } from "./persist.ts";
 
 const MARKERS = {
   curator: { read: "__READ__", write: "__WRIT__" },

@@ -1,14 +1,14 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count } from "./argument-kinds.ts";
 import { Hold } from "./hold.ts";
+import { checkPlace, count } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, ensurePersistent, type OwnedZnode } from "./internal/owned-znode.ts";
+import { deleteEphemeral, isCode, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
+import { hexGuid, textOf } from "./internal/znode-path.ts";
 import { LOCK, Lock } from "./lock.ts";
-import { createOwned, ensurePersistent, type OwnedZnode } from "./owned-znode.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { deleteEphemeral, isCode, isSessionExpired, retryAcrossSessions } from "./persist.ts";
-import { Wakeup } from "./wakeup.ts";
-import { hexGuid, textOf } from "./znode-path.ts";
 
 export const SEMAPHORE = options({
   /** The maximum number of leases held at once. All participants must use the same number. */

@@ -4,22 +4,22 @@ import {
   integer,
   isIntegerText,
   isNullish,
-  type Schema,
   listOf,
   type OptionsOf,
   oneOf,
   options,
   parts,
+  type Schema,
   string,
 } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { childOf, validatePath } from "../protocol/path.ts";
-import { checkPlace, znodeName } from "./argument-kinds.ts";
-import { WAIT, type WaitOptions } from "./patience.ts";
+import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ERRORS, type ErrorOptions } from "./internal/report.ts";
+import { textOf } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
-import { ERRORS, type ErrorOptions } from "./report.ts";
 import { type CacheEvent, TreeCache } from "./tree-cache.ts";
-import { textOf } from "./znode-path.ts";
 
 /**
  * The lifetime of a registration. A `DYNAMIC` instance disappears with its session, while `STATIC` and `PERMANENT` ones

@@ -2,26 +2,26 @@ import {
   type Complete,
   callable,
   isNumber,
-  Schema,
   listOf,
   mustBe,
   type OptionsOf,
   options,
+  Schema,
   string,
 } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, znodeName } from "./argument-kinds.ts";
-import { Emitter } from "./emitter.ts";
 import type { Hold } from "./hold.ts";
+import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Emitter } from "./internal/emitter.ts";
+import { lookingSignal } from "./internal/looking-signal.ts";
+import { ensurePersistent } from "./internal/owned-znode.ts";
+import { ERRORS, report } from "./internal/report.ts";
+import { BUSY_PAUSE_MS, isCode, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
 import { Lock } from "./lock.ts";
-import { lookingSignal } from "./looking-signal.ts";
-import { ensurePersistent } from "./owned-znode.ts";
 import { Party } from "./party.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { BUSY_PAUSE_MS, isCode, isTransient, isSessionExpired, retry } from "./persist.ts";
-import { ERRORS, report } from "./report.ts";
-import { Wakeup } from "./wakeup.ts";
 
 /** A function that returns the items assigned to the member `identifier`. */
 export type PartitionRule = (
@@ -33,7 +33,9 @@ export type PartitionRule = (
 const strings: Schema<readonly string[]> = listOf(string, "strings");
 
 const DELAY = "a number of ms, 0 …";
-const delay: Schema<number> = new Schema(DELAY, (value) => (isNumber(value) ? undefined : mustBe(DELAY, value)));
+const delay: Schema<number> = new Schema(DELAY, (value) =>
+  isNumber(value) ? undefined : mustBe(DELAY, value),
+);
 
 export const SET_PARTITIONER = options({
   /** The items to divide, as names without "/". All members must pass the same items. */

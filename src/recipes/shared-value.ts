@@ -1,4 +1,4 @@
-import { bytes, callable, isText, type Schema, parts } from "../base/arguments/index.ts";
+import { bytes, callable, isText, parts, type Schema } from "../base/arguments/index.ts";
 import { queueMicrotask } from "../base/real-time.ts";
 import {
   type Client,
@@ -9,11 +9,17 @@ import {
   ZooKeeperError,
   type Zxid,
 } from "../client/index.ts";
-import { version, znodeData } from "../protocol/argument-kinds.ts";
-import { aFunction, checkPlace, ownData } from "./argument-kinds.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./persist.ts";
-import { ERRORS, type ErrorOptions, report } from "./report.ts";
+import { version, znodeData } from "../protocol/argument-schemas.ts";
+import { aFunction, checkPlace, ownData } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
+import {
+  isCode,
+  isConnectionLost,
+  isSessionRenewed,
+  outcomeOf,
+  retryAcrossSessions,
+} from "./internal/retry.ts";
 
 /** A value together with its version. */
 export interface Versioned<T> {

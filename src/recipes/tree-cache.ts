@@ -1,4 +1,4 @@
-import { isNumber, Schema, mustBe, type OptionsOf, options, string } from "../base/arguments/index.ts";
+import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import {
   type Client,
   type GapEvent,
@@ -8,11 +8,11 @@ import {
   type WatchEvent,
 } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace } from "./argument-kinds.ts";
-import { Emitter } from "./emitter.ts";
-import { inBatches } from "./in-batches.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, retryAcrossSessions } from "./persist.ts";
+import { checkPlace } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Emitter } from "./internal/emitter.ts";
+import { inBatches } from "./internal/in-batches.ts";
+import { isCode, retryAcrossSessions } from "./internal/retry.ts";
 
 /** A znode as the cache knows it. */
 export interface CachedNode {
@@ -173,9 +173,7 @@ export class TreeCache implements AsyncDisposable {
   /** Reloads one znode. Its descendants are refreshed by their own events. */
   async #refresh(path: string): Promise<void> {
     try {
-      const { data, stat } = await retryAcrossSessions(this.#client, () =>
-        this.#client.get(path, FOR_EVER),
-      );
+      const { data, stat } = await retryAcrossSessions(this.#client, () => this.#client.get(path, FOR_EVER));
       this.#keep({ path, data, stat });
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
@@ -200,8 +198,7 @@ export class TreeCache implements AsyncDisposable {
 
   async #list(path: string): Promise<string[]> {
     try {
-      return (await retryAcrossSessions(this.#client, () => this.#client.children(path, FOR_EVER)))
-        .children;
+      return (await retryAcrossSessions(this.#client, () => this.#client.children(path, FOR_EVER))).children;
     } catch (error) {
       if (isCode(error, "NONODE")) return [];
       throw error;

@@ -1,13 +1,13 @@
-import { type Schema, listOf, oneOf } from "../base/arguments/index.ts";
+import { listOf, oneOf, type Schema } from "../base/arguments/index.ts";
 import { AbortedError, type Client, type Data, DeadlineError, MisuseError, op } from "../client/index.ts";
-import { znodeData } from "../protocol/argument-kinds.ts";
+import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkNoOptions, checkPlace, znodeName } from "./argument-kinds.ts";
-import { inBatches } from "./in-batches.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isCode, isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./persist.ts";
-import { Wakeup } from "./wakeup.ts";
-import { textOf } from "./znode-path.ts";
+import { checkNoOptions, checkPlace, znodeName } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { inBatches } from "./internal/in-batches.ts";
+import { isCode, isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
+import { Wakeup } from "./internal/wakeup.ts";
+import { textOf } from "./internal/znode-path.ts";
 
 /** A site's vote, or the final decision. */
 export type Vote = "commit" | "abort";

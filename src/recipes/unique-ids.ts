@@ -1,15 +1,15 @@
 import { integer, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
-import { checkPlace, count, znodeName } from "./argument-kinds.ts";
-import { claim } from "./claim.ts";
 import { INT64 } from "./counter.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
-import { createOwned, ensurePersistent } from "./owned-znode.ts";
-import { Deadline, WAIT, type WaitOptions } from "./patience.ts";
-import { isConnectionLost, isSessionRenewed, retry } from "./persist.ts";
+import { checkPlace, count, znodeName } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { createOwned, ensurePersistent } from "./internal/owned-znode.ts";
+import { claim } from "./internal/ownership-state.ts";
+import { isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
+import { hexGuid } from "./internal/znode-path.ts";
 import { SharedValue } from "./shared-value.ts";
-import { hexGuid } from "./znode-path.ts";
 
 export const UNIQUE_IDS = options({
   /** How many ids to reserve with one write. Reserved ids that a process does not use are skipped. Default: 1000. */

@@ -1,10 +1,10 @@
 import type { AdminServer } from "../admin/http/start-admin-server.ts";
 import type { AdminFoundation } from "./admin/admin-foundation.ts";
-import { ExitCode } from "./exit-code.ts";
+import { startPurges } from "./disk/purge-schedule.ts";
 import { startHistory } from "./history/start-history.ts";
-import { startPurges } from "./purge-schedule.ts";
+import { startStallMonitor } from "./observability/stall-monitor.ts";
 import type { ServerFoundation } from "./server-parts.ts";
-import { startStallMonitor } from "./stall-monitor.ts";
+import { ExitCode } from "./startup/exit-code.ts";
 
 /** The running server, as its background services need it. */
 type Server = AdminFoundation & Pick<ServerFoundation, "failed">;

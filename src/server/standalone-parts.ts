@@ -3,9 +3,8 @@ import { ServerMachine } from "../core/pipeline/server-machine.ts";
 import type { Database } from "../core/tree/database.ts";
 import { CONFIG_PATH } from "../core/tree/path.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
-import { ClientLogin } from "./client-login.ts";
-import { StorageManager } from "./ensemble/storage-desk.ts";
-import { ExitCode } from "./exit-code.ts";
+import { ClientLogin } from "./clients/client-login.ts";
+import { StorageManager } from "./disk/storage-manager.ts";
 import { Replica } from "./replica.ts";
 import { serverOptionsOf } from "./server-options.ts";
 import {
@@ -17,6 +16,7 @@ import {
   type ServerFoundation,
   type ServerParts,
 } from "./server-parts.ts";
+import { ExitCode } from "./startup/exit-code.ts";
 
 /** Connects the state machine of a standalone server to its storage and its clients. */
 export function connectStandalone(foundation: ServerFoundation): ServerParts {

@@ -7,10 +7,10 @@ import { createNodeNetwork } from "../transport/node-network.ts";
 import { SocketBudget } from "../transport/socket-budget.ts";
 import type { AdminPorts } from "./admin/admin-foundation.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
-import { ServerRun } from "./running-server.ts";
-import type { RunningServer } from "./server-face.ts";
-import { prepareStart } from "./start-check.ts";
-import { startFailure } from "./start-failure.ts";
+import type { RunningServer } from "./running-server.ts";
+import { ServerRun } from "./server-run.ts";
+import { prepareStart } from "./startup/prepare-start.ts";
+import { startFailure } from "./startup/start-failure.ts";
 
 /** Replacements for the services of the operating system. Node's are used for those that are omitted. */
 export interface ServerPorts {

@@ -8,10 +8,10 @@ import {
   type DiskReader,
   type Log,
 } from "../base/ports.ts";
-import { lockDirectory } from "./directory/directory-claim.ts";
-import { createNodeLockSystem } from "./node-claim-system.ts";
+import { lockDirectory } from "./directory/directory-lock.ts";
 import { explained, makeDirectory } from "./node-directory.ts";
 import { attempt, codeOf, diskError } from "./node-errors.ts";
+import { createNodeLockSystem } from "./node-lock-system.ts";
 
 const { O_CREAT, O_DSYNC, O_RDWR, O_TRUNC } = fs.constants;
 /** Where O_DSYNC is missing or does not reach the medium (macOS), a durable write is a write and an fdatasync. */

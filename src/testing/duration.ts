@@ -1,4 +1,4 @@
-import { Schema, mustBe } from "../base/arguments/index.ts";
+import { mustBe, Schema } from "../base/arguments/index.ts";
 
 const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,

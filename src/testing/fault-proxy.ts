@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { isNullish, Schema, mustBe, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import { isNullish, mustBe, type OptionsOf, oneOf, options, Schema } from "../base/arguments/index.ts";
 import { cannotListen } from "../transport/listen.ts";
-import { port } from "./argument-kinds.ts";
+import { port } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { breakOff, type Fault, faultless, Way } from "./fault-way.ts";
 import { Lifetime } from "./lifetime.ts";

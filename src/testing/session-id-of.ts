@@ -1,5 +1,5 @@
 import { Int64 } from "../protocol/int64.ts";
-import { type SessionId, sessionId } from "./argument-kinds.ts";
+import { type SessionId, sessionId } from "./argument-schemas.ts";
 
 /**
  * Converts any supported form of session id to an Int64.

@@ -1,6 +1,6 @@
 import { callable, integer, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
-import { settings, storage } from "./argument-kinds.ts";
+import { settings, storage } from "./argument-schemas.ts";
 import type { TestEntries } from "./test-settings.ts";
 
 export const TEST_ENSEMBLE = options({

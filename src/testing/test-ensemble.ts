@@ -1,9 +1,9 @@
-import { integer, Schema, listOf, mustBe } from "../base/arguments/index.ts";
+import { integer, listOf, mustBe, Schema } from "../base/arguments/index.ts";
 import { MisuseError } from "../base/misuse-error.ts";
 import { sleep } from "../base/real-time.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { nodeClock } from "../server/node-ports.ts";
-import type { SessionId } from "./argument-kinds.ts";
+import type { SessionId } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";
 import { freePorts } from "./free-ports.ts";

@@ -1,6 +1,6 @@
 import { nonEmptyString, type OptionsOf, options } from "../base/arguments/index.ts";
 import { MisuseError } from "../base/misuse-error.ts";
-import { aLog, port, settings, storage } from "./argument-kinds.ts";
+import { aLog, port, settings, storage } from "./argument-schemas.ts";
 import type { TestEntries } from "./test-settings.ts";
 
 export const TEST_SERVER = options({

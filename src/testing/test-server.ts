@@ -1,10 +1,10 @@
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { nodeClock } from "../server/node-ports.ts";
-import type { RunningServer } from "../server/server-face.ts";
+import type { RunningServer } from "../server/running-server.ts";
 import { startServer } from "../server/start-server.ts";
 import { WAIT_MS_MAX } from "../storage/log/group-commit.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
-import { type SessionId, withAllLevels } from "./argument-kinds.ts";
+import { type SessionId, withAllLevels } from "./argument-schemas.ts";
 import { ClientSide } from "./client-side.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";

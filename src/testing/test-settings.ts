@@ -1,7 +1,7 @@
 import { MisuseError } from "../base/misuse-error.ts";
 import type { Config } from "../config/config.ts";
 import { configFromEntries } from "../config/load.ts";
-import type { Settings } from "./argument-kinds.ts";
+import type { Settings } from "./argument-schemas.ts";
 
 /** The zoo.cfg defaults of every test server, which `settings` can override. */
 export const TEST_SETTINGS: Readonly<Record<string, string>> = {

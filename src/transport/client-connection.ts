@@ -9,7 +9,7 @@ import type { ClientSocket } from "./client-socket.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
 import { FrameRecords } from "./frame-records.ts";
 import type { LeanSocket } from "./lean-socket.ts";
-import { readRejectionNote } from "./tls/refusal-note.ts";
+import { readRejectionNote } from "./tls/rejection-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
 const FRAMES_PER_TURN_MAX = 64;

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Encryption } from "./client-connection.ts";
-import type { Rejection } from "./tls/refusal.ts";
-import { rejectionNote } from "./tls/refusal-note.ts";
+import type { Rejection } from "./tls/rejection.ts";
+import { rejectionNote } from "./tls/rejection-note.ts";
 import type { TlsAcceptor } from "./tls/tls-acceptor.ts";
 
 /** The TLS handshakes of clients on both client ports, for the metrics. */

@@ -15,12 +15,12 @@ import type { Trust } from "./tls/chain-validation.ts";
 import { closeWith } from "./tls/handshake.ts";
 import { negotiationOf } from "./tls/negotiation.ts";
 import { peerVerdict } from "./tls/peer-verdict.ts";
-import { pemBlocks } from "./tls/pem.ts";
-import { expiryWarnings } from "./tls/read-store.ts";
-import { CLOSED, handshakeRejection, type Rejection } from "./tls/refusal.ts";
-import { readRejectionNote, rejectionNote } from "./tls/refusal-note.ts";
+import { CLOSED, handshakeRejection, type Rejection } from "./tls/rejection.ts";
+import { readRejectionNote, rejectionNote } from "./tls/rejection-note.ts";
 import { readRevocationLists } from "./tls/revocation.ts";
 import { RevocationList } from "./tls/revocation-status.ts";
+import { pemBlocks } from "./tls/stores/pem.ts";
+import { expiryWarnings } from "./tls/stores/read-store.ts";
 
 /** A client's TLS options with the stores opened. */
 export interface ClientTls {
@@ -125,7 +125,11 @@ async function serverRejection(
   return "code" in verdict ? verdict : undefined;
 }
 
-function serve(socket: TLSSocket, link: SocketLink, fail: (rejection: Pick<Rejection, "reason">) => void): void {
+function serve(
+  socket: TLSSocket,
+  link: SocketLink,
+  fail: (rejection: Pick<Rejection, "reason">) => void,
+): void {
   socket.once("data", (first: Buffer) => {
     const reason = readRejectionNote(first);
     if (reason === undefined) return;

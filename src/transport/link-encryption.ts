@@ -4,8 +4,8 @@ import type { Socket } from "node:net";
 import { certificateMatchesHost } from "../base/certificate-hosts.ts";
 import type { CertificateNames } from "../base/certificate-names.ts";
 import { hostRejection } from "./tls/host-verification.ts";
-import { handshakeRejection } from "./tls/refusal.ts";
-import { readRejectionNote, rejectionNote } from "./tls/refusal-note.ts";
+import { handshakeRejection } from "./tls/rejection.ts";
+import { readRejectionNote, rejectionNote } from "./tls/rejection-note.ts";
 import type { TlsEndpoint } from "./tls/tls-endpoint.ts";
 
 /** How the links between servers use TLS (quorum-protocol 1.7). */

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { clientExchanges } from "../support/vectors.ts";
+import { clientExchanges } from "../support/data/vectors.ts";
 import { CITED_PAGES, citationsIn, misspeltIn, placesOf } from "./citation-finder.ts";
 import { readDocs } from "./generated-section.ts";
 

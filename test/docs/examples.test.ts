@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { emptyPlace } from "../../examples/stage.ts";
 import * as recipes from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
-import { EXAMPLES, playExample } from "../support/examples.ts";
+import { EXAMPLES, playExample } from "../support/repository/examples.ts";
 import { docsPath, readDocs, withSection } from "./generated-section.ts";
 
 const source = (file: string): string =>

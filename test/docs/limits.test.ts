@@ -9,7 +9,7 @@ import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { AUTHINFO_COUNT_MAX } from "../../src/protocol/quorum-stream.ts";
 import { EPOCH_MAX } from "../../src/protocol/zxid.ts";
 import { LEARNER_BYTES_MAX } from "../../src/server/ensemble/link-outbox.ts";
-import { SAME_LINES_MAX } from "../../src/server/flood-limit.ts";
+import { SAME_LINES_MAX } from "../../src/server/logging/flood-limit.ts";
 import { OUTPUT_BYTES_MAX } from "../../src/transport/client-connection.ts";
 import { readDocs, tableRows } from "./generated-section.ts";
 

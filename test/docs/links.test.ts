@@ -43,7 +43,7 @@ it("every link from page to page leads somewhere", () => {
 });
 
 it("every source file that a page names is there", () => {
-  const files = ["src", "sim", "test", "bench", "proof", "scripts", "examples", "dashboard"].flatMap(
+  const files = ["src", "sim", "test", "bench", "reliability", "scripts", "examples", "dashboard-ui"].flatMap(
     (folder) =>
       (readdirSync(join(ROOT, folder), { recursive: true }) as string[]).map((name) => `/${folder}/${name}`),
   );

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { TEST_ENSEMBLE } from "../../src/testing/test-ensemble-options.ts";
 import { TEST_SERVER } from "../../src/testing/test-server-options.ts";
-import { runNodeTest } from "../support/node-test.ts";
+import { runNodeTest } from "../support/repository/node-test.ts";
 import { docsPath, readDocs, withSection } from "./generated-section.ts";
 import { optionTable } from "./option-table.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { CrashKind, VirtualDisk } from "../../sim/virtual-disk.ts";
+import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Config } from "../../src/config/config.ts";
 import { resolveConfig } from "../../src/config/resolve-config.ts";
@@ -7,7 +7,7 @@ import { parseJvmFlags, readSettings } from "../../src/config/settings.ts";
 import { formatMembership, parseMembershipText } from "../../src/core/quorum/membership-text.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import { MembershipFiles } from "../../src/server/ensemble/membership-files.ts";
-import { newDisk, openDirectory } from "../support/storage.ts";
+import { newDisk, openDirectory } from "../support/data/storage.ts";
 
 /**
  * The power fails at every write boundary while a configuration is proposed and then committed. The next start reads a

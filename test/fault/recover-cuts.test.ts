@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
-import type { CrashKind, VirtualDisk } from "../../sim/virtual-disk.ts";
+import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { emptyDatabase } from "../../src/backup/snapshot-stream.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { openEpochs } from "../../src/storage/directory/epoch-rules.ts";
 import { recover } from "../../src/storage/recovery/recovery.ts";
-import { StartRejectedError } from "../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../src/storage/start-rejected-error.ts";
 import { inspectMember } from "../../src/tools/recover/inspect-member.ts";
 import { MemberFiles } from "../../src/tools/recover/member-files.ts";
 import { makeSeed } from "../../src/tools/recover/seed.ts";
-import { newDisk, openDirectory } from "../support/storage.ts";
+import { newDisk, openDirectory } from "../support/data/storage.ts";
 import { DataSite } from "../unit/doctor/data-site.ts";
 import { directories } from "../unit/doctor/stage.ts";
 

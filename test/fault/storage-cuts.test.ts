@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../sim/virtual-clock.ts";
-import type { CrashKind, VirtualDisk } from "../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
+import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { EpochFiles } from "../../src/storage/directory/epoch-files.ts";
 import { TxnLog } from "../../src/storage/log/txn-log.ts";
 import { purge } from "../../src/storage/retention.ts";
 import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
-import { newDisk, payloadOf, recoverZxids, TURNS, type ZxidDatabase, zx } from "../support/storage.ts";
+import { newDisk, payloadOf, recoverZxids, TURNS, type ZxidDatabase, zx } from "../support/data/storage.ts";
 
 /**
  * The power fails at every write boundary of a server's life: of appends, rolls, snapshots, epoch files, purges and

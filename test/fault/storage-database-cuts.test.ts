@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../sim/virtual-clock.ts";
-import type { CrashKind, VirtualDisk } from "../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
+import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Database } from "../../src/core/tree/database.ts";
 import { NO_CHANGE_SINK } from "../../src/core/tree/tree-types.ts";
@@ -9,7 +9,7 @@ import { encodeTxn } from "../../src/protocol/txn.ts";
 import { TxnLog } from "../../src/storage/log/txn-log.ts";
 import { type Recovered, recover } from "../../src/storage/recovery/recovery.ts";
 import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
-import { newDisk, openDirectory, TURNS } from "../support/storage.ts";
+import { newDisk, openDirectory, TURNS } from "../support/data/storage.ts";
 import {
   createBody,
   deleteBody,
@@ -18,7 +18,7 @@ import {
   logged,
   newDatabase,
   setDataBody,
-} from "../support/tree.ts";
+} from "../support/data/tree.ts";
 
 /**
  * The real database on a failing disk: fuzzy snapshots while txns with digests come in. After every power failure the

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { CrashKind, VirtualDisk } from "../../sim/virtual-disk.ts";
+import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { completeInstall } from "../../src/storage/snapshot/snapshot-install.ts";
@@ -12,8 +12,8 @@ import {
   TURNS,
   ZxidDatabase,
   zx,
-} from "../support/storage.ts";
-import { HISTORY_LAST, openLog, writeHistory } from "../support/storage-history.ts";
+} from "../support/data/storage.ts";
+import { HISTORY_LAST, openLog, writeHistory } from "../support/data/storage-history.ts";
 
 /**
  * The power fails at every write boundary while a leader's snapshot takes the place of this server's own data. The next

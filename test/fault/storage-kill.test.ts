@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { createNodeDisk } from "../../src/storage/node-disk.ts";
-import { openDirectory, range, recoverZxids } from "../support/storage.ts";
+import { openDirectory, range, recoverZxids } from "../support/data/storage.ts";
 
 /** The real thing: a process that writes as fast as it can is killed, again and again, on the real disk. */
 

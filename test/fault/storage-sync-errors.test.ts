@@ -4,7 +4,7 @@ import { fstatSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { createNodeLockSystem } from "../../src/storage/node-claim-system.ts";
+import { createNodeLockSystem } from "../../src/storage/node-lock-system.ts";
 
 let copies = 0;
 

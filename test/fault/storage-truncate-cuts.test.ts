@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { CrashKind } from "../../sim/virtual-disk.ts";
+import type { CrashKind } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { truncateLog } from "../../src/storage/log/log-truncate.ts";
-import { range, recoverZxids, zx } from "../support/storage.ts";
-import { writeHistory } from "../support/storage-history.ts";
+import { range, recoverZxids, zx } from "../support/data/storage.ts";
+import { writeHistory } from "../support/data/storage-history.ts";
 
 /**
  * The power fails at every write boundary of a truncation. The next start finds a prefix of the old history that

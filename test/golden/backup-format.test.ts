@@ -5,7 +5,7 @@ import { openArchive } from "../../src/backup/open-archive.ts";
 import { restoreBackup } from "../../src/backup/restore-backup.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { createNodeDisk } from "../../src/storage/node-disk.ts";
-import { zx } from "../support/storage.ts";
+import { zx } from "../support/data/storage.ts";
 
 /** These files were written by `menagerie backup`. Every later release must read them, so never write them anew. */
 const VERSION_1 = join(import.meta.dirname, "vectors/backups/version-1");

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decodeNotification, encodeNotification } from "../../src/core/election/notification.ts";
 import { NO_VOTE } from "../../src/core/election/vote.ts";
-import { vectorJson } from "../support/vectors.ts";
+import { vectorJson } from "../support/data/vectors.ts";
 
 /** Every notification that Apache servers sent each other, decoded and encoded to the same bytes. */
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import type { VirtualDisk } from "../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import type { Config } from "../../src/config/config.ts";
 import { configFromEntries } from "../../src/config/load.ts";
 import { parseMembershipText } from "../../src/core/quorum/membership-text.ts";
 import { zxidFromHex } from "../../src/protocol/zxid.ts";
 import { MembershipFiles } from "../../src/server/ensemble/membership-files.ts";
-import { newDisk } from "../support/storage.ts";
-import { vectorBytes, vectorNames } from "../support/vectors.ts";
+import { newDisk } from "../support/data/storage.ts";
+import { vectorBytes, vectorNames } from "../support/data/vectors.ts";
 
 /** What Apache servers made of their configuration files in the course of three reconfigs, made by us. */
 

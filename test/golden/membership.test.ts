@@ -4,7 +4,7 @@ import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { QuorumPacket } from "../../src/protocol/records/quorum.ts";
 import { decodeTxn } from "../../src/protocol/txn.ts";
-import { vectorBytes, vectorJson, vectorNames } from "../support/vectors.ts";
+import { vectorBytes, vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /** Every configuration that Apache servers wrote or sent each other comes out of ours with the same bytes. */
 

@@ -15,7 +15,7 @@ import { OPERATIONS } from "../../src/protocol/operations/index.ts";
 import type { Operation } from "../../src/protocol/operations/operation.ts";
 import type { Codec } from "../../src/protocol/record.ts";
 import * as proto from "../../src/protocol/records/proto.ts";
-import { type CapturedExchange, clientExchanges } from "../support/vectors.ts";
+import { type CapturedExchange, clientExchanges } from "../support/data/vectors.ts";
 
 /**
  * Every frame that a real server exchanged with a client: decoded by our records, compared with values that were

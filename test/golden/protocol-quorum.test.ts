@@ -6,7 +6,7 @@ import { OpCode } from "../../src/protocol/opcode.ts";
 import { LearnerInfo, QuorumPacket } from "../../src/protocol/records/quorum.ts";
 import { decodeTxn, encodeTxn } from "../../src/protocol/txn.ts";
 import { zxidToHex } from "../../src/protocol/zxid.ts";
-import { vectorJson } from "../support/vectors.ts";
+import { vectorJson } from "../support/data/vectors.ts";
 
 /** Every packet that Apache servers sent each other on the quorum port, decoded and encoded to the same bytes. */
 

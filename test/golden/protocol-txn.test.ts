@@ -3,7 +3,7 @@ import { Int64 } from "../../src/protocol/int64.ts";
 import { OpCode, type OpName } from "../../src/protocol/opcode.ts";
 import { decodeTxn, encodeTxn, type TxnBody } from "../../src/protocol/txn.ts";
 import { zxidToHex } from "../../src/protocol/zxid.ts";
-import { vectorBytes, vectorJson, vectorNames } from "../support/vectors.ts";
+import { vectorBytes, vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /**
  * Every record of every log that Apache wrote: our txn codec against the values of an independent parser, and back to

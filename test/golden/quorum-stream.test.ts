@@ -11,7 +11,7 @@ import {
 } from "../../src/protocol/quorum-stream.ts";
 import { QuorumPacket } from "../../src/protocol/records/quorum.ts";
 import { SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
-import { vectorJson } from "../support/vectors.ts";
+import { vectorJson } from "../support/data/vectors.ts";
 
 /** Learner links between Apache servers, as one stream of bytes per direction, cut at every place. */
 

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
-import { ClientTestServer } from "../support/client-server.ts";
+import { ClientTestServer } from "../support/servers/client-server.ts";
 
 /** What the shell says behind Apache's words: a line that can be typed, and works. */
 const server = new ClientTestServer();

@@ -1,4 +1,4 @@
-import type { Comparable } from "../support/zk-cli-transcript.ts";
+import type { Comparable } from "../support/clients/zk-cli-transcript.ts";
 
 /** Where our shell answers otherwise than the recording, on purpose; docs/compatibility.md has the reasons. */
 export interface ShellDifference {

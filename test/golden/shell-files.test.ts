@@ -5,8 +5,8 @@ import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
-import { ClientTestServer } from "../support/client-server.ts";
-import { SAVED } from "../support/saved-text.ts";
+import { SAVED } from "../support/repository/saved-text.ts";
+import { ClientTestServer } from "../support/servers/client-server.ts";
 
 /** What people give the shell as a file or through a pipe, saved in the ways of their editors. */
 const directory = mkdtempSync(join(tmpdir(), "shell-files-"));

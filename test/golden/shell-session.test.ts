@@ -6,8 +6,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { startFaultProxy, startTestServer } from "../../src/testing/index.ts";
-import { ClientTestServer } from "../support/client-server.ts";
 import { GrowingText } from "../support/growing-text.ts";
+import { ClientTestServer } from "../support/servers/client-server.ts";
 
 /** What the shell has beyond Apache's, and what it says when things go wrong, against our server. */
 const directory = mkdtempSync(join(tmpdir(), "shell-session-"));
@@ -178,7 +178,9 @@ describe("what 3.9 added (command-line, T10)", () => {
     scriptedInput.type("get -w /x");
     await scriptedInput.sees("1\n");
     const { mzxid } = await zk.set("/x", "2");
-    await scriptedInput.sees(`WatchedEvent state:SyncConnected type:NodeDataChanged path:/x zxid: ${mzxid}\n`);
+    await scriptedInput.sees(
+      `WatchedEvent state:SyncConnected type:NodeDataChanged path:/x zxid: ${mzxid}\n`,
+    );
     scriptedInput.end();
     await scriptedInput.exitCode;
   });

@@ -1,14 +1,14 @@
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { painter } from "../../src/cli/shell/painter.ts";
+import { painter } from "../../src/cli/shell/output/painter.ts";
+import { usageLines } from "../../src/cli/shell/output/usage.ts";
+import { tokenize } from "../../src/cli/shell/parsing/tokenize.ts";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { Shell } from "../../src/cli/shell/shell.ts";
-import { tokenize } from "../../src/cli/shell/tokenize.ts";
-import { usageLines } from "../../src/cli/shell/usage.ts";
 import { connectLazily } from "../../src/client/connect.ts";
-import { Changes } from "../support/changes.ts";
-import { ClientTestServer } from "../support/client-server.ts";
-import { type Comparable, comparable, readTranscript } from "../support/zk-cli-transcript.ts";
+import { type Comparable, comparable, readTranscript } from "../support/clients/zk-cli-transcript.ts";
+import { Changes } from "../support/data/changes.ts";
+import { ClientTestServer } from "../support/servers/client-server.ts";
 import { DIFFERENCES, type ShellDifference } from "./shell-differences.ts";
 
 /** What is typed in the recording, and what it printed on Apache ZooKeeper 3.8.0, against our shell on our server. */

@@ -9,9 +9,9 @@ import { LOG_HEADER_BYTES, writeLogHeader, writeRecord } from "../../src/storage
 import { SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
 import { SnapshotEncoder } from "../../src/storage/snapshot/snapshot-format.ts";
 import type { SnapshotSink, SnapshotSource, ZxidDigest } from "../../src/storage/snapshot/snapshot-port.ts";
-import { scanLog } from "../support/storage.ts";
-import { newDatabase } from "../support/tree.ts";
-import { vectorBytes, vectorJson, vectorNames } from "../support/vectors.ts";
+import { scanLog } from "../support/data/storage.ts";
+import { newDatabase } from "../support/data/tree.ts";
+import { vectorBytes, vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /**
  * Our writers give the bytes that Apache's give, and our readers see in Apache's files what an independent parser saw.

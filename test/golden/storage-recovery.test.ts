@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import type { VirtualDisk } from "../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import type { Database } from "../../src/core/tree/database.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
 import { zxidText } from "../../src/protocol/zxid.ts";
 import { recover } from "../../src/storage/recovery/recovery.ts";
-import { StartRejectedError } from "../../src/storage/start-refused.ts";
-import { contentsOf, openDirectory, vectorDisk } from "../support/storage.ts";
-import { dump, newDatabase, sessionsOf } from "../support/tree.ts";
-import { vectorBytes, vectorJson } from "../support/vectors.ts";
+import { StartRejectedError } from "../../src/storage/start-rejected-error.ts";
+import { contentsOf, openDirectory, vectorDisk } from "../support/data/storage.ts";
+import { dump, newDatabase, sessionsOf } from "../support/data/tree.ts";
+import { vectorBytes, vectorJson } from "../support/data/vectors.ts";
 
 /** Directories of real Apache servers, and damaged copies of them, opened by our recovery with the real database. */
 

@@ -4,9 +4,9 @@ import type { Int64 } from "../../src/protocol/int64.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { decodeTxn } from "../../src/protocol/txn.ts";
 import { type Zxid, zxidToHex } from "../../src/protocol/zxid.ts";
-import { loadSnapshot, logPayloads } from "../support/replay-vectors.ts";
-import { digestFromScratch, newDatabase, sessionsOf, viewOf, writeSnapshot } from "../support/tree.ts";
-import { vectorJson, vectorNames } from "../support/vectors.ts";
+import { loadSnapshot, logPayloads } from "../support/data/replay-vectors.ts";
+import { digestFromScratch, newDatabase, sessionsOf, viewOf, writeSnapshot } from "../support/data/tree.ts";
+import { vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /**
  * Logs and snapshots of real Apache servers, replayed by our tree: after every record the digest that Apache had, at

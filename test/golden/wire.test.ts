@@ -3,9 +3,9 @@ import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { ustring, vector } from "../../src/protocol/record.ts";
-import { zk } from "../support/core-client.ts";
-import { type Client, CoreHarness, connectPayload } from "../support/core-harness.ts";
-import { type CapturedExchange, clientExchanges } from "../support/vectors.ts";
+import { zk } from "../support/core/core-client.ts";
+import { type Client, CoreHarness, connectPayload } from "../support/core/core-harness.ts";
+import { type CapturedExchange, clientExchanges } from "../support/data/vectors.ts";
 
 /**
  * The conversations of client-protocol 14, played against our machine: same requests, same bytes back. The machine's

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { startTestServer, type TestServer } from "../../src/testing/index.ts";
-import { EXAMPLES } from "../support/examples.ts";
+import { EXAMPLES } from "../support/repository/examples.ts";
 import { run } from "./support/run.ts";
 import { Project } from "./support/stranger.ts";
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Client } from "../../src/client/client.ts";
 import { ZooKeeperError } from "../../src/client/errors.ts";
 import type { GapEvent, WatchEvent } from "../../src/client/types.ts";
-import { VirtualEnsemble } from "../support/virtual-ensemble.ts";
+import { VirtualEnsemble } from "../support/core/virtual-ensemble.ts";
 
 const ROUNDS = 60;
 

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, it } from "vitest";
 import { formatAddress, parseConnectString } from "../../src/client/connect-string.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
-import { MachineClient } from "../support/machine-client.ts";
+import { MachineClient } from "../support/core/machine-client.ts";
 
 const host = fc.oneof(
   fc.stringMatching(/^[a-z][a-z0-9.-]{0,20}$/),

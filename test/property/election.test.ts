@@ -10,8 +10,8 @@ import {
   encodeInitialMessage,
 } from "../../src/protocol/election-wire.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { ElectionWorld, type Holdings } from "../support/election-world.ts";
-import { membershipOf } from "../support/membership.ts";
+import { ElectionWorld, type Holdings } from "../support/core/election-world.ts";
+import { membershipOf } from "../support/core/membership.ts";
 
 const sids = [1, 2, 3, 4, 5];
 const holdings = fc.record({

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { check } from "../../proof/fuzz/check.ts";
-import { readCorpus } from "../../proof/fuzz/corpus.ts";
-import { PLAN } from "../../proof/fuzz/plan.ts";
-import type { Target } from "../../proof/fuzz/target.ts";
-import { vary } from "../../proof/fuzz/vary.ts";
+import { check } from "../../reliability/fuzz/check.ts";
+import { readCorpus } from "../../reliability/fuzz/corpus.ts";
+import { PLAN } from "../../reliability/fuzz/plan.ts";
+import type { Target } from "../../reliability/fuzz/target.ts";
+import { vary } from "../../reliability/fuzz/vary.ts";
 import { createPrng } from "../../src/base/prng.ts";
 
 // Loading most of the product must not count against the timeout of a test.

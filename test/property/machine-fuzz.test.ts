@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { int, ustring } from "../../src/protocol/record.ts";
 import type { ACL } from "../../src/protocol/records/data.ts";
-import { bytes, text, zk } from "../support/core-client.ts";
-import { type Client, CoreHarness, connectPayload, encode } from "../support/core-harness.ts";
-import { clientExchanges } from "../support/vectors.ts";
+import { bytes, text, zk } from "../support/core/core-client.ts";
+import { type Client, CoreHarness, connectPayload, encode } from "../support/core/core-harness.ts";
+import { clientExchanges } from "../support/data/vectors.ts";
 
 /**
  * Whatever bytes arrive as frames, nothing throws (the machine's own invariants are checked in every step), replies

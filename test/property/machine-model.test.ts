@@ -11,8 +11,8 @@ import {
   GetDataRequest,
   SetDataRequest,
 } from "../../src/protocol/records/proto.ts";
-import { bytes, text, zk } from "../support/core-client.ts";
-import { type Client, CoreHarness, OPEN_ACL, type Reply } from "../support/core-harness.ts";
+import { bytes, text, zk } from "../support/core/core-client.ts";
+import { type Client, CoreHarness, OPEN_ACL, type Reply } from "../support/core/core-harness.ts";
 import {
   applyClose,
   applyMulti,
@@ -22,7 +22,7 @@ import {
   type ModelOutcome,
   type ModelState,
   type ModelWrite,
-} from "../support/sequential-model.ts";
+} from "../support/data/sequential-model.ts";
 
 /**
  * Random operations of several sessions, pipelined, with a log that becomes durable whenever it likes, against the

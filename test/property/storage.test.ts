@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { JuteError } from "../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../src/protocol/jute-writer.ts";
@@ -17,7 +17,7 @@ import {
   scanLog,
   ZxidDatabase,
   zx,
-} from "../support/storage.ts";
+} from "../support/data/storage.ts";
 
 describe("the log", () => {
   it("is read as it was written, in any portions and batches, with any preallocation", async () => {

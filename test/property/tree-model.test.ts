@@ -16,8 +16,8 @@ import {
   setAclBody,
   setDataBody,
   ttlBody,
-} from "../support/tree.ts";
-import { TreeModel } from "../support/tree-model.ts";
+} from "../support/data/tree.ts";
+import { TreeModel } from "../support/data/tree-model.ts";
 
 /**
  * Any txns in any order, also ones that no leader would make: the tree agrees with the naive model on every znode,

@@ -8,8 +8,8 @@ import { CHUNK_MASK, FIRST_CHUNK_ROWS, RowTable } from "../../src/core/tree/row-
 import { NO_CHANGE_SINK, NO_NODE } from "../../src/core/tree/tree-types.ts";
 import { ZnodeStore } from "../../src/core/tree/znode-store.ts";
 import type { LoggedTxn, TxnBody } from "../../src/protocol/txn.ts";
-import { loadStream } from "../support/snapshot-stream.ts";
-import { createBody, deleteBody, logged, newDatabase, writeSnapshot } from "../support/tree.ts";
+import { loadStream } from "../support/data/snapshot-stream.ts";
+import { createBody, deleteBody, logged, newDatabase, writeSnapshot } from "../support/data/tree.ts";
 
 /** A tree gives the memory of deleted znodes back, and the remaining znodes do not notice. */
 

@@ -13,7 +13,7 @@ import { vector } from "../../src/protocol/record.ts";
 import { ACL, StatPersisted } from "../../src/protocol/records/data.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../src/protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../src/protocol/zxid.ts";
-import { loadStream } from "../support/snapshot-stream.ts";
+import { loadStream } from "../support/data/snapshot-stream.ts";
 import {
   createBody,
   deleteBody,
@@ -27,7 +27,7 @@ import {
   setAclBody,
   setDataBody,
   writeSnapshot,
-} from "../support/tree.ts";
+} from "../support/data/tree.ts";
 
 /**
  * A snapshot that is written in slices while clients go on writing, loaded and followed by the log, is the tree that

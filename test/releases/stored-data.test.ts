@@ -13,8 +13,8 @@ import {
   SETTINGS,
   shell,
 } from "../support/release/stored-data.ts";
-import { TestEnsemble } from "../support/test-ensemble.ts";
-import { RecordedLog, temporaryDirectory } from "../support/test-server.ts";
+import { TestEnsemble } from "../support/servers/test-ensemble.ts";
+import { RecordedLog, temporaryDirectory } from "../support/servers/test-server.ts";
 
 function newDirectory(): string {
   const directory = temporaryDirectory("release");

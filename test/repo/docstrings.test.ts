@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join, normalize } from "node:path";
 import { describe, expect, it } from "vitest";
-import { exportsOf, undocumented } from "../support/docstrings.ts";
+import { exportsOf, undocumented } from "../support/repository/docstrings.ts";
 
 const ENTRY_POINTS = ["src/client", "src/recipes", "src/testing"];
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { breaches } from "../support/import-rules.ts";
-import { parseSource, sourceFiles, strip } from "../support/source-tree.ts";
+import { breaches } from "../support/repository/import-rules.ts";
+import { parseSource, sourceFiles, strip } from "../support/repository/source-tree.ts";
 
 const breachesOf = (path: string, source: string): string[] => breaches([parseSource(path, source)]);
 

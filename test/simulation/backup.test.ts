@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { BackupSimulation } from "../../sim/backup/backup-run.ts";
-import type { VirtualDisk } from "../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 
 const FIRST_SEED = Number(process.env.BACKUP_SEED ?? 1);
 const SEEDS = Number(process.env.BACKUP_SEEDS ?? 8);

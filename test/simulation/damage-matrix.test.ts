@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
 import { runMatrixCase } from "../../sim/damage/matrix.ts";
-import { PLANTED_BUGS } from "../../sim/planted-bugs.ts";
 
 // Each hexadecimal digit is a server, and each of its bits an entry. `npm run sim -- --matrix` runs all cases.
 describe("a sample of the matrix of damaged log entries", { timeout: 60_000 }, () => {

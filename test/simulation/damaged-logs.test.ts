@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ScriptedEnsemble } from "../support/scripted-ensemble.ts";
-import { scanLog } from "../support/storage.ts";
+import { ScriptedEnsemble } from "../support/core/scripted-ensemble.ts";
+import { scanLog } from "../support/data/storage.ts";
 
 /** Fault scenarios of logs that are torn or damaged (quorum-protocol 8.3), with all checkers of the simulator. */
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Fault } from "../../sim/virtual-disk.ts";
+import type { Fault } from "../../sim/virtual/virtual-disk.ts";
 import { makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
-import { ScriptedEnsemble } from "../support/scripted-ensemble.ts";
+import { ScriptedEnsemble } from "../support/core/scripted-ensemble.ts";
 
 const LOG = /\/log\.[0-9a-f]+$/;
 

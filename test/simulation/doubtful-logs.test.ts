@@ -1,15 +1,17 @@
 import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../sim/damage/record-damage.ts";
-import { ScriptedCluster } from "../../sim/damage/trio.ts";
-import { DATA_DIRECTORY } from "../../sim/durable-view.ts";
-import type { VirtualMember } from "../../sim/virtual-member.ts";
+import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
+import { DATA_DIRECTORY } from "../../sim/observe/durable-view.ts";
+import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 
 const LOG = `${DATA_DIRECTORY}log.100000001`;
 const WAIT_MS = 10_000;
 const SECTOR_BYTES = 512;
 
 /** Runs a script on three serving members. No checker may fail. */
-function scenario(script: (cluster: ScriptedCluster, ...members: VirtualMember[]) => Promise<void>): Promise<void> {
+function scenario(
+  script: (cluster: ScriptedCluster, ...members: VirtualMember[]) => Promise<void>,
+): Promise<void> {
   return ScriptedCluster.run({ seed: 1 }, async (cluster) => {
     await restart(cluster, cluster.members);
     await script(cluster, ...cluster.members).finally(() => expect(cluster.world.violation).toBeUndefined());

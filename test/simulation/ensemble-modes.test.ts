@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { runEnsemble } from "../../sim/ensemble-run.ts";
-import { expectQuiet } from "../support/expect-quiet.ts";
+import { runEnsemble } from "../../sim/run/ensemble-run.ts";
+import { expectQuiet } from "../support/core/expect-quiet.ts";
 
 describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
   it.each([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { SHAPE_NAMES } from "../../sim/shapes/shape.ts";
-import { expectQuiet } from "../support/expect-quiet.ts";
+import { expectQuiet } from "../support/core/expect-quiet.ts";
 
 describe("an ensemble of production servers under faults, and without them", { timeout: 120_000 }, () => {
   it.each([1, 2, 3, 4, 5])("three servers, seed %i", async (seed) => {

@@ -1,13 +1,13 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ScriptedCluster } from "../../sim/damage/trio.ts";
-import { runEnsemble } from "../../sim/ensemble-run.ts";
-import { WorkloadClient } from "../../sim/ensemble-workload.ts";
+import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
+import { runEnsemble } from "../../sim/run/ensemble-run.ts";
+import { WorkloadClient } from "../../sim/run/ensemble-workload.ts";
 import { MemberOperator } from "../../sim/shapes/member-operator.ts";
 import { membershipTextOf, shapeOf } from "../../sim/shapes/shape.ts";
 import { zooCfgOf } from "../../sim/shapes/zoo-cfg.ts";
-import type { VirtualMember } from "../../sim/virtual-member.ts";
+import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import { expectQuiet } from "../support/expect-quiet.ts";
+import { expectQuiet } from "../support/core/expect-quiet.ts";
 
 describe("the liveness checker", { timeout: 120_000 }, () => {
   /** So many idle actions that a client practically never chooses a write. */

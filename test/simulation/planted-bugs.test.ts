@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { runEnsemble } from "../../sim/ensemble-run.ts";
-import { KNOWN_BUGS } from "../../sim/planted-bugs.ts";
+import { KNOWN_BUGS } from "../../sim/bugs/planted-bugs.ts";
+import { runEnsemble } from "../../sim/run/ensemble-run.ts";
 
 describe("the alarms ring", () => {
   it.each(KNOWN_BUGS)("$name", { timeout: 300_000 }, async (bug) => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../sim/damage/record-damage.ts";
-import { ScriptedCluster } from "../../sim/damage/trio.ts";
-import { DATA_DIRECTORY } from "../../sim/durable-view.ts";
-import type { VirtualMember } from "../../sim/virtual-member.ts";
+import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
+import { DATA_DIRECTORY } from "../../sim/observe/durable-view.ts";
+import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 
 const LOG = `${DATA_DIRECTORY}log.100000001`;
 const SNAPSHOT = `${DATA_DIRECTORY}snapshot.0`;
@@ -20,7 +20,9 @@ const zeroSector: Harm = (log) => void log.fill(0, 512, 1024);
 const scramble: Harm = (snapshot) => void snapshot.fill(0x55, 40, 60);
 
 /** Runs a script on three serving members, and returns the trace. No checker may fail. */
-async function scenario(script: (cluster: ScriptedCluster, ...members: VirtualMember[]) => Promise<void>): Promise<string> {
+async function scenario(
+  script: (cluster: ScriptedCluster, ...members: VirtualMember[]) => Promise<void>,
+): Promise<string> {
   const lines: string[] = [];
   await ScriptedCluster.run({ seed: 1, write: (line) => lines.push(line) }, async (cluster) => {
     for (const member of cluster.members) member.start();
@@ -33,7 +35,9 @@ async function scenario(script: (cluster: ScriptedCluster, ...members: VirtualMe
 async function write(cluster: ScriptedCluster, sizes = [400, 400, 400, 400]): Promise<void> {
   const { client } = cluster.client();
   for (const size of sizes) {
-    await cluster.clock.runUntil(client.create("/n", { data: "x".repeat(size), mode: "persistent-sequential" }));
+    await cluster.clock.runUntil(
+      client.create("/n", { data: "x".repeat(size), mode: "persistent-sequential" }),
+    );
   }
   await cluster.clock.advance(200);
 }

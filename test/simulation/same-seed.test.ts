@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { runEnsemble } from "../../sim/ensemble-run.ts";
+import { runEnsemble } from "../../sim/run/ensemble-run.ts";
 import { SHAPE_NAMES } from "../../sim/shapes/shape.ts";
 
 describe("one seed is one run", { timeout: 120_000 }, () => {

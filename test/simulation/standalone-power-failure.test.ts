@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { runStandalone } from "../../sim/standalone-run.ts";
-import type { CrashKind } from "../../sim/virtual-disk.ts";
+import { runStandalone } from "../../sim/run/standalone-run.ts";
+import type { CrashKind } from "../../sim/virtual/virtual-disk.ts";
 
 const CRASHES: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
 

@@ -1,4 +1,4 @@
-import { Changes } from "./changes.ts";
+import { Changes } from "./data/changes.ts";
 
 /** What a program prints, piece by piece, as a test reads it. */
 export class GrowingText {

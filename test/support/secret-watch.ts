@@ -8,8 +8,8 @@ import { afterAll, afterEach } from "vitest";
 import { ZooKeeperError } from "../../src/base/misuse-error.ts";
 import { CommandError } from "../../src/cli/shell/command-error.ts";
 import { ConfigError } from "../../src/config/config-error.ts";
-import { ServerFailure } from "../../src/server/exit-code.ts";
-import { searchForSecrets, streamSearch, takeLeaks } from "./secret-search.ts";
+import { ServerFailure } from "../../src/server/startup/exit-code.ts";
+import { searchForSecrets, streamSearch, takeLeaks } from "./security/secret-search.ts";
 
 const OUR_PROGRAM = /\b(menagerie|zk-server|zk-cli|zkServer|zkCli)(\.c?js|\.sh)?(\s|$)/;
 

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, scrypt } from "node:crypto";
 import type { Secret } from "../../base/secret.ts";
-import { BackupRejectedError, damaged, notABackup } from "../backup-refused.ts";
+import { BackupRejectedError, damaged, notABackup } from "../backup-rejected-error.ts";
 import { int32 } from "./byte-stream.ts";
 
 /** The size of the unencrypted start of a part. docs/backup-format.md has its layout. */

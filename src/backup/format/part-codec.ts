@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { promisify } from "node:util";
 import { deflateRaw, inflateRaw } from "node:zlib";
-import { damaged } from "../backup-refused.ts";
+import { damaged } from "../backup-rejected-error.ts";
 import { ByteStream, type Chunks, inPieces } from "./byte-stream.ts";
 import { type BackupPassword, FrameSeal, PREAMBLE_BYTES, TAG_BYTES } from "./frame-seal.ts";
 import { formatHeader, type PartHeader, parseHeader } from "./part-header.ts";

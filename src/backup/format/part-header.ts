@@ -1,4 +1,4 @@
-import { damaged } from "../backup-refused.ts";
+import { damaged } from "../backup-rejected-error.ts";
 import type { Checkpoint, Position } from "../checkpoint.ts";
 
 /** The first frame of a part. A part is one full backup (a snapshot) or one incremental backup (txns). */

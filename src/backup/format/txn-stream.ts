@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
-import { BackupRejectedError, damaged, isRejection } from "../backup-refused.ts";
+import { BackupRejectedError, damaged, isRejection } from "../backup-rejected-error.ts";
 import { FIELD_BYTES_MAX } from "../snapshot-stream.ts";
 import { ByteStream, type Chunks, int32 } from "./byte-stream.ts";
 

@@ -1,7 +1,7 @@
 import { type Disk, DiskError } from "../../base/ports.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn, TEMPORARY_SUFFIX } from "../../storage/directory/file-names.ts";
-import { damaged } from "../backup-refused.ts";
+import { damaged } from "../backup-rejected-error.ts";
 import { isPartName } from "../format/part-name.ts";
 import {
   BACKUP_MODE,

@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import type { Disk, DiskReader, Rng } from "../../base/ports.ts";
 import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
-import { BackupRejectedError, damaged, notABackup } from "../backup-refused.ts";
+import { BackupRejectedError, damaged, notABackup } from "../backup-rejected-error.ts";
 import { ByteStream, type Chunks, int32 } from "../format/byte-stream.ts";
 import { checksum, TAG_BYTES } from "../format/frame-seal.ts";
 import {
@@ -87,7 +87,10 @@ export class FileStore implements Store {
     const isDraft = (other: string) => other.startsWith(name) && DRAFT_SUFFIX.test(other.slice(name.length));
     await removeLeftovers(disk, directory, (other) => other !== draft && isDraft(other));
     if (JSON.stringify(await this.list()) !== JSON.stringify(before)) {
-      throw new BackupRejectedError("usage", `Another backup has changed ${this.location} meanwhile: try again`);
+      throw new BackupRejectedError(
+        "usage",
+        `Another backup has changed ${this.location} meanwhile: try again`,
+      );
     }
     await disk.rename(pathIn(directory, draft), this.location);
     await disk.syncDirectory(directory);

@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import type { Readable } from "node:stream";
 import { ownFile } from "../../base/own-file.ts";
-import { BackupRejectedError } from "../backup-refused.ts";
+import { BackupRejectedError } from "../backup-rejected-error.ts";
 
 const PACKAGE = "@aws-sdk/client-s3";
 const CONNECT_TIMEOUT_MS = 10_000;

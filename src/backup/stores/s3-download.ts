@@ -1,5 +1,5 @@
 import { addAbortSignal, type Readable } from "node:stream";
-import { BackupRejectedError } from "../backup-refused.ts";
+import { BackupRejectedError } from "../backup-rejected-error.ts";
 import type { Chunks } from "../format/byte-stream.ts";
 import { IDLE_TIMEOUT_MS, type S3Answers } from "./s3-client.ts";
 import { objectReplaced } from "./s3-errors.ts";

@@ -1,4 +1,4 @@
-import { BackupRejectedError, damaged } from "../backup-refused.ts";
+import { BackupRejectedError, damaged } from "../backup-rejected-error.ts";
 
 /** An error of the official client, or of the connection. */
 interface S3Error extends NodeJS.ErrnoException {

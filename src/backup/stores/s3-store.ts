@@ -1,5 +1,5 @@
 import { createHash, getFips } from "node:crypto";
-import { BackupRejectedError } from "../backup-refused.ts";
+import { BackupRejectedError } from "../backup-rejected-error.ts";
 import { ByteStream, type Chunks } from "../format/byte-stream.ts";
 import { isPartName } from "../format/part-name.ts";
 import { createS3Client, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";

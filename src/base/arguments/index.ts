@@ -1,5 +1,16 @@
 /** Argument validation. One description of an argument gives its run-time check, its type and its row in the manual. */
-export { type Issue, Schema, misuse, mustBe, type Presence } from "./kind.ts";
+
+export {
+  type Complete,
+  type Fields,
+  type OptionRow,
+  Options,
+  type OptionsOf,
+  options,
+  parts,
+  strictOptions,
+} from "./options.ts";
+export { type Issue, misuse, mustBe, type Presence, Schema } from "./schema.ts";
 export {
   abortSignal,
   anything,
@@ -18,14 +29,4 @@ export {
   oneOf,
   type Range,
   string,
-} from "./kinds.ts";
-export {
-  type Complete,
-  type Fields,
-  type OptionRow,
-  Options,
-  type OptionsOf,
-  options,
-  parts,
-  strictOptions,
-} from "./options.ts";
+} from "./schemas.ts";

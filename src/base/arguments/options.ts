@@ -1,6 +1,6 @@
-import { type Issue, Schema, misuse, mustBe, type Presence } from "./kind.ts";
-import { isBytes } from "./kinds.ts";
 import { intendedOption } from "./misspelling.ts";
+import { type Issue, misuse, mustBe, type Presence, Schema } from "./schema.ts";
+import { isBytes } from "./schemas.ts";
 import { literal, nearest } from "./wording.ts";
 
 /** Maps option names to their kinds. Each option's doc comment is shown in the manual and in editors. */

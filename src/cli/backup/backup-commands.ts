@@ -11,7 +11,7 @@ import { isOfEarlierSeries } from "../../backup/format/part-name.ts";
 import { verifyBackups } from "../../backup/restore-backup.ts";
 import { takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { byteCount } from "../shell/byte-count.ts";
+import { byteCount } from "../shell/parsing/byte-count.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findServer } from "./find-server.ts";
 

@@ -1,5 +1,5 @@
 import type { AdminIdentity } from "../../admin/http/stream-command.ts";
-import { BackupRejectedError, isRejection } from "../../backup/backup-refused.ts";
+import { BackupRejectedError, isRejection } from "../../backup/backup-rejected-error.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { RemoteServer } from "./remote-server.ts";

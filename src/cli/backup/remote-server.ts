@@ -1,6 +1,6 @@
 import { type AdminIdentity, type StreamedAnswer, streamCommand } from "../../admin/http/stream-command.ts";
 import type { MemberLocation } from "../../admin/insights.ts";
-import { BackupRejectedError } from "../../backup/backup-refused.ts";
+import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import type { Checkpoint } from "../../backup/checkpoint.ts";
 import { ByteStream, type Chunks } from "../../backup/format/byte-stream.ts";
 import { decodeTxns, type Txns } from "../../backup/format/txn-stream.ts";

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { BackupRejectedError } from "../../backup/backup-refused.ts";
+import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import { positionText } from "../../backup/checkpoint.ts";
 import type { ServerDirectories } from "../../backup/directory-source.ts";
 import { counted } from "../../backup/progress.ts";
@@ -8,7 +8,7 @@ import { decodeSnapshot, encodeSnapshot, snapshotBytesOf } from "../../backup/sn
 import { compareTrees } from "../../backup/tree-difference.ts";
 import { requireNoData, writeDataDirectory } from "../../backup/write-data-directory.ts";
 import type { Database } from "../../core/tree/database.ts";
-import { type PointInTime, parsePointInTime } from "../../history/moment.ts";
+import { type PointInTime, parsePointInTime } from "../../history/point-in-time.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";

@@ -1,11 +1,11 @@
 import { basename, dirname, resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { BackupRejectedError } from "../../backup/backup-refused.ts";
+import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import { openArchive } from "../../backup/open-archive.ts";
-import { InvalidQueryError } from "../../history/past-unknown.ts";
+import { InvalidQueryError } from "../../history/history-errors.ts";
 import { nodeClock, nodeRng } from "../../server/node-ports.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { StartRejectedError } from "../../storage/start-refused.ts";
+import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { fileProblem } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import { stepProgress } from "../step-progress.ts";

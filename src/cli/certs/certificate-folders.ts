@@ -156,10 +156,9 @@ export class CertificateFolders {
     } catch (cause) {
       const files = [...new Set([keyFile, certificateFile])].map((file) => join(this.directory, name, file));
       const reason = (cause as Error).message;
-      throw new CertsError(
-        `no key with its certificate can be read from ${files.join(" and ")}: ${reason}`,
-        { cause },
-      );
+      throw new CertsError(`no key with its certificate can be read from ${files.join(" and ")}: ${reason}`, {
+        cause,
+      });
     }
   }
 

@@ -1,6 +1,6 @@
 import { createHash, type KeyObject, randomBytes, sign, type X509Certificate } from "node:crypto";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
-import { type Asn1, bytesOf, partsOf, readAsn1 } from "../../transport/tls/asn1.ts";
+import { type Asn1, bytesOf, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
 import {
   bitString,
   integer,
@@ -14,7 +14,7 @@ import {
   time,
   utf8String,
   writeAsn1,
-} from "../../transport/tls/asn1-write.ts";
+} from "../../transport/tls/stores/asn1-write.ts";
 
 /** What an X.509 certificate of ours says (RFC 5280). */
 export interface CertificateContent {

@@ -1,5 +1,6 @@
 import { sign } from "node:crypto";
-import { type Asn1, bytesOf, isSequence, partsOf, readAsn1 } from "../../transport/tls/asn1.ts";
+import { revocationListPem } from "../../transport/tls/revocation.ts";
+import { type Asn1, bytesOf, isSequence, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
 import {
   bitString,
   integer,
@@ -8,8 +9,7 @@ import {
   taggedBytes,
   time,
   writeAsn1,
-} from "../../transport/tls/asn1-write.ts";
-import { revocationListPem } from "../../transport/tls/revocation.ts";
+} from "../../transport/tls/stores/asn1-write.ts";
 import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.ts";
 
 /** What a revocation list of ours says (RFC 5280). */

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
-import { ExitCode } from "../../server/exit-code.ts";
+import { ExitCode } from "../../server/startup/exit-code.ts";
 import { AUTHORITY, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
 import { CertsError } from "../certs/certs-problem.ts";
 import { clientSettings, serverSettings } from "../certs/settings-text.ts";

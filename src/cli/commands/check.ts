@@ -3,9 +3,9 @@ import type { Config } from "../../config/config.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { fullPath } from "../../config/full-path.ts";
 import { loadConfig } from "../../config/load.ts";
-import { checkStart } from "../../server/check-start.ts";
-import { ExitCode, ServerFailure } from "../../server/exit-code.ts";
 import { SILENT_LOG } from "../../server/start-server.ts";
+import { checkStart } from "../../server/startup/check-start.ts";
+import { ExitCode, ServerFailure } from "../../server/startup/exit-code.ts";
 import {
   ACCEPT_ADVICE,
   acceptError,

@@ -95,7 +95,7 @@ function portOf(text: string, option: string, lowest: number): number {
 /** A SASL login in the file is left out: it would give its rights to every anonymous visitor. */
 async function clientOptions(name: string | undefined): Promise<ConnectOptions> {
   if (name === undefined) return {};
-  const { clientProperties } = await import("../shell/client-properties.ts");
+  const { clientProperties } = await import("../shell/session/client-properties.ts");
   let bytes: Uint8Array;
   try {
     bytes = readFileSync(name);

@@ -3,8 +3,8 @@ import { ConfigError } from "../../config/config-error.ts";
 import { choosePorts, requireFree } from "../ensemble/choose-ports.ts";
 import {
   connectStringOf,
-  LocalEnsembleError,
   findEnsemble,
+  LocalEnsembleError,
   makeEnsemble,
 } from "../ensemble/ensemble-directory.ts";
 import { MemberProcess } from "../ensemble/member-process.ts";

@@ -21,7 +21,7 @@ import {
 } from "../../config/password-file.ts";
 import { hashed } from "../../config/resolve-login.ts";
 import { SaslScheme } from "../../core/auth/sasl-scheme.ts";
-import { ExitCode } from "../../server/exit-code.ts";
+import { ExitCode } from "../../server/startup/exit-code.ts";
 import type { Output } from "../output.ts";
 
 /** The options of `menagerie passwd`. */

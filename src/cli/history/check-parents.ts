@@ -4,7 +4,7 @@ import { childOf, parentOf } from "../../protocol/path.ts";
 import { splitAclEntry } from "../../subtree/acl-entry.ts";
 import { clientTarget } from "../../subtree/client-target.ts";
 import { aclToEntries } from "../../subtree/znode-values.ts";
-import type { ShellClient } from "../shell/shell-client.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
 
 const DENIED =
   "the ACL of its parent does not let you create it. Log in as a user who may, or as the super user";

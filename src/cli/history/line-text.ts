@@ -1,9 +1,9 @@
 import { structuredPatch } from "diff";
-import type { BeforeAndAfter, ChangeLine, HistoryLine, HistoricalZnodeJson } from "../../protocol/history.ts";
-import { dataFromJson } from "../shell/data-text.ts";
-import { hexDump } from "../shell/hex-dump.ts";
-import type { Painter } from "../shell/painter.ts";
-import type { HistoricalContext } from "./past-context.ts";
+import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } from "../../protocol/history.ts";
+import { dataFromJson } from "../shell/output/data-text.ts";
+import { hexDump } from "../shell/output/hex-dump.ts";
+import type { Painter } from "../shell/output/painter.ts";
+import type { HistoricalContext } from "./historical-context.ts";
 
 /** Comparing can take the square of the length. After this time the whole text counts as replaced. */
 const DIFF_MS_MAX = 500;

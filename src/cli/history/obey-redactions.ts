@@ -1,7 +1,7 @@
 import { markerOf, REDACTIONS_PATH } from "../../core/access/redactions.ts";
 import type { HistoryLine } from "../../protocol/history.ts";
 import { childOf, parentOf } from "../../protocol/path.ts";
-import type { ShellClient } from "../shell/shell-client.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
 
 /**
  * Turns each step of an undo that would write a redacted value into a conflict. A plan that was made from files knows

@@ -1,15 +1,15 @@
 import type { Output } from "../output.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
-import { plainConsole } from "../shell/console.ts";
-import { commandError } from "../shell/error-text.ts";
-import { painter } from "../shell/painter.ts";
-import { readArguments, takeJson } from "../shell/program-arguments.ts";
-import { terminalPrompt } from "../shell/terminal-prompt.ts";
-import { askFiles } from "./ask-files.ts";
+import { plainConsole } from "../shell/output/console.ts";
+import { commandError } from "../shell/output/error-text.ts";
+import { painter } from "../shell/output/painter.ts";
+import { readArguments, takeJson } from "../shell/parsing/program-arguments.ts";
+import { terminalPrompt } from "../shell/terminal/terminal-prompt.ts";
+import type { HistoricalContext } from "./historical-context.ts";
 import { type LongOptions, takeLongOptions } from "./long-options.ts";
-import type { HistoricalContext } from "./past-context.ts";
-import { runHistorical } from "./run-past.ts";
-import { isHistorical, type HistoryCommandName } from "./usage.ts";
+import { askFiles } from "./query-files.ts";
+import { runHistorical } from "./run-historical.ts";
+import { type HistoryCommandName, isHistorical } from "./usage.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 type Terminal = Pick<HistoricalContext, "console" | "paint" | "isJson" | "prompt">;
@@ -37,7 +37,12 @@ export async function runProgram(
     if (!options.has("data-dir") || options.has("server"))
       return await runOnServer(name, options, terminal, variables);
     const { signal } = new AbortController();
-    await runHistorical(name, options.rest, { ...terminal, ask: askFiles(options), client: undefined, signal });
+    await runHistorical(name, options.rest, {
+      ...terminal,
+      ask: askFiles(options),
+      client: undefined,
+      signal,
+    });
     return ShellExit.ok;
   } catch (error) {
     const known = commandError(error);
@@ -66,7 +71,7 @@ async function runOnServer(
 ): Promise<number> {
   const [{ connectLazily }, { clientSettings }, { Shell }] = await Promise.all([
     import("../../client/connect.ts"),
-    import("../shell/client-settings.ts"),
+    import("../shell/session/client-settings.ts"),
     import("../shell/shell.ts"),
   ]);
   const args = { ...readArguments([]), clientConfiguration: options.value("client-configuration") };

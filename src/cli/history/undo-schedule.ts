@@ -6,8 +6,8 @@ import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { markerOperations } from "../../subtree/sequence-counter.ts";
-import { dataFromJson } from "../shell/data-text.ts";
-import { aclOf } from "./past-client.ts";
+import { dataFromJson } from "../shell/output/data-text.ts";
+import { aclOf } from "./historical-client.ts";
 
 /** A sequence counter that has to be raised. */
 export interface Raise {

@@ -3,7 +3,7 @@ import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import { ADVANCE_MAX, advanceCounter, isDenied } from "../../subtree/sequence-counter.ts";
-import type { ShellClient } from "../shell/shell-client.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
 import { inParallel } from "../shell/walk.ts";
 import { type AclChange, opens, type Raise, type Schedule, type Write } from "./undo-schedule.ts";
 

@@ -3,14 +3,14 @@ import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery, RangeLine, StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
-import type { ShellClient } from "../shell/shell-client.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
 import { inParallel } from "../shell/walk.ts";
 import { stepProgress } from "../step-progress.ts";
 import { checkParents } from "./check-parents.ts";
+import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
 import { obeyRedactions } from "./obey-redactions.ts";
-import type { HistoricalContext } from "./past-context.ts";
 import { type Raise, scheduleUndo } from "./undo-schedule.ts";
 import { batchesOf, StalePlanError, UndoWriter } from "./undo-writer.ts";
 

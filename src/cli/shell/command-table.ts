@@ -122,7 +122,7 @@ function ours(name: string, usage: string, load: CommandRow["load"]): CommandRow
 /** The form of a command that looks at the past. */
 export function historicalRow(name: HistoryCommandName): CommandRow {
   return ours(name, HISTORY_COMMANDS[name][0], async () =>
-    (await import("./commands/past.ts")).historicalCommand(name),
+    (await import("./commands/historical.ts")).historicalCommand(name),
   );
 }
 

@@ -1,7 +1,7 @@
 import type { WatchCallback } from "../../client/types.ts";
-import type { OptionTable, ParsedArgs } from "./option-parser.ts";
-import type { Painter } from "./painter.ts";
-import type { ShellClient } from "./shell-client.ts";
+import type { Painter } from "./output/painter.ts";
+import type { OptionTable, ParsedArgs } from "./parsing/option-parser.ts";
+import type { ShellClient } from "./session/shell-client.ts";
 import type { ShellControl } from "./shell-control.ts";
 
 /** What a command is given when it runs. */

@@ -1,16 +1,16 @@
 import { connectLazily } from "../../client/connect.ts";
 import { ZooKeeperError } from "../../client/errors.ts";
 import { type Output, processOutput } from "../output.ts";
-import { awaitConnection } from "./await-connection.ts";
-import { clientSettings } from "./client-settings.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
-import type { OpenClient } from "./connection.ts";
-import { plainConsole } from "./console.ts";
-import { eventLines, stateEvent } from "./event-text.ts";
-import { painter } from "./painter.ts";
-import { type ProgramArguments, readArguments } from "./program-arguments.ts";
+import { plainConsole } from "./output/console.ts";
+import { eventLines, stateEvent } from "./output/event-text.ts";
+import { painter } from "./output/painter.ts";
+import { type ProgramArguments, readArguments } from "./parsing/program-arguments.ts";
+import { awaitConnection } from "./session/await-connection.ts";
+import { clientSettings } from "./session/client-settings.ts";
+import type { OpenClient } from "./session/connection.ts";
 import { Shell, type ShellOptions } from "./shell.ts";
-import { terminalPrompt } from "./terminal-prompt.ts";
+import { terminalPrompt } from "./terminal/terminal-prompt.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -56,7 +56,7 @@ export async function runZkCli(
 }
 
 async function showHelp(output: Output): Promise<number> {
-  const { helpText } = await import("./help-text.ts");
+  const { helpText } = await import("./output/help-text.ts");
   output.out(helpText());
   return ShellExit.ok;
 }
@@ -87,10 +87,10 @@ async function runShell(
   if (parsed.command.length > 0) return runOnce(parsed, base, output);
   if (parsed.problem !== undefined) output.err(`${parsed.problem}\n`);
   if (streams.isTerminal) {
-    const { runInteractive } = await import("./interactive.ts");
+    const { runInteractive } = await import("./terminal/interactive.ts");
     return runInteractive(base, parsed.waitsForConnection, variables);
   }
-  const { runPiped } = await import("./piped.ts");
+  const { runPiped } = await import("./terminal/piped.ts");
   return runPiped(base, parsed.waitsForConnection, streams.input, output);
 }
 

@@ -1,7 +1,7 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import type { WatchKind } from "../../client/types.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
-import type { ShellClient } from "./shell-client.ts";
+import type { ShellClient } from "./session/shell-client.ts";
 
 /** What a command may ask of the shell itself. */
 export interface ShellControl {

@@ -1,24 +1,24 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { WatchKind } from "../../client/types.ts";
-import type { QueryHistory, HistoricalContext } from "../history/past-context.ts";
-import { isHistorical, HISTORY_COMMANDS, type HistoryCommandName } from "../history/usage.ts";
-import { adviceFor, withQuotedData } from "./advice.ts";
+import type { HistoricalContext, QueryHistory } from "../history/historical-context.ts";
+import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
 import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
-import { Connection, type OpenClient } from "./connection.ts";
-import type { Console } from "./console.ts";
-import { commandError } from "./error-text.ts";
-import { eventLines, type ShellEvent } from "./event-text.ts";
-import { guardedClient } from "./guarded-client.ts";
-import { LineHistory } from "./history.ts";
-import { parseOptions } from "./option-parser.ts";
-import type { Painter } from "./painter.ts";
-import { takeJson } from "./program-arguments.ts";
+import { adviceFor, withQuotedData } from "./output/advice.ts";
+import type { Console } from "./output/console.ts";
+import { commandError } from "./output/error-text.ts";
+import { eventLines, type ShellEvent } from "./output/event-text.ts";
+import type { Painter } from "./output/painter.ts";
+import { synopsis, usageLines } from "./output/usage.ts";
+import { parseOptions } from "./parsing/option-parser.ts";
+import { takeJson } from "./parsing/program-arguments.ts";
+import { tokenize } from "./parsing/tokenize.ts";
+import { Connection, type OpenClient } from "./session/connection.ts";
+import { guardedClient } from "./session/guarded-client.ts";
 import type { OtherSession, ShellControl } from "./shell-control.ts";
-import { tokenize } from "./tokenize.ts";
-import { synopsis, usageLines } from "./usage.ts";
+import { LineHistory } from "./terminal/line-history.ts";
 
 export interface ShellOptions {
   readonly server: string;
@@ -270,13 +270,15 @@ export class Shell implements ShellControl {
       .trimEnd()
       .split("\n");
     const hasHistoricalForm = Object.hasOwn(HISTORY_COMMANDS, name) && name !== "undo";
-    return hasHistoricalForm ? [...lines, `${name} ${HISTORY_COMMANDS[name as HistoryCommandName].join(" # ")}`] : lines;
+    return hasHistoricalForm
+      ? [...lines, `${name} ${HISTORY_COMMANDS[name as HistoryCommandName].join(" # ")}`]
+      : lines;
   }
 
   async past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
     const [{ runHistorical }, { askServer }] = await Promise.all([
-      import("../history/run-past.ts"),
-      import("../history/ask-server.ts"),
+      import("../history/run-historical.ts"),
+      import("../history/query-server.ts"),
     ]);
     const { console, paint, prompt, timeoutMs, queryHistory } = this.#options;
     const [connection, signal] = [this.#connection!, this.#signal];

@@ -1,7 +1,7 @@
 import { KeeperError } from "../../client/errors.ts";
 import type { WatchCallback } from "../../client/types.ts";
 import { childOf } from "../../protocol/path.ts";
-import type { ShellClient } from "./shell-client.ts";
+import type { ShellClient } from "./session/shell-client.ts";
 
 /** A znode visited by {@link walk}, with the sorted names of its children. */
 export interface Met {

@@ -6,7 +6,7 @@ import {
   sortedByPath,
 } from "../../subtree/export-format.ts";
 import { exportedZnode } from "../../subtree/znode-values.ts";
-import type { ShellClient } from "./shell-client.ts";
+import type { ShellClient } from "./session/shell-client.ts";
 import { inParallel, walk } from "./walk.ts";
 
 /** Called after each znode has been processed. */

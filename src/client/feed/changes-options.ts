@@ -1,4 +1,4 @@
-import { abortSignal, boolean, Schema, mustBe, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { abortSignal, boolean, mustBe, type OptionsOf, options, Schema } from "../../base/arguments/index.ts";
 import { FEED_START_FORMS, parseFeedStart } from "../../protocol/feed.ts";
 
 const start = new Schema<number | string>(FEED_START_FORMS, (value) => {

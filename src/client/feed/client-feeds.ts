@@ -2,7 +2,7 @@ import type { ChangeEvent, FeedScope } from "../../protocol/feed.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { CallDispatcher } from "../call-desk.ts";
+import type { CallDispatcher } from "../call-dispatcher.ts";
 import type { Client } from "../client.ts";
 import { ClosedError } from "../errors.ts";
 import { Call } from "../machine/call.ts";

@@ -14,13 +14,13 @@ import {
   type ZooKeeperError,
 } from "../errors.ts";
 import { Call, CallState } from "./call.ts";
+import { ClientWatchManager } from "./client-watch-manager.ts";
 import { decodeReply } from "./decode-reply.ts";
 import { encodeCall, XID_AT } from "./encode-call.ts";
 import type { MachineOptions } from "./machine-options.ts";
 import { outcomeOf, PendingCalls } from "./pending-calls.ts";
 import { RE_REGISTRATION_BYTES } from "./re-registration.ts";
 import { SessionProof } from "./session-proof.ts";
-import { ClientWatchManager } from "./watch-desk.ts";
 import type { Watcher, WatchTable } from "./watch-registry.ts";
 
 /** Bounds for the initial size of the output buffer, which is estimated from the previous event-loop turn's output. */

@@ -5,7 +5,7 @@ import type { AuthId } from "../auth/auth-scheme.ts";
 import { Perms } from "../auth/perms.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
-import type { LastAcls } from "./past-acls.ts";
+import type { LastAcls } from "./historical-acls.ts";
 import { redactedBefore } from "./redactions.ts";
 
 /** The running server, as far as it decides about access. */

@@ -1,6 +1,6 @@
 import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL } from "../../protocol/records/data.ts";
-import { ancestorAclsOf } from "../access/past-acls.ts";
+import { ancestorAclsOf } from "../access/historical-acls.ts";
 import type { Database, TxnObserver } from "../tree/database.ts";
 import { ChangeSpan, imageOf, type RecordedChange, type RecordedTxn } from "./change-span.ts";
 

@@ -2,7 +2,7 @@ import { Fifo } from "../../base/fifo.ts";
 import type { ACL, Stat } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
-import { type AclChange, type AncestorAcl, LastAcls } from "../access/past-acls.ts";
+import { type AclChange, type AncestorAcl, LastAcls } from "../access/historical-acls.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
 

@@ -1,6 +1,6 @@
 import { parentOf } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { AclChange } from "../access/past-acls.ts";
+import type { AclChange } from "../access/historical-acls.ts";
 import { aclChangeOf, ChangeSpan, type RecordedTxn } from "./change-span.ts";
 
 /** Changes that were read from the logs. It also follows the ACLs that were set later, because they can hide them. */

@@ -1,6 +1,6 @@
 import { parentOf } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { LastAcls } from "../access/past-acls.ts";
+import type { LastAcls } from "../access/historical-acls.ts";
 import { type AccessSource, ReadPolicy } from "../access/read-policy.ts";
 import type { AuthId } from "../auth/auth-scheme.ts";
 import { NO_NODE } from "../tree/tree-types.ts";

@@ -11,7 +11,7 @@ import type { ConnectionId } from "../connection-id.ts";
 import type { ServerCounterName } from "../pipeline/accounting/server-stats.ts";
 import type { OutstandingChanges } from "../pipeline/txns/outstanding-changes.ts";
 import type { TxnBudget } from "../pipeline/txns/txn-budget.ts";
-import type { LoginAnswer } from "../sasl/sasl-desk.ts";
+import type { LoginAnswer } from "../sasl/sasl-manager.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import type { NodeRef, TxnResult } from "../tree/tree-types.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";

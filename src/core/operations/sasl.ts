@@ -2,7 +2,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { GetSASLRequest } from "../../protocol/records/proto.ts";
 import { type AuthId, NO_IDS } from "../auth/auth-scheme.ts";
-import type { LoginAnswer } from "../sasl/sasl-desk.ts";
+import type { LoginAnswer } from "../sasl/sasl-manager.ts";
 import { connectionOperation } from "./define.ts";
 import type { ConnectionOutcome } from "./operation.ts";
 

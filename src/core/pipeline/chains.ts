@@ -9,7 +9,7 @@ import { Enqueue } from "./stages/enqueue.ts";
 import { Forward } from "./stages/forward.ts";
 import { Prepare } from "./stages/prepare.ts";
 import { Propose } from "./stages/propose.ts";
-import { RefuseWrites } from "./stages/refuse-writes.ts";
+import { RejectWrites } from "./stages/reject-writes.ts";
 import { Throttle } from "./stages/throttle.ts";
 import { UpgradeSession } from "./stages/upgrade-session.ts";
 
@@ -60,7 +60,7 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
   "read-only": [
     Throttle,
     CheckSession,
-    RefuseWrites, //   there is no leader who could order them
+    RejectWrites, //   there is no leader who could order them
     Enqueue,
     AwaitTurn,
     Answer,

@@ -1,6 +1,6 @@
 import type { LogEntry } from "../ready.ts";
 import type { PeerContext } from "./peer-context.ts";
-import type { JobDone } from "./peer-face.ts";
+import type { JobDone } from "./peer-io.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 

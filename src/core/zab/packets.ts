@@ -8,7 +8,7 @@ import { shortLivedBuffer } from "../../protocol/short-lived.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { Lineage, LineageOffer } from "./lineage/lineage.ts";
 import { readLineage, writeLineage } from "./lineage/lineage-codec.ts";
-import type { DurablePacket, Packet } from "./peer-face.ts";
+import type { DurablePacket, Packet } from "./peer-io.ts";
 
 /** The types of QuorumPacket (quorum-protocol 3.1). */
 export const PacketType = Object.freeze({

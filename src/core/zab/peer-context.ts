@@ -18,7 +18,7 @@ import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import type { Holdings } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { Oracle } from "./oracle.ts";
-import type { DamagedExtent, StorageJob } from "./peer-face.ts";
+import type { DamagedExtent, StorageJob } from "./peer-io.ts";
 import type { EnsembleOptions, PeerOptions } from "./peer-options.ts";
 import { PeerOutbox } from "./peer-outbox.ts";
 import { PeerStats } from "./peer-stats.ts";

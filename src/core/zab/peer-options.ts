@@ -7,7 +7,7 @@ import type { ReconfigRules } from "../quorum/reconfig.ts";
 import type { SaslLogin } from "../sasl/sasl-login.ts";
 import type { Database } from "../tree/database.ts";
 import type { StoredLineage } from "./lineage/lineage-tracker.ts";
-import type { DamagedExtent } from "./peer-face.ts";
+import type { DamagedExtent } from "./peer-io.ts";
 
 /** The settings of a member of an ensemble. See configuration.md for the defaults. */
 export interface EnsembleOptions {

@@ -11,7 +11,7 @@ import type {
   Packet,
   PeerReady,
   StorageJob,
-} from "./peer-face.ts";
+} from "./peer-io.ts";
 
 /** The lists that a turn fills. */
 interface Part {
@@ -162,5 +162,13 @@ export class PeerOutbox {
 }
 
 function emptyPart(): Part {
-  return { sendNow: [], sendAfterPersist: [], jobs: [], inspections: [], notify: [], dial: [], closeLinks: [] };
+  return {
+    sendNow: [],
+    sendAfterPersist: [],
+    jobs: [],
+    inspections: [],
+    notify: [],
+    dial: [],
+    closeLinks: [],
+  };
 }

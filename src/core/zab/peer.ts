@@ -10,7 +10,7 @@ import type { Database } from "../tree/database.ts";
 import { compareLineage } from "./learner/history-check.ts";
 import type { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { PeerContext } from "./peer-context.ts";
-import type { PeerInput, PeerReady } from "./peer-face.ts";
+import type { PeerInput, PeerReady } from "./peer-io.ts";
 import type { PeerOptions } from "./peer-options.ts";
 import type { PeerStats } from "./peer-stats.ts";
 import type { Role } from "./role.ts";

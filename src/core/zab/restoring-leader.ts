@@ -5,7 +5,7 @@ import type { Database } from "../tree/database.ts";
 import { Leader } from "./leader/leader.ts";
 import { encodeBare, PacketType } from "./packets.ts";
 import type { PeerContext } from "./peer-context.ts";
-import type { LinkAccepted } from "./peer-face.ts";
+import type { LinkAccepted } from "./peer-io.ts";
 import type { Role } from "./role.ts";
 
 /** Says why a member cannot restore a snapshot at the moment, or returns undefined if it can. */

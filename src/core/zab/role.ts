@@ -1,7 +1,7 @@
 import type { QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { LogEntry } from "../ready.ts";
-import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "./peer-face.ts";
+import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "./peer-io.ts";
 
 /** The Zab phases that a role goes through after the election (quorum-protocol 0.1). */
 export type ZabPhase = "discovery" | "synchronization" | "broadcast";

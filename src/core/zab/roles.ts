@@ -9,7 +9,7 @@ import { Learner } from "./learner/learner.ts";
 import { type AfterReconfig, afterReconfig, type NextRole } from "./next-role.ts";
 import { OracleTakeover } from "./oracle-takeover.ts";
 import type { PeerContext } from "./peer-context.ts";
-import type { JobDone } from "./peer-face.ts";
+import type { JobDone } from "./peer-io.ts";
 import { beginRestore } from "./restoring-leader.ts";
 import type { Role, RoleEnd } from "./role.ts";
 import { SearchDelay } from "./search-delay.ts";

@@ -4,7 +4,7 @@ import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../protocol/zxid.ts";
 import { encodeWithData, PacketType } from "./packets.ts";
-import type { Packet } from "./peer-face.ts";
+import type { Packet } from "./peer-io.ts";
 
 /** Encodes the probe of server `sid`. */
 export function encodeProbe(sid: number): Packet {

@@ -1,6 +1,14 @@
 import type { MemberStatus, Role } from "../shared/api.ts";
 import type { Member } from "../site.ts";
-import { askCommand, askWord, hexOf, isNotServing, notTold, pairsOf, FourLetterWordRejectedError } from "./ask.ts";
+import {
+  askCommand,
+  askWord,
+  FourLetterWordRejectedError,
+  hexOf,
+  isNotServing,
+  notTold,
+  pairsOf,
+} from "./ask.ts";
 
 /** What a member says about itself. */
 export type Reading = Omit<MemberStatus, "name" | "address">;
@@ -50,7 +58,11 @@ export async function readByWords(member: Member): Promise<Reading> {
   const text = await askWord(member, "srvr").catch((error: Error) => error);
   if (typeof text !== "string") {
     const problem = text.message || String((text as NodeJS.ErrnoException).code);
-    return { role: text instanceof FourLetterWordRejectedError ? "unknown" : "unreachable", problem, numbers: {} };
+    return {
+      role: text instanceof FourLetterWordRejectedError ? "unknown" : "unreachable",
+      problem,
+      numbers: {},
+    };
   }
   if (isNotServing(text)) return { role: "looking", numbers: {} };
   const srvr = pairsOf(text, ": ");

@@ -173,7 +173,11 @@ function watchesOf(inventory: SessionInventory, id: string): readonly string[] |
   return watches && (watches.get(id) ?? []);
 }
 
-function othersIn(inventory: SessionInventory, queues: readonly Queue[] | undefined, side: "holders" | "waiters"): Wait[] {
+function othersIn(
+  inventory: SessionInventory,
+  queues: readonly Queue[] | undefined,
+  side: "holders" | "waiters",
+): Wait[] {
   return (queues ?? []).flatMap((queue) =>
     queue[side].map((session) => ({
       path: queue.path,

@@ -28,7 +28,8 @@ export function bytesOf(base64: string, path: string): Buffer {
 
 /** Parses entries of the form `scheme:id:perms`. An id may contain commas, as X.509 names do. */
 export function aclOf(entries: readonly string[], path: string): ACL[] {
-  if (entries.length === 0) throw new Rejection("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
+  if (entries.length === 0)
+    throw new Rejection("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
   for (const entry of entries) {
     if (splitAclEntry(entry) === undefined)
       throw new Rejection(

@@ -2,15 +2,15 @@ import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
-import { parsePointInTime } from "../moment.ts";
-import { InvalidQueryError } from "../past-unknown.ts";
+import { InvalidQueryError } from "../history-errors.ts";
+import type { HistoryReader } from "../history-reader.ts";
+import { parsePointInTime } from "../point-in-time.ts";
 import type { Archive } from "../replay/archive.ts";
 import { refuseFuture, refuseUnused, zxidAtTime } from "../replay/reach.ts";
-import type { HistoryReader } from "../time-machine.ts";
 import { ChangeList } from "./changes.ts";
-import { checkQuery } from "./check-question.ts";
-import type { QueryContext } from "./inquiry.ts";
-import { HistoricalAccess, type Viewer } from "./past-access.ts";
+import { checkQuery } from "./check-query.ts";
+import { HistoricalAccess, type Viewer } from "./historical-access.ts";
+import type { QueryContext } from "./query-context.ts";
 import { differenceLines, stateLines } from "./states.ts";
 import { focusOn } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
@@ -78,7 +78,9 @@ async function rangeOf(
   if (zxid !== undefined) return { from: (to - 1) as Zxid, to };
   const from = query.from === undefined ? ZXID_ZERO : await resolve(query.from, "start");
   if (from <= to || ask === "diff") return { from, to };
-  throw new InvalidQueryError(`"from" (${zxidText(from)}) is later than "to" (${zxidText(to)}). Exchange them`);
+  throw new InvalidQueryError(
+    `"from" (${zxidText(from)}) is later than "to" (${zxidText(to)}). Exchange them`,
+  );
 }
 
 function* notesAboutFuture({ at, from, to }: HistoryQuery, nowMs: number): Generator<HistoryLine> {

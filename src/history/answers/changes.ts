@@ -3,13 +3,13 @@ import type { ChangeLine, HistoryLine, RangeLine } from "../../protocol/history.
 import { parentOf } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { FindActor } from "../actor-journal.ts";
+import { HistoryUnavailableError } from "../history-errors.ts";
+import type { HistoricalChange } from "../history-types.ts";
 import { isBeyondIndex, keysOfPaths } from "../index/keys.ts";
-import type { HistoricalChange } from "../past.ts";
-import { HistoryUnavailableError } from "../past-unknown.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
 import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
 import { heldFor, Replay } from "../replay/replay.ts";
-import { type QueryContext, notAllowed, znodeJson } from "./inquiry.ts";
+import { notAllowed, type QueryContext, znodeJson } from "./query-context.ts";
 
 /** Lists the changes in a scope, oldest first. Where the log has a gap, it says so and goes on at the next snapshot. */
 export class ChangeList {
@@ -92,7 +92,10 @@ export class ChangeList {
   }
 
   /** Returns what has kept the replay from reaching the end, if anything. */
-  async *#follow(replay: Replay, from: Zxid): AsyncGenerator<HistoricalChange, HistoryUnavailableError | undefined> {
+  async *#follow(
+    replay: Replay,
+    from: Zxid,
+  ): AsyncGenerator<HistoricalChange, HistoryUnavailableError | undefined> {
     try {
       await replay.skipTo(Math.min(from, replay.end) as Zxid);
       for await (const changes of replay.changes(this.#queryContext.scope, replay.end))

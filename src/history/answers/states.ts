@@ -3,11 +3,11 @@ import { aclToText } from "../../core/auth/acl.ts";
 import type { HistoryLine } from "../../protocol/history.ts";
 import { childOf } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import type { HistoricalZnode } from "../past.ts";
+import type { HistoricalZnode } from "../history-types.ts";
 import type { PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
 import { heldFor } from "../replay/replay.ts";
-import { type QueryContext, notAllowed, redactedError, znodeJson } from "./inquiry.ts";
+import { notAllowed, type QueryContext, redactedError, znodeJson } from "./query-context.ts";
 
 const ZNODES_PER_TURN = 500;
 
@@ -21,7 +21,10 @@ export interface Compared {
 }
 
 /** Walks the scope at several moments side by side, parents first. */
-export async function* walkMoments(queryContext: QueryContext, moments: readonly Zxid[]): AsyncGenerator<Compared> {
+export async function* walkMoments(
+  queryContext: QueryContext,
+  moments: readonly Zxid[],
+): AsyncGenerator<Compared> {
   const { archive, scope, focus, access, nextTurn } = queryContext;
   const held = focus?.held ?? heldFor(scope, true);
   const trees: PartialTree[] = [];
@@ -63,7 +66,11 @@ export async function* stateLines(queryContext: QueryContext, at: Zxid): AsyncGe
 }
 
 /** The znodes that differ between two moments. The log between them may have gaps. */
-export async function* differenceLines(queryContext: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+export async function* differenceLines(
+  queryContext: QueryContext,
+  from: Zxid,
+  to: Zxid,
+): AsyncGenerator<HistoryLine> {
   for await (const { path, znodes, isHidden } of walkMoments(queryContext, [from, to])) {
     const [before, after] = znodes;
     if (isHidden) yield { type: "hidden", path };

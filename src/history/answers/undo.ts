@@ -6,11 +6,11 @@ import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { exposes, writableByAdmins } from "../acl-exposure.ts";
-import type { HistoricalZnode } from "../past.ts";
-import { InvalidQueryError } from "../past-unknown.ts";
+import { InvalidQueryError } from "../history-errors.ts";
+import type { HistoricalZnode } from "../history-types.ts";
 import type { Held, PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
-import { type QueryContext, znodeJson } from "./inquiry.ts";
+import { type QueryContext, znodeJson } from "./query-context.ts";
 import { hasSameAcl, hasSameData, hasSameType, isAlike, walkMoments } from "./states.ts";
 
 /** The most znodes that a plan holds in memory until its walk has ended. Other steps are sent as they are found. */
@@ -40,14 +40,22 @@ interface Case {
  * Plans the operations that take back the changes after `from` up to `to`. Parents are created before their children
  * and deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
  */
-export async function* undoLines(queryContext: QueryContext, from: Zxid, to: Zxid): AsyncGenerator<HistoryLine> {
+export async function* undoLines(
+  queryContext: QueryContext,
+  from: Zxid,
+  to: Zxid,
+): AsyncGenerator<HistoryLine> {
   if (queryContext.focus?.paths.size === 0) {
     yield { type: "note", text: `The txn ${zxidText(to)} has changed no znode in this subtree` };
     return;
   }
   const plan = new UndoPlan(queryContext, from);
   const [deletions, postponed, ancestors]: [Case[], Case[], Case[]] = [[], [], []];
-  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [from, to, queryContext.archive.present])) {
+  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [
+    from,
+    to,
+    queryContext.archive.present,
+  ])) {
     const parentPath = parentOf(path);
     while (ancestors.length > 0 && ancestors.at(-1)!.path !== parentPath) ancestors.pop();
     const each = caseOf(path, znodes, ancestors.at(-1));
@@ -56,7 +64,9 @@ export async function* undoLines(queryContext: QueryContext, from: Zxid, to: Zxi
     const needsUndo = isTouched(was, became) && !isAlike(was, became) && !isAlike(was, now);
     each.isPostponed ||= needsUndo && wouldOpen(each) && now!.stat.numChildren > 0;
     if (isHidden)
-      yield needsUndo || queryContext.focus ? conflict(path, "you may not read it") : { type: "hidden", path };
+      yield needsUndo || queryContext.focus
+        ? conflict(path, "you may not read it")
+        : { type: "hidden", path };
     else if (!needsUndo) yield* await plan.counters(each);
     else if (isRedactionPath(path)) yield skipped(path, "a redaction cannot be undone");
     else if (was === undefined) deletions.push(each);
@@ -72,7 +82,11 @@ export async function* undoLines(queryContext: QueryContext, from: Zxid, to: Zxi
   for (const each of postponed) yield* await plan.restore(each, each.was!);
 }
 
-function caseOf(path: string, znodes: readonly (HistoricalZnode | undefined)[], parent: Case | undefined): Case {
+function caseOf(
+  path: string,
+  znodes: readonly (HistoricalZnode | undefined)[],
+  parent: Case | undefined,
+): Case {
   const [was, became, now] = znodes;
   if (parent !== undefined && now !== undefined) {
     parent.childrenMet++;
@@ -212,7 +226,9 @@ class UndoPlan {
   }
 
   #isMasked(path: string, was: HistoricalZnode): boolean {
-    return !this.#queryContext.access.mayAdminister(path, was.acl) && !hasSameAcl(was, { acl: maskAcl(was.acl) });
+    return (
+      !this.#queryContext.access.mayAdminister(path, was.acl) && !hasSameAcl(was, { acl: maskAcl(was.acl) })
+    );
   }
 
   #step(op: StepLine["op"], { path, was, now }: Case): StepLine {

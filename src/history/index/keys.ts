@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { OpCode } from "../../protocol/opcode.ts";
 import { decodeTxn } from "../../protocol/txn.ts";
 import { PAYLOAD_BYTES_MIN } from "../../storage/log/log-format.ts";
-import type { Scope } from "../past.ts";
+import type { Scope } from "../history-types.ts";
 import { RECORD_BYTES_MAX } from "./read-records.ts";
 
 /**

@@ -10,13 +10,13 @@ import {
   type LogRecord,
   RECORD_HEAD_BYTES,
 } from "../../storage/log/log-format.ts";
+import { HistoryUnavailableError } from "../history-errors.ts";
 import { type HistoryFiles, openLog } from "../history-files.ts";
-import { HistoryUnavailableError } from "../past-unknown.ts";
 import { BLOCK_BYTES, crcOf, findBlocks, type SegmentSummary, summaryOf } from "./index-format.ts";
 import { IndexStore, indexName } from "./index-store.ts";
 import { isRareKey } from "./keys.ts";
 import { endOf, readAt, readRecords } from "./read-records.ts";
-import { type Pace, SLICE_BYTES, SEGMENT_BYTES, scanSegment } from "./scan-stretch.ts";
+import { type Pace, SEGMENT_BYTES, SLICE_BYTES, scanSegment } from "./scan-segment.ts";
 
 /** A shorter stretch is scanned as quickly as its index is read, so it gets no file. */
 const SAVED_BYTES_MIN = 32 * 1024;
@@ -96,9 +96,7 @@ export class LogIndex {
     }
     for (const [age, name] of names.reverse().entries()) {
       if (this.#updated.has(name)) continue;
-      const indexes = (await this.segments(name, age === 0, pace)).map(({ start }) =>
-        indexName(name, start),
-      );
+      const indexes = (await this.segments(name, age === 0, pace)).map(({ start }) => indexName(name, start));
       if (age > 0 && indexes.length > 0) this.#updated.set(name, indexes);
     }
   }

@@ -1,4 +1,4 @@
-import type { AclChange } from "../../core/access/past-acls.ts";
+import type { AclChange } from "../../core/access/historical-acls.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { decodeTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";

@@ -7,10 +7,10 @@ import {
 } from "../../storage/directory/file-names.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { filesFrom } from "../../storage/log/log-reader.ts";
+import { HistoryUnavailableError } from "../history-errors.ts";
 import type { HistoryFiles } from "../history-files.ts";
 import { hasKey } from "../index/keys.ts";
 import type { LogIndex, Segment } from "../index/log-index.ts";
-import { HistoryUnavailableError } from "../past-unknown.ts";
 import { EMPTY_SNAPSHOT, loadSnapshot } from "./load-snapshot.ts";
 
 /** So many files are read at once. Node has four threads for files, and a server needs one for writing its log. */

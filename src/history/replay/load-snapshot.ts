@@ -9,7 +9,7 @@ import { NewerSnapshotError } from "../../storage/snapshot/snapshot-decoder.ts";
 import type { SnapshotSink } from "../../storage/snapshot/snapshot-port.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
 import type { HistoryFiles } from "../history-files.ts";
-import { SLICE_BYTES } from "../index/scan-stretch.ts";
+import { SLICE_BYTES } from "../index/scan-segment.ts";
 import { NodeSkipper } from "./node-skipper.ts";
 import { type Held, PartialTree } from "./partial-tree.ts";
 

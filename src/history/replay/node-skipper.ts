@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { longAt, NODE_END_BYTES } from "../../storage/snapshot/snapshot-decoder.ts";
-import type { Scope } from "../past.ts";
+import type { Scope } from "../history-types.ts";
 
 const SLASH = 0x2f;
 const CONFIG = Buffer.from(CONFIG_PATH);

@@ -1,4 +1,4 @@
-import { ancestorAclsOf } from "../../core/access/past-acls.ts";
+import { ancestorAclsOf } from "../../core/access/historical-acls.ts";
 import { OPEN_ACL_ID } from "../../core/tree/acl-cache.ts";
 import { DataTree } from "../../core/tree/data-tree.ts";
 import { ZERO_STAT } from "../../core/tree/system-znodes.ts";
@@ -11,7 +11,7 @@ import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { TxnHeader } from "../../protocol/records/txn.ts";
 import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
-import { isInScope, type HistoricalChange, type HistoricalZnode, type Scope } from "../past.ts";
+import { type HistoricalChange, type HistoricalZnode, isInScope, type Scope } from "../history-types.ts";
 
 const EFFECTS: Readonly<Record<number, Pick<HistoricalChange, "kind" | "cause">>> = {
   [OpCode.create]: { kind: "create" },

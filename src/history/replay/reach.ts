@@ -1,7 +1,7 @@
 import { counterOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogRecord } from "../../storage/log/log-format.ts";
+import { HistoryUnavailableError } from "../history-errors.ts";
 import { timeOf } from "../index/read-records.ts";
-import { HistoryUnavailableError } from "../past-unknown.ts";
 import type { Archive, Span } from "./archive.ts";
 import type { Held } from "./partial-tree.ts";
 import { Replay } from "./replay.ts";
@@ -25,11 +25,17 @@ export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): P
 }
 
 /** The error for a zxid that is older than all usable snapshots. It says how far history reaches. */
-export async function beforeReach(archive: Archive, held: Held, zxid: Zxid): Promise<HistoryUnavailableError> {
+export async function beforeReach(
+  archive: Archive,
+  held: Held,
+  zxid: Zxid,
+): Promise<HistoryUnavailableError> {
   const unknown = `The state at ${zxidText(zxid)} is not known`;
   const oldest = await replayAfter(archive, held, -1, archive.present);
   if (oldest === undefined)
-    return new HistoryUnavailableError(`${unknown}. There is no intact snapshot with the log that follows it`);
+    return new HistoryUnavailableError(
+      `${unknown}. There is no intact snapshot with the log that follows it`,
+    );
   const timeMs = await timeOfZxid(archive, oldest.exactFrom);
   const time = timeMs === undefined ? "" : ` (${new Date(timeMs).toISOString()})`;
   return new HistoryUnavailableError(
@@ -55,7 +61,9 @@ export async function replayAfter(
 /** @throws HistoryUnavailableError if the txn has not happened yet */
 export function refuseFuture({ present }: Archive, zxid: Zxid): void {
   if (zxid > present)
-    throw new HistoryUnavailableError(`There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`);
+    throw new HistoryUnavailableError(
+      `There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`,
+    );
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { DashboardPlugin } from "../../admin/dashboard-host.ts";
 import type { Config } from "../../config/config.ts";
-import type { OpenStorage, StoragePorts } from "../open-storage.ts";
-import type { ServerMetrics } from "../server-metrics.ts";
+import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
+import type { ServerMetrics } from "../observability/server-metrics.ts";
 import type { ServerParts } from "../server-parts.ts";
 import type { ClientEndpoint } from "./client-admission.ts";
 import type { MeasureDisk } from "./disk-watch.ts";

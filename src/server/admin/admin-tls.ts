@@ -1,7 +1,7 @@
 import type { AdminTls } from "../../admin/http/https.ts";
 import type { Config } from "../../config/config.ts";
-import { ExitCode, ServerFailure } from "../exit-code.ts";
-import type { StoragePorts } from "../open-storage.ts";
+import type { StoragePorts } from "../disk/open-storage.ts";
+import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 
 /**
  * Loads the `ssl.quorum.*` stores for the AdminServer, or returns undefined if it serves no HTTPS.

@@ -1,6 +1,6 @@
 import type { DiskSpace } from "../../admin/insights.ts";
 import type { Timer } from "../../base/ports.ts";
-import type { Timeline } from "../timeline.ts";
+import type { Timeline } from "../observability/timeline.ts";
 
 /** Asks for the space on the file system of a directory. The answer is null if that is unknown. */
 export type MeasureDisk = (

@@ -6,7 +6,7 @@ import { openAdminTls } from "./admin-tls.ts";
 import { apiAccess } from "./api-access.ts";
 import { RecentChanges } from "./change-feed.ts";
 import { DiskWatch } from "./disk-watch.ts";
-import { LoadSamples } from "./load-history.ts";
+import { LoadSamples } from "./load-samples.ts";
 import { localAccess } from "./local-access.ts";
 import { memberLocations } from "./member-locations.ts";
 import { settingsInEffect } from "./settings-in-effect.ts";

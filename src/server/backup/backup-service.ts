@@ -13,7 +13,7 @@ import type { Disk } from "../../base/ports.ts";
 import { hasRequiredLogin } from "../../core/access/admission-policy.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
-import { isNamedAdministrator } from "../authorize-caller.ts";
+import { isNamedAdministrator } from "../admin/authorize-caller.ts";
 import { copyExactly } from "./exact-snapshot.ts";
 
 type Command = "snapshot" | "restore";
@@ -90,7 +90,10 @@ export class BackupService implements Backups {
     const { config, storage } = this.#server;
     const { readBackup } = await import("./read-backup.ts");
     const database = storage.storageFactory.createDatabase();
-    const limits = { fieldBytesMax: storage.storageFactory.fieldBytesMax, bytesMax: config.admin.restoreBytesMax };
+    const limits = {
+      fieldBytesMax: storage.storageFactory.fieldBytesMax,
+      bytesMax: config.admin.restoreBytesMax,
+    };
     try {
       return { database, ...(await readBackup(stream, database, limits)) };
     } catch (error) {

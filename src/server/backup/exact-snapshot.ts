@@ -3,8 +3,8 @@ import type { Database, TxnObserver } from "../../core/tree/database.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { encodeTxn } from "../../protocol/txn.ts";
 import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
-import { type DatabaseServer, ServedSnapshot } from "../served-snapshot.ts";
-import type { StorageFactory } from "../storage-kit.ts";
+import { type DatabaseServer, ServedSnapshot } from "../disk/served-snapshot.ts";
+import type { StorageFactory } from "../disk/storage-factory.ts";
 
 const SLICE_BYTES = 64 * 1024;
 const TXNS_PER_TURN = 256;

@@ -7,8 +7,8 @@ import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
-import { type HistoryFoundation, historyReaderOf } from "../history/time-machine-of.ts";
-import { SnapshotAbandonedError } from "../served-snapshot.ts";
+import { SnapshotAbandonedError } from "../disk/served-snapshot.ts";
+import { type HistoryFoundation, historyReaderOf } from "../history/history-reader-of.ts";
 import { copyExactly } from "./exact-snapshot.ts";
 
 /** The committed data of this server, as the source of a backup. */
@@ -44,10 +44,7 @@ export function serverSource(server: HistoryFoundation): Source {
 }
 
 /** Answers the admin command `backup`. */
-export async function answerBackup(
-  server: HistoryFoundation,
-  query: BackupQuery,
-): Promise<BackupAnswer> {
+export async function answerBackup(server: HistoryFoundation, query: BackupQuery): Promise<BackupAnswer> {
   const source = serverSource(server);
   const { timer } = server.ports;
   if (query.part === "snapshot") {

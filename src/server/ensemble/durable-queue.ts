@@ -1,4 +1,4 @@
-import type { DurableSend, EpochsStored, JobDone, PeerReady, StorageJob } from "../../core/zab/peer-face.ts";
+import type { DurableSend, EpochsStored, JobDone, PeerReady, StorageJob } from "../../core/zab/peer-io.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
 /** The parts of a Ready that write to the disk or wait for it. */

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Clock, Log, NetLink, NetLinkHandler, Timer } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { PacketType } from "../../core/zab/packets.ts";
-import type { LinkId, LinkSend, PacketReceived, PeerInput } from "../../core/zab/peer-face.ts";
+import type { LinkId, LinkSend, PacketReceived, PeerInput } from "../../core/zab/peer-io.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { packetDataBytesMax, QuorumStream, SNAPSHOT_END } from "../../protocol/quorum-stream.ts";
 import type { QuorumPacket } from "../../protocol/records/quorum.ts";

@@ -1,5 +1,5 @@
 import type { NetLink, NetLinkHandler, Network } from "../../base/ports.ts";
-import type { Dial, DurableSend, LinkId, LinkSend } from "../../core/zab/peer-face.ts";
+import type { Dial, DurableSend, LinkId, LinkSend } from "../../core/zab/peer-io.ts";
 import { LearnerLink, type LinkContext } from "./learner-link.ts";
 import type { LinkTraffic } from "./link-outbox.ts";
 

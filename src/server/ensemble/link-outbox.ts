@@ -1,6 +1,6 @@
 import type { NetLink, Timer } from "../../base/ports.ts";
 import { PacketType, SNAPSHOT_SIGNATURE } from "../../core/zab/packets.ts";
-import type { LinkSend } from "../../core/zab/peer-face.ts";
+import type { LinkSend } from "../../core/zab/peer-io.ts";
 import type { SnapshotWalk } from "../../core/zab/snapshot-walk.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { QuorumPacket } from "../../protocol/records/quorum.ts";

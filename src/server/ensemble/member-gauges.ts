@@ -2,7 +2,7 @@ import { quorumSystemOf } from "../../core/quorum/quorum-system.ts";
 import { Leader } from "../../core/zab/leader/leader.ts";
 import { Learner } from "../../core/zab/learner/learner.ts";
 import type { Peer } from "../../core/zab/peer.ts";
-import type { LinkId } from "../../core/zab/peer-face.ts";
+import type { LinkId } from "../../core/zab/peer-io.ts";
 import type { ServedLearner } from "../../core/zab/serving-learners/served-learner.ts";
 import type { QuorumGaugeName } from "../../metrics/gauge-table.ts";
 import type { GaugeSource } from "../../metrics/metrics-registry.ts";

@@ -3,15 +3,15 @@ import type { Network } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
-import type { PeerInput, PeerReady } from "../../core/zab/peer-face.ts";
-import { ExitCode } from "../exit-code.ts";
+import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
+import type { StorageManager } from "../disk/storage-manager.ts";
 import type { ServerFoundation } from "../server-parts.ts";
+import { ExitCode } from "../startup/exit-code.ts";
 import { ElectionNetwork } from "./election-network.ts";
 import { LearnerLinks } from "./learner-links.ts";
 import { LEARNER_BYTES_MAX } from "./link-outbox.ts";
 import { type BindAddress, PortListener } from "./port-listener.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
-import type { StorageManager } from "./storage-desk.ts";
 import { WildcardHosts } from "./wildcard-hosts.ts";
 
 /** What the network side needs from the other parts of a member. */

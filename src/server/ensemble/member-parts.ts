@@ -3,12 +3,11 @@ import { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
 import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
 import { Peer } from "../../core/zab/peer.ts";
-import type { PeerInput, PeerReady } from "../../core/zab/peer-face.ts";
+import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
 import { bindPeerStats } from "../../metrics/peer-metrics.ts";
 import type { Epochs } from "../../storage/directory/epoch-rules.ts";
 import { memberRestorer } from "../backup/member-restorer.ts";
-import { ClientLogin } from "../client-login.ts";
-import { ExitCode } from "../exit-code.ts";
+import { ClientLogin } from "../clients/client-login.ts";
 import { Replica } from "../replica.ts";
 import {
   type ClientSide,
@@ -17,6 +16,7 @@ import {
   type ServerFoundation,
   type ServerParts,
 } from "../server-parts.ts";
+import { ExitCode } from "../startup/exit-code.ts";
 import { connectMemberClients, moveClientPort } from "./member-clients.ts";
 import { memberGauges } from "./member-gauges.ts";
 import { MemberNetwork } from "./member-network.ts";

@@ -1,16 +1,16 @@
 import type { Peer } from "../../core/zab/peer.ts";
-import type { DurableSend, LinkId, PeerInput } from "../../core/zab/peer-face.ts";
+import type { DurableSend, LinkId, PeerInput } from "../../core/zab/peer-io.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
-import { ExitCode } from "../exit-code.ts";
-import type { DatabaseServer } from "../served-snapshot.ts";
+import type { DatabaseServer } from "../disk/served-snapshot.ts";
+import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
+import { StorageManager } from "../disk/storage-manager.ts";
 import { createLogWorker, createSnapshotWorker, type ServerFoundation } from "../server-parts.ts";
-import type { SnapshotWorker } from "../snapshot-worker.ts";
+import { ExitCode } from "../startup/exit-code.ts";
 import { DurableQueue } from "./durable-queue.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
 import { OracleFile } from "./oracle-file.ts";
 import type { SafetyFiles } from "./safety/safety-files.ts";
-import { StorageManager } from "./storage-desk.ts";
 
 /** Everything that a member does with its disk. */
 export interface MemberStorage {

@@ -13,7 +13,7 @@ import { formatMembership } from "../../core/quorum/membership-text.ts";
 import { Leader } from "../../core/zab/leader/leader.ts";
 import { Learner } from "../../core/zab/learner/learner.ts";
 import type { Peer } from "../../core/zab/peer.ts";
-import type { LinkId } from "../../core/zab/peer-face.ts";
+import type { LinkId } from "../../core/zab/peer-io.ts";
 import type { ServedLearner } from "../../core/zab/serving-learners/served-learner.ts";
 import type { LinkTraffic } from "./link-outbox.ts";
 import { syncedLearners } from "./member-gauges.ts";

@@ -4,8 +4,8 @@ import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { FeedEndedError, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
 import { FeedReader, type ReaderSources } from "./feed-reader.ts";
+import { HistoricalSpans, type ReadHistory } from "./historical-spans.ts";
 import type { FeedLimits } from "./limits.ts";
-import { HistoricalSpans, type ReadHistory } from "./past-spans.ts";
 import { ReaderTurns } from "./reader-turns.ts";
 import { StateWalks } from "./state-walks.ts";
 

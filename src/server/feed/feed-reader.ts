@@ -15,8 +15,8 @@ import {
   feedStartText,
 } from "../../protocol/feed.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { HistoricalSpans } from "./historical-spans.ts";
 import type { FeedLimits } from "./limits.ts";
-import type { HistoricalSpans } from "./past-spans.ts";
 import type { ReaderTurns } from "./reader-turns.ts";
 import type { StateWalks } from "./state-walks.ts";
 

@@ -1,10 +1,10 @@
 import type { RecordedChange } from "../../core/feed/change-span.ts";
 import { LoggedSpan } from "../../core/feed/logged-span.ts";
-import type { HistoricalChange } from "../../history/past.ts";
-import { HistoryUnavailableError } from "../../history/past-unknown.ts";
+import { HistoryUnavailableError } from "../../history/history-errors.ts";
+import type { HistoryReader } from "../../history/history-reader.ts";
+import type { HistoricalChange } from "../../history/history-types.ts";
 import { aclChangesAfter } from "../../history/replay/acl-changes.ts";
-import type { HistoryReader } from "../../history/time-machine.ts";
-import type { ReadHistory } from "./past-spans.ts";
+import type { ReadHistory } from "./historical-spans.ts";
 
 const KINDS = { create: "created", setData: "dataChanged", setACL: "aclChanged", delete: "deleted" } as const;
 

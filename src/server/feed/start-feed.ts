@@ -1,6 +1,6 @@
 import type { AdminFoundation } from "../admin/admin-foundation.ts";
 import { AnswerPages } from "../history/answer-pages.ts";
-import { historyReaderOf } from "../history/time-machine-of.ts";
+import { historyReaderOf } from "../history/history-reader-of.ts";
 import { FeedHub } from "./feed-hub.ts";
 import { FEED_LIMITS, type FeedLimits } from "./limits.ts";
 import { loggedChanges } from "./logged-changes.ts";

@@ -8,8 +8,8 @@ import {
   type HistoryLine,
   type HistoryQuery,
 } from "../../protocol/history.ts";
-import { maintenanceOf } from "./history-upkeep.ts";
-import { type HistoryFoundation, historyReaderOf } from "./time-machine-of.ts";
+import { maintenanceOf } from "./history-maintenance.ts";
+import { type HistoryFoundation, historyReaderOf } from "./history-reader-of.ts";
 
 /** The most questions that a server answers at once. Each may hold copies of a subtree. */
 export const QUERIES_MAX = 4;

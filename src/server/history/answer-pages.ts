@@ -4,7 +4,7 @@ import type { FeedPage } from "../../protocol/feed.ts";
 import { QUERY_PREFIX } from "../../protocol/history.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import { answerClient } from "./answer-client.ts";
-import type { HistoryFoundation } from "./time-machine-of.ts";
+import type { HistoryFoundation } from "./history-reader-of.ts";
 
 const PAGE_BYTES = 128 * 1024;
 /** An answer is dropped if its next page is not asked for within this time. */

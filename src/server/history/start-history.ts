@@ -1,6 +1,6 @@
 import { repeat } from "../repeat.ts";
-import type { HistoryMaintenance } from "./history-upkeep.ts";
-import type { HistoryFoundation } from "./time-machine-of.ts";
+import type { HistoryMaintenance } from "./history-maintenance.ts";
+import type { HistoryFoundation } from "./history-reader-of.ts";
 
 const INDEX_INTERVAL_MS = 10_000;
 const JOURNAL_INTERVAL_MS = 1_000;
@@ -14,7 +14,7 @@ export function startHistory(server: HistoryFoundation): () => Promise<void> {
   let loading: Promise<HistoryMaintenance> | undefined;
   let lastProblem = "";
   const run = (work: (maintenance: HistoryMaintenance) => Promise<void>): Promise<void> => {
-    loading ??= import("./history-upkeep.ts").then(({ maintenanceOf }) => maintenanceOf(server));
+    loading ??= import("./history-maintenance.ts").then(({ maintenanceOf }) => maintenanceOf(server));
     return loading.then(work).catch(({ message }: Error) => {
       if (message !== lastProblem) ports.log.warn({}, `the files for history were not updated: ${message}`);
       lastProblem = message;

@@ -2,7 +2,7 @@ import type { Clock, Disk, Log, Timer } from "../../base/ports.ts";
 import type { MetricsConfig } from "../../config/config-operator.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../transport/tls/tls-settings.ts";
-import { ExitCode, ServerFailure } from "../exit-code.ts";
+import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 
 /**
  * Reads the stores of `metricsProvider.ssl.*`. Returns undefined if no exporter serves HTTPS.

@@ -17,11 +17,11 @@ import {
 } from "../../metrics/prometheus/text-format.ts";
 import { openSocketPort } from "../../transport/socket-port.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
-import { ExitCode, ServerFailure } from "../exit-code.ts";
+import type { StoragePorts } from "../disk/storage-factory.ts";
 import { repeat } from "../repeat.ts";
-import type { GaugeSources } from "../server-gauges.ts";
-import type { StoragePorts } from "../storage-kit.ts";
+import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 import { openMetricsTls } from "./metrics-tls.ts";
+import type { GaugeSources } from "./server-gauges.ts";
 import { StageTimes } from "./stage-times.ts";
 
 /** How often the lag of the event loop is measured, and a request is picked for the times by stage. */

@@ -1,6 +1,6 @@
 import { type Disk, DiskError, type DiskLock } from "../../base/ports.ts";
 import { diskAdvice } from "../disk-advice.ts";
-import { StartRejectedError } from "../start-refused.ts";
+import { StartRejectedError } from "../start-rejected-error.ts";
 import { isLogFileName, isSnapshotFileName, pathIn } from "./file-names.ts";
 
 /** A server's storage directories, validated and locked by {@link openDataDirectory}. */

@@ -1,4 +1,4 @@
-import { type LockHolder, type LockSystem, holderIn, isClaim, socketOf } from "./directory-claim.ts";
+import { holderIn, isClaim, type LockHolder, type LockSystem, socketOf } from "./directory-lock.ts";
 
 /**
  * Returns the server that has locked `directory`, or undefined if no claim's socket accepts a connection. It neither

@@ -3,7 +3,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Disk } from "../../base/ports.ts";
 import { EPOCH_MAX } from "../../protocol/zxid.ts";
-import { StartRejectedError } from "../start-refused.ts";
+import { StartRejectedError } from "../start-rejected-error.ts";
 import { writeAtomically } from "./atomic-file.ts";
 import { pathIn } from "./file-names.ts";
 

@@ -1,5 +1,5 @@
 import { epochOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { StartRejectedError } from "../start-refused.ts";
+import { StartRejectedError } from "../start-rejected-error.ts";
 import type { EpochFiles } from "./epoch-files.ts";
 
 /** The two epochs that an ensemble member stores. Neither may ever decrease (quorum-protocol 3.6). */

@@ -7,7 +7,7 @@ import { LogFileReader } from "../log/log-reader.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import { hasIdenticalRecord } from "../log/log-twin.ts";
 import type { DigestVerdict, RecoveryTarget } from "../snapshot/snapshot-port.ts";
-import type { StartRejectedError } from "../start-refused.ts";
+import type { StartRejectedError } from "../start-rejected-error.ts";
 import { type EpochGap, EpochGapFinder } from "./epoch-gap.ts";
 import {
   type RejectionContext,
@@ -15,7 +15,7 @@ import {
   refuseGap,
   refuseNewer,
   refuseOrder,
-} from "./recovery-refusals.ts";
+} from "./recovery-rejections.ts";
 import type { SkippedSnapshot } from "./snapshot-load.ts";
 
 export interface ReplayOptions {

@@ -11,14 +11,14 @@ import { settleLog } from "../log/log-settle.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import { SnapshotEncoder } from "../snapshot/snapshot-format.ts";
 import type { RecoveryTarget, SnapshotSource } from "../snapshot/snapshot-port.ts";
-import { StartRejectedError } from "../start-refused.ts";
+import { StartRejectedError } from "../start-rejected-error.ts";
 import { type Replayed, replayLog } from "./log-replay.ts";
 import {
   type LogBeginning,
   refuseInaccessible,
   refuseMissingSnapshot,
   refuseSnapshots,
-} from "./recovery-refusals.ts";
+} from "./recovery-rejections.ts";
 import { loadNewestSnapshot, type SkippedSnapshot, type SnapshotSearch } from "./snapshot-load.ts";
 
 export type { SkippedSnapshot } from "./snapshot-load.ts";

@@ -5,7 +5,7 @@ import { pathIn, type SnapshotName, snapshotNames } from "../directory/file-name
 import { NewerSnapshotError } from "../snapshot/snapshot-decoder.ts";
 import type { RecoveryTarget } from "../snapshot/snapshot-port.ts";
 import { readSnapshot } from "../snapshot/snapshot-reader.ts";
-import { StartRejectedError } from "../start-refused.ts";
+import { StartRejectedError } from "../start-rejected-error.ts";
 
 /** A snapshot that was not used, and why. */
 export interface SkippedSnapshot {

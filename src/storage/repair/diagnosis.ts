@@ -2,8 +2,8 @@ import { DiskError } from "../../base/ports.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { Recovered } from "../recovery/recovery.ts";
-import { findingOf, refuseInaccessible } from "../recovery/recovery-refusals.ts";
-import { StartRejectedError } from "../start-refused.ts";
+import { findingOf, refuseInaccessible } from "../recovery/recovery-rejections.ts";
+import { StartRejectedError } from "../start-rejected-error.ts";
 
 /** A loss that the other members of an ensemble can make good. */
 export interface Damage {

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { counterOf, follows, nextZxid, type Zxid } from "../../protocol/zxid.ts";
+import { DonorPositions } from "./donor-positions.ts";
 import type { FramedRecord } from "./framed-records.ts";
 import type { Filling } from "./hole-filling.ts";
-import { DonorPositions } from "./lender-positions.ts";
 
 /** How many bytes of copies are held in memory. A larger gap is repaired with a leader's snapshot. */
 const GAP_BYTES_MAX = 256 * 1024 * 1024;

@@ -2,8 +2,8 @@ import { Buffer } from "node:buffer";
 import { counterOf, epochOf, follows, nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import { countRecords } from "../log/log-damage.ts";
 import { LOG_HEADER_BYTES, RECORD_HEAD_BYTES, writeLogHeader } from "../log/log-format.ts";
+import { DonorPositions } from "./donor-positions.ts";
 import { type FramedRecord, framedRecordAt } from "./framed-records.ts";
-import { DonorPositions } from "./lender-positions.ts";
 import type { LogHole } from "./log-hole.ts";
 
 /** The bytes that a hole held before the damage. */
@@ -43,10 +43,7 @@ export class HoleFilling {
   constructor(hole: LogHole) {
     this.hole = hole;
     const start = hole.previous ?? ((hole.file.zxid - 1) as Zxid);
-    this.donors = new DonorPositions(
-      start,
-      Math.min(hole.usedBytes + ZEROS_AT_END_MAX, hole.remains.length),
-    );
+    this.donors = new DonorPositions(start, Math.min(hole.usedBytes + ZEROS_AT_END_MAX, hole.remains.length));
     this.#fill();
   }
 

@@ -81,7 +81,9 @@ function commandsFor(id: number, address: string, templates: Partial<Commands>):
   const fill = (name: CommandName): string =>
     (templates[name] ?? "").replace(/(?<![$%{])\{(\w+)\}/g, (text, key: string) => {
       if (Object.hasOwn(values, key)) return String(values[key]);
-      throw new BadInputError(`${COMMAND_FLAGS[name]} has the placeholder ${text}. Use {id}, {host} or {port}.`);
+      throw new BadInputError(
+        `${COMMAND_FLAGS[name]} has the placeholder ${text}. Use {id}, {host} or {port}.`,
+      );
     });
   return Object.fromEntries(
     Object.keys(COMMAND_FLAGS).map((name) => [name, fill(name as CommandName)]),

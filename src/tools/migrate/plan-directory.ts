@@ -33,7 +33,9 @@ export class PlanDirectory {
     const plan = (await this.#read(PLAN)) as Plan | null;
     const problem = plan === null ? "there is no such file" : shapeProblem(plan);
     if (problem === undefined) return plan!;
-    throw new BadInputError(`${join(this.#path, PLAN)}: ${problem}. menagerie migrate plan --out writes a plan.`);
+    throw new BadInputError(
+      `${join(this.#path, PLAN)}: ${problem}. menagerie migrate plan --out writes a plan.`,
+    );
   }
 
   async readStep(): Promise<OpenStep | null> {

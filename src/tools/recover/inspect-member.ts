@@ -18,7 +18,7 @@ import {
   pathIn,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
-import { StartRejectedError } from "../../storage/start-refused.ts";
+import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { scanLog } from "../doctor/data/scan-log.ts";
 import type { MemberReport } from "./member-report.ts";
 import { readTree } from "./readable-tree.ts";

@@ -7,8 +7,8 @@ import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { LOG_HEADER_BYTES } from "../../storage/log/log-format.ts";
 import { type Recovered, recover } from "../../storage/recovery/recovery.ts";
-import { findingOf } from "../../storage/recovery/recovery-refusals.ts";
-import { StartRejectedError } from "../../storage/start-refused.ts";
+import { findingOf } from "../../storage/recovery/recovery-rejections.ts";
+import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { frozenDisk } from "../doctor/data/frozen-disk.ts";
 import { RECORD_BYTES_MAX } from "../doctor/data/scan-log.ts";
 

@@ -9,9 +9,9 @@ import {
   openDataDirectory,
 } from "../../storage/directory/data-directory.ts";
 import { holderOf } from "../../storage/directory/directory-holder.ts";
-import { createNodeLockSystem } from "../../storage/node-claim-system.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { StartRejectedError } from "../../storage/start-refused.ts";
+import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
+import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { type Terminal, ToolkitError } from "../toolkits/toolkit.ts";
 import { inspectMember, type LocalMember } from "./inspect-member.ts";
 import { MemberFiles, replacedPrefix } from "./member-files.ts";

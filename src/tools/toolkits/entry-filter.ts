@@ -1,5 +1,5 @@
-import { type PointInTime, parsePointInTime } from "../../history/moment.ts";
-import { InvalidQueryError } from "../../history/past-unknown.ts";
+import { InvalidQueryError } from "../../history/history-errors.ts";
+import { type PointInTime, parsePointInTime } from "../../history/point-in-time.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { validatePath } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";

@@ -1,7 +1,7 @@
 // The package `kerberos` can verify a ticket, but its server side cannot wrap or unwrap, which SASL needs once each.
 // This file recovers the key of the context from the two tokens that the library has already verified and made.
 import { timingSafeEqual } from "node:crypto";
-import { type Asn1, bytesOf, numberOf, partsOf } from "../tls/asn1.ts";
+import { type Asn1, bytesOf, numberOf, partsOf } from "../tls/stores/asn1.ts";
 import { AesKey } from "./aes-key.ts";
 import type { KeytabEntry } from "./keytab.ts";
 import { field, readMessage } from "./tokens.ts";

@@ -1,6 +1,6 @@
 // The framing of Kerberos messages as GSS-API tokens (RFC 4121, 4.1), and access to their fields (RFC 4120, 5).
-import { type Asn1, numberOf, partsOf, readAsn1 } from "../tls/asn1.ts";
-import { integer, octetString, sequence, tagged, writeAsn1 } from "../tls/asn1-write.ts";
+import { type Asn1, numberOf, partsOf, readAsn1 } from "../tls/stores/asn1.ts";
+import { integer, octetString, sequence, tagged, writeAsn1 } from "../tls/stores/asn1-write.ts";
 
 const KERBEROS_OID = Buffer.from("06092a864886f712010202", "hex");
 

@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { type DerValue, derValues, oidText, present, Tag } from "./der.ts";
+import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
 
 /** An extension of a certificate or of a revocation list. */
 export interface Extension {

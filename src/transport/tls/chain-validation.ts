@@ -1,9 +1,9 @@
 import type { X509Certificate } from "node:crypto";
 import { certificateFields, childrenOf } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
-import type { DerValue } from "./der.ts";
-import { certificateRejection, oneLine, type Rejection } from "./refusal.ts";
+import { certificateRejection, oneLine, type Rejection } from "./rejection.ts";
 import { type RevocationList, revocationCode } from "./revocation-status.ts";
+import type { DerValue } from "./stores/der.ts";
 
 /*
  * Validates a chain by Java's rules, which differ from OpenSSL's: a trust anchor is a name and a key without dates, and
@@ -108,7 +108,8 @@ function pathRejection(
     const code =
       (at === 0 ? leafCode(certificate, use) : authorityCode(path, at, use)) ??
       (issuer === undefined ? anchorCode(certificate, trust) : statusCode(certificate, issuer, trust, use));
-    if (code !== undefined) return certificateRejection({ code, message: code }, certificate, use.nowMs, what);
+    if (code !== undefined)
+      return certificateRejection({ code, message: code }, certificate, use.nowMs, what);
     const weak = weakness(certificate, what, issuer === undefined, trust);
     if (weak !== undefined) return weak;
     const extension = unsupportedExtension(certificate);

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import type { X509Certificate } from "node:crypto";
 import type { AlternativeName, CertificateNames } from "../../base/certificate-names.ts";
-import { type DerValue, derValues, oidText, present, Tag } from "./der.ts";
 import { distinguishedName } from "./distinguished-name.ts";
+import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
 
 const ALTERNATIVE_NAMES = "2.5.29.17";
 

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type DerValue, derValues, oidText, present, Tag } from "./der.ts";
+import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
 
 /** The attributes that RFC 2253 has words for; Java writes all others as numbers. */
 const KEYWORDS: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Timer } from "../../base/ports.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
-import { CLOSED, handshakeRejection, type Rejection } from "./refusal.ts";
+import { CLOSED, handshakeRejection, type Rejection } from "./rejection.ts";
 import type { HandshakeObserver } from "./tls-acceptor.ts";
 
 /** How long a peer may take for the handshake. Apache has the same limit. */

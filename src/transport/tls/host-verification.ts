@@ -6,7 +6,7 @@ import {
   isAddressText,
 } from "../../base/certificate-hosts.ts";
 import type { CertificateNames } from "../../base/certificate-names.ts";
-import { oneLine, type Rejection } from "./refusal.ts";
+import { oneLine, type Rejection } from "./rejection.ts";
 
 /** Returns all addresses of a name. */
 export type ResolveHost = (name: string) => Promise<readonly string[]>;

@@ -4,7 +4,7 @@ import type { Encryption } from "../client-connection.ts";
 import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
 import { certificateNames } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection, type ResolveHost } from "./host-verification.ts";
-import { certificateRejection, type Rejection } from "./refusal.ts";
+import { certificateRejection, type Rejection } from "./rejection.ts";
 
 /** What the other side of a handshake must show. */
 export interface PeerRules {

@@ -1,6 +1,6 @@
 import { verify, type X509Certificate } from "node:crypto";
 import { certificateFields, childrenOf, extensionsIn, signatureHashOf } from "./certificate-fields.ts";
-import { type DerValue, derValues, present, Tag } from "./der.ts";
+import { type DerValue, derValues, present, Tag } from "./stores/der.ts";
 
 const INTEGER_TAG = 0x02;
 const UTC_TIME_TAG = 0x17;

@@ -1,6 +1,6 @@
 import { createSecureContext } from "node:tls";
-import { pemBlocks, pemText } from "./pem.ts";
-import type { Store } from "./read-store.ts";
+import { pemBlocks, pemText } from "./stores/pem.ts";
+import type { Store } from "./stores/read-store.ts";
 import type { TlsSettings } from "./tls-settings.ts";
 
 /**

@@ -6,7 +6,7 @@ import { HANDSHAKE_MS, Handshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 import type { ResolveHost } from "./host-verification.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
-import { CLOSED, type Rejection } from "./refusal.ts";
+import { CLOSED, type Rejection } from "./rejection.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 
@@ -19,7 +19,10 @@ export interface TlsEndpointOptions extends TlsContextOptions {
 }
 
 const NO_BYTES: Rejection = { code: "NO_BYTES", reason: "it sent nothing" };
-const NOT_TLS: Rejection = { code: "NOT_TLS", reason: "it does not speak TLS, and this port accepts only TLS" };
+const NOT_TLS: Rejection = {
+  code: "NOT_TLS",
+  reason: "it does not speak TLS, and this port accepts only TLS",
+};
 
 /**
  * Reads the stores of one family of `ssl.*` keys. Import this module lazily: most servers need no TLS.

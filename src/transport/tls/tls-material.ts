@@ -10,7 +10,9 @@ import { decodeText } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
 import type { Trust } from "./chain-validation.ts";
 import { type Negotiation, negotiationOf } from "./negotiation.ts";
-import { pemText } from "./pem.ts";
+import { revocationLists } from "./revocation.ts";
+import { RevocationList } from "./revocation-status.ts";
+import { pemText } from "./stores/pem.ts";
 import {
   anchorWarnings,
   expiryWarnings,
@@ -19,9 +21,7 @@ import {
   StoreError,
   type Stores,
   withIssuers,
-} from "./read-store.ts";
-import { revocationLists } from "./revocation.ts";
-import { RevocationList } from "./revocation-status.ts";
+} from "./stores/read-store.ts";
 import type { ReadFile, TlsSettings } from "./tls-settings.ts";
 
 /** The files that the settings name, read but not yet decoded. */

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "vitest";
+import type { ServerTree } from "../../support/data/server-tree.ts";
 import { freePort } from "../../support/free-port.ts";
-import type { ServerTree } from "../../support/server-tree.ts";
 import { until } from "../../support/until.ts";
 import type { Application } from "../support/application.ts";
 import { DEADLINE_MS, JavaProcess } from "../support/java-process.ts";

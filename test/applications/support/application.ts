@@ -1,4 +1,4 @@
-import type { ServerTree } from "../../support/server-tree.ts";
+import type { ServerTree } from "../../support/data/server-tree.ts";
 import type { JavaProcess } from "./java-process.ts";
 
 /** A cluster of two nodes that keeps records in named stores (topics, collections), with a replica on each node. */

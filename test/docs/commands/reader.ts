@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
-import { Checkout, freePort } from "../../support/checkout.ts";
+import { Checkout, freePort } from "../../support/repository/checkout.ts";
 import { until } from "../../support/until.ts";
 import type { CommandStep, Step } from "./page-steps.ts";
 import { otherPrograms, ownPrograms } from "./programs.ts";

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { bundle } from "../../support/bundle.ts";
+import { bundle } from "../../support/repository/bundle.ts";
 
 /** What the pages' programs connect to. */
 const ADDRESS = "127.0.0.1:2181";

@@ -4,8 +4,13 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { freePort, type SubjectKind, type SubjectOptions, startSubject } from "../../support/apache.ts";
-import { temporaryDirectory } from "../../support/test-server.ts";
+import {
+  freePort,
+  type SubjectKind,
+  type SubjectOptions,
+  startSubject,
+} from "../../support/servers/apache.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 import { getCommand } from "../support/admin-answers.ts";
 

@@ -1,4 +1,4 @@
-import { type Subject, startSubject } from "../../support/apache.ts";
+import { type Subject, startSubject } from "../../support/servers/apache.ts";
 import { clientSuite } from "./suite.ts";
 
 clientSuite("the client against Apache 3.8", {

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ClientState, connect } from "../../../src/client/index.ts";
-import { freePort, type Subject, startSubject } from "../../support/apache.ts";
-import { ClientTestServer } from "../../support/client-server.ts";
+import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
+import { ClientTestServer } from "../../support/servers/client-server.ts";
 
 /** One server of an Apache ensemble whose other two do not exist: it has no quorum and goes read-only. */
 describe("read-only mode, on Apache 3.8", () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
-import { freePort, type Subject, startSubject } from "../../support/apache.ts";
+import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 
 /** An Apache ensemble of one server with dynamic configuration, so that reconfig works with a single process. */
 describe("reconfig and the configuration, on Apache 3.8", () => {

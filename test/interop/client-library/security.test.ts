@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import { connect, type TlsOptions } from "../../../src/client/index.ts";
-import { freePort, type Subject, startSubject } from "../../support/apache.ts";
+import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
 /** Certificates and stores that the Java server and our client both take, made by openssl. */

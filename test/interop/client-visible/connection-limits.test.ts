@@ -1,5 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { type Subject, type SubjectKind, type SubjectOptions, startSubject } from "../../support/apache.ts";
+import {
+  type Subject,
+  type SubjectKind,
+  type SubjectOptions,
+  startSubject,
+} from "../../support/servers/apache.ts";
 import { handshakeFrame, RawConnection } from "../support/raw-connection.ts";
 import { SUBJECT } from "../support/suite.ts";
 

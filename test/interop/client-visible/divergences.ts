@@ -1,4 +1,4 @@
-import type { SubjectKind } from "../../support/apache.ts";
+import type { SubjectKind } from "../../support/servers/apache.ts";
 import type { Divergence, GeneralDivergence } from "../support/compare.ts";
 import TABLE from "./divergences.json" with { type: "json" };
 

@@ -1,6 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
-import { fourLetterWord, type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
+import {
+  fourLetterWord,
+  type Subject,
+  type SubjectKind,
+  startSubject,
+} from "../../support/servers/apache.ts";
 import { Actor } from "../support/actor.ts";
 import { keysOf, mask } from "../support/four-letter-mask.ts";
 import { RawConnection } from "../support/raw-connection.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { SubjectKind } from "../../support/apache.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import type { SubjectKind } from "../../support/servers/apache.ts";
 import { Actor } from "../support/actor.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import { check, create, exists, getEphemerals, multi, setData } from "../support/requests.ts";

@@ -214,8 +214,7 @@ export function randomScenario(seed: number, steps: number): Scenario {
       if (roll < 10) await actors[index]!.pipeline(batch(rng));
       else if (roll < 50) await actors[index]!.call(rng.write());
       else if (roll < 80) await actors[index]!.call(rng.read());
-      else if (roll < 94)
-        await actors[index]!.call(rng.watch(t.transcript.zxidAt(BigInt(rng.below(steps)))));
+      else if (roll < 94) await actors[index]!.call(rng.watch(t.transcript.zxidAt(BigInt(rng.below(steps)))));
       else await upheaval(t, rng, actors, index);
     }
     for (const actor of actors) await actor.settle();

@@ -12,7 +12,7 @@ import {
   Subject,
   type SubjectKind,
   startSubject,
-} from "../../support/apache.ts";
+} from "../../support/servers/apache.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "interop-certificates-"));

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { searchForSecrets } from "../../support/secret-search.ts";
+import { searchForSecrets } from "../../support/security/secret-search.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { PROGRAMS, peers, REPOSITORY } from "../support/peers.ts";
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
+import { type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
 import { type CliAnswer, type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 import { CLI_SCRIPTS } from "./zk-cli-scripts.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startSubject } from "../../support/apache.ts";
+import { startSubject } from "../../support/servers/apache.ts";
 import { logNames, recordsOf, snapshotNames } from "../support/apache-files.ts";
 import { peers } from "../support/peers.ts";
 import { create, exists, setData } from "../support/requests.ts";

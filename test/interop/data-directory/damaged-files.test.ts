@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type SubjectKind, startSubject } from "../../support/apache.ts";
+import { type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { logNames, recordsOf, snapshotNames } from "../support/apache-files.ts";
 import { create } from "../support/requests.ts";
 import { SUBJECT } from "../support/suite.ts";

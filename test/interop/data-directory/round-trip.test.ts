@@ -2,7 +2,12 @@ import { cpSync, lstatSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { fourLetterWord, type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
+import {
+  fourLetterWord,
+  type Subject,
+  type SubjectKind,
+  startSubject,
+} from "../../support/servers/apache.ts";
 import { type LoggedRecord, loggedTxns, snapshotDigest, snapshotNames } from "../support/apache-files.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
 import { type WalkedNode, walkTree } from "../support/tree-walk.ts";

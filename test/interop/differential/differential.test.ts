@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { compare } from "../../../proof/differential/compare.ts";
-import type { Received } from "../../../proof/differential/link.ts";
-import { play, type Recording } from "../../../proof/differential/play.ts";
-import { PLANTED_SETTING, search } from "../../../proof/differential/search.ts";
-import { Site } from "../../../proof/differential/site.ts";
-import { formatStream, type Stream } from "../../../proof/differential/stream.ts";
+import { compare } from "../../../reliability/differential/compare.ts";
+import type { Received } from "../../../reliability/differential/link.ts";
+import { play, type Recording } from "../../../reliability/differential/play.ts";
+import { PLANTED_SETTING, search } from "../../../reliability/differential/search.ts";
+import { Site } from "../../../reliability/differential/site.ts";
+import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
 import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
 
 // The proof notices a silent server by itself. A busy machine must not fail a run that is still making progress.

@@ -7,10 +7,10 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { memberAt } from "../../../src/dashboard/standalone.ts";
 import type { Examination } from "../../../src/tools/doctor/check.ts";
 import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
+import { Workload } from "../../support/consistency/workload.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import { freePort } from "../../support/free-port.ts";
-import { Workload } from "../../support/history/history-workload.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
 /** These tell the truth about a busy test machine and its temporary directory. */

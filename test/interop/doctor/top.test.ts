@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { startSubject } from "../../support/apache.ts";
+import { startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY } from "../support/peers.ts";
 

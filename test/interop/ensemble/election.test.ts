@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { parseMembershipText } from "../../../src/core/quorum/membership-text.ts";
-import { freePort, Subject, type SubjectKind } from "../../support/apache.ts";
-import { ElectionMember } from "../../support/election-member.ts";
-import { PLAIN_RULES } from "../../support/membership.ts";
+import { ElectionMember } from "../../support/core/election-member.ts";
+import { PLAIN_RULES } from "../../support/core/membership.ts";
+import { freePort, Subject, type SubjectKind } from "../../support/servers/apache.ts";
 
 /** Our election machine and links, without the rest of a server, among real Apache servers. */
 

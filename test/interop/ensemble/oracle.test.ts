@@ -1,10 +1,10 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import type { SubjectKind } from "../../support/apache.ts";
+import { Workload } from "../../support/consistency/workload.ts";
 import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
 import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
-import { Workload } from "../../support/history/history-workload.ts";
+import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 

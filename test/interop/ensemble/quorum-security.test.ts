@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { SubjectKind } from "../../support/apache.ts";
+import { Workload } from "../../support/consistency/workload.ts";
 import {
   type EnsembleOptions,
   EnsembleProcesses,
@@ -14,8 +14,8 @@ import {
   TLS_STEPS,
 } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
-import { Workload } from "../../support/history/history-workload.ts";
-import { TestCa } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
+import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { SUBJECT } from "../support/suite.ts";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { type Subject, startSubject } from "../../support/apache.ts";
-import { EXAMPLES, playExample } from "../../support/examples.ts";
+import { EXAMPLES, playExample } from "../../support/repository/examples.ts";
+import { type Subject, startSubject } from "../../support/servers/apache.ts";
 
 /** What the page says that the example prints: there it was played on our server. */
 function documentedOutput(name: string): string {

@@ -3,9 +3,9 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
-import { startSubject } from "../../support/apache.ts";
 import { launchChromium } from "../../support/dashboard/browser.ts";
 import { Stage } from "../../support/dashboard/stage.ts";
+import { startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 
 const CURL = ["--silent", "--noproxy", "*"];

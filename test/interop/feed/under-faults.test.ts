@@ -5,11 +5,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { differenceFromLog } from "../../../sim/feed/stream-equals-log.ts";
 import { sleep } from "../../../src/base/real-time.ts";
 import { type ChangeEvent, type Client, op, type Zxid } from "../../../src/client/index.ts";
-import { HistoryReader } from "../../../src/history/time-machine.ts";
+import { HistoryReader } from "../../../src/history/history-reader.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { eventStream } from "../../support/clients/event-stream.ts";
 import { Stage } from "../../support/dashboard/stage.ts";
-import { eventStream } from "../../support/event-stream.ts";
 import { until } from "../../support/until.ts";
 
 const READERS = Number(process.env.FEED_READERS ?? 1000);

@@ -2,8 +2,8 @@ import { readFileSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { counterMarker } from "../../../src/protocol/counter-marker.ts";
-import { startSubject } from "../../support/apache.ts";
-import { temporaryDirectory } from "../../support/test-server.ts";
+import { startSubject } from "../../support/servers/apache.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 test.each(["apache-3.8", "apache-3.9"] as const)(
   "%s replays a raised sequence counter from our log, with the same digest",

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
-import { freePort, type SubjectKind, startSubject } from "../../support/apache.ts";
-import { TestCa } from "../../support/test-authority.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
+import { freePort, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 

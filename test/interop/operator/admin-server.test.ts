@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { COMMAND_NAMES } from "../../../src/admin/http/command-table.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
-import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
+import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { Actor } from "../support/actor.ts";
 import { type AdminAnswer, getCommand, shape } from "../support/admin-answers.ts";
 import { RawConnection } from "../support/raw-connection.ts";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
-import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
-import { type Built, build, buildCa, EXPIRED } from "../../support/certificate-builder.ts";
+import { type Built, build, buildCa, EXPIRED } from "../../support/security/certificate-builder.ts";
+import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 
 const PASSWORD = "pw-of-the-setups";
 const USERS = ["app", "alice/host1@OTHER.COM", "bob/host1@OTHERxCOM"];

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, type SubjectKind, startSubject } from "../../support/apache.ts";
+import { type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { Actor } from "../support/actor.ts";
 import { RawConnection } from "../support/raw-connection.ts";

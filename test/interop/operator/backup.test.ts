@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { CREATOR_ACL, connect, op, parseAcl, READ_ACL } from "../../../src/client/index.ts";
-import { freePort, type SubjectKind, startSubject } from "../../support/apache.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
+import { freePort, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { getCommand } from "../support/admin-answers.ts";
 import { SUBJECT } from "../support/suite.ts";

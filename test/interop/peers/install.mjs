@@ -185,7 +185,7 @@ function unpackBareCli(cache) {
 
 /**
  * Installs every peer that is not there yet and writes `<cache>/peers.json`, which tells the tests where they are
- * (test/support/apache.ts and test/interop/support/peers.ts read it). Throws PeerInstallError at the first failure.
+ * (test/support/servers/apache.ts and test/interop/support/peers.ts read it). Throws PeerInstallError at the first failure.
  */
 export function installPeers(cache) {
   installDebianPackages();

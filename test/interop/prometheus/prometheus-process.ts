@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { freePort } from "../../support/free-port.ts";
-import { temporaryDirectory } from "../../support/test-server.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
 export const RULES = readFileSync(new URL("../../../docs/prometheus/alerts.yml", import.meta.url), "utf8");

@@ -6,12 +6,12 @@ import type { Disk } from "../../../src/base/ports.ts";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
-import { fourLetterWord } from "../../support/apache.ts";
+import { EXPORTER, parseScrape, scrape } from "../../support/clients/scrape.ts";
+import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
-import { EXPORTER, parseScrape, scrape } from "../../support/scrape.ts";
-import { dataDirWithCounters } from "../../support/sequence-counters.ts";
-import { RecordedLog, startTestServer, stopTestServers } from "../../support/test-server.ts";
+import { fourLetterWord } from "../../support/servers/apache.ts";
+import { RecordedLog, startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 import { RULES, startPrometheus } from "./prometheus-process.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { CURATOR, KAZOO } from "./shared-recipes.ts";
-import { begin, TIMEOUT_MS, roundsOn, runPeer, section, startWorld } from "./shared-world.ts";
+import { begin, roundsOn, runPeer, section, startWorld, TIMEOUT_MS } from "./shared-world.ts";
 
 const TEST_TIMEOUT_MS = TIMEOUT_MS + 60_000;
 

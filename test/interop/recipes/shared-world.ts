@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
-import { type SubjectKind, startSubject } from "../../support/apache.ts";
+import { type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { peers } from "../support/peers.ts";
 
 /**

@@ -7,7 +7,12 @@ import {
   connect,
   type KerberosOptions,
 } from "../../../src/client/index.ts";
-import { type Subject, type SubjectKind, type SubjectOptions, startSubject } from "../../support/apache.ts";
+import {
+  type Subject,
+  type SubjectKind,
+  type SubjectOptions,
+  startSubject,
+} from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import type { Kdc } from "../support/kdc.ts";
 import { peers, REPOSITORY } from "../support/peers.ts";

@@ -3,7 +3,7 @@ import { type Client, connect } from "../../../src/client/index.ts";
 import { clientTarget } from "../../../src/subtree/client-target.ts";
 import type { ExportedZnode } from "../../../src/subtree/export-format.ts";
 import { applyImport, planImport } from "../../../src/subtree/import-plan.ts";
-import { type Subject, startSubject } from "../../support/apache.ts";
+import { type Subject, startSubject } from "../../support/servers/apache.ts";
 
 /** An import relies on how a server checks and rolls back a multi. */
 describe.each(["apache-3.8", "apache-3.9"] as const)("an import into %s", (kind) => {

@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startSubject } from "../../support/apache.ts";
-import { ClientTestServer } from "../../support/client-server.ts";
-import { ADVICE } from "../../support/zk-cli-transcript.ts";
+import { ADVICE } from "../../support/clients/zk-cli-transcript.ts";
+import { startSubject } from "../../support/servers/apache.ts";
+import { ClientTestServer } from "../../support/servers/client-server.ts";
 import { CLI_SCRIPTS } from "../clients/zk-cli-scripts.ts";
 import { REPOSITORY } from "../support/peers.ts";
 import { COMMON_CONFIG } from "../support/suite.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
-import { ClientTestServer } from "../../support/client-server.ts";
 import { GrowingText } from "../../support/growing-text.ts";
+import { ClientTestServer } from "../../support/servers/client-server.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
 /** The shell in a pseudo terminal (`script` of util-linux makes it), typed into key by key. */

@@ -1,4 +1,4 @@
-import type { SubjectKind } from "../../support/apache.ts";
+import type { SubjectKind } from "../../support/servers/apache.ts";
 import type { Step } from "./transcript.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Subject } from "../../support/apache.ts";
+import type { Subject } from "../../support/servers/apache.ts";
 
 /** What differs between two runs of the same server: numbers of this run become words. */
 const MASKS: readonly (readonly [RegExp, string])[] = [

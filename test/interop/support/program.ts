@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import type { Subject } from "../../support/apache.ts";
+import type { Subject } from "../../support/servers/apache.ts";
 
 export interface ProgramResult {
   /** What it printed on stdout, line by line, without the requests to the caller. */

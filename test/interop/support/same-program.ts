@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { type SubjectKind, type SubjectOptions, startSubject } from "../../support/apache.ts";
+import { type SubjectKind, type SubjectOptions, startSubject } from "../../support/servers/apache.ts";
 import { type ProgramOptions, type ProgramResult, runProgram } from "./program.ts";
 import { SUBJECT } from "./suite.ts";
 

@@ -1,8 +1,8 @@
-import type { Subject } from "../../support/apache.ts";
+import type { Subject } from "../../support/servers/apache.ts";
 import { Actor } from "./actor.ts";
 import { type HandshakeOptions, RawConnection } from "./raw-connection.ts";
 import { closeSession } from "./requests.ts";
-import { ScenarioDriver } from "./stagehand.ts";
+import { ScenarioDriver } from "./scenario-driver.ts";
 import { type Step, Transcript } from "./transcript.ts";
 
 /** `super:secret` of the digest scheme: every subject of the differential suite knows it. */

@@ -1,6 +1,11 @@
 import { appendFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Subject, type SubjectKind, type SubjectOptions, startSubject } from "../../support/apache.ts";
+import {
+  type Subject,
+  type SubjectKind,
+  type SubjectOptions,
+  startSubject,
+} from "../../support/servers/apache.ts";
 import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.ts";
 import { Comparison, explain } from "./compare.ts";
 import { play, type Scenario, SUPER_DIGEST } from "./scenario.ts";

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { createInterface, type Interface } from "node:readline";
-import { Changes } from "../../support/changes.ts";
+import { Changes } from "../../support/data/changes.ts";
 import { peers } from "./peers.ts";
 
 /** One line typed into zkCli, and how many watch events are expected because of it. */

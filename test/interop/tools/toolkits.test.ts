@@ -7,9 +7,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseAcl } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { runToolkit } from "../../../src/tools/toolkits/toolkits.ts";
-import { classPath } from "../../support/apache.ts";
-import type { Outcome } from "../../support/checkout.ts";
-import { runTool, writeUntilSnapshot } from "../../support/tool-run.ts";
+import { runTool, writeUntilSnapshot } from "../../support/clients/tool-run.ts";
+import type { Outcome } from "../../support/repository/checkout.ts";
+import { classPath } from "../../support/servers/apache.ts";
 
 const VECTORS = join(import.meta.dirname, "../../golden/vectors");
 const CLASSES: Readonly<Record<string, string>> = {

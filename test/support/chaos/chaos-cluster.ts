@@ -5,12 +5,12 @@ import type { ServerOptions } from "../../../src/core/pipeline/server-options.ts
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import { Database } from "../../../src/core/tree/database.ts";
 import { Peer } from "../../../src/core/zab/peer.ts";
-import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { EnsembleOptions } from "../../../src/core/zab/peer-options.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import { Client, type CoreHarness } from "../core-harness.ts";
+import { Client, type CoreHarness } from "../core/core-harness.ts";
+import { type DeepPartial, serverOptions } from "../core/server-options.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS, WALL_MS } from "../peers/ensemble-defaults.ts";
-import { type DeepPartial, serverOptions } from "../server-options.ts";
 import { ChaosDisks } from "./chaos-disks.ts";
 import { ChaosNetwork } from "./chaos-network.ts";
 import {

@@ -1,8 +1,8 @@
 import type { Database } from "../../../src/core/tree/database.ts";
-import type { LinkSend, PeerInput, PeerReady, StorageJob } from "../../../src/core/zab/peer-face.ts";
+import type { LinkSend, PeerInput, PeerReady, StorageJob } from "../../../src/core/zab/peer-io.ts";
 import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
+import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import { follows } from "../peers/peer-node.ts";
-import { loadStream, streamOf } from "../snapshot-stream.ts";
 import type { ChaosNode, ChaosStore, ChaosWorld, Process, Thing, Work } from "./chaos-node.ts";
 
 /** The disks: each does what it was asked for in order, some of the log at a time and one file at a time. */

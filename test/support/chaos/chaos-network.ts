@@ -1,12 +1,12 @@
 import { encodeCommit, encodeProposal, PacketType } from "../../../src/core/zab/packets.ts";
-import type { LinkId, LinkSend, PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { LinkId, LinkSend, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
+import { loadStream } from "../data/snapshot-stream.ts";
 import { QUORUM_PORT } from "../peers/ensemble-defaults.ts";
 import { follows } from "../peers/peer-node.ts";
-import { loadStream } from "../snapshot-stream.ts";
 import type { ChaosNode, ChaosWorld, Process, Thing } from "./chaos-node.ts";
 
 interface End {

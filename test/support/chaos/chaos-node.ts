@@ -3,7 +3,7 @@ import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { LogEntry } from "../../../src/core/ready.ts";
 import type { Database } from "../../../src/core/tree/database.ts";
 import type { Peer } from "../../../src/core/zab/peer.ts";
-import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 
 /** What is on a member's disk: what a crash leaves. */

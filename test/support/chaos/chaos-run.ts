@@ -5,8 +5,8 @@ import { OpCode } from "../../../src/protocol/opcode.ts";
 import { ExistsRequest, ReconfigRequest, ReplyHeader } from "../../../src/protocol/records/proto.ts";
 import type { SessionId } from "../../../src/protocol/session-id.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import { zk } from "../core-client.ts";
-import { type Client, connectPayload } from "../core-harness.ts";
+import { zk } from "../core/core-client.ts";
+import { type Client, connectPayload } from "../core/core-harness.ts";
 import { membershipOf } from "../peers/ensemble-defaults.ts";
 import { ChaosCluster, type ChaosOptions } from "./chaos-cluster.ts";
 

@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type Client, type ConnectOptions, connect } from "../../../src/client/index.ts";
-import type { SubjectKind } from "../apache.ts";
 import { type EnsembleOptions, EnsembleProcesses } from "../ensemble/ensemble.ts";
 import { freePort } from "../free-port.ts";
+import type { SubjectKind } from "../servers/apache.ts";
 import { until } from "../until.ts";
 
 /** Three server processes with their AdminServers, and the clients and dashboards that were started for them. */

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { SubjectKind } from "../apache.ts";
-import { Workload } from "../history/history-workload.ts";
+import { Workload } from "../consistency/workload.ts";
+import type { SubjectKind } from "../servers/apache.ts";
 import { type EnsembleOptions, EnsembleProcesses } from "./ensemble.ts";
 import type { FaultScript } from "./ensemble-faults.ts";
 import { verdict } from "./ensemble-verdict.ts";

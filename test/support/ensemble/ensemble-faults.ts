@@ -1,4 +1,4 @@
-import type { Workload } from "../history/history-workload.ts";
+import type { Workload } from "../consistency/workload.ts";
 import { until } from "../until.ts";
 import type { EnsembleProcesses, Member } from "./ensemble.ts";
 

@@ -1,7 +1,7 @@
-import { checkHistory, type Evidence } from "../history/history-checker.ts";
-import { equalTrees } from "../history/history-checks-servers.ts";
-import type { Workload } from "../history/history-workload.ts";
-import { readServerTree, type ServerTree } from "../server-tree.ts";
+import { equalTrees } from "../consistency/checks-servers.ts";
+import { checkHistory, type Evidence } from "../consistency/consistency-checker.ts";
+import type { Workload } from "../consistency/workload.ts";
+import { readServerTree, type ServerTree } from "../data/server-tree.ts";
 import { until } from "../until.ts";
 import type { EnsembleProcesses } from "./ensemble.ts";
 

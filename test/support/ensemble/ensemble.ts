@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fourLetterWord, Subject, type SubjectKind, type SubjectOptions } from "../apache.ts";
 import { freePort } from "../free-port.ts";
+import { fourLetterWord, Subject, type SubjectKind, type SubjectOptions } from "../servers/apache.ts";
 import { until } from "../until.ts";
 import {
   type MemberRole,

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { TestCa } from "../test-authority.ts";
-import { temporaryDirectory } from "../test-server.ts";
+import { TestCa } from "../security/test-ca.ts";
+import { temporaryDirectory } from "../servers/test-server.ts";
 
 /** The key or system property that names the JAAS file. */
 export const JAAS = "java.security.auth.login.config";

@@ -1,7 +1,7 @@
 import { PacketType } from "../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
-import { APACHE, errorTxn, int, OURS, wish } from "./foreign-words.ts";
+import { APACHE, errorTxn, int, OURS, wish } from "./foreign-messages.ts";
 import type { Impostor } from "./impostor.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 

@@ -2,7 +2,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import type { QuorumView } from "../../../src/core/quorum/quorum-view.ts";
 import type { PeerOptions } from "../../../src/core/zab/peer-options.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
-import { serverOptions } from "../server-options.ts";
+import { serverOptions } from "../core/server-options.ts";
 import { ENSEMBLE_OPTIONS } from "./ensemble-defaults.ts";
 import { PeerCluster } from "./peer-cluster.ts";
 

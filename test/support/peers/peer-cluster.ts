@@ -5,12 +5,12 @@ import type { ServerOptions } from "../../../src/core/pipeline/server-options.ts
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import { Database } from "../../../src/core/tree/database.ts";
 import { Peer } from "../../../src/core/zab/peer.ts";
-import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { EnsembleOptions } from "../../../src/core/zab/peer-options.ts";
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import { Client, type CoreHarness } from "../core-harness.ts";
-import { changed, type DeepPartial, serverOptions } from "../server-options.ts";
+import { Client, type CoreHarness } from "../core/core-harness.ts";
+import { changed, type DeepPartial, serverOptions } from "../core/server-options.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS, WALL_MS } from "./ensemble-defaults.ts";
 import type { Impostor } from "./impostor.ts";
 import { PeerDisks } from "./peer-disks.ts";

@@ -1,8 +1,8 @@
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { Database } from "../../../src/core/tree/database.ts";
-import type { PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { ZXID_NONE, type Zxid } from "../../../src/protocol/zxid.ts";
-import { loadStream, streamOf } from "../snapshot-stream.ts";
+import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import type { PeerNetwork } from "./peer-network.ts";
 import { emptyStore, type PeerNode, type PeerWorld, packetOf, type ServerStep } from "./peer-node.ts";
 

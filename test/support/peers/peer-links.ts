@@ -1,4 +1,4 @@
-import type { LinkId } from "../../../src/core/zab/peer-face.ts";
+import type { LinkId } from "../../../src/core/zab/peer-io.ts";
 import type { PeerWorld } from "./peer-node.ts";
 
 interface LinkEnd {

@@ -1,9 +1,9 @@
 import { encodeCommit, encodeProposal, PacketType } from "../../../src/core/zab/packets.ts";
-import type { LinkId, LinkSend, PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { LinkId, LinkSend, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { SnapshotWalk } from "../../../src/core/zab/snapshot-walk.ts";
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
-import { loadStream, streamOf } from "../snapshot-stream.ts";
+import { loadStream, streamOf } from "../data/snapshot-stream.ts";
 import { QUORUM_PORT } from "./ensemble-defaults.ts";
 import { Impostor, STREAM } from "./impostor.ts";
 import { otherEnd, PeerLinks } from "./peer-links.ts";

@@ -1,7 +1,7 @@
 import type { LogEntry } from "../../../src/core/ready.ts";
 import type { Database } from "../../../src/core/tree/database.ts";
 import type { Peer } from "../../../src/core/zab/peer.ts";
-import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-face.ts";
+import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { counterOf, epochOf, type Zxid } from "../../../src/protocol/zxid.ts";

@@ -1,6 +1,6 @@
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { ReconfigRequest } from "../../../src/protocol/records/proto.ts";
-import type { Client } from "../core-harness.ts";
+import type { Client } from "../core/core-harness.ts";
 
 /** Whoever asks may reconfigure. */
 export const RECONFIG_OPEN = {

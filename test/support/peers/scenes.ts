@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { zk } from "../core-client.ts";
+import { zk } from "../core/core-client.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
 import { type ClusterOptions, PeerCluster } from "./peer-cluster.ts";
 

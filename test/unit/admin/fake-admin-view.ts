@@ -291,7 +291,7 @@ const unused = (): never => {
   throw new Error("this test has no such service");
 };
 
-/** These services are tested on real servers, in `test/scenario/admin-*.test.ts`. */
+/** These services are tested on real servers, in `test/scenario/admin/`. */
 export const unusedServices = {
   insights: {
     timeline: () => [],

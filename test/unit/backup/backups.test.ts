@@ -9,7 +9,7 @@ import { FileStore } from "../../../src/backup/stores/file-store.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Secret } from "../../../src/base/secret.ts";
-import { newDisk, zx } from "../../support/storage.ts";
+import { newDisk, zx } from "../../support/data/storage.ts";
 
 const PASSWORD = new BackupPassword(new Secret("right"));
 const sourceOf = (seed: number) => new ChangingSource(createPrng(seed));

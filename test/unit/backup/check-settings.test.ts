@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { configFromEntries } from "../../../src/config/load.ts";
-import { checkStart } from "../../../src/server/check-start.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { checkStart } from "../../../src/server/startup/check-start.ts";
 
 it("backup.fullInterval may be longer than a timer can wait", () => {
   const config = configFromEntries({ dataDir: "/data", clientPort: "2181", "backup.fullInterval": "30d" });

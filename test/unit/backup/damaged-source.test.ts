@@ -3,9 +3,9 @@ import type { BackupFlags } from "../../../src/cli/backup/backup-context.ts";
 import type { BackupVerb } from "../../../src/cli/backup/run-backup-command.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
-import { commandsOf } from "../../support/backup-commands.ts";
-import { LoggedHistory } from "../../support/logged-history.ts";
-import { newDisk, scanLog } from "../../support/storage.ts";
+import { commandsOf } from "../../support/clients/backup-commands.ts";
+import { LoggedHistory } from "../../support/data/logged-history.ts";
+import { newDisk, scanLog } from "../../support/data/storage.ts";
 
 const [FIRST, MIDDLE, LAST] = ["log.100000001", "log.200000001", "log.300000001"] as const;
 

@@ -3,7 +3,7 @@ import { directoryStore } from "../../../src/backup/stores/directory-store.ts";
 import { makeDurableDirectory, writeChunks } from "../../../src/backup/stores/disk-streams.ts";
 import { FileStore } from "../../../src/backup/stores/file-store.ts";
 import { createPrng } from "../../../src/base/prng.ts";
-import { newDisk, traced } from "../../support/storage.ts";
+import { newDisk, traced } from "../../support/data/storage.ts";
 
 async function* chunksOf(count: number, bytes: number) {
   const chunk = new Uint8Array(bytes);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { listPages, PART, type Page } from "../../support/s3-listing.ts";
+import { listPages, PART, type Page } from "../../support/data/s3-listing.ts";
 
 it("lists the parts of all pages, and nothing outside of the prefix", async () => {
   const parts = await listPages([

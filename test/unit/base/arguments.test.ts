@@ -6,18 +6,18 @@ import {
   callable,
   duration,
   integer,
-  type Schema,
   listOf,
   type OptionsOf,
   oneOf,
   options,
   parts,
+  type Schema,
   strictOptions,
   string,
 } from "../../../src/base/arguments/index.ts";
 import { MisuseError } from "../../../src/base/misuse-error.ts";
 import { MisuseError as PublicMisuseError } from "../../../src/client/index.ts";
-import { aclEntries, sequentialPath, znodeData, znodePath } from "../../../src/protocol/argument-kinds.ts";
+import { aclEntries, sequentialPath, znodeData, znodePath } from "../../../src/protocol/argument-schemas.ts";
 
 /** What is said about a wrong value; "" about a right one. */
 function said(kind: Schema<unknown, "optional">, value: unknown): string {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { type CertsVerb, certs } from "../../../src/cli/commands/certs.ts";
 import { connect } from "../../../src/client/index.ts";
-import { firstFailure, secureServer, tlsAs } from "../../support/secure-server.ts";
+import { firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
 
 it("menagerie certs revoke shuts out every certificate of a key, for good, and nobody else", async () => {
   const dir = mkdtempSync(join(tmpdir(), "certs-revoke-"));

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type CertsOptions, type CertsVerb, certs } from "../../../src/cli/commands/certs.ts";
-import { readStores } from "../../../src/transport/tls/read-store.ts";
+import { readStores } from "../../../src/transport/tls/stores/read-store.ts";
 
 const DAY_MS = 86_400_000;
 const NOW = Date.UTC(2030, 0, 1);
@@ -28,12 +28,7 @@ function run(
   return out;
 }
 
-function attempt(
-  verb: CertsVerb,
-  args: readonly string[],
-  options: Partial<CertsOptions> = {},
-  nowMs = NOW,
-) {
+function attempt(verb: CertsVerb, args: readonly string[], options: Partial<CertsOptions> = {}, nowMs = NOW) {
   let [out, err] = ["", ""];
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const code = certs(verb, args, { dir: join(directory, "certs"), ...options }, output, nowMs);

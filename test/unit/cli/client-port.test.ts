@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { locateClientPort } from "../../../src/cli/client-port.ts";
-import { SAVED } from "../../support/saved-text.ts";
+import { SAVED } from "../../support/repository/saved-text.ts";
 
 let directory: string;
 

@@ -16,7 +16,7 @@ import {
   zxidToHex,
 } from "../../../src/client/index.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
-import { ManualPorts } from "../../support/manual-ports.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
 
 /** Bytes whose memory another thread has now. */
 function detached(): Uint8Array {

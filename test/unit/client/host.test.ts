@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { Client } from "../../../src/client/client.ts";
 import { Int64 } from "../../../src/client/index.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
-import { ManualPorts } from "../../support/manual-ports.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
 
 it("a client that is closed leaves no timer and no link, although it was looking for another server", async () => {
   const ports = new ManualPorts();

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
-import { SAVED } from "../../support/saved-text.ts";
+import { SAVED } from "../../support/repository/saved-text.ts";
 
 /** What a server reads at its start, saved in the ways of people's editors. */
 const root = mkdtempSync(join(tmpdir(), "menagerie-saved-"));

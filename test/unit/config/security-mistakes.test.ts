@@ -8,8 +8,8 @@ import { parseJaas } from "../../../src/config/jaas.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { readLoginSection } from "../../../src/config/login-section.ts";
 import { withoutPassword } from "../../../src/config/password-file.ts";
-import { openPortsLine } from "../../../src/server/open-ports.ts";
-import { TestCa } from "../../support/test-authority.ts";
+import { openPortsLine } from "../../../src/server/startup/open-ports.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
 
 function resolve(entries: Record<string, string>, flags: string[] = []) {
   const readFile = (path: string) => (path.endsWith("myid") ? Buffer.from("1") : undefined);

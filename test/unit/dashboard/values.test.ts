@@ -1,14 +1,14 @@
 import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { fromBase64, fromHex, toBase64 } from "../../../dashboard/values/bytes.ts";
-import { decompress } from "../../../dashboard/values/decompress.ts";
-import { bytesOfDraft, draftOf } from "../../../dashboard/values/draft.ts";
-import { exportLines, readExport } from "../../../dashboard/values/export-file.ts";
-import { indentJson, indentXml } from "../../../dashboard/values/indent.ts";
-import { javaStrings } from "../../../dashboard/values/java-strings.ts";
-import { timeSlots, valuesIn } from "../../../dashboard/values/series.ts";
-import { viewsOf } from "../../../dashboard/values/views.ts";
+import { fromBase64, fromHex, toBase64 } from "../../../dashboard-ui/values/bytes.ts";
+import { decompress } from "../../../dashboard-ui/values/decompress.ts";
+import { bytesOfDraft, draftOf } from "../../../dashboard-ui/values/draft.ts";
+import { exportLines, readExport } from "../../../dashboard-ui/values/export-file.ts";
+import { indentJson, indentXml } from "../../../dashboard-ui/values/indent.ts";
+import { javaStrings } from "../../../dashboard-ui/values/java-strings.ts";
+import { timeSlots, valuesIn } from "../../../dashboard-ui/values/series.ts";
+import { viewsOf } from "../../../dashboard-ui/values/views.ts";
 
 test("any bytes can be viewed, and pass through the editor unchanged", () => {
   const texts = fc

@@ -7,7 +7,7 @@ import { DIRECTORY_CHECKS } from "../../../src/tools/doctor/data/directory-check
 import type { TopSample } from "../../../src/tools/top/sampler.ts";
 import { screenOf, type View } from "../../../src/tools/top/screen.ts";
 import { docsPath, readDocs, tableOf, withSection } from "../../docs/generated-section.ts";
-import { createBody } from "../../support/tree.ts";
+import { createBody } from "../../support/data/tree.ts";
 import { DataSite } from "./data-site.ts";
 import { directories, keptOutput } from "./stage.ts";
 

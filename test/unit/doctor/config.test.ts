@@ -4,10 +4,16 @@ import { describe, expect, it } from "vitest";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
 import { DAY_MS } from "../../../src/tools/doctor/units.ts";
-import { type Built, build, buildCa, EXPIRED, EXTENSIONS } from "../../support/certificate-builder.ts";
-import { SAVED } from "../../support/saved-text.ts";
-import { range } from "../../support/storage.ts";
-import { TestCa, validDays } from "../../support/test-authority.ts";
+import { range } from "../../support/data/storage.ts";
+import { SAVED } from "../../support/repository/saved-text.ts";
+import {
+  type Built,
+  build,
+  buildCa,
+  EXPIRED,
+  EXTENSIONS,
+} from "../../support/security/certificate-builder.ts";
+import { TestCa, validDays } from "../../support/security/test-ca.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
 
 type Entries = Record<string, string | number | boolean | undefined>;
@@ -39,11 +45,7 @@ class Site {
     return path;
   }
 
-  tls(
-    content: Parameters<TestCa["issue"]>[1] = {},
-    issuer = authority,
-    prefix = "ssl.quorum",
-  ): Entries {
+  tls(content: Parameters<TestCa["issue"]>[1] = {}, issuer = authority, prefix = "ssl.quorum"): Entries {
     return {
       sslQuorum: prefix === "ssl.quorum",
       [`${prefix}.keyStore.location`]: this.write(

@@ -6,8 +6,8 @@ import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { encodeTxn, type TxnBody } from "../../../src/protocol/txn.ts";
 import { SnapshotEncoder } from "../../../src/storage/snapshot/snapshot-format.ts";
 import { examineData } from "../../../src/tools/doctor/data/examine-data.ts";
-import { logBytes, range } from "../../support/storage.ts";
-import { bytes, createBody, digestNow, logged, newDatabase, session } from "../../support/tree.ts";
+import { logBytes, range } from "../../support/data/storage.ts";
+import { bytes, createBody, digestNow, logged, newDatabase, session } from "../../support/data/tree.ts";
 import { machineWith } from "./stage.ts";
 
 /** The data directory of a healthy member: snapshots 0, 3 and 6, and logs 1, 4 and 7 with three txns each. */

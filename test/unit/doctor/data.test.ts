@@ -18,8 +18,8 @@ import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineData } from "../../../src/tools/doctor/data/examine-data.ts";
 import { THIS_MACHINE } from "../../../src/tools/doctor/machine.ts";
 import { HOUR_MS } from "../../../src/tools/doctor/units.ts";
-import { logBytes, range } from "../../support/storage.ts";
-import { apply, createBody, OPEN, setAclBody, ttlBody } from "../../support/tree.ts";
+import { logBytes, range } from "../../support/data/storage.ts";
+import { apply, createBody, OPEN, setAclBody, ttlBody } from "../../support/data/tree.ts";
 import { DataSite } from "./data-site.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
 

@@ -11,13 +11,13 @@ import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
 import { readDetails } from "../../../src/tools/doctor/live/read-server.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import {
-  type CertificateSpec,
   build,
   buildCa,
+  type CertificateSpec,
   EXPIRED,
   EXTENSIONS,
-} from "../../support/certificate-builder.ts";
-import { TestCa } from "../../support/test-authority.ts";
+} from "../../support/security/certificate-builder.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
 import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories, keptOutput } from "./stage.ts";
 

@@ -12,11 +12,11 @@ import {
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import type { Examination } from "../../../src/tools/doctor/check.ts";
 import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
-import { range } from "../../support/storage.ts";
-import { TestCa } from "../../support/test-authority.ts";
-import { startTestServer, stopTestServers } from "../../support/test-server.ts";
+import { WireClient } from "../../support/clients/wire-client.ts";
+import { range } from "../../support/data/storage.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
+import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
-import { WireClient } from "../../support/wire-client.ts";
 import { directories, expectedBy, idsOf, untested } from "./stage.ts";
 
 type Faults = Record<string, () => Promise<Examination>>;

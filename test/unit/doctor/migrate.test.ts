@@ -8,7 +8,7 @@ import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
 import { MigrationStoppedError } from "../../../src/tools/migrate/migration.ts";
 import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
-import { SAVED } from "../../support/saved-text.ts";
+import { SAVED } from "../../support/repository/saved-text.ts";
 import { LINES, ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories } from "./stage.ts";
 

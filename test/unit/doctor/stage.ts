@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll } from "vitest";
 import type { CheckText, Examination } from "../../../src/tools/doctor/check.ts";
 import { type Machine, THIS_MACHINE } from "../../../src/tools/doctor/machine.ts";
-import { temporaryDirectory } from "../../support/test-server.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 /** Returns a function that makes new directories. All are removed after the tests of the calling file. */
 export function directories(): () => string {

@@ -2,10 +2,10 @@ import { writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
-import { sendHistoryQuery } from "../../../src/client/feed/ask-history.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, connect, op, parseAcl } from "../../../src/client/index.ts";
-import { jsonLines, runHistoricalCommand } from "../../support/past/run-command.ts";
-import { startTestServer, stopTestServers, type TestServer } from "../../support/test-server.ts";
+import { jsonLines, runHistoricalCommand } from "../../support/history/run-command.ts";
+import { startTestServer, stopTestServers, type TestServer } from "../../support/servers/test-server.ts";
 
 const ALICE = "--auth alice:secret";
 const ONLY_ALICE = parseAcl("auth::cdrwa");

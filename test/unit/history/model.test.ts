@@ -3,10 +3,10 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { connect } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import type { LoggedTxn } from "../../../src/protocol/txn.ts";
-import { HistoryFixture } from "../../support/past/past-files.ts";
-import { linesOf, HistoryModel, txnsIn } from "../../support/past/past-model.ts";
-import { randomWrites } from "../../support/past/random-writes.ts";
-import { startTestServer, stopTestServers } from "../../support/test-server.ts";
+import { HistoryFixture } from "../../support/history/history-fixture.ts";
+import { HistoryModel, linesOf, txnsIn } from "../../support/history/history-model.ts";
+import { randomWrites } from "../../support/history/random-writes.ts";
+import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
 
 const WRITES = Number(process.env.HISTORY_WRITES ?? 200);
 let txns: LoggedTxn[];

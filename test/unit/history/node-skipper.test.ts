@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
-import { isInScope } from "../../../src/history/past.ts";
+import { isInScope } from "../../../src/history/history-types.ts";
 import { NodeSkipper } from "../../../src/history/replay/node-skipper.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { StatPersisted } from "../../../src/protocol/records/data.ts";
-import { zx } from "../../support/storage.ts";
+import { zx } from "../../support/data/storage.ts";
 
 const PATHS = ["/a", "/ab", "/a/b", "/a/b/c", "/ü", "/ü/名"];
 

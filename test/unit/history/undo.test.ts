@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { runHistorical } from "../../../src/cli/history/run-past.ts";
-import { plainConsole } from "../../../src/cli/shell/console.ts";
-import { painter } from "../../../src/cli/shell/painter.ts";
-import type { ShellClient } from "../../../src/cli/shell/shell-client.ts";
-import { sendHistoryQuery } from "../../../src/client/feed/ask-history.ts";
+import { runHistorical } from "../../../src/cli/history/run-historical.ts";
+import { plainConsole } from "../../../src/cli/shell/output/console.ts";
+import { painter } from "../../../src/cli/shell/output/painter.ts";
+import type { ShellClient } from "../../../src/cli/shell/session/shell-client.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type ACL, type Client, connect, op, Perms, parseAcl } from "../../../src/client/index.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.ts";
 import { COUNTER_MAX, counterMarker, counterOf } from "../../../src/protocol/counter-marker.ts";
 import { Queue } from "../../../src/recipes/index.ts";
-import { runHistoricalCommand } from "../../support/past/run-command.ts";
-import { startTestServer, stopTestServers, type TestServer } from "../../support/test-server.ts";
+import { runHistoricalCommand } from "../../support/history/run-command.ts";
+import { startTestServer, stopTestServers, type TestServer } from "../../support/servers/test-server.ts";
 
 const OPEN = parseAcl("world:anyone:cdrwa");
 let server: TestServer;

@@ -9,7 +9,7 @@ import {
   methodsOf,
   one,
   refuses,
-} from "../../support/wrong-arguments.ts";
+} from "../../support/clients/wrong-arguments.ts";
 
 const DATA = ["undefined", "null", "text", "path", "empty", "bytes"] as const;
 const NUMBER = ["zero", "number"] as const;

@@ -9,14 +9,14 @@ import { allOptions } from "../../../src/config/schema.ts";
 import { ServerStats } from "../../../src/core/pipeline/accounting/server-stats.ts";
 import { RecentChanges } from "../../../src/server/admin/change-feed.ts";
 import { DiskWatch } from "../../../src/server/admin/disk-watch.ts";
-import { LoadSamples } from "../../../src/server/admin/load-history.ts";
+import { LoadSamples } from "../../../src/server/admin/load-samples.ts";
 import { memberLocations } from "../../../src/server/admin/member-locations.ts";
 import { settingsInEffect } from "../../../src/server/admin/settings-in-effect.ts";
 import { FeedHub } from "../../../src/server/feed/feed-hub.ts";
 import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
+import { EVENTS_PER_KIND_MAX, Timeline } from "../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
-import { EVENTS_PER_KIND_MAX, Timeline } from "../../../src/server/timeline.ts";
-import { ManualPorts } from "../../support/manual-ports.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { servingCluster, write } from "../../support/peers/scenes.ts";
 
 function recording() {

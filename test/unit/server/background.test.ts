@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
-import { startPurgeSchedule } from "../../../src/server/purge-schedule.ts";
-import { SnapshotWorker } from "../../../src/server/snapshot-worker.ts";
-import { startStallMonitor } from "../../../src/server/stall-monitor.ts";
+import { startPurgeSchedule } from "../../../src/server/disk/purge-schedule.ts";
+import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
+import { startStallMonitor } from "../../../src/server/observability/stall-monitor.ts";
 import type { SnapshotSource } from "../../../src/storage/snapshot/snapshot-port.ts";
-import { RecordedLog } from "../../support/test-server.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { NetLink } from "../../../src/base/ports.ts";
 import { encodeAbstention } from "../../../src/core/election/notification.ts";
 import type { Membership } from "../../../src/core/quorum/membership.ts";
@@ -9,8 +9,8 @@ import {
   ElectionNetwork,
   type ElectionNetworkOptions,
 } from "../../../src/server/ensemble/election-network.ts";
-import { FakeNetwork } from "../../support/fake-network.ts";
-import { membershipOf, PLAIN_RULES } from "../../support/membership.ts";
+import { FakeNetwork } from "../../support/core/fake-network.ts";
+import { membershipOf, PLAIN_RULES } from "../../support/core/membership.ts";
 
 const THREE = membershipOf([1, 2, 3]);
 

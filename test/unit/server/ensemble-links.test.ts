@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { NetLink, NetLinkHandler, Network } from "../../../src/base/ports.ts";
 import { Database } from "../../../src/core/tree/database.ts";
 import {
@@ -9,13 +9,13 @@ import {
   encodeProposal,
   PacketType,
 } from "../../../src/core/zab/packets.ts";
-import type { PeerInput } from "../../../src/core/zab/peer-face.ts";
+import type { PeerInput } from "../../../src/core/zab/peer-io.ts";
 import type { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { QuorumStream, SNAPSHOT_END } from "../../../src/protocol/quorum-stream.ts";
 import { LearnerLinks } from "../../../src/server/ensemble/learner-links.ts";
 import type { LogRecord } from "../../../src/storage/log/log-format.ts";
-import { FakeNetLink } from "../../support/fake-net-link.ts";
-import { zx } from "../../support/storage.ts";
+import { FakeNetLink } from "../../support/core/fake-net-link.ts";
+import { zx } from "../../support/data/storage.ts";
 
 const BYTES_MAX = 1_000_000;
 

@@ -1,20 +1,20 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
-import { virtualConfig } from "../../../sim/virtual-config.ts";
-import type { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
+import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { Database } from "../../../src/core/tree/database.ts";
-import type { JobDone, StorageJob } from "../../../src/core/zab/peer-face.ts";
+import type { JobDone, StorageJob } from "../../../src/core/zab/peer-io.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { encodeTxn } from "../../../src/protocol/txn.ts";
-import { StorageManager } from "../../../src/server/ensemble/storage-desk.ts";
-import { LogWorker } from "../../../src/server/log-worker.ts";
-import { type OpenStorage, openStorage } from "../../../src/server/open-storage.ts";
-import { type DatabaseServer, ServedSnapshot } from "../../../src/server/served-snapshot.ts";
-import { SnapshotWorker } from "../../../src/server/snapshot-worker.ts";
+import { LogWorker } from "../../../src/server/disk/log-worker.ts";
+import { type OpenStorage, openStorage } from "../../../src/server/disk/open-storage.ts";
+import { type DatabaseServer, ServedSnapshot } from "../../../src/server/disk/served-snapshot.ts";
+import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
+import { StorageManager } from "../../../src/server/disk/storage-manager.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
-import { logBytes, newDisk, range, zx } from "../../support/storage.ts";
-import { createBody, logged } from "../../support/tree.ts";
+import { logBytes, newDisk, range, zx } from "../../support/data/storage.ts";
+import { createBody, logged } from "../../support/data/tree.ts";
 
 const EPOCH_2 = 0x2_0000_0000;
 const OBSERVER = { synced() {}, slowSync() {}, digestMismatch() {}, recovered() {} };
@@ -278,7 +278,10 @@ describe("what others want of the log", () => {
 
   it("is not offered again where it could not be read", async () => {
     storageManager.logFailed(zx(5));
-    expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined });
+    expect(await storageManager.inspection(1, zx(4))).toMatchObject({
+      atOrBelow: undefined,
+      above: undefined,
+    });
     expect(await storageManager.inspection(1, zx(5))).toMatchObject({ atOrBelow: 5, above: 6 });
   });
 
@@ -313,13 +316,20 @@ describe("what others want of the log", () => {
         const { atOrBelow, above } = await storageManager.inspection(1, zx(zxid));
         expect([zxid, atOrBelow, above]).toEqual([zxid, undefined, undefined]);
       }
-      expect(await storageManager.inspection(1, zx(EPOCH_2 + 1))).toMatchObject({ atOrBelow: EPOCH_2 + 1, above: end });
+      expect(await storageManager.inspection(1, zx(EPOCH_2 + 1))).toMatchObject({
+        atOrBelow: EPOCH_2 + 1,
+        above: end,
+      });
     });
   });
 
   it("is nothing when the file is gone meanwhile", async () => {
     await disk.remove("/data/version-2/log.1");
-    expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: undefined, above: undefined, bytes: 0 });
+    expect(await storageManager.inspection(1, zx(4))).toMatchObject({
+      atOrBelow: undefined,
+      above: undefined,
+      bytes: 0,
+    });
   });
 });
 

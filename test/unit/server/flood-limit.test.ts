@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { FloodLimit, SAME_LINES_MAX } from "../../../src/server/flood-limit.ts";
-import type { LogRecord } from "../../../src/server/line-log.ts";
+import { FloodLimit, SAME_LINES_MAX } from "../../../src/server/logging/flood-limit.ts";
+import type { LogRecord } from "../../../src/server/logging/line-log.ts";
 
 let written: string[];
 let limit: FloodLimit;

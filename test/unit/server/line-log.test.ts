@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { formatLine, type LogRecord, RecordLog } from "../../../src/server/line-log.ts";
-import { ProcessLog } from "../../../src/server/process-log.ts";
+import { formatLine, type LogRecord, RecordLog } from "../../../src/server/logging/line-log.ts";
+import { ProcessLog } from "../../../src/server/logging/process-log.ts";
 
 const AT = new Date(2026, 10, 21, 9, 5, 7, 42).getTime();
 const line = (message: string, fields: object = {}, level: LogRecord["level"] = "info"): string =>

@@ -2,8 +2,8 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { LinkOutbox } from "../../../src/server/ensemble/link-outbox.ts";
 import type { LogRecord } from "../../../src/storage/log/log-format.ts";
-import { FakeNetLink } from "../../support/fake-net-link.ts";
-import { range, TURNS, zx } from "../../support/storage.ts";
+import { FakeNetLink } from "../../support/core/fake-net-link.ts";
+import { range, TURNS, zx } from "../../support/data/storage.ts";
 
 const KIB = 1024;
 const WHOLE_LOG = { kind: "log", link: 1, after: zx(0), through: zx(500) } as const;

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import type { MachineEvent } from "../../../src/core/machine-event.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
-import { AuditLog } from "../../../src/server/audit-log.ts";
-import { formatLine, RecordLog } from "../../../src/server/line-log.ts";
-import { reportEvent } from "../../../src/server/machine-log.ts";
+import { AuditLog } from "../../../src/server/logging/audit-log.ts";
+import { formatLine, RecordLog } from "../../../src/server/logging/line-log.ts";
+import { reportEvent } from "../../../src/server/logging/machine-log.ts";
 
 function lineOf(event: MachineEvent): string {
   let line = "";

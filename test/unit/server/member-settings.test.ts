@@ -3,7 +3,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { ensembleOptionsOf } from "../../../src/server/ensemble/member-options.ts";
 import { nodeTimer } from "../../../src/server/node-ports.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
-import { startWithAdmin } from "../../support/admin-server.ts";
+import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
 test("a member whose server line has no client address reports the one of its settings", async () => {
   const entries = { initLimit: "5", syncLimit: "2", "server.1": "zk1:1:2", "server.2": "zk2:1:2" };

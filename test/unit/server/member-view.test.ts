@@ -5,7 +5,7 @@ import { bindPeerStats } from "../../../src/metrics/peer-metrics.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { memberGauges } from "../../../src/server/ensemble/member-gauges.ts";
 import { MemberView } from "../../../src/server/ensemble/member-view.ts";
-import { bytes, zk } from "../../support/core-client.ts";
+import { bytes, zk } from "../../support/core/core-client.ts";
 import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
 import { PeerCluster } from "../../support/peers/peer-cluster.ts";
 import { servingCluster, untilServing } from "../../support/peers/scenes.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { configFromEntries } from "../../../src/config/load.ts";
-import { openPortsLine } from "../../../src/server/open-ports.ts";
+import { openPortsLine } from "../../../src/server/startup/open-ports.ts";
 
 it("names each port, and claims a certificate only where no plain connection gets around it", () => {
   const config = configFromEntries({

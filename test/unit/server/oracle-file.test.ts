@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { OracleFile } from "../../../src/server/ensemble/oracle-file.ts";
 import { writeAtomically } from "../../../src/storage/directory/atomic-file.ts";
 import { startTestEnsemble } from "../../../src/testing/index.ts";
-import { SAVED } from "../../support/saved-text.ts";
-import { RecordedLog } from "../../support/test-server.ts";
+import { SAVED } from "../../support/repository/saved-text.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 
 async function readTwice(contents: Uint8Array | Error) {
   const log = new RecordedLog();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { certificateMatchesHost } from "../../../src/base/certificate-hosts.ts";
 import type { NetLink } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
@@ -7,17 +7,20 @@ import { Secret } from "../../../src/base/secret.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { encodeInitialMessage } from "../../../src/protocol/election-wire.ts";
 import { AuthStatus, encodeAuthStep } from "../../../src/protocol/quorum-auth.ts";
+import { openInitiators, type SaslAcceptors } from "../../../src/server/clients/section-login.ts";
 import { GuardedNetwork } from "../../../src/server/ensemble/security/guarded-network.ts";
 import { HeldLink } from "../../../src/server/ensemble/security/held-link.ts";
 import { PeerAdmission } from "../../../src/server/ensemble/security/peer-admission.ts";
-import { principalRejection, servicePrincipalAt } from "../../../src/server/ensemble/security/peer-identity.ts";
-import { RejectionLog } from "../../../src/server/ensemble/security/refusal-log.ts";
+import {
+  principalRejection,
+  servicePrincipalAt,
+} from "../../../src/server/ensemble/security/peer-identity.ts";
+import { RejectionLog } from "../../../src/server/ensemble/security/rejection-log.ts";
 import { logIn } from "../../../src/server/ensemble/security/sasl-dialogue.ts";
-import { openInitiators, type SaslAcceptors } from "../../../src/server/section-login.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
 import { SASL_REQUIRED, SASL_STEPS } from "../../support/ensemble/quorum-secrets.ts";
 import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
-import { RecordedLog } from "../../support/test-server.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 
 const TIMEOUT_MS = 5000;
 const AT = { host: "s1", port: 1 };

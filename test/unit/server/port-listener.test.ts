@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Network } from "../../../src/base/ports.ts";
 import { PortListener, type PortListenerOptions } from "../../../src/server/ensemble/port-listener.ts";
 

@@ -5,11 +5,11 @@ import { afterEach, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { metricsPorts } from "../../../src/config/metrics-ports.ts";
-import { fourLetterWord } from "../../support/apache.ts";
-import { EXPORTER, scrape } from "../../support/scrape.ts";
-import { dataDirWithCounters } from "../../support/sequence-counters.ts";
-import { TestCa } from "../../support/test-authority.ts";
-import { startTestServer, stopTestServers, temporaryDirectory } from "../../support/test-server.ts";
+import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
+import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
+import { fourLetterWord } from "../../support/servers/apache.ts";
+import { startTestServer, stopTestServers, temporaryDirectory } from "../../support/servers/test-server.ts";
 
 afterEach(stopTestServers);
 

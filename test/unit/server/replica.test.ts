@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Instant } from "../../../src/base/ports.ts";
 import type { Input, Ready } from "../../../src/core/ready.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type Doubt, mayResume, type VoterState } from "../../../src/server/ensemble/repair/resume-rule.ts";
+import { zx } from "../../support/data/storage.ts";
 import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
-import { zx } from "../../support/storage.ts";
 
 const STATES = {
   absent: undefined,

@@ -9,8 +9,8 @@ import {
   SetACLRequest,
   SetDataRequest,
 } from "../../../src/protocol/records/proto.ts";
-import { startTestServer, stopTestServers } from "../../support/test-server.ts";
-import { OPEN_ACL, WireClient } from "../../support/wire-client.ts";
+import { OPEN_ACL, WireClient } from "../../support/clients/wire-client.ts";
+import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
 
 afterEach(stopTestServers);
 

@@ -1,14 +1,14 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { DiskError } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { ExitCode, ServerFailure } from "../../../src/server/exit-code.ts";
-import { startFailure } from "../../../src/server/start-failure.ts";
 import { startServer } from "../../../src/server/start-server.ts";
-import { RecordedLog, startTestServer, stopTestServers } from "../../support/test-server.ts";
-import { WireClient } from "../../support/wire-client.ts";
+import { ExitCode, ServerFailure } from "../../../src/server/startup/exit-code.ts";
+import { startFailure } from "../../../src/server/startup/start-failure.ts";
+import { WireClient } from "../../support/clients/wire-client.ts";
+import { RecordedLog, startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
 
 afterEach(stopTestServers);
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { DurableView } from "../../../sim/durable-view.ts";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
-import { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import { DurableView } from "../../../sim/observe/durable-view.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { EpochFiles } from "../../../src/storage/directory/epoch-files.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { quorumRuleOf } from "../../../sim/quorum-rule.ts";
+import { quorumRuleOf } from "../../../sim/observe/quorum-rule.ts";
 
 const servers = (voters: number, observers = 0): string =>
   Array.from({ length: voters + observers }, (_, i) => {

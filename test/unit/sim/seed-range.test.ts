@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SeedRange } from "../../../sim/seed-range.ts";
+import { SeedRange } from "../../../sim/run/seed-range.ts";
 
 it("an interrupted run resumes at its first unfinished seed", () => {
   const seeds = new SeedRange(5, 10);

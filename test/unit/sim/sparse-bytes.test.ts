@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SparseBytes } from "../../../sim/sparse-bytes.ts";
+import { SparseBytes } from "../../../sim/virtual/sparse-bytes.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 
 it("clones that share pages each follow their own model through writes, zeros and cuts", () => {

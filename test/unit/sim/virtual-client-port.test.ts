@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
-import { dialOn, listenOn } from "../../../sim/virtual-client-port.ts";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
-import { virtualConfig } from "../../../sim/virtual-config.ts";
-import { VirtualDisk } from "../../../sim/virtual-disk.ts";
-import { VirtualNetwork } from "../../../sim/virtual-network.ts";
-import { VirtualClocks, VirtualProcess } from "../../../sim/virtual-process.ts";
+import { dialOn, listenOn } from "../../../sim/virtual/virtual-client-port.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
+import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
+import { VirtualNetwork } from "../../../sim/virtual/virtual-network.ts";
+import { VirtualClocks, VirtualProcess } from "../../../sim/virtual/virtual-process.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Client } from "../../../src/client/client.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
-import { ServerRun } from "../../../src/server/running-server.ts";
+import { ServerRun } from "../../../src/server/server-run.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {}, fatal() {} };
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 
 describe("VirtualClock", () => {
   it("stands still until it is moved", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type CrashKind, VirtualDisk } from "../../../sim/virtual-disk.ts";
+import { type CrashKind, VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 
 const KINDS: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
-import { VirtualNetwork } from "../../../sim/virtual-network.ts";
-import { VirtualClocks, VirtualProcess } from "../../../sim/virtual-process.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { VirtualNetwork } from "../../../sim/virtual/virtual-network.ts";
+import { VirtualClocks, VirtualProcess } from "../../../sim/virtual/virtual-process.ts";
 import type { NetLink, NetLinkHandler, Network } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 

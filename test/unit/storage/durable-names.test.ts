@@ -1,7 +1,7 @@
 // Each step that creates, renames or removes a file has made that durable when it returns.
 
 import { expect, test } from "vitest";
-import type { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { settleLog } from "../../../src/storage/log/log-settle.ts";
 import { clearLogTail } from "../../../src/storage/log/log-tail-repair.ts";
@@ -19,7 +19,7 @@ import {
   recoverZxids,
   TURNS,
   ZxidDatabase,
-} from "../../support/storage.ts";
+} from "../../support/data/storage.ts";
 
 const DIRECTORY = "/data/version-2";
 const LOG = `${DIRECTORY}/log.1`;
@@ -66,7 +66,10 @@ test("the marker that allows an empty start is used up", async () => {
 
 test("a mended log stays mended", async () => {
   const disk = diskWith(LOG, Buffer.from("a??d"));
-  await (await damagedFiles(disk)).repair({ file: { name: "log.1" }, offset: 1 } as LogHole, Buffer.from("bc"));
+  await (await damagedFiles(disk)).repair(
+    { file: { name: "log.1" }, offset: 1 } as LogHole,
+    Buffer.from("bc"),
+  );
   expect(Buffer.from(disk.reboot("lost").get(LOG)!).toString()).toBe("abcd");
 });
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
-import { ExitCode } from "../../../src/server/exit-code.ts";
+import { ExitCode } from "../../../src/server/startup/exit-code.ts";
 import { makeDirectory } from "../../../src/storage/node-directory.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 

@@ -15,12 +15,12 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { DiskError } from "../../../src/base/ports.ts";
 import { holderOf } from "../../../src/storage/directory/directory-holder.ts";
 import { TxnLog } from "../../../src/storage/log/txn-log.ts";
-import { createNodeLockSystem } from "../../../src/storage/node-claim-system.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { diskError } from "../../../src/storage/node-errors.ts";
+import { createNodeLockSystem } from "../../../src/storage/node-lock-system.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
-import { openDirectory, payloadOf, range, recoverZxids, TURNS, zx } from "../../support/storage.ts";
-import { RecordedLog } from "../../support/test-server.ts";
+import { openDirectory, payloadOf, range, recoverZxids, TURNS, zx } from "../../support/data/storage.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 
 const clock = { now: () => ({ elapsedMs: performance.now(), wallMs: Date.now() }) };
 

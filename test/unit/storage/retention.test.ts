@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { VirtualDisk } from "../../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { purge } from "../../../src/storage/retention.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
-import { newDisk, openDirectory, payloadOf, range, TURNS, ZxidDatabase } from "../../support/storage.ts";
+import { newDisk, openDirectory, payloadOf, range, TURNS, ZxidDatabase } from "../../support/data/storage.ts";
 
 async function diskWith(
   snapshots: readonly number[],

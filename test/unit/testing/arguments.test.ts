@@ -1,6 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import * as testing from "../../../src/testing/index.ts";
-import { type Argument, type Call, given, methodsOf, one, refuses } from "../../support/wrong-arguments.ts";
+import {
+  type Argument,
+  type Call,
+  given,
+  methodsOf,
+  one,
+  refuses,
+} from "../../support/clients/wrong-arguments.ts";
 
 const { FaultProxy, startFaultProxy, startTestEnsemble, startTestServer, TestEnsemble, TestServer } = testing;
 

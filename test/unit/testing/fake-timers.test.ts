@@ -2,7 +2,7 @@ import { createRequire } from "node:module";
 import { describe, expect, it, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import * as testing from "../../../src/testing/index.ts";
-import { runNodeTest } from "../../support/node-test.ts";
+import { runNodeTest } from "../../support/repository/node-test.ts";
 
 const SUPPORT = new URL("../../support/fake-timers/", import.meta.url);
 const { scenes } = createRequire(import.meta.url)("../../support/fake-timers/scenes.cjs");

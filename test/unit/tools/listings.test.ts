@@ -6,7 +6,7 @@ import { listLog } from "../../../src/cli/toolkits/list-log.ts";
 import { listSnapshot, type SnapshotListingOptions } from "../../../src/cli/toolkits/list-snapshot.ts";
 import { op } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
-import { runTool, writeUntilSnapshot } from "../../support/tool-run.ts";
+import { runTool, writeUntilSnapshot } from "../../support/clients/tool-run.ts";
 
 const VECTORS = join(import.meta.dirname, "../../golden/vectors");
 let dataDir: string;

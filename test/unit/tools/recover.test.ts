@@ -18,8 +18,8 @@ import { openDataDirectory } from "../../../src/storage/directory/data-directory
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
 import { type RecoverOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
-import { runTool } from "../../support/tool-run.ts";
-import { createBody } from "../../support/tree.ts";
+import { runTool } from "../../support/clients/tool-run.ts";
+import { createBody } from "../../support/data/tree.ts";
 import { DataSite } from "../doctor/data-site.ts";
 import { directories } from "../doctor/stage.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../sim/virtual-clock.ts";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { AcceptBurst, BURST_CONNECTIONS_MAX } from "../../../src/transport/accept-burst.ts";
 
 /** `arrive` lets that many connections come, one in each turn. */

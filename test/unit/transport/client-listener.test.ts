@@ -6,8 +6,8 @@ import { SharedReader } from "../../../src/transport/accepted-socket.ts";
 import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
 import type { ClientConnection, ClientHandler } from "../../../src/transport/client-connection.ts";
 import { type ClientListener, listenForClients } from "../../../src/transport/client-listener.ts";
-import { Changes } from "../../support/changes.ts";
-import { frame, WireClient } from "../../support/wire-client.ts";
+import { frame, WireClient } from "../../support/clients/wire-client.ts";
+import { Changes } from "../../support/data/changes.ts";
 
 interface Line {
   readonly level: string;

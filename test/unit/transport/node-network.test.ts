@@ -2,8 +2,8 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { NetLink, NetListener } from "../../../src/base/ports.ts";
 import { createNodeNetwork } from "../../../src/transport/node-network.ts";
-import { Changes } from "../../support/changes.ts";
-import { UnknownNames } from "../../support/unknown-names.ts";
+import { UnknownNames } from "../../support/clients/unknown-names.ts";
+import { Changes } from "../../support/data/changes.ts";
 
 const HOST = "127.0.0.1";
 const network = createNodeNetwork();

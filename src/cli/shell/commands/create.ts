@@ -3,12 +3,12 @@ import type { CreateMode } from "../../../client/call-options.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { TTL_MS_MAX } from "../../../protocol/ephemeral-owner.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
-import { readAcl } from "../acl-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
-import { errorText, keeperErrorCode } from "../error-text.ts";
-import type { ParsedArgs } from "../option-parser.ts";
-import { checkPath } from "../path-check.ts";
+import { readAcl } from "../output/acl-text.ts";
+import { errorText, keeperErrorCode } from "../output/error-text.ts";
+import type { ParsedArgs } from "../parsing/option-parser.ts";
+import { checkPath } from "../parsing/path-check.ts";
 
 /** `create [-s] [-e] [-c] [-t ttl] path [data] [acl]`: creates a znode. If `data` is omitted, its data is null. */
 export const create: ShellCommand = {

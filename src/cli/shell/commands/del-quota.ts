@@ -1,10 +1,10 @@
 import { NO_QUOTA, parseQuota } from "../../../core/tree/quota-text.ts";
 import { childOf, parentOf, QUOTA_PATH } from "../../../protocol/path.ts";
 import type { ShellCommand } from "../command.ts";
-import { checkPath } from "../path-check.ts";
-import { QUOTA_FIELDS, quotaOptions } from "../quota-options.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import { QUOTA_FIELDS, quotaOptions } from "../parsing/quota-options.ts";
 import { limitsPath, limitsText } from "../quota-znodes.ts";
-import type { ShellClient } from "../shell-client.ts";
+import type { ShellClient } from "../session/shell-client.ts";
 
 /**
  * `delquota [-n|-b|-N|-B] path`: removes one limit. Without an option it removes the whole quota, including parent

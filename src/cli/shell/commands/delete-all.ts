@@ -2,9 +2,9 @@ import { KeeperError } from "../../../client/errors.ts";
 import { type DeleteOp, op } from "../../../client/operations.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import type { ParsedArgs } from "../option-parser.ts";
-import { checkPath } from "../path-check.ts";
-import type { ShellClient } from "../shell-client.ts";
+import type { ParsedArgs } from "../parsing/option-parser.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import type { ShellClient } from "../session/shell-client.ts";
 import { inParallel, walk } from "../walk.ts";
 
 const BATCH_DEFAULT = 1000;

@@ -3,8 +3,8 @@ import { absolutePath, type ExportedZnode, type SubtreeExport } from "../../../s
 import { dataOf, isSameData } from "../../../subtree/znode-values.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import { dataText } from "../data-text.ts";
-import { checkPath } from "../path-check.ts";
+import { dataText } from "../output/data-text.ts";
+import { checkPath } from "../parsing/path-check.ts";
 import { byCodeUnit } from "../walk.ts";
 import { readSubtree } from "../znode-export.ts";
 import { readExport } from "./import.ts";

@@ -1,8 +1,8 @@
 import { parentOf } from "../../../protocol/path.ts";
-import { byteCount } from "../byte-count.ts";
 import type { ShellCommand } from "../command.ts";
-import { LEVELS_OPTION, readLevels } from "../levels.ts";
-import { checkPath } from "../path-check.ts";
+import { byteCount } from "../parsing/byte-count.ts";
+import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
+import { checkPath } from "../parsing/path-check.ts";
 import { inParallel, levelOrder, walk } from "../walk.ts";
 
 interface Usage {

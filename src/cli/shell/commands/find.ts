@@ -1,9 +1,9 @@
 import { nameOf } from "../../../protocol/path.ts";
 import type { ShellCommand } from "../command.ts";
-import { dataText } from "../data-text.ts";
-import { LEVELS_OPTION, readLevels } from "../levels.ts";
-import { checkPath } from "../path-check.ts";
-import type { ShellClient } from "../shell-client.ts";
+import { dataText } from "../output/data-text.ts";
+import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import type { ShellClient } from "../session/shell-client.ts";
 import { inParallel, levelOrder, walk } from "../walk.ts";
 
 /** `find path [-name pattern] [-data text] [-L levels] [-e]`: prints the znodes that match all conditions. */

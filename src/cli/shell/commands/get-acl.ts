@@ -1,8 +1,8 @@
 import { formatAcl } from "../../../client/acl.ts";
-import { aclLines } from "../acl-text.ts";
 import type { ShellCommand } from "../command.ts";
-import { checkPath } from "../path-check.ts";
-import { statJson, statLines } from "../stat-text.ts";
+import { aclLines } from "../output/acl-text.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import { checkPath } from "../parsing/path-check.ts";
 
 /** `getAcl [-s] path`: prints a znode's ACL, with two lines per entry. */
 export const getAcl: ShellCommand = {

@@ -1,5 +1,5 @@
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
-import { checkPath } from "../path-check.ts";
+import { checkPath } from "../parsing/path-check.ts";
 
 /** `getAllChildrenNumber path`: prints the number of descendants of a znode. */
 export const getAllChildrenNumber: ShellCommand = {

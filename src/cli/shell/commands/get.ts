@@ -1,9 +1,9 @@
 import type { ShellCommand } from "../command.ts";
-import { base64, dataJson, dataText } from "../data-text.ts";
-import { hexDump } from "../hex-dump.ts";
-import { isWatchArg } from "../old-words.ts";
-import { checkPath } from "../path-check.ts";
-import { statJson, statLines } from "../stat-text.ts";
+import { base64, dataJson, dataText } from "../output/data-text.ts";
+import { hexDump } from "../output/hex-dump.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import { isWatchArg } from "../parsing/legacy-args.ts";
+import { checkPath } from "../parsing/path-check.ts";
 
 /** `get [-s] [-w] [-b] [-x] path`: prints a znode's data as text, base64 or a hex dump. */
 export const get: ShellCommand = {

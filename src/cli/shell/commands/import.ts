@@ -6,8 +6,8 @@ import { ImportError, parseExport, type SubtreeExport } from "../../../subtree/e
 import { applyImport, type ImportCounts, planImport } from "../../../subtree/import-plan.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
-import { checkPath } from "../path-check.ts";
-import { progressBar } from "../progress-bar.ts";
+import { progressBar } from "../output/progress-bar.ts";
+import { checkPath } from "../parsing/path-check.ts";
 
 /**
  * `import file [path] [-f] [-n]`: restores an export at its original path or at `path`. Existing znodes are left

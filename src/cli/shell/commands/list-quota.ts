@@ -1,8 +1,8 @@
 import { KeeperError } from "../../../client/errors.ts";
 import { parseQuota } from "../../../core/tree/quota-text.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
-import { dataText } from "../data-text.ts";
-import { checkPath } from "../path-check.ts";
+import { dataText } from "../output/data-text.ts";
+import { checkPath } from "../parsing/path-check.ts";
 import { limitsPath, statsPath } from "../quota-znodes.ts";
 
 /** `listquota path`: prints the limits and the usage stored in the path's quota znodes. */

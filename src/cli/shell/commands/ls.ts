@@ -1,10 +1,10 @@
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
-import { errorText } from "../error-text.ts";
-import { isWatchArg } from "../old-words.ts";
-import type { ParsedArgs } from "../option-parser.ts";
-import { checkPath } from "../path-check.ts";
-import { statJson, statLines } from "../stat-text.ts";
+import { errorText } from "../output/error-text.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import { isWatchArg } from "../parsing/legacy-args.ts";
+import type { ParsedArgs } from "../parsing/option-parser.ts";
+import { checkPath } from "../parsing/path-check.ts";
 import { byCodeUnit, inParallel, listings, walk } from "../walk.ts";
 
 const HELP = ["usage: ls [options] path", " -?   help", " -R   recurse", " -s   stat", " -w   watch"];

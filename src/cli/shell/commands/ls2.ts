@@ -1,5 +1,5 @@
 import type { ShellCommand } from "../command.ts";
-import { isWatchArg } from "../old-words.ts";
+import { isWatchArg } from "../parsing/legacy-args.ts";
 import { list } from "./ls.ts";
 
 /** `ls2 path [watch]`: the ZooKeeper 3.4 equivalent of `ls -s`. */

@@ -5,9 +5,9 @@ import { PropertiesSyntaxError, parseProperties } from "../../../config/properti
 import { zxidFromHex } from "../../../protocol/zxid.ts";
 import type { ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import { commandError } from "../error-text.ts";
-import type { ParsedArgs } from "../option-parser.ts";
-import { statJson, statLines } from "../stat-text.ts";
+import { commandError } from "../output/error-text.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import type { ParsedArgs } from "../parsing/option-parser.ts";
 
 const MIXED =
   "Can't use -file or -members together with -add or -remove (mixing incremental and non-incremental modes is not allowed)";

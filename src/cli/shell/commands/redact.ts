@@ -4,8 +4,8 @@ import { op, type WriteOp } from "../../../client/operations.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../core/access/redactions.ts";
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
-import { checkPath } from "../path-check.ts";
-import type { ShellClient } from "../shell-client.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import type { ShellClient } from "../session/shell-client.ts";
 
 /** The server checks who may write a marker. Without ADMIN, nobody can change this ACL to block the next redaction. */
 const MARKER_ACL = parseAcl("world:anyone:crw");

@@ -1,12 +1,12 @@
 import { KeeperError } from "../../../client/errors.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
-import { readAcl } from "../acl-text.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
-import { errorText, keeperErrorCode } from "../error-text.ts";
-import { checkPath } from "../path-check.ts";
-import { statJson, statLines } from "../stat-text.ts";
-import { readVersion } from "../versions.ts";
+import { readAcl } from "../output/acl-text.ts";
+import { errorText, keeperErrorCode } from "../output/error-text.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import { readVersion } from "../parsing/versions.ts";
 import { levelOrder, walk } from "../walk.ts";
 
 /** `setAcl [-s] [-v version] [-R] path acl`: replaces the ACL of a znode or, with `-R`, of a whole subtree. */

@@ -3,11 +3,11 @@ import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../core/tree/quot
 import { childOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../../../protocol/path.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import type { ParsedArgs } from "../option-parser.ts";
-import { checkPath } from "../path-check.ts";
-import { QUOTA_FIELDS, quotaOptions } from "../quota-options.ts";
+import type { ParsedArgs } from "../parsing/option-parser.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import { QUOTA_FIELDS, quotaOptions } from "../parsing/quota-options.ts";
 import { LIMITS_NAME, limitsPath, limitsText, statsPath } from "../quota-znodes.ts";
-import type { ShellClient } from "../shell-client.ts";
+import type { ShellClient } from "../session/shell-client.ts";
 import { walk } from "../walk.ts";
 
 /** `setquota -n|-b|-N|-B val path`: sets one quota limit for a subtree and keeps the other limits. */

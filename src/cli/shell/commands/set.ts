@@ -1,9 +1,9 @@
 import type { ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
-import { isVersionArg } from "../old-words.ts";
-import { checkPath } from "../path-check.ts";
-import { statJson, statLines } from "../stat-text.ts";
-import { readVersion } from "../versions.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import { isVersionArg } from "../parsing/legacy-args.ts";
+import { checkPath } from "../parsing/path-check.ts";
+import { readVersion } from "../parsing/versions.ts";
 
 /**
  * `set path data [-s] [-v version] [-b]`: replaces a znode's data. The 3.4 syntax `set path data version` works too.

@@ -1,9 +1,9 @@
 import type { ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
-import { errorText } from "../error-text.ts";
-import { isWatchArg } from "../old-words.ts";
-import { checkPath } from "../path-check.ts";
-import { statJson, statLines } from "../stat-text.ts";
+import { errorText } from "../output/error-text.ts";
+import { statJson, statLines } from "../output/stat-text.ts";
+import { isWatchArg } from "../parsing/legacy-args.ts";
+import { checkPath } from "../parsing/path-check.ts";
 
 /** `stat [-w] path`: prints a znode's Stat. `-w` sets the watch even if the znode does not exist. */
 export const stat: ShellCommand = {

@@ -1,8 +1,8 @@
 import { childOf } from "../../../protocol/path.ts";
-import { byteCount } from "../byte-count.ts";
 import type { ShellCommand } from "../command.ts";
-import { LEVELS_OPTION, readLevels } from "../levels.ts";
-import { checkPath } from "../path-check.ts";
+import { byteCount } from "../parsing/byte-count.ts";
+import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
+import { checkPath } from "../parsing/path-check.ts";
 import { inParallel, type Met, walk } from "../walk.ts";
 
 /** `tree [-L levels] [-s] path`: draws a subtree. `-s` adds each znode's size and version. */

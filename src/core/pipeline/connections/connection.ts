@@ -12,7 +12,7 @@ import { type AuthId, type AuthPeer, NO_IDS } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import type { QueuedOperation } from "../../operations/operation.ts";
 import type { ConnectionOpened, LogEntry } from "../../ready.ts";
-import type { SaslPlace } from "../../sasl/sasl-desk.ts";
+import type { SaslPlace } from "../../sasl/sasl-manager.ts";
 import type { Expiring } from "../../session/expiry-buckets.ts";
 import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../../session/session-tracker.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";

@@ -6,7 +6,7 @@ import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { LogEntry } from "../../ready.ts";
 import { PacketType, requireData } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkAccepted, LinkId, LogInspected } from "../peer-face.ts";
+import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
 import type { Role, RoleEnd, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import { ServedLearners } from "../serving-learners/served-learners.ts";

@@ -2,7 +2,7 @@ import { makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { encodeLineagePing, encodeNewLeader, UPTODATE_PACKET } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkId, LogInspected } from "../peer-face.ts";
+import type { LinkId, LogInspected } from "../peer-io.ts";
 import { LearnerSync } from "../serving-learners/learner-sync.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";

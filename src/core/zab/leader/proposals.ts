@@ -15,7 +15,7 @@ import {
   SYNC_PACKET,
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { Packet } from "../peer-face.ts";
+import type { Packet } from "../peer-io.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 
 /** A proposal that is not committed. */

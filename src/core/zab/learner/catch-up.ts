@@ -6,7 +6,7 @@ import { type Membership, memberOf } from "../../quorum/membership.ts";
 import type { Database } from "../../tree/database.ts";
 import { encodeAck, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { JobDone } from "../peer-face.ts";
+import type { JobDone } from "../peer-io.ts";
 import type { RoleEnd, SyncMode } from "../role.ts";
 import { rejectRollback } from "./history-check.ts";
 import type { LeaderLink } from "./leader-link.ts";

@@ -2,7 +2,7 @@ import type { Endpoint } from "../../../base/ports.ts";
 import { memberOf } from "../../quorum/membership.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkId } from "../peer-face.ts";
+import type { LinkId } from "../peer-io.ts";
 
 /** Tries per address before the learner looks for another leader (quorum-protocol 1.9). */
 const TRIES_MAX = 5;

@@ -1,7 +1,7 @@
 import { unreachable } from "../../../base/invariant.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { DurablePacket, LinkId, Packet } from "../peer-face.ts";
+import type { DurablePacket, LinkId, Packet } from "../peer-io.ts";
 import type { ZabPhase } from "../role.ts";
 
 /**

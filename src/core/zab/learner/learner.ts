@@ -9,7 +9,7 @@ import type { LogEntry } from "../../ready.ts";
 import { readLineage } from "../lineage/lineage-codec.ts";
 import { encodeAck, encodeLearnerInfo, PacketType, requireData } from "../packets.ts";
 import type { LoggedEntry, PeerContext } from "../peer-context.ts";
-import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-face.ts";
+import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-io.ts";
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import { CatchUp } from "./catch-up.ts";

@@ -19,7 +19,7 @@ import {
   UPTODATE_PACKET,
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkAccepted, LinkId, LogInspected } from "../peer-face.ts";
+import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
 import { encodeProbeAnswer, isProbe } from "../session-probe.ts";
 import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";

@@ -2,7 +2,7 @@ import { epochOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { memberOf } from "../../quorum/membership.ts";
 import type { QuorumView } from "../../quorum/quorum-view.ts";
 import { PROTOCOL_VERSION_OURS } from "../packets.ts";
-import type { LinkId, Packet } from "../peer-face.ts";
+import type { LinkId, Packet } from "../peer-io.ts";
 import type { SyncMode } from "../role.ts";
 
 /**

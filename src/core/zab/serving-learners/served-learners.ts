@@ -1,7 +1,7 @@
 import type { Zxid } from "../../../protocol/zxid.ts";
 import { encodeBare, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LinkAccepted, LinkId } from "../peer-face.ts";
+import type { LinkAccepted, LinkId } from "../peer-io.ts";
 import { ServedLearner } from "./served-learner.ts";
 
 /** The learners that are connected to this server, by link. */

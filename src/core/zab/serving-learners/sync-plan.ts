@@ -97,7 +97,8 @@ function snapshotFor(facts: SyncFacts): SyncPlan {
 function planFromDisk(facts: SyncFacts, inspection: LogInspection): SyncPlan | undefined {
   const { peer, committed, before, last, snapshotSizeFactor } = facts;
   if (inspection.atOrBelow !== peer || inspection.above === undefined) return undefined;
-  if (snapshotSizeFactor > 0 && inspection.bytes > snapshotSizeFactor * inspection.snapshotBytes) return undefined;
+  if (snapshotSizeFactor > 0 && inspection.bytes > snapshotSizeFactor * inspection.snapshotBytes)
+    return undefined;
   const through = committed.length === 0 ? last : before;
   if (through === undefined || through < inspection.above) return undefined;
   return { mode: "DIFF", zxid: last, after: peer, diskThrough: through };

@@ -14,11 +14,11 @@ import { GapFilling } from "../../../storage/repair/gap-filling.ts";
 import { HoleFilling } from "../../../storage/repair/hole-filling.ts";
 import { findExtent, type LogExtent } from "../../../storage/repair/log-extent.ts";
 import { type DataFiles, findGap, findHole, type LogHole } from "../../../storage/repair/log-hole.ts";
+import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
+import type { Timeline } from "../../observability/timeline.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
-import type { StorageFactory, StoragePorts } from "../../storage-kit.ts";
-import type { Timeline } from "../../timeline.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
-import { RecordFetcher } from "./record-borrower.ts";
+import { RecordFetcher } from "./record-fetcher.ts";
 import type { ExchangeLinks } from "./repair-exchange.ts";
 import type { Doubt } from "./resume-rule.ts";
 

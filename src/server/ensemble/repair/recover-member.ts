@@ -5,7 +5,7 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import type { Recovered } from "../../../storage/recovery/recovery.ts";
 import { diagnose } from "../../../storage/repair/diagnosis.ts";
-import type { StorageFactory, StoragePorts } from "../../storage-kit.ts";
+import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
 import { loadDataRepair } from "../optional-parts.ts";
 import type { DataRepair } from "./data-repair.ts";
 

@@ -1,11 +1,11 @@
 import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
 import type { Peer } from "../../../core/zab/peer.ts";
-import type { NotificationReceived, PeerInput, PeerReady } from "../../../core/zab/peer-face.ts";
+import type { NotificationReceived, PeerInput, PeerReady } from "../../../core/zab/peer-io.ts";
 import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
 import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import { SafetyHalt } from "../safety/safety-halt.ts";
-import type { RecordFetcher } from "./record-borrower.ts";
+import type { RecordFetcher } from "./record-fetcher.ts";
 import { encodeDonatedRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
 import { VoteFilter } from "./vote-filter.ts";
 

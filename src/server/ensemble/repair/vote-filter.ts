@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { Peer } from "../../../core/zab/peer.ts";
-import type { NotificationReceived } from "../../../core/zab/peer-face.ts";
+import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
 import { voteIn } from "./peer-vote.ts";

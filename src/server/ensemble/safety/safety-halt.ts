@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { hasEpoch } from "../../../core/zab/lineage/lineage.ts";
 import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
 import type { LineageTracker, Objection } from "../../../core/zab/lineage/lineage-tracker.ts";
-import type { PeerReady } from "../../../core/zab/peer-face.ts";
+import type { PeerReady } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";

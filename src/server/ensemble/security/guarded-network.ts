@@ -7,7 +7,7 @@ import type {
   Timer,
 } from "../../../base/ports.ts";
 import { HeldLink, LinkEndedError } from "./held-link.ts";
-import type { RejectionLog } from "./refusal-log.ts";
+import type { RejectionLog } from "./rejection-log.ts";
 
 /** The handshakes of one kind of link. Each rejects with an Error whose message is one line for the log. */
 export interface GuardedNetworkOptions {

@@ -7,7 +7,7 @@ import { PacketType } from "../../../core/zab/packets.ts";
 import { decodeInitialMessage } from "../../../protocol/election-wire.ts";
 import { foreignHello } from "../../../protocol/foreign-hello.ts";
 import { startsWithAuthStep } from "../../../protocol/quorum-auth.ts";
-import type { SaslAcceptors } from "../../section-login.ts";
+import type { SaslAcceptors } from "../../clients/section-login.ts";
 import type { HeldLink } from "./held-link.ts";
 import { falseClaim, hostsOf, principalRejection } from "./peer-identity.ts";
 import { acceptLogin } from "./sasl-dialogue.ts";

@@ -1,13 +1,13 @@
 import type { Config } from "../../../config/config.ts";
 import type { TlsEndpoint } from "../../../transport/tls/tls-endpoint.ts";
-import { ExitCode, ServerFailure } from "../../exit-code.ts";
-import type { StoragePorts } from "../../open-storage.ts";
 import {
   openAcceptors,
   openInitiators,
   type SaslAcceptors,
   type SaslInitiators,
-} from "../../section-login.ts";
+} from "../../clients/section-login.ts";
+import type { StoragePorts } from "../../disk/open-storage.ts";
+import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 
 /** The keys and logins with which servers identify each other. Each is absent unless it is configured. */
 export interface QuorumCredentials {

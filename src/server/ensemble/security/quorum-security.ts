@@ -4,8 +4,8 @@ import type { QuorumView } from "../../../core/quorum/quorum-view.ts";
 import { certifiesAny, LinkEncryption } from "../../../transport/link-encryption.ts";
 import { createNodeNetwork, isNodeNetwork } from "../../../transport/node-network.ts";
 import type { TlsEndpoint } from "../../../transport/tls/tls-endpoint.ts";
-import { ExitCode, ServerFailure } from "../../exit-code.ts";
 import type { ServerFoundation } from "../../server-parts.ts";
+import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 import { GuardedNetwork, type GuardedNetworkOptions } from "./guarded-network.ts";
 import type { HeldLink } from "./held-link.ts";
 import { PeerAdmission } from "./peer-admission.ts";
@@ -16,7 +16,7 @@ import {
   openCredentials,
   type QuorumCredentials,
 } from "./quorum-credentials.ts";
-import { RejectionLog } from "./refusal-log.ts";
+import { RejectionLog } from "./rejection-log.ts";
 import { logIn } from "./sasl-dialogue.ts";
 
 type Ports = ServerFoundation["ports"];

@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import type { Config } from "../../../config/config.ts";
 import { isAnyAddress } from "../../../config/resolve-client-ports.ts";
 import { memberOf } from "../../../core/quorum/membership.ts";
-import { pemBlocks } from "../../../transport/tls/pem.ts";
-import { readStores, StoreError } from "../../../transport/tls/read-store.ts";
+import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
+import { readStores, StoreError } from "../../../transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../../transport/tls/tls-material.ts";
 import type { TlsSettings } from "../../../transport/tls/tls-settings.ts";
 

@@ -1,6 +1,6 @@
 import type { Config } from "../../../config/config.ts";
 import type { Machine } from "../machine.ts";
-import type { Directories, FileScan } from "./survey-files.ts";
+import type { Directories, FileScan } from "./scan-files.ts";
 import type { TrialStart } from "./trial-start.ts";
 
 /** The data to examine. */

@@ -8,7 +8,7 @@ import type { Machine } from "../machine.ts";
 import type { DataFacts, DataTarget } from "./data-facts.ts";
 import { DIRECTORY_CHECKS } from "./directory-checks.ts";
 import { RECOVERY_CHECKS } from "./recovery-checks.ts";
-import { namesIn, scanFiles } from "./survey-files.ts";
+import { namesIn, scanFiles } from "./scan-files.ts";
 import { TRAFFIC_CHECKS } from "./traffic-checks.ts";
 import { TREE_CHECKS, treeFacts } from "./tree-checks.ts";
 import { trialStart } from "./trial-start.ts";
@@ -24,11 +24,15 @@ export async function examineData(
 ): Promise<Examination> {
   const facts = await gather(disk, target, machine).catch((error: unknown) => {
     if (!(error instanceof DiskError)) throw error;
-    throw new BadInputError(`${error.message}. Check the path, and run the doctor as the user of the server.`);
+    throw new BadInputError(
+      `${error.message}. Check the path, and run the doctor as the user of the server.`,
+    );
   });
   const { entries, recovered, config, snapDir } = facts;
   if (entries.length === 0 && config === undefined)
-    throw new BadInputError(`${target.dataDir} holds no ZooKeeper data. Name a dataDir, or the server's zoo.cfg.`);
+    throw new BadInputError(
+      `${target.dataDir} holds no ZooKeeper data. Name a dataDir, or the server's zoo.cfg.`,
+    );
   const findings = runChecks([...RECOVERY_CHECKS, ...DIRECTORY_CHECKS, ...TRAFFIC_CHECKS], facts);
   const gaps = [...facts.gaps];
   if (entries.length === 0)
@@ -53,8 +57,7 @@ async function gather(disk: Disk, target: DataTarget, machine: Machine): Promise
   const scan = await scanFiles(disk, directory, machine);
   machine.onStep?.("Loading the tree");
   // In these cases a trial would report a gap that a real start does not have.
-  const isIncomplete =
-    scan.unreadable.length > 0 || installNames(entries.map(({ name }) => name)).length > 0;
+  const isIncomplete = scan.unreadable.length > 0 || installNames(entries.map(({ name }) => name)).length > 0;
   const trial = isIncomplete ? { rejections: [] } : await trialStart(disk, directory, scan, target.config);
   const isUnderRepair = await new EpochFiles(disk, snapDir).isFenced();
   return { ...directory, ...scan, ...trial, entries, machine, isUnderRepair };

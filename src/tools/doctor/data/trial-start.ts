@@ -6,10 +6,10 @@ import type { DataDirectory } from "../../../storage/directory/data-directory.ts
 import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../storage/directory/epoch-rules.ts";
 import { type Recovered, recover } from "../../../storage/recovery/recovery.ts";
-import { StartRejectedError } from "../../../storage/start-refused.ts";
+import { StartRejectedError } from "../../../storage/start-rejected-error.ts";
 import { frozenDisk } from "./frozen-disk.ts";
+import type { FileScan } from "./scan-files.ts";
 import { RECORD_BYTES_MAX } from "./scan-log.ts";
-import type { FileScan } from "./survey-files.ts";
 
 /** What would happen if a server started on the data. */
 export interface TrialStart {

@@ -1,6 +1,6 @@
 import type { Client, connect } from "../../../../src/client/index.ts";
 import type { FaultProxy } from "../../../../src/testing/index.ts";
-import { Changes } from "../../../support/changes.ts";
+import { Changes } from "../../../support/data/changes.ts";
 
 /** A server that the suite runs against. */
 export interface SuiteServer {

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { clientProperties } from "../../../../src/cli/shell/client-properties.ts";
 import { CommandError, ShellExit } from "../../../../src/cli/shell/command-error.ts";
-import { isKnownProperty, meantProperty } from "../../../../src/cli/shell/property-kinds.ts";
+import { clientProperties } from "../../../../src/cli/shell/session/client-properties.ts";
+import { isKnownProperty, meantProperty } from "../../../../src/cli/shell/session/property-schemas.ts";
 import { noEffectOptions } from "../../../../src/config/schema/no-effect-options.ts";
 import { allOptions } from "../../../../src/config/schema.ts";
-import { SAVED } from "../../../support/saved-text.ts";
+import { SAVED } from "../../../support/repository/saved-text.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "client-properties-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

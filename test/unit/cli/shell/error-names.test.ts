@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { keeperErrorCode } from "../../../../src/cli/shell/error-text.ts";
+import { keeperErrorCode } from "../../../../src/cli/shell/output/error-text.ts";
 
 it("names the errors of a recursive command as Apache does", () => {
   expect(keeperErrorCode("NOAUTH", "/x")).toBe("KeeperErrorCode = NoAuth for /x");

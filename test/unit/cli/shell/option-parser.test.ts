@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type OptionTable, parseOptions } from "../../../../src/cli/shell/option-parser.ts";
+import { type OptionTable, parseOptions } from "../../../../src/cli/shell/parsing/option-parser.ts";
 
 const TABLE: OptionTable = {
   rows: [

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { tokenize } from "../../../../src/cli/shell/tokenize.ts";
+import { tokenize } from "../../../../src/cli/shell/parsing/tokenize.ts";
 
 describe("tokenize", () => {
   it.each([

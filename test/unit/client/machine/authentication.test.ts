@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { Call, CallState } from "../../../../src/client/machine/call.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { SaslInitiator } from "../../../../src/protocol/sasl/mechanism.ts";
-import { MachineClient } from "../../../support/machine-client.ts";
+import { MachineClient } from "../../../support/core/machine-client.ts";
 
 const settled = (call: Call): boolean => call.state === CallState.settled;
 

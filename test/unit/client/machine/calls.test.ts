@@ -5,7 +5,7 @@ import type { WatchEvent } from "../../../../src/client/types.ts";
 import type { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { writeMultiResponse } from "../../../../src/protocol/multi.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { MachineClient } from "../../../support/machine-client.ts";
+import { MachineClient } from "../../../support/core/machine-client.ts";
 
 const settled = (call: Call): boolean => call.state === CallState.settled;
 

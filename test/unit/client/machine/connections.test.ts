@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { type Call, CallState } from "../../../../src/client/machine/call.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { MachineClient, SESSION_ID, SESSION_PASSWORD } from "../../../support/machine-client.ts";
+import { MachineClient, SESSION_ID, SESSION_PASSWORD } from "../../../support/core/machine-client.ts";
 
 const THREE = ["a", "b", "c"].map((host) => ({ host, port: 1 }));
 const settled = (call: Call): boolean => call.state === CallState.settled;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { MachineClient } from "../../../support/machine-client.ts";
+import { MachineClient } from "../../../support/core/machine-client.ts";
 
 it("holds calls back until the host has finished the login of the current connection", () => {
   const zk = new MachineClient({ startSasl: "external" });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { MachineClient, SESSION_ID } from "../../../support/machine-client.ts";
+import { MachineClient, SESSION_ID } from "../../../support/core/machine-client.ts";
 
 const THREE = ["a", "b", "c"].map((host) => ({ host, port: 1 }));
 

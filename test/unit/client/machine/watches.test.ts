@@ -4,7 +4,7 @@ import type { GapEvent, WatchEvent } from "../../../../src/client/types.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { SetWatches, SetWatches2 } from "../../../../src/protocol/records/proto.ts";
-import { MachineClient } from "../../../support/machine-client.ts";
+import { MachineClient } from "../../../support/core/machine-client.ts";
 
 describe("watches", () => {
   const watching = (zk: MachineClient, op: number, path: string, table: Call["watchTable"], err = 0) => {

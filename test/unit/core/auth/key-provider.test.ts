@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { AuthPacket } from "../../../../src/protocol/operations/auth.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { CoreHarness } from "../../../support/core-harness.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { CoreHarness } from "../../../support/core/core-harness.ts";
 
 test("the key provider admits multiples of the number in /key to the znodes that it protects", () => {
   const harness = new CoreHarness({ server: { auth: { keyAuthEnabled: true } } });

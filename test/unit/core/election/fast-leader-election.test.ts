@@ -5,8 +5,8 @@ import { decodeNotification, encodeNotification } from "../../../../src/core/ele
 import { NO_VOTE, type Vote } from "../../../../src/core/election/vote.ts";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { ZXID_NONE, type Zxid } from "../../../../src/protocol/zxid.ts";
-import { ElectionWorld } from "../../../support/election-world.ts";
-import { membershipOf } from "../../../support/membership.ts";
+import { ElectionWorld } from "../../../support/core/election-world.ts";
+import { membershipOf } from "../../../support/core/membership.ts";
 
 const FIVE = membershipOf([1, 2, 3, 4, 5, -6], 0x1_0000_0001);
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LastAcls } from "../../../../src/core/access/past-acls.ts";
+import { LastAcls } from "../../../../src/core/access/historical-acls.ts";
 import { Perms } from "../../../../src/core/auth/perms.ts";
 import { ChangeRecorder } from "../../../../src/core/feed/change-recorder.ts";
 import { LoggedSpan } from "../../../../src/core/feed/logged-span.ts";
@@ -7,9 +7,9 @@ import { ReadAccess } from "../../../../src/core/feed/read-access.ts";
 import { readChanges } from "../../../../src/core/feed/read-changes.ts";
 import type { FeedPosition } from "../../../../src/protocol/feed.ts";
 import { ZXID_NONE } from "../../../../src/protocol/zxid.ts";
-import { zk } from "../../../support/core-client.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { zx } from "../../../support/data/storage.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
-import { zx } from "../../../support/storage.ts";
 
 const UNREADABLE = [{ perms: Perms.ADMIN, id: { scheme: "world", id: "anyone" } }];
 

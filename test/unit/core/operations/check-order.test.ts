@@ -2,8 +2,8 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { int, ustring } from "../../../../src/protocol/record.ts";
 import type { ACL } from "../../../../src/protocol/records/data.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core-harness.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /**
  * The order of checks of client-protocol 4.3. Each row breaks one rule more than the row below it: the first broken

@@ -5,7 +5,7 @@ import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { type MultiOp, writeMultiRequest } from "../../../../src/protocol/multi.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
-import { CoreHarness, encode } from "../../../support/core-harness.ts";
+import { CoreHarness, encode } from "../../../support/core/core-harness.ts";
 
 const DATA_BYTES = 1_000_000;
 

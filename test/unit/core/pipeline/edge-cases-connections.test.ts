@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { decodeConnectResponse } from "../../../../src/protocol/handshake.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, long, ustring, vector } from "../../../../src/protocol/record.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { CoreHarness, connectPayload, encode } from "../../../support/core-harness.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { CoreHarness, connectPayload, encode } from "../../../support/core/core-harness.ts";
 
 /** The numbered cases of client-protocol 12 that are about connections, sessions and frames. */
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { boolean, int, long, ustring, vector } from "../../../../src/protocol/record.ts";
 import type { ACL, Stat } from "../../../../src/protocol/records/data.ts";
-import { bytes, text, zk } from "../../../support/core-client.ts";
-import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core-harness.ts";
+import { bytes, text, zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /** The numbered cases of client-protocol 12 that are about znodes, multi and watches. */
 

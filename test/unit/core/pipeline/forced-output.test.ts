@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
-import { CoreHarness } from "../../../support/core-harness.ts";
+import { CoreHarness } from "../../../support/core/core-harness.ts";
 
 it("closes a connection whose reads before a write pass 128 MiB, and keeps the write and the session", () => {
   const harness = new CoreHarness();

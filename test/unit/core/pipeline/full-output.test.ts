@@ -3,8 +3,8 @@ import { OUTPUT_BYTES_FULL } from "../../../../src/core/pipeline/answers/outbox.
 import type { Request } from "../../../../src/core/pipeline/connections/connection.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
-import { zk } from "../../../support/core-client.ts";
-import { type Client, CoreHarness, encode } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness, encode } from "../../../support/core/core-harness.ts";
 
 const DATA_BYTES = 400_000;
 /** Replies with the data until the output is full. */

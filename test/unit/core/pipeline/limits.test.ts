@@ -4,9 +4,9 @@ import { REQUEST_BYTES_MAX } from "../../../../src/core/pipeline/connections/bac
 import { ConnectionThrottle } from "../../../../src/core/pipeline/connections/connection-throttle.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { type Client, CoreHarness, connectPayload, encode } from "../../../support/core-harness.ts";
-import { serverOptions } from "../../../support/server-options.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness, connectPayload, encode } from "../../../support/core/core-harness.ts";
+import { serverOptions } from "../../../support/core/server-options.ts";
 
 const get = (path: string) => encode(ustring, path, int, 0);
 const set = (path: string, value: string) => encode(ustring, path, ustring, value, int, -1);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { int, ustring } from "../../../../src/protocol/record.ts";
-import { zk } from "../../../support/core-client.ts";
-import { CoreHarness, encode, OPEN_ACL } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /**
  * Local sessions (client-protocol 7.4) exist where there are other servers: on a leader, here one whose own disk is its

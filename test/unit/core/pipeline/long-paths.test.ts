@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { zk } from "../../../support/core-client.ts";
-import { CoreHarness } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { CoreHarness } from "../../../support/core/core-harness.ts";
 
 /** V8 hashes strings of this length by nothing but their length: each look-up goes through all of them. */
 const LONG = "x".repeat(17_000);

@@ -4,9 +4,9 @@ import { Summary } from "../../../../src/base/summary.ts";
 import { NamespaceSummaries, namespaceOf } from "../../../../src/core/pipeline/accounting/server-stats.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { int, ustring } from "../../../../src/protocol/record.ts";
-import { authorizeCaller } from "../../../../src/server/authorize-caller.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { CoreHarness, encode, OPEN_ACL } from "../../../support/core-harness.ts";
+import { authorizeCaller } from "../../../../src/server/admin/authorize-caller.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /** What operators see: counters, latencies, connection lines, audit events. */
 

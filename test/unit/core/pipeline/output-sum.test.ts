@@ -4,9 +4,9 @@ import { BackPressure } from "../../../../src/core/pipeline/connections/back-pre
 import type { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
-import { CoreHarness } from "../../../support/core-harness.ts";
-import { serverOptions } from "../../../support/server-options.ts";
-import { requestBytes } from "../../../support/wire-client.ts";
+import { requestBytes } from "../../../support/clients/wire-client.ts";
+import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { serverOptions } from "../../../support/core/server-options.ts";
 
 const MIB = 1024 * 1024;
 const read = (xid: number) => requestBytes(xid, OpCode.getData, GetDataRequest, { path: "/", watch: false });

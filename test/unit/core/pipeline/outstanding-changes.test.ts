@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { ChangeRecord, OutstandingChanges } from "../../../../src/core/pipeline/txns/outstanding-changes.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { CoreHarness } from "../../../support/core-harness.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { CoreHarness } from "../../../support/core/core-harness.ts";
 
 function setup() {
   const harness = new CoreHarness();

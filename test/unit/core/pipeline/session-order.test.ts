@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { boolean, int, ustring } from "../../../../src/protocol/record.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
-import { type Client, CoreHarness, encode } from "../../../support/core-harness.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness, encode } from "../../../support/core/core-harness.ts";
 
 /**
  * Order within and between sessions (client-protocol 8.1, 5.5), with a log that is durable only when the test says so.

@@ -5,7 +5,7 @@ import { writeMultiRequest } from "../../../../src/protocol/multi.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { AuthPacket, CreateRequest } from "../../../../src/protocol/records/proto.ts";
 import { decodeTxn } from "../../../../src/protocol/txn.ts";
-import { CoreHarness, OPEN_ACL } from "../../../support/core-harness.ts";
+import { CoreHarness, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /** A small limit, so that small requests reach it: one field may have 4 KiB. */
 const FIELD_BYTES_MAX = 4096;

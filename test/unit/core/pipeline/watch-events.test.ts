@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { zk } from "../../../support/core-client.ts";
-import { CoreHarness } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { CoreHarness } from "../../../support/core/core-harness.ts";
 
 test("events of one type from one txn each name their own path", () => {
   const harness = new CoreHarness();

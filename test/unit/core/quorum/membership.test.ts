@@ -5,7 +5,7 @@ import {
   memberLines,
   parseMembershipText,
 } from "../../../../src/core/quorum/membership-text.ts";
-import { membershipOf, PLAIN_RULES } from "../../../support/membership.ts";
+import { membershipOf, PLAIN_RULES } from "../../../support/core/membership.ts";
 
 const parse = (text: string) => parseMembershipText(text, PLAIN_RULES);
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { MembershipError } from "../../../../src/core/quorum/membership.ts";
 import { quorumSystemOf } from "../../../../src/core/quorum/quorum-system.ts";
 import { containsAllQuorums, votersOf } from "../../../../src/core/quorum/quorum-view.ts";
-import { membershipOf } from "../../../support/membership.ts";
+import { membershipOf } from "../../../support/core/membership.ts";
 
 const NINE = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 const THREE_GROUPS = ["group.1=1:2:3", "group.2=4:5:6", "group.3=7:8:9"];

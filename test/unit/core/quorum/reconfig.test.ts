@@ -4,7 +4,7 @@ import { memberLines } from "../../../../src/core/quorum/membership-text.ts";
 import { decideReconfig, type ReconfigRequest } from "../../../../src/core/quorum/reconfig.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { membershipOf, PLAIN_RULES } from "../../../support/membership.ts";
+import { membershipOf, PLAIN_RULES } from "../../../support/core/membership.ts";
 
 const CURRENT = membershipOf([1, 2, 3, -4], 0x1_0000_0003);
 const ALL = new Set([1, 2, 3, 4, 5]);

@@ -7,7 +7,7 @@ import { buffer } from "../../../../src/protocol/record.ts";
 import { digestSecret } from "../../../../src/protocol/sasl/digest-md5.ts";
 import { DigestMd5Acceptor } from "../../../../src/protocol/sasl/digest-md5-acceptor.ts";
 import { createDigestMd5Initiator } from "../../../../src/protocol/sasl/digest-md5-initiator.ts";
-import { type Client, CoreHarness, encode, type HarnessOptions } from "../../../support/core-harness.ts";
+import { type Client, CoreHarness, encode, type HarnessOptions } from "../../../support/core/core-harness.ts";
 
 const REALM = "zk-sasl-md5";
 const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer } from "../../../../src/protocol/record.ts";
 import type { TicketCheck } from "../../../../src/protocol/sasl/mechanism.ts";
-import { CoreHarness, encode, type HarnessOptions } from "../../../support/core-harness.ts";
+import { CoreHarness, encode, type HarnessOptions } from "../../../support/core/core-harness.ts";
 
 const TOKEN = encode(buffer, Uint8Array.of(0x60, 1));
 const VALID: TicketCheck = {

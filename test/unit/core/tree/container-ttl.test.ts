@@ -16,7 +16,7 @@ import {
   setAclBody,
   setDataBody,
   ttlBody,
-} from "../../../support/tree.ts";
+} from "../../../support/data/tree.ts";
 
 const NEVER_USED_MS = 300_000;
 const reapable = (

@@ -21,7 +21,7 @@ import {
   setDataBody,
   text,
   ttlBody,
-} from "../../../support/tree.ts";
+} from "../../../support/data/tree.ts";
 
 const statOf = (tree: ReturnType<typeof newTree>, path: string) => tree.stat(tree.lookup(path));
 

@@ -7,7 +7,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { StatPersisted } from "../../../../src/protocol/records/data.ts";
 import { encodeTxn } from "../../../../src/protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
-import { loadStream } from "../../../support/snapshot-stream.ts";
+import { loadStream } from "../../../support/data/snapshot-stream.ts";
 import {
   apply,
   bytes,
@@ -25,7 +25,7 @@ import {
   text,
   ttlBody,
   writeSnapshot,
-} from "../../../support/tree.ts";
+} from "../../../support/data/tree.ts";
 
 const STAT: StatPersisted = {
   czxid: 1 as Zxid,

@@ -1,6 +1,13 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
-import { apply as applyAt, bytes, createBody, deleteBody, newTree, text } from "../../../support/tree.ts";
+import {
+  apply as applyAt,
+  bytes,
+  createBody,
+  deleteBody,
+  newTree,
+  text,
+} from "../../../support/data/tree.ts";
 
 /** Deeper than anybody needs, and no deeper than any client can make it. */
 const DEPTH = 5_000;

@@ -13,7 +13,7 @@ import type { DigestMismatch, TreeReport } from "../../../../src/core/tree/tree-
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import type { StatPersisted } from "../../../../src/protocol/records/data.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { apply, bytes, createBody, newTree, setDataBody, TREE_OPTIONS } from "../../../support/tree.ts";
+import { apply, bytes, createBody, newTree, setDataBody, TREE_OPTIONS } from "../../../support/data/tree.ts";
 
 const finish = (state: number) => ~state >>> 0;
 

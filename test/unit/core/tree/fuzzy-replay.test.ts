@@ -7,7 +7,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../../src/protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
 import type { ZxidDigest } from "../../../../src/storage/snapshot/snapshot-port.ts";
-import { readStream } from "../../../support/snapshot-stream.ts";
+import { readStream } from "../../../support/data/snapshot-stream.ts";
 import {
   bytes,
   createBody,
@@ -19,7 +19,7 @@ import {
   session,
   sessionsOf,
   setDataBody,
-} from "../../../support/tree.ts";
+} from "../../../support/data/tree.ts";
 
 const OWNER = session(7);
 const ephemeral = (path: string) => createBody(path, bytes("mine"), { ephemeral: true });

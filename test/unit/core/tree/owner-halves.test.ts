@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { apply, newTree, OPEN } from "../../../support/tree.ts";
+import { apply, newTree, OPEN } from "../../../support/data/tree.ts";
 
 test.each([
   [0, 7],

@@ -3,7 +3,7 @@ import { looksLikeTtl, OwnerRules } from "../../../../src/core/tree/owner.ts";
 import { CONTAINER_OWNER, ttlMsOf, ttlOwner } from "../../../../src/protocol/ephemeral-owner.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { JuteError } from "../../../../src/protocol/jute-reader.ts";
-import { TREE_OPTIONS } from "../../../support/tree.ts";
+import { TREE_OPTIONS } from "../../../support/data/tree.ts";
 
 const rules = (hasExtendedTypes: boolean, emulate353TTLNodes = false) =>
   new OwnerRules({ ...TREE_OPTIONS, hasExtendedTypes, emulate353TTLNodes });

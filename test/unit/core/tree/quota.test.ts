@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { formatStats, NO_QUOTA, parseQuota } from "../../../../src/core/tree/quota-text.ts";
-import { loadStream } from "../../../support/snapshot-stream.ts";
+import { loadStream } from "../../../support/data/snapshot-stream.ts";
 import {
   apply,
   bytes,
@@ -12,7 +12,7 @@ import {
   setDataBody,
   text,
   writeSnapshot,
-} from "../../../support/tree.ts";
+} from "../../../support/data/tree.ts";
 
 describe("quota text (client-protocol 9)", () => {
   it.each([

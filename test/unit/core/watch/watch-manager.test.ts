@@ -10,7 +10,7 @@ import {
   session,
   setAclBody,
   setDataBody,
-} from "../../../support/tree.ts";
+} from "../../../support/data/tree.ts";
 
 const NAME = new Map<number, string>(Object.entries(WatchEventType).map(([name, type]) => [type, name]));
 

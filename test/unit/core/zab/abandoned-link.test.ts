@@ -3,12 +3,12 @@ import { createPrng } from "../../../../src/base/prng.ts";
 import { encodeNotification } from "../../../../src/core/election/notification.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { Peer } from "../../../../src/core/zab/peer.ts";
-import type { PeerInput } from "../../../../src/core/zab/peer-face.ts";
+import type { PeerInput } from "../../../../src/core/zab/peer-io.ts";
 import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
+import { serverOptions } from "../../../support/core/server-options.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { APACHE, int } from "../../../support/peers/foreign-words.ts";
+import { APACHE, int } from "../../../support/peers/foreign-messages.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
-import { serverOptions } from "../../../support/server-options.ts";
 
 /** Server 1 of two, whose log the leader 2 wants cut, at the moment when its disk has told that it cannot be. */
 function refusedToCut() {

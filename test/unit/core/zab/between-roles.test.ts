@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decodeNotification } from "../../../../src/core/election/notification.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { zk } from "../../../support/core-client.ts";
+import { zk } from "../../../support/core/core-client.ts";
 import { servingCluster, untilServing } from "../../../support/peers/scenes.ts";
 
 test("a leader that has lost its followers names itself to nobody, also while its disk keeps it from looking for another", () => {

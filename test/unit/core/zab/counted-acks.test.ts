@@ -5,10 +5,10 @@ import { encodeNotification } from "../../../../src/core/election/notification.t
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
-import { zk } from "../../../support/core-client.ts";
+import { zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { endings, hasNode, logOf } from "../../../support/peers/findings.ts";
-import { APACHE, createTxn, int, joinAs, OURS } from "../../../support/peers/foreign-words.ts";
+import { APACHE, createTxn, int, joinAs, OURS } from "../../../support/peers/foreign-messages.ts";
 import { elect, endSync, lead } from "../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";

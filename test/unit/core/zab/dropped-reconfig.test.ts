@@ -8,14 +8,14 @@ import { Peer } from "../../../../src/core/zab/peer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { SetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
-import { bytes } from "../../../support/core-client.ts";
+import { bytes } from "../../../support/core/core-client.ts";
+import { type DeepPartial, serverOptions } from "../../../support/core/server-options.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { errorTxn, int, OURS, reconfigTxn } from "../../../support/peers/foreign-words.ts";
+import { errorTxn, int, OURS, reconfigTxn } from "../../../support/peers/foreign-messages.ts";
 import type { Impostor } from "../../../support/peers/impostor.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { RECONFIG_OPEN } from "../../../support/peers/reconfiguring.ts";
 import { startServing, untilServing } from "../../../support/peers/scenes.ts";
-import { type DeepPartial, serverOptions } from "../../../support/server-options.ts";
 
 const { COMMIT, DIFF, LEADERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC } = PacketType;
 

@@ -3,13 +3,20 @@ import { ElectionRound } from "../../../../src/core/election/election-round.ts";
 import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
+import { newDatabase } from "../../../support/data/tree.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { endings, notices } from "../../../support/peers/findings.ts";
-import { errorTxn, int, joinAs, learnerInfo, OURS, voteFor } from "../../../support/peers/foreign-words.ts";
+import {
+  errorTxn,
+  int,
+  joinAs,
+  learnerInfo,
+  OURS,
+  voteFor,
+} from "../../../support/peers/foreign-messages.ts";
 import { endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
-import { newDatabase } from "../../../support/tree.ts";
 
 test("a vote from an earlier round is not adopted, however good it is", () => {
   const view = { committed: membershipOf(3), lastSeen: null };

@@ -5,13 +5,13 @@ import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { decodeTxn, encodeTxn } from "../../../../src/protocol/txn.ts";
 import { makeZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
-import { zk } from "../../../support/core-client.ts";
-import { connectPayload } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { connectPayload } from "../../../support/core/core-harness.ts";
+import { range } from "../../../support/data/storage.ts";
 import { endings, hasNode, logOf } from "../../../support/peers/findings.ts";
-import { createTxn, int, joinAs, learnerInfo } from "../../../support/peers/foreign-words.ts";
+import { createTxn, int, joinAs, learnerInfo } from "../../../support/peers/foreign-messages.ts";
 import { elect, endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
-import { range } from "../../../support/storage.ts";
 
 const {
   ACK,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { zk } from "../../../support/core-client.ts";
-import { connectPayload, OPEN_ACL } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { connectPayload, OPEN_ACL } from "../../../support/core/core-harness.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { startServing } from "../../../support/peers/scenes.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
-import { reconfigTxn } from "../../../support/peers/foreign-words.ts";
+import { reconfigTxn } from "../../../support/peers/foreign-messages.ts";
 import { type ClusterOptions, PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { RECONFIG_OPEN } from "../../../support/peers/reconfiguring.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { zk } from "../../../support/core-client.ts";
+import { zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { endings, expectAgreement } from "../../../support/peers/findings.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/peers/reconfiguring.ts";

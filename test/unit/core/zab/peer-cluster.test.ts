@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { bytes, zk } from "../../../support/core-client.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement } from "../../../support/peers/findings.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";

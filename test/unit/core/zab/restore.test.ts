@@ -7,9 +7,9 @@ import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { EPOCH_MAX, epochOf, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
-import { zk } from "../../../support/core-client.ts";
+import { zk } from "../../../support/core/core-client.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { int, learnerInfo } from "../../../support/peers/foreign-words.ts";
+import { int, learnerInfo } from "../../../support/peers/foreign-messages.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster, startServing, untilServing, write } from "../../../support/peers/scenes.ts";
 

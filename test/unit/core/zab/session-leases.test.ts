@@ -4,10 +4,10 @@ import { encodeProbe } from "../../../../src/core/zab/session-probe.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
-import { zk } from "../../../support/core-client.ts";
-import { type Client, connectPayload } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { type Client, connectPayload } from "../../../support/core/core-harness.ts";
 import { hasNode, notices } from "../../../support/peers/findings.ts";
-import { joinAs } from "../../../support/peers/foreign-words.ts";
+import { joinAs } from "../../../support/peers/foreign-messages.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
 

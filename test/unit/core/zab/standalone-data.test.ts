@@ -3,7 +3,7 @@ import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { encodeTxn } from "../../../../src/protocol/txn.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { zk } from "../../../support/core-client.ts";
+import { zk } from "../../../support/core/core-client.ts";
 import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { notices } from "../../../support/peers/findings.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { planSync, type SyncFacts } from "../../../../src/core/zab/serving-learners/sync-plan.ts";
 import { makeZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
-import { range } from "../../../support/storage.ts";
+import { range } from "../../../support/data/storage.ts";
 
 const at = (epoch: number, counter: number): Zxid => makeZxid(epoch, counter);
 const HISTORY = range(at(1, 1), at(1, 0x22)) as Zxid[];

@@ -3,10 +3,10 @@ import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { SyncRequest } from "../../../../src/protocol/operations/sync.ts";
-import { zk } from "../../../support/core-client.ts";
-import { connectPayload } from "../../../support/core-harness.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { connectPayload } from "../../../support/core/core-harness.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/peers/ensemble-defaults.ts";
-import { joinAs } from "../../../support/peers/foreign-words.ts";
+import { joinAs } from "../../../support/peers/foreign-messages.ts";
 import { followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
 

@@ -1,7 +1,7 @@
-import type { DurableState } from "../../../../sim/durable-view.ts";
-import type { Checker, Facts, LearnerLink, Observation } from "../../../../sim/observation.ts";
-import { quorumRuleOf } from "../../../../sim/quorum-rule.ts";
-import { TxnHistory } from "../../../../sim/txn-history.ts";
+import type { DurableState } from "../../../../sim/observe/durable-view.ts";
+import type { Checker, Facts, LearnerLink, Observation } from "../../../../sim/observe/observation.ts";
+import { quorumRuleOf } from "../../../../sim/observe/quorum-rule.ts";
+import { TxnHistory } from "../../../../sim/observe/txn-history.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";

@@ -3,7 +3,7 @@ import { Expiry } from "../../../../sim/checkers/expiry.ts";
 import { OwnWrites } from "../../../../sim/checkers/own-writes.ts";
 import { SessionOrder } from "../../../../sim/checkers/session-order.ts";
 import { WatchOrder } from "../../../../sim/checkers/watch-order.ts";
-import type { Observation } from "../../../../sim/observation.ts";
+import type { Observation } from "../../../../sim/observe/observation.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { FakeFacts, quiet, show, txn, z } from "./bad-history.ts";

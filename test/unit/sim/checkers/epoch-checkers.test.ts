@@ -5,8 +5,8 @@ import { EpochFiles } from "../../../../sim/checkers/epoch-files.ts";
 import { LeaderCompleteness } from "../../../../sim/checkers/leader-completeness.ts";
 import { OneLeader } from "../../../../sim/checkers/one-leader.ts";
 import { Votes } from "../../../../sim/checkers/votes.ts";
-import type { Observation } from "../../../../sim/observation.ts";
-import { quorumRuleOf } from "../../../../sim/quorum-rule.ts";
+import type { Observation } from "../../../../sim/observe/observation.ts";
+import { quorumRuleOf } from "../../../../sim/observe/quorum-rule.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { FakeFacts, fromLeader, fromLearner, int, quiet, show, started, z } from "./bad-history.ts";
@@ -189,6 +189,12 @@ describe("votes", () => {
     });
     const detectedBy = expect.stringMatching(/offers 1:2/);
     const votes = [vote(2, 3, 1), vote(1, 2, 1), vote(2, 1, 1), vote(1, 2, 1), vote(1, 2, 2)];
-    expect(show(new Votes(), new FakeFacts(), ...votes)).toEqual([quiet, detectedBy, quiet, quiet, detectedBy]);
+    expect(show(new Votes(), new FakeFacts(), ...votes)).toEqual([
+      quiet,
+      detectedBy,
+      quiet,
+      quiet,
+      detectedBy,
+    ]);
   });
 });

@@ -4,7 +4,7 @@ import { CommittedOrder } from "../../../../sim/checkers/committed-order.ts";
 import { ContiguousLog } from "../../../../sim/checkers/contiguous-log.ts";
 import { LogAgreement } from "../../../../sim/checkers/log-agreement.ts";
 import { Truncation } from "../../../../sim/checkers/truncation.ts";
-import { quorumRuleOf } from "../../../../sim/quorum-rule.ts";
+import { quorumRuleOf } from "../../../../sim/observe/quorum-rule.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { FakeFacts, fromLeader, logged, quiet, show, txn, z } from "./bad-history.ts";

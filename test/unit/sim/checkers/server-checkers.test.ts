@@ -3,7 +3,7 @@ import { Alive } from "../../../../sim/checkers/alive.ts";
 import { Membership } from "../../../../sim/checkers/membership.ts";
 import { Service } from "../../../../sim/checkers/service.ts";
 import { Startable } from "../../../../sim/checkers/startable.ts";
-import type { Observation } from "../../../../sim/observation.ts";
+import type { Observation } from "../../../../sim/observe/observation.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";

@@ -3,7 +3,7 @@ import { AcknowledgedWrites } from "../../../../sim/checkers/acknowledged-writes
 import { Digest } from "../../../../sim/checkers/digest.ts";
 import { SameTrees } from "../../../../sim/checkers/same-trees.ts";
 import { Sessions } from "../../../../sim/checkers/sessions.ts";
-import type { Observation } from "../../../../sim/observation.ts";
+import type { Observation } from "../../../../sim/observe/observation.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { DiskOperation } from "../../../../sim/virtual-disk.ts";
+import type { DiskOperation } from "../../../../sim/virtual/virtual-disk.ts";
 import { openDataDirectory } from "../../../../src/storage/directory/data-directory.ts";
-import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
-import { newDisk } from "../../../support/storage.ts";
+import { StartRejectedError } from "../../../../src/storage/start-rejected-error.ts";
+import { newDisk } from "../../../support/data/storage.ts";
 
 async function rejection(promise: Promise<unknown>): Promise<StartRejectedError> {
   const error = await promise.catch((reason: unknown) => reason);

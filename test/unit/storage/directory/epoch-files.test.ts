@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { EpochFiles } from "../../../../src/storage/directory/epoch-files.ts";
-import { SAVED } from "../../../support/saved-text.ts";
-import { newDisk, traced } from "../../../support/storage.ts";
-import { vectorBytes } from "../../../support/vectors.ts";
+import { newDisk, traced } from "../../../support/data/storage.ts";
+import { vectorBytes } from "../../../support/data/vectors.ts";
+import { SAVED } from "../../../support/repository/saved-text.ts";
 
 const DIR = "/data/version-2";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { makeZxid, ZXID_NONE } from "../../../../src/protocol/zxid.ts";
 import { EpochFiles } from "../../../../src/storage/directory/epoch-files.ts";
 import { openEpochs } from "../../../../src/storage/directory/epoch-rules.ts";
-import { newDisk, zx } from "../../../support/storage.ts";
+import { newDisk, zx } from "../../../support/data/storage.ts";
 
 const DIR = "/data/version-2";
 

@@ -7,7 +7,7 @@ import {
   snapshotName,
   snapshotNames,
 } from "../../../../src/storage/directory/file-names.ts";
-import { zx } from "../../../support/storage.ts";
+import { zx } from "../../../support/data/storage.ts";
 
 describe("names of files", () => {
   it("are the zxid in hex without padding, with the compression behind", () => {

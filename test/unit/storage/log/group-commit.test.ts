@@ -2,8 +2,8 @@ import { setImmediate as turn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { GroupCommit } from "../../../../src/storage/log/group-commit.ts";
 import { TxnLog } from "../../../../src/storage/log/txn-log.ts";
-import { ManualPorts } from "../../../support/manual-ports.ts";
-import { cleanTail, newDisk, payloadOf, zx } from "../../../support/storage.ts";
+import { ManualPorts } from "../../../support/core/manual-ports.ts";
+import { cleanTail, newDisk, payloadOf, zx } from "../../../support/data/storage.ts";
 
 const RUN_MS = 2000;
 

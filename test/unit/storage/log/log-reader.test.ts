@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual-clock.ts";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { zxidText } from "../../../../src/protocol/zxid.ts";
 import { filesFrom, readLog } from "../../../../src/storage/log/log-reader.ts";
 import { TxnLog } from "../../../../src/storage/log/txn-log.ts";
-import { cleanTail, logBytes, newDisk, payloadOf, range, zx } from "../../../support/storage.ts";
+import { cleanTail, logBytes, newDisk, payloadOf, range, zx } from "../../../support/data/storage.ts";
 
 const DIR = "/data/version-2";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { adlerOf } from "../../../../src/storage/checksum.ts";
 import { LOG_HEADER_BYTES, writeRecord } from "../../../../src/storage/log/log-format.ts";
-import { logBytes, payloadOf, range, scanLog } from "../../../support/storage.ts";
+import { logBytes, payloadOf, range, scanLog } from "../../../support/data/storage.ts";
 
 /** A log with preallocated zeros behind its records. */
 function padded(

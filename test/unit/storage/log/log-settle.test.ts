@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual-clock.ts";
-import { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { TruncationError, truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import {
   contentsOf,
@@ -11,7 +11,7 @@ import {
   scanLog,
   vectorDisk,
   zx,
-} from "../../../support/storage.ts";
+} from "../../../support/data/storage.ts";
 
 const DIR = "/data/version-2";
 const E1 = 0x1_0000_0000;

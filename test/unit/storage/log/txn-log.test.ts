@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual-clock.ts";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import type { Clock, Disk } from "../../../../src/base/ports.ts";
 import { preallocatedSize } from "../../../../src/storage/log/log-file.ts";
 import { BATCH_BYTES_MAX, TxnLog, type TxnLogOptions } from "../../../../src/storage/log/txn-log.ts";
@@ -13,7 +13,7 @@ import {
   scanLog,
   traced,
   zx,
-} from "../../../support/storage.ts";
+} from "../../../support/data/storage.ts";
 
 const LOG = "/data/version-2";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual-clock.ts";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { DIGEST_VERSION } from "../../../../src/core/tree/digest.ts";
 import { NO_CHANGE_SINK } from "../../../../src/core/tree/tree-types.ts";
@@ -10,7 +10,7 @@ import { truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import { TxnLog } from "../../../../src/storage/log/txn-log.ts";
 import { recover } from "../../../../src/storage/recovery/recovery.ts";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.ts";
-import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../../src/storage/start-rejected-error.ts";
 import {
   cleanTail,
   contentsOf,
@@ -25,8 +25,8 @@ import {
   vectorDisk,
   ZxidDatabase,
   zx,
-} from "../../../support/storage.ts";
-import { createBody, logged, newDatabase } from "../../../support/tree.ts";
+} from "../../../support/data/storage.ts";
+import { createBody, logged, newDatabase } from "../../../support/data/tree.ts";
 
 const DIR = "/data/version-2";
 

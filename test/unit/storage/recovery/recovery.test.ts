@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual-clock.ts";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { TxnLog } from "../../../../src/storage/log/txn-log.ts";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.ts";
-import { StartRejectedError } from "../../../../src/storage/start-refused.ts";
+import { StartRejectedError } from "../../../../src/storage/start-rejected-error.ts";
 import {
   contentsOf,
   logBytes,
@@ -16,7 +16,7 @@ import {
   TURNS,
   ZxidDatabase,
   zx,
-} from "../../../support/storage.ts";
+} from "../../../support/data/storage.ts";
 
 const DIR = "/data/version-2";
 const E1 = 0x1_0000_0000;

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { diagnose } from "../../../../src/storage/repair/diagnosis.ts";
 import type { DigestVerdict } from "../../../../src/storage/snapshot/snapshot-port.ts";
-import { logBytes, newDisk, range, recoverZxids, ZxidDatabase } from "../../../support/storage.ts";
+import { logBytes, newDisk, range, recoverZxids, ZxidDatabase } from "../../../support/data/storage.ts";
 
 const DIRECTORY = "/data/version-2";
 /** Enough of a gzip file to look complete, though nothing can be read from it. */

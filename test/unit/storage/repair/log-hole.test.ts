@@ -3,7 +3,7 @@ import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { LOG_HEADER_BYTES } from "../../../../src/storage/log/log-format.ts";
 import { framedRecordsIn, readFramedRecords } from "../../../../src/storage/repair/framed-records.ts";
 import { findHole } from "../../../../src/storage/repair/log-hole.ts";
-import { logBytes, newDisk, openDirectory } from "../../../support/storage.ts";
+import { logBytes, newDisk, openDirectory } from "../../../support/data/storage.ts";
 
 const LOG = "/data/version-2/log.100000001";
 const DAMAGE = { finding: "", log: { path: LOG, isGapBefore: false } };

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
-import { newDatabase } from "../../../support/tree.ts";
+import { newDatabase } from "../../../support/data/tree.ts";
 
 it("a large znode that arrives in small chunks is not copied again for each chunk", () => {
   const writer = new JuteWriter(1024);

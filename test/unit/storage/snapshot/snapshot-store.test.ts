@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { VirtualDisk } from "../../../../sim/virtual-disk.ts";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { adlerOf } from "../../../../src/storage/checksum.ts";
@@ -8,7 +8,7 @@ import { NewerSnapshotError, SnapshotDecoder } from "../../../../src/storage/sna
 import type { ZxidDigest } from "../../../../src/storage/snapshot/snapshot-port.ts";
 import { readSnapshot, verifySnapshot } from "../../../../src/storage/snapshot/snapshot-reader.ts";
 import { SnapshotStore, type SnapshotStoreOptions } from "../../../../src/storage/snapshot/snapshot-store.ts";
-import { newDisk, payloadOf, range, TURNS, traced, ZxidDatabase } from "../../../support/storage.ts";
+import { newDisk, payloadOf, range, TURNS, traced, ZxidDatabase } from "../../../support/data/storage.ts";
 
 const DIR = "/data/version-2";
 

@@ -5,7 +5,7 @@ import { createPrng } from "../../../../src/base/prng.ts";
 import { JuteError } from "../../../../src/protocol/jute-reader.ts";
 import { GzipEncoder, gunzip } from "../../../../src/storage/snapshot/gzip-stream.ts";
 import { SnappyDecoder, SnappyEncoder } from "../../../../src/storage/snapshot/snappy-stream.ts";
-import { vectorBytes } from "../../../support/vectors.ts";
+import { vectorBytes } from "../../../support/data/vectors.ts";
 
 const rng = createPrng(5);
 /** Text that compresses, in a length that is no multiple of anything. */

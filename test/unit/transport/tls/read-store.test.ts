@@ -7,8 +7,8 @@ import {
   readStores,
   type Store,
   StoreError,
-} from "../../../../src/transport/tls/read-store.ts";
-import { SAVED } from "../../../support/saved-text.ts";
+} from "../../../../src/transport/tls/stores/read-store.ts";
+import { SAVED } from "../../../support/repository/saved-text.ts";
 
 /** Stores that keytool and openssl made, all but one with this password. */
 const STORES = new URL("../../../golden/vectors/stores/", import.meta.url);

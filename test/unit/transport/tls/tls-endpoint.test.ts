@@ -18,8 +18,8 @@ import {
   buildCa,
   EXPIRED,
   EXTENSIONS,
-} from "../../../support/certificate-builder.ts";
-import { badKeyStores, TestCa, validDays } from "../../../support/test-authority.ts";
+} from "../../../support/security/certificate-builder.ts";
+import { badKeyStores, TestCa, validDays } from "../../../support/security/test-ca.ts";
 
 const authority = new TestCa();
 const good = authority.issue("good");
@@ -161,8 +161,7 @@ describe("Java's rules of trust", () => {
   };
   const anchors = [root, old, ...twins, ...rsaTwins, short, constrained, ...Object.values(trusted)];
   const trust = anchors.map(({ pem }) => pem).join("");
-  const under = (issuer: Built, spec: Parameters<typeof build>[1] = {}) =>
-    build("peer", { issuer, ...spec });
+  const under = (issuer: Built, spec: Parameters<typeof build>[1] = {}) => build("peer", { issuer, ...spec });
   const weak = { allowsWeakCertificates: true };
 
   /** The verdicts on `peer` as a client and as a server. */
@@ -217,11 +216,7 @@ describe("Java's rules of trust", () => {
       /name constraints|subtree/,
     ],
     ["MD5", under(rsaTwins[0]!, { hash: "md5" }), /signed with MD5/],
-    [
-      "a tiny key of an issuer",
-      under(buildCa("Tiny", { issuer: root, rsaBits: 768 })),
-      /only 768 bits/,
-    ],
+    ["a tiny key of an issuer", under(buildCa("Tiny", { issuer: root, rsaBits: 768 })), /only 768 bits/],
   ])("rejects %s, also with allowWeakCertificates", async (_, peer, words) => {
     expect(await verdicts(peer)).toEqual(twice(words));
     expect(await verdicts(peer, weak)).toEqual(twice(words));
@@ -229,10 +224,7 @@ describe("Java's rules of trust", () => {
 
   it("refuses an expired client when trusted authorities have signed each other", async () => {
     const [a, b] = [buildCa("A"), buildCa("B")];
-    const crossed = [
-      buildCa("A", { issuer: b, keyOf: a }),
-      buildCa("B", { issuer: a, keyOf: b }),
-    ];
+    const crossed = [buildCa("A", { issuer: b, keyOf: a }), buildCa("B", { issuer: a, keyOf: b })];
     const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
     const verdict = async (peer: Built) => (await meet(server, await side({}, { key: peer.store }))).atServer;
     expect(await verdict(under(a))).toMatch(/^ok/);

@@ -2,13 +2,13 @@ import { X509Certificate } from "node:crypto";
 import { TLSSocket } from "node:tls";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connect } from "../../../../src/client/index.ts";
-import { partsOf, readAsn1 } from "../../../../src/transport/tls/asn1.ts";
-import { sequence, writeAsn1 } from "../../../../src/transport/tls/asn1-write.ts";
-import { expiryWarnings, readStores } from "../../../../src/transport/tls/read-store.ts";
+import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
+import { sequence, writeAsn1 } from "../../../../src/transport/tls/stores/asn1-write.ts";
+import { expiryWarnings, readStores } from "../../../../src/transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../../../src/transport/tls/tls-material.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
-import { authority, firstFailure, secureServer, tlsAs } from "../../../support/secure-server.ts";
-import { TestCa, validDays } from "../../../support/test-authority.ts";
+import { authority, firstFailure, secureServer, tlsAs } from "../../../support/security/secure-server.ts";
+import { TestCa, validDays } from "../../../support/security/test-ca.ts";
 
 // The leak is in native memory, which a test cannot measure reliably. So this watches the call that causes it.
 it("accepts and refuses peers without the call that leaks their certificate chains", async () => {

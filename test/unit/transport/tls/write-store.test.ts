@@ -2,11 +2,11 @@ import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { writeJks } from "../../../../src/transport/tls/jks.ts";
-import { pemBlocks, readPem } from "../../../../src/transport/tls/pem.ts";
-import { writePkcs12 } from "../../../../src/transport/tls/pkcs12-write.ts";
-import { readStores } from "../../../../src/transport/tls/read-store.ts";
-import type { NewEntry } from "../../../../src/transport/tls/store-entries.ts";
+import { writeJks } from "../../../../src/transport/tls/stores/jks.ts";
+import { pemBlocks, readPem } from "../../../../src/transport/tls/stores/pem.ts";
+import { writePkcs12 } from "../../../../src/transport/tls/stores/pkcs12-write.ts";
+import { readStores } from "../../../../src/transport/tls/stores/read-store.ts";
+import type { NewEntry } from "../../../../src/transport/tls/stores/store-entries.ts";
 
 const PASSWORD = "correct horse";
 const FORMATS = {

@@ -1,13 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { foreignLearners } from "../../../../../sim/foreign-learners.ts";
-import { hookPeers } from "../../../../../sim/peer-hooks.ts";
+import { hookPeers } from "../../../../../sim/observe/peer-hooks.ts";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode, notices } from "../../../../support/peers/findings.ts";
-import { APACHE, errorTxn, int, learnerInfo, OURS, wish } from "../../../../support/peers/foreign-words.ts";
+import {
+  APACHE,
+  errorTxn,
+  int,
+  learnerInfo,
+  OURS,
+  wish,
+} from "../../../../support/peers/foreign-messages.ts";
 import type { Impostor } from "../../../../support/peers/impostor.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { servingCluster, startServing, write } from "../../../../support/peers/scenes.ts";

@@ -3,10 +3,10 @@ import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { JuteReader } from "../../../../../src/protocol/jute-reader.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
-import { int, learnerInfo, OURS, voteFor } from "../../../../support/peers/foreign-words.ts";
+import { int, learnerInfo, OURS, voteFor } from "../../../../support/peers/foreign-messages.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import {
   serving,

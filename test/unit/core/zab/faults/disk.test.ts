@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import { servingCluster, untilServing, write } from "../../../../support/peers/scenes.ts";
 

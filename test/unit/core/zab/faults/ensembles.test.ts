@@ -5,14 +5,14 @@ import { Int64 } from "../../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { decodeTxn, encodeTxn } from "../../../../../src/protocol/txn.ts";
 import { counterOf, makeZxid } from "../../../../../src/protocol/zxid.ts";
-import { bytes, zk } from "../../../../support/core-client.ts";
+import { bytes, zk } from "../../../../support/core/core-client.ts";
+import { range } from "../../../../support/data/storage.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { endings, expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
-import { createTxn, joinAs } from "../../../../support/peers/foreign-words.ts";
+import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
 import { endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
-import { range } from "../../../../support/storage.ts";
 
 const { ACK, COMMIT, DIFF, PROPOSAL, UPTODATE } = PacketType;
 

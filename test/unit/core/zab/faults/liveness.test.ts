@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement } from "../../../../support/peers/findings.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
-import { bytes, zk } from "../../../../support/core-client.ts";
-import type { Client } from "../../../../support/core-harness.ts";
+import { bytes, zk } from "../../../../support/core/core-client.ts";
+import type { Client } from "../../../../support/core/core-harness.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode } from "../../../../support/peers/findings.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";

@@ -4,10 +4,10 @@ import { formatMembership } from "../../../../../src/core/quorum/membership-text
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
-import { createTxn, joinAs } from "../../../../support/peers/foreign-words.ts";
+import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
 import { lead } from "../../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/peers/reconfiguring.ts";

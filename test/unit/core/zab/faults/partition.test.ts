@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { serving, servingCluster, untilServing, write } from "../../../../support/peers/scenes.ts";

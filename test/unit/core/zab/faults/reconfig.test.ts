@@ -3,10 +3,10 @@ import { formatMembership } from "../../../../../src/core/quorum/membership-text
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../../src/protocol/error-code.ts";
 import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement, notices } from "../../../../support/peers/findings.ts";
-import { reconfigTxn } from "../../../../support/peers/foreign-words.ts";
+import { reconfigTxn } from "../../../../support/peers/foreign-messages.ts";
 import { elect, endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../../support/peers/reconfiguring.ts";

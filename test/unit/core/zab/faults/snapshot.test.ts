@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { expectAgreement, hasNode, logOf } from "../../../../support/peers/findings.ts";
-import { errorTxn } from "../../../../support/peers/foreign-words.ts";
+import { errorTxn } from "../../../../support/peers/foreign-messages.ts";
 import { LED_EPOCH, ledByImpostor } from "../../../../support/peers/led-by-impostor.ts";
 import type { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { servingCluster, startServing, untilServing, write } from "../../../../support/peers/scenes.ts";

@@ -2,15 +2,15 @@ import { describe, expect, test } from "vitest";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
-import { zk } from "../../../../support/core-client.ts";
+import { zk } from "../../../../support/core/core-client.ts";
+import { range } from "../../../../support/data/storage.ts";
 import { membershipOf } from "../../../../support/peers/ensemble-defaults.ts";
 import { endings, expectAgreement, hasNode, logOf, notices } from "../../../../support/peers/findings.ts";
-import { createTxn, joinAs } from "../../../../support/peers/foreign-words.ts";
+import { createTxn, joinAs } from "../../../../support/peers/foreign-messages.ts";
 import { STREAM } from "../../../../support/peers/impostor.ts";
 import { elect, endSync, followImpostor, lead } from "../../../../support/peers/led-by-impostor.ts";
 import { PeerCluster } from "../../../../support/peers/peer-cluster.ts";
 import { servingCluster, startServing, untilServing } from "../../../../support/peers/scenes.ts";
-import { range } from "../../../../support/storage.ts";
 
 const { ACK, COMMIT, DIFF, LEADERINFO, NEWLEADER, PING, PROPOSAL, SNAP, TRUNC, UPTODATE } = PacketType;
 

@@ -1,0 +1,123 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useErrorBoundary } from "preact/hooks";
+import { Icon } from "./components/icon.tsx";
+import { Page } from "./components/layout.tsx";
+import { Text } from "./components/links.tsx";
+import { Empty, Notice } from "./components/states.tsx";
+import { ConfigurationPage } from "./pages/configuration.tsx";
+import { SignInDialog } from "./pages/dialogs/sign-in.tsx";
+import { LivePage } from "./pages/live.tsx";
+import { MetricsPage } from "./pages/metrics.tsx";
+import { OverviewPage } from "./pages/overview.tsx";
+import { SessionsPage } from "./pages/sessions.tsx";
+import { TreePage } from "./pages/tree/tree-page.tsx";
+import { token } from "./state/api.ts";
+import { hrefOf, route } from "./state/route.ts";
+import { isDark, toggleTheme } from "./state/theme.ts";
+import { usePoll } from "./state/use-poll.ts";
+import { about, isSigningIn, refreshVisitor, signOut } from "./state/visitor.ts";
+
+const PAGES = [
+  { name: "overview", title: "Overview", View: OverviewPage },
+  { name: "tree", title: "Tree", View: TreePage },
+  { name: "sessions", title: "Sessions", View: SessionsPage },
+  { name: "live", title: "Live", View: LivePage },
+  { name: "metrics", title: "Metrics", View: MetricsPage },
+  { name: "configuration", title: "Configuration", View: ConfigurationPage },
+] as const;
+
+/** The frame around all pages. */
+export function App() {
+  const page = PAGES.find(({ name }) => name === route.value.page);
+  const { failure } = usePoll(refreshVisitor, 3000, [token.value]);
+  useEffect(() => {
+    document.title = `${page?.title ?? "Not found"} · Menagerie`;
+    scrollTo(0, 0);
+  }, [page]);
+  useEffect(() => addEventListener("keydown", focusSearch), []);
+  return (
+    <>
+      <header class="side">
+        <button type="button" class="skip" onClick={() => document.querySelector("main")!.focus()}>
+          Skip to the content
+        </button>
+        <a class="brand" href={hrefOf("overview")}>
+          <img src="icon.svg" alt="" width={28} height={28} />
+          Menagerie
+        </a>
+        <nav aria-label="Pages">
+          {PAGES.map(({ name, title }) => (
+            <a key={name} href={hrefOf(name)} aria-current={name === page?.name ? "page" : undefined}>
+              <Icon name={name} />
+              {title}
+            </a>
+          ))}
+        </nav>
+        <Account />
+      </header>
+      <main tabIndex={-1}>
+        {failure?.code === "OFFLINE" && (
+          <Notice tone="bad">
+            The connection is lost, so this page is out of date. It reconnects by itself.
+          </Notice>
+        )}
+        {/* A new token starts the page afresh, so that nothing stays that only the previous user may read. */}
+        <Guarded key={`${page?.name} ${token.value}`}>
+          {page ? (
+            <page.View />
+          ) : (
+            <Page title="Not found" note="The dashboard has no such page. Choose one from the menu." />
+          )}
+        </Guarded>
+      </main>
+      {isSigningIn.value && <SignInDialog />}
+    </>
+  );
+}
+
+function Account() {
+  const operator = about.value?.operator;
+  const state = about.value?.isReadOnly
+    ? "Changes are turned off"
+    : operator?.isVerified
+      ? "Signed in"
+      : "Password not confirmed";
+  return (
+    <div class="account">
+      <p>
+        <strong>{operator ? <Text>{operator.user}</Text> : "Visitor"}</strong>
+        <span class="muted">{operator ? state : "Read-only"}</span>
+      </p>
+      <button type="button" onClick={operator ? signOut : () => (isSigningIn.value = true)}>
+        {operator ? "Sign out" : "Sign in"}
+      </button>
+      <button
+        type="button"
+        aria-label="Dark theme"
+        title="Dark theme"
+        aria-pressed={isDark.value}
+        onClick={toggleTheme}
+      >
+        <Icon name="theme" />
+      </button>
+    </div>
+  );
+}
+
+function Guarded({ children }: { children: ComponentChildren }) {
+  const [error, retry] = useErrorBoundary((caught) => console.error(caught));
+  if (!error) return <>{children}</>;
+  return (
+    <Empty icon="bad" title="This page has failed" text={String(error)}>
+      <button type="button" onClick={retry}>
+        Try again
+      </button>
+    </Empty>
+  );
+}
+
+function focusSearch(event: KeyboardEvent): void {
+  if (event.key !== "/" || (event.target as Element).closest("input, textarea, dialog")) return;
+  event.preventDefault();
+  document.querySelector<HTMLElement>("input[type=search]")?.focus();
+}

@@ -1,0 +1,55 @@
+import { useSignal } from "@preact/signals";
+import { Field } from "../../components/controls.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { Notice } from "../../components/states.tsx";
+import { call, stream } from "../../state/api.ts";
+import { openZnode } from "../../state/route.ts";
+import { ONCE, usePoll } from "../../state/use-poll.ts";
+import { count, plural } from "../../values/format.ts";
+import { parentOf } from "../../values/paths.ts";
+import type { ZnodeDialogProps } from "./znode-dialog.ts";
+
+/** Deletes a znode. A subtree needs a typed confirmation. */
+export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProps) {
+  const isSubtree = stat.numChildren > 0;
+  const below = usePoll(() => call("count", { path }), ONCE).value;
+  const [typed, deleted] = [useSignal(""), useSignal(0)];
+  const remove = async (closed: AbortSignal) => {
+    const order = { path, czxid: stat.czxid, version: stat.version, scope: isSubtree ? "subtree" : "znode" };
+    for await (const total of stream("delete", order, closed)) deleted.value = total;
+    openZnode(parentOf(path)!);
+    return "close" as const;
+  };
+  return (
+    <Dialog
+      title="Delete"
+      path={path}
+      action="Delete"
+      isDangerous
+      isDisabled={isSubtree && typed.value.trim() !== "delete"}
+      onSubmit={remove}
+      onClose={onClose}
+    >
+      <p>
+        This deletes the znode
+        {isSubtree && (
+          <strong> and {below === undefined ? "everything" : plural(below, "znode")} below it</strong>
+        )}
+        . It cannot be undone.
+      </p>
+      {stat.owner !== null && (
+        <Notice tone="warn">
+          A client owns this znode. If it is a lock, that client may go on as if it still held it.
+        </Notice>
+      )}
+      {isSubtree && (
+        <p class="hint">
+          The znodes are deleted one by one. If you cancel or an ACL forbids one, those before it stay
+          deleted.
+        </p>
+      )}
+      {isSubtree && <Field label={'Type "delete" to confirm'} text={typed} />}
+      {deleted.value > 0 && <p class="hint">{count(deleted.value)} deleted so far</p>}
+    </Dialog>
+  );
+}

@@ -1,0 +1,91 @@
+import { useSignal } from "@preact/signals";
+import { useMemo } from "preact/hooks";
+import type { Znode } from "../../../src/dashboard/shared/api.ts";
+import { Dialog } from "../../components/dialog.tsx";
+import { Diff } from "../../components/diff.tsx";
+import { Notice } from "../../components/states.tsx";
+import { call, failureOf } from "../../state/api.ts";
+import { fromBase64, toBase64, toHex, utf8Of } from "../../values/bytes.ts";
+import { bytesOfDraft, draftOf } from "../../values/draft.ts";
+import { isJson } from "../../values/indent.ts";
+import { DataField } from "./fields.tsx";
+import type { ZnodeDialogProps } from "./znode-dialog.ts";
+
+/** Edits data in two steps: write, then review the difference. An edit that loses keeps its text. */
+export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
+  const draft = useSignal(useMemo(() => draftOf(fromBase64(znode.data)), []));
+  /** The version that saving would replace. */
+  const base = useSignal<Znode>(znode);
+  /** The new data in base64, while it is being reviewed. */
+  const reviewed = useSignal<string | undefined>(undefined);
+  const { czxid, version } = base.value.stat;
+  const hasLost = base.value !== znode;
+  const isReviewing = reviewed.value !== undefined;
+  const submit = async () => {
+    if (!isReviewing) {
+      reviewed.value = toBase64(bytesOfDraft(draft.value));
+      return "stay";
+    }
+    try {
+      // An empty field also stands for null data, which clients can tell from empty data.
+      const data = base.value.data === null && reviewed.value === "" ? null : reviewed.value;
+      await call("set", { path, czxid, version, data });
+      return "close";
+    } catch (error) {
+      if (failureOf(error).code !== "BADVERSION") throw error;
+      base.value = await call("znode", { path });
+      reviewed.value = undefined;
+      return "stay";
+    }
+  };
+  const action = !isReviewing ? "Review" : hasLost ? `Replace version ${version}` : "Save";
+  return (
+    <Dialog
+      title="Edit data"
+      path={path}
+      action={action}
+      isWide
+      isDangerous={hasLost && isReviewing}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      {hasLost && (
+        <Notice tone="bad">{`Your edit was not saved: somebody else has written version ${version} in the meantime. Work their change into your text, or replace it.`}</Notice>
+      )}
+      {hasLost && !isReviewing && (
+        <DataDiff label="Their change" before={znode.data} after={base.value.data} />
+      )}
+      {isReviewing ? (
+        <>
+          <DataDiff
+            label={`Your change to version ${version}`}
+            before={base.value.data}
+            after={reviewed.value!}
+          />
+          <div>
+            <button type="button" onClick={() => (reviewed.value = undefined)}>
+              Back to editing
+            </button>
+          </div>
+        </>
+      ) : (
+        <DataField draft={draft} rows={hasLost ? 8 : 14} />
+      )}
+    </Dialog>
+  );
+}
+
+function DataDiff({ label, before, after }: { label: string; before: string | null; after: string | null }) {
+  const [old = "", next = ""] = useMemo(() => {
+    const both = [before, after].map(fromBase64);
+    return both.some((bytes) => draftOf(bytes).form === "hex") ? both.map(toHex) : both.map(utf8Of);
+  }, [before, after]);
+  return (
+    <>
+      <Diff label={label} before={old} after={next} />
+      {isJson(old) && !isJson(next) && (
+        <Notice tone="warn">The data was valid JSON before this change, and is not after it.</Notice>
+      )}
+    </>
+  );
+}

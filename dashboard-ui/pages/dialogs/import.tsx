@@ -1,0 +1,111 @@
+import { useSignal } from "@preact/signals";
+import { ImportError } from "../../../src/subtree/export-format.ts";
+import { applyImport, type ImportCounts, planImport } from "../../../src/subtree/import-plan.ts";
+import type { ImportTarget } from "../../../src/subtree/import-target.ts";
+import { Check, Field } from "../../components/controls.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { Facts } from "../../components/layout.tsx";
+import { Notice } from "../../components/states.tsx";
+import { call } from "../../state/api.ts";
+import { readExport } from "../../values/export-file.ts";
+import { count } from "../../values/format.ts";
+import type { ZnodeDialogProps } from "./znode-dialog.ts";
+
+const FILE_BYTES_MAX = 256 * 1024 * 1024;
+
+const SERVER: ImportTarget = {
+  inspect: (znodes) => call("importInspect", { znodes }),
+  trial: (znodes) => call("importTrial", { znodes }),
+  write: (znodes) => call("importWrite", { znodes }),
+};
+
+function explain(error: unknown): never {
+  throw error instanceof ImportError ? new Error(`Nothing was imported: ${error.message}.`) : error;
+}
+
+/** Imports an export. A preview comes first, which checks the whole file and changes nothing. */
+export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
+  const [file, target, overwrites] = [
+    useSignal<File | undefined>(undefined),
+    useSignal(path),
+    useSignal(false),
+  ];
+  const [counts, isGuessed] = [useSignal<ImportCounts | undefined>(undefined), useSignal(false)];
+  const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
+  const [isRunning, origin] = [useSignal(false), useSignal("")];
+  const [warnings, progress] = [useSignal<readonly string[]>([]), useSignal("")];
+  const run = async (closed: AbortSignal) => {
+    const chosen = file.value!;
+    if (chosen.size > FILE_BYTES_MAX)
+      throw new Error(`${chosen.name} is larger than 256 MiB. Import it with the shell.`);
+    const parsed = readExport(new Uint8Array(await chosen.arrayBuffer()), chosen.name);
+    isGuessed.value = parsed.isGuessed;
+    origin.value = parsed.root;
+    const isPreview = step.value === "choose";
+    const existing = overwrites.value ? "overwrite" : "keep";
+    counts.value = undefined;
+    const plan = await planImport(SERVER, parsed, { root: target.value, existing, signal: closed }).catch(
+      explain,
+    );
+    warnings.value = plan.warnings;
+    if (!isPreview) {
+      [step.value, progress.value] = ["writing", ""];
+      for await (const done of applyImport(SERVER, plan, closed))
+        progress.value = `${count(done)} of ${count(plan.writes.length)} written`;
+    }
+    counts.value = plan.counts;
+    step.value = isPreview ? "previewed" : "done";
+    return "stay" as const;
+  };
+  const submit = (closed: AbortSignal) => {
+    isRunning.value = true;
+    return run(closed).finally(() => (isRunning.value = false));
+  };
+  const action = { choose: "Preview", previewed: "Import", writing: "Import", done: undefined }[step.value];
+  const { created, updated, unchanged, kept } = counts.value ?? {};
+  return (
+    <Dialog title="Import" action={action} isDisabled={!file.value} onSubmit={submit} onClose={onClose}>
+      <fieldset
+        class="stack"
+        disabled={isRunning.value}
+        onInput={() => ([step.value, counts.value] = ["choose", undefined])}
+      >
+        <label class="field">
+          Exported file
+          <input type="file" onChange={(event) => (file.value = event.currentTarget.files?.[0])} />
+        </label>
+        <Field label="Path for the root of the export" text={target} />
+        <Check label="Overwrite the data of existing znodes" isOn={overwrites} />
+      </fieldset>
+      {isGuessed.value && (
+        <Notice tone="warn">
+          The file is not UTF-8, so it is read as Western European text. If that is wrong, save it as UTF-8
+          first.
+        </Notice>
+      )}
+      {counts.value && (
+        <Facts
+          look="ledger"
+          facts={{
+            New: count(created),
+            Overwritten: count(updated),
+            "Already the same": count(unchanged),
+            "Different, but kept": count(kept),
+          }}
+        />
+      )}
+      {counts.value && warnings.value.map((text) => <Notice key={text} tone="warn">{`${text}.`}</Notice>)}
+      {step.value === "writing" && <p class="hint">{progress.value}</p>}
+      {step.value === "previewed" && origin.value !== target.value && (
+        <Notice tone="warn">{`This file was exported from ${origin.value}, but its children will go directly below ${target.value}. To put them back where they were, enter ${origin.value} as the path.`}</Notice>
+      )}
+      {step.value === "previewed" && (
+        <Notice tone="info">This is a preview. Nothing has been written yet.</Notice>
+      )}
+      {step.value === "writing" && !isRunning.value && (
+        <p class="hint">The import stopped part of the way. Running it again continues it.</p>
+      )}
+      {step.value === "done" && <Notice tone="good">The import is complete.</Notice>}
+    </Dialog>
+  );
+}

@@ -1,0 +1,154 @@
+import { useSignal } from "@preact/signals";
+import type { Change } from "../../src/dashboard/shared/api.ts";
+import { Choice, CopyButton, Filter } from "../components/controls.tsx";
+import { Badge, Card, Page, Table, type Tone } from "../components/layout.tsx";
+import { PathLink, SessionLink } from "../components/links.tsx";
+import { Empty, Loaded, Notice } from "../components/states.tsx";
+import { call } from "../state/api.ts";
+import { route } from "../state/route.ts";
+import { useAddresses } from "../state/use-addresses.ts";
+import { usePoll } from "../state/use-poll.ts";
+import { about } from "../state/visitor.ts";
+import { count, DASH, plural, timeOfDay } from "../values/format.ts";
+import { visible } from "../values/visible.ts";
+
+const KEPT_MAX = 5000;
+const SHOWN_MAX = 200;
+const KINDS: Record<Change["kind"], readonly [label: string, tone: Tone]> = {
+  created: ["Created", "good"],
+  dataChanged: ["Changed", "info"],
+  deleted: ["Deleted", "bad"],
+  aclChanged: ["ACL", "warn"],
+};
+
+type Entry = Change & { readonly number: number };
+
+interface Feed {
+  /** Newest first. */
+  readonly entries: readonly Entry[];
+  readonly total: number;
+  readonly cursor?: number;
+  readonly gapTime?: number | undefined;
+}
+
+/**
+ * Adds the news to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
+ */
+async function extended(feed: Feed, matches: (change: Change) => boolean): Promise<Feed> {
+  const { changes, cursor, hasGap } = await call("changes", { after: feed.cursor });
+  const news = changes.map((change, index) => ({ ...change, number: feed.total + index })).reverse();
+  const entries = [...news, ...feed.entries].filter((entry, index) => index < KEPT_MAX / 2 || matches(entry));
+  const gapTime = hasGap && feed.cursor !== undefined ? Date.now() : feed.gapTime;
+  return { entries: entries.slice(0, KEPT_MAX), total: feed.total + news.length, cursor, gapTime };
+}
+
+/** Changes as they commit. */
+export function LivePage() {
+  const [path, client, kind] = [useSignal(""), useSignal(route.value.path.slice(1)), useSignal("All")];
+  const paused = useSignal<Feed | undefined>(undefined);
+  const knowsClients = about.value?.isEmbedded === true;
+  const polled = usePoll<Feed>((feed) => extended(feed ?? { entries: [], total: 0 }, matches), 500);
+  const entries = (paused.value ?? polled.value)?.entries ?? [];
+  const addresses = useAddresses(entries.map(({ session }) => session));
+  const matches = (change: Change): boolean =>
+    change.path.toLowerCase().includes(path.value.trim().toLowerCase()) &&
+    `${change.session} ${addresses[change.session ?? ""] ?? ""}`.includes(client.value.trim()) &&
+    ["All", KINDS[change.kind][0]].includes(kind.value);
+  const found = entries.filter(matches);
+  const actions = (
+    <>
+      <button
+        type="button"
+        class={paused.value ? "primary" : ""}
+        onClick={() => (paused.value = paused.value ? undefined : polled.value)}
+      >
+        {paused.value ? "Resume" : "Pause"}
+      </button>
+      <CopyButton text={() => found.map(lineOf).join("")} />
+    </>
+  );
+  return (
+    <Page title="Live" note="Changes as they commit">
+      <div class="toolbar">
+        <Filter label="Filter by path" text={path} />
+        {knowsClients && <Filter label="Filter by client" text={client} />}
+        <Choice
+          label="Kind of change"
+          options={["All", "Created", "Changed", "Deleted", ...(knowsClients ? ["ACL"] : [])]}
+          value={kind.value}
+          onChange={(value) => (kind.value = value)}
+        />
+      </div>
+      <Loaded polled={polled}>
+        {({ total, gapTime }) => (
+          <>
+            {gapTime && (
+              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they came too fast, or the page was not listening.`}</Notice>
+            )}
+            <Card
+              title="Changes"
+              actions={actions}
+              note={
+                paused.value
+                  ? `paused, ${plural(total - paused.value.total, "new change")}`
+                  : `${found.length > SHOWN_MAX ? `the latest ${SHOWN_MAX} of ` : ""}${count(found.length)}`
+              }
+            >
+              {found.length > 0 ? (
+                <Entries entries={found} addresses={knowsClients ? addresses : undefined} />
+              ) : (
+                <Empty
+                  icon="live"
+                  title="Waiting for changes"
+                  text={
+                    total > 0
+                      ? "None has matched the filter so far."
+                      : "Every change to a znode that you may read appears here."
+                  }
+                />
+              )}
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Entries({
+  entries,
+  addresses,
+}: {
+  entries: readonly Entry[];
+  addresses: Readonly<Record<string, string>> | undefined;
+}) {
+  return (
+    <div class="feed">
+      <Table label="Changes" columns={["Time", "Kind", "Path", ...(addresses ? ["Client"] : []), "Zxid"]}>
+        {entries.slice(0, SHOWN_MAX).map(({ number, time, kind, path, session, zxid }) => (
+          <tr key={number}>
+            <td class="id muted">
+              {timeOfDay(time)}.{String(time % 1000).padStart(3, "0")}
+            </td>
+            <td>
+              <Badge tone={KINDS[kind][1]}>{KINDS[kind][0]}</Badge>
+            </td>
+            <td class="grow">
+              <PathLink path={path} />
+            </td>
+            {addresses && (
+              <td>
+                <SessionLink id={session} address={addresses[session ?? ""]} />
+              </td>
+            )}
+            <td class="id muted">{zxid ?? DASH}</td>
+          </tr>
+        ))}
+      </Table>
+    </div>
+  );
+}
+
+function lineOf({ time, kind, path, session, zxid }: Change): string {
+  return `${[new Date(time).toISOString(), kind, visible(path), session, zxid].join("\t")}\n`;
+}

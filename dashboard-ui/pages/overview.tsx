@@ -1,0 +1,166 @@
+import type { Finding, MemberStatus, Overview, Role } from "../../src/dashboard/shared/api.ts";
+import { Icon } from "../components/icon.tsx";
+import { Badge, Card, Facts, Page, type Tone } from "../components/layout.tsx";
+import { Empty, Loaded, Loading } from "../components/states.tsx";
+import { call } from "../state/api.ts";
+import { usePoll } from "../state/use-poll.ts";
+import { bytes, count, DASH, duration, millis, plural, product, timeOfDay } from "../values/format.ts";
+import { Timeline } from "./timeline.tsx";
+
+const ROLES: Record<Role, readonly [label: string, tone: Tone]> = {
+  leader: ["Leader", "info"],
+  follower: ["Follower", "good"],
+  observer: ["Observer", "good"],
+  standalone: ["Standalone", "good"],
+  "read-only": ["Read-only", "warn"],
+  looking: ["Looking", "warn"],
+  unreachable: ["No answer", "bad"],
+  unknown: ["Unknown", "plain"],
+};
+
+/** Whether everything is well, each member's own view, and what has happened. */
+export function OverviewPage() {
+  const polled = usePoll(() => call("overview"), 1500);
+  return (
+    <Page title="Overview" note="How the servers are, each in its own words">
+      <Loaded polled={polled}>
+        {(overview) => (
+          <>
+            <Verdict overview={overview} isOld={polled.failure !== undefined} />
+            <Totals members={overview.members} />
+            <div class="members">
+              {overview.members.map((member) => (
+                <MemberCard key={member.name} member={member} members={overview.members} />
+              ))}
+            </div>
+            <Timeline overview={overview} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+type Headline = Omit<Finding, "level"> & { readonly level: Finding["level"] | "good" };
+
+function headlinesOf({ findings, members, time }: Overview, isOld: boolean): readonly Headline[] {
+  if (isOld)
+    return [
+      {
+        level: "info",
+        title: "The current state is not known",
+        advice: `This is how the servers were at ${timeOfDay(time)}.`,
+      },
+    ];
+  if (findings.some(({ level }) => level !== "info")) return findings;
+  if (members.some(({ role }) => role === "unknown"))
+    return [{ level: "info", title: "Asking the servers", advice: "Not all of them have answered yet." }];
+  const leader = members.find(({ role }) => role === "leader");
+  const serving =
+    members.length === 1
+      ? "The server is serving clients"
+      : `All ${members.length} servers are serving clients`;
+  return [
+    {
+      level: "good",
+      title: "Everything is well",
+      advice: `${serving}${leader ? `, led by ${leader.name}` : ""}.`,
+    },
+    ...findings,
+  ];
+}
+
+function Verdict({ overview, isOld }: { overview: Overview; isOld: boolean }) {
+  return (
+    <section class="card verdict" aria-label="Health" aria-live="polite">
+      {headlinesOf(overview, isOld).map(({ level, title, advice }) => (
+        <div key={title} class={level}>
+          <Icon name={level} />
+          <div>
+            <h2>{title}</h2>
+            <p>{advice}</p>
+          </div>
+        </div>
+      ))}
+    </section>
+  );
+}
+
+function Totals({ members }: { members: readonly MemberStatus[] }) {
+  const serving = members.filter(({ zxid }) => zxid !== undefined);
+  const tree = (serving.find(({ role }) => role === "leader") ?? serving[0])?.numbers;
+  if (tree === undefined) return null;
+  const sum = (name: string): string =>
+    name in tree ? count(serving.reduce((total, { numbers }) => total + (numbers[name] ?? 0), 0)) : DASH;
+  return (
+    <Facts
+      look="figures"
+      facts={{
+        Znodes: count(tree.znode_count),
+        Data: bytes(tree.approximate_data_size),
+        Connections: sum("num_alive_connections"),
+        Ephemerals: count(tree.ephemerals_count),
+        Watches: sum("watch_count"),
+      }}
+    />
+  );
+}
+
+/** What a member believes about the ensemble. During a partition these sentences contradict each other. */
+function beliefOf({ role, leaderId, numbers }: MemberStatus, members: readonly MemberStatus[]): string {
+  if (role === "standalone") return "Serves alone, without replicas";
+  if (role === "looking") return "Sees no leader and serves no clients";
+  if (role === "read-only") return "Sees no leader and serves only reads";
+  if (role === "leader")
+    return "synced_followers" in numbers
+      ? `Leads, with ${plural(numbers.synced_followers, "follower")} in sync`
+      : "Leads";
+  const leader =
+    leaderId === undefined
+      ? "a leader"
+      : (members.find(({ serverId }) => serverId === leaderId)?.name ?? `server ${leaderId}`);
+  return `${role === "observer" ? "Observes" : "Follows"} ${leader}`;
+}
+
+function MemberCard({ member, members }: { member: MemberStatus; members: readonly MemberStatus[] }) {
+  const { name, address, role, problem, disk, numbers } = member;
+  const [label, tone] = ROLES[role];
+  const frame = {
+    title: name,
+    note: name !== address && address,
+    actions: <Badge tone={tone}>{label}</Badge>,
+  };
+  if (problem !== undefined)
+    return (
+      <Card {...frame}>
+        <Empty icon="bad" title="Cannot be asked" text={problem} />
+      </Card>
+    );
+  if (role === "unknown")
+    return (
+      <Card {...frame}>
+        <Loading />
+      </Card>
+    );
+  const space = [
+    member.dataBytes !== undefined && `${bytes(member.dataBytes)} used`,
+    disk && `${bytes(disk.freeBytes)} free`,
+  ];
+  return (
+    <Card {...frame}>
+      <p class={`belief ${tone === "good" ? "plain" : tone}`}>{beliefOf(member, members)}</p>
+      <Facts
+        look="ledger"
+        facts={{
+          Version: <span title={member.version}>{product(member.version)}</span>,
+          Epoch: count(member.epoch),
+          "Last zxid": <span class="id">{member.zxid ?? DASH}</span>,
+          Lag: member.lagTxns === 0 ? "None" : plural(member.lagTxns, "transaction"),
+          Disk: space.filter(Boolean).join(", ") || DASH,
+          "Longest pause in 5 min": millis(member.pauseMs),
+          Uptime: role === "looking" ? DASH : duration(numbers.uptime),
+        }}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,71 @@
+import { useSignal } from "@preact/signals";
+import { useEffect, useMemo } from "preact/hooks";
+import { Check } from "../../components/controls.tsx";
+import { PathLink } from "../../components/links.tsx";
+import { Empty, Notice } from "../../components/states.tsx";
+import { failureOf, stream } from "../../state/api.ts";
+import { count, plural } from "../../values/format.ts";
+
+const RESULTS_MAX = 500;
+
+/** Searches the whole tree and shows what is found as it arrives. */
+export function SearchResults({ text }: { text: string }) {
+  const inData = useSignal(false);
+  return (
+    <div class="results">
+      <Check label="Also search in data" isOn={inData} />
+      <Search key={`${inData.value} ${text}`} text={text} scope={inData.value ? "data" : "names"} />
+    </div>
+  );
+}
+
+function Search({ text, scope }: { text: string; scope: string }) {
+  const [paths, progress, problem] = [useSignal<readonly string[]>([]), useSignal("0 znodes"), useSignal("")];
+  const state = useSignal<"Searching" | "Searched" | "Stopped after">("Searching");
+  const stopper = useMemo(() => new AbortController(), []);
+  const run = async (): Promise<void> => {
+    for await (const { found, visited, denied } of stream("search", { text, scope }, stopper.signal)) {
+      if (found.length > 0) paths.value = [...paths.value, ...found].slice(0, RESULTS_MAX).sort();
+      progress.value = plural(visited, "znode") + (denied > 0 ? `, ${count(denied)} forbidden` : "");
+      if (paths.value.length === RESULTS_MAX) break;
+    }
+    state.value = paths.value.length === RESULTS_MAX ? "Stopped after" : "Searched";
+  };
+  useEffect(() => {
+    run().catch((error) => {
+      state.value = "Stopped after";
+      if (!stopper.signal.aborted) problem.value = failureOf(error).message;
+    });
+    return () => stopper.abort();
+  }, []);
+  const found = paths.value;
+  return (
+    <>
+      <div class="progress" role="status" aria-busy={state.value === "Searching"}>
+        <p>
+          <strong>
+            {found.length === RESULTS_MAX && "The first "}
+            {plural(found.length, "match", "matches")}
+          </strong>
+          <span class="muted">
+            {state} {progress}
+          </span>
+        </p>
+        {state.value === "Searching" && (
+          <button type="button" onClick={() => stopper.abort()}>
+            Stop
+          </button>
+        )}
+      </div>
+      {problem.value && <Notice tone="bad">{problem.value}</Notice>}
+      {found.length === 0 && state.value === "Searched" && <Empty icon="search" title="Nothing found" />}
+      <ul class="list" aria-label="Matches">
+        {found.map((path) => (
+          <li key={path}>
+            <PathLink path={path} />
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}

@@ -1,0 +1,57 @@
+import { useSignal, useSignalEffect } from "@preact/signals";
+import { useMemo } from "preact/hooks";
+import { Filter } from "../../components/controls.tsx";
+import { Page } from "../../components/layout.tsx";
+import { call } from "../../state/api.ts";
+import { openZnode, route } from "../../state/route.ts";
+import { SearchResults } from "./search-results.tsx";
+import { TreeModel } from "./tree-model.ts";
+import { TreeView } from "./tree-view.tsx";
+import { HistoricalView, ZnodeView } from "./znode-view.tsx";
+
+/** The tree or the results of a search, beside the selected znode. */
+export function TreePage() {
+  const model = useMemo(() => new TreeModel(), []);
+  const [typed, searched] = [useSignal(""), useSignal("")];
+  const isHistoricalView = useSignal(false);
+  const { path } = route.value;
+  useSignalEffect(() => {
+    if (typed.value === "") searched.value = "";
+  });
+  // A search reads the whole tree, so it starts with Enter and not with each letter.
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const text = typed.value.trim();
+    const [stat = "NONODE"] = text.startsWith("/")
+      ? await call("stats", { paths: [text] }).catch(() => [])
+      : [];
+    if (stat === "NONODE") searched.value = text;
+    else {
+      typed.value = "";
+      openZnode(text);
+    }
+  };
+  return (
+    <Page title="Tree" note="Every znode, with its data and permissions">
+      <div class="browser">
+        <div class="card navigator">
+          <form onSubmit={submit}>
+            <Filter label="Search, or enter a path" text={typed} />
+          </form>
+          {searched.value && <SearchResults text={searched.value} />}
+          <TreeView model={model} selected={path} isHidden={searched.value !== ""} />
+        </div>
+        {isHistoricalView.value ? (
+          <HistoricalView key={path} path={path} onClose={() => (isHistoricalView.value = false)} />
+        ) : (
+          <ZnodeView
+            key={path}
+            path={path}
+            listing={model.listings.value.get(path)}
+            onHistory={() => (isHistoricalView.value = true)}
+          />
+        )}
+      </div>
+    </Page>
+  );
+}

@@ -1,0 +1,29 @@
+import { plural } from "../values/format.ts";
+import { first, type Viewer } from "./viewer.ts";
+
+const PLACE = /\/brokers(\/ids)?$/;
+
+/** Kafka registers each running broker at `/brokers/ids/ID`, and its controller at `/controller`. */
+export const kafkaBrokers: Viewer = {
+  title: "Kafka brokers",
+  matches: ({ path }) => PLACE.test(path),
+  async load({ path }, reader) {
+    const root = path.replace(PLACE, "");
+    const ids = (await reader.children(`${root}/brokers/ids`)).toSorted((a, b) => Number(a) - Number(b));
+    const [controller] = await reader.read(root || "/", ["controller"]);
+    return {
+      summary: `${plural(ids.length, "broker")}${controller ? "" : ", no controller"}`,
+      columns: ["Id", "Role", "Endpoints", "Rack", "Client"],
+      total: ids.length,
+      rows: (await reader.read(`${root}/brokers/ids`, first(ids))).map(({ name, path, json, stat }) => [
+        { text: name, path },
+        String(controller?.json.brokerid) === name
+          ? { text: "Controller", tone: "good" }
+          : { text: "Broker", tone: "plain" },
+        json.endpoints?.join(", ") ?? (json.host ? `${json.host}:${json.port}` : ""),
+        String(json.rack ?? ""),
+        { session: stat.owner },
+      ]),
+    };
+  },
+};

@@ -1,0 +1,35 @@
+import { contenderOf, splitQueue } from "../../src/dashboard/shared/contenders.ts";
+import { count, duration } from "../values/format.ts";
+import { first, type Viewer } from "./viewer.ts";
+
+/** Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. */
+export const lock: Viewer = {
+  title: "Lock",
+  matches: ({ children }) =>
+    first(children).some((name) => (contenderOf(name)?.kind ?? "candidate") !== "candidate"),
+  async load({ path, children }, reader) {
+    const { holders, waiters } = splitQueue(children.flatMap((name) => contenderOf(name) ?? []));
+    const queue = [...holders, ...waiters];
+    const znodes = await reader.read(
+      path,
+      first(queue).map(({ name }) => name),
+    );
+    return {
+      summary: `${count(holders.length)} holding, ${count(waiters.length)} waiting`,
+      columns: ["State", "Client", "Kind", "Queued", "Data"],
+      total: queue.length,
+      rows: znodes.map((znode) => {
+        const index = queue.findIndex(({ name }) => name === znode.name);
+        return [
+          index < holders.length
+            ? { text: "Holds", tone: "good" }
+            : { text: `Waits #${index - holders.length + 1}`, tone: "plain" },
+          { session: znode.stat.owner },
+          { text: queue[index]!.kind, path: znode.path },
+          `${duration(Date.now() - znode.stat.ctime)} ago`,
+          znode.text,
+        ];
+      }),
+    };
+  },
+};

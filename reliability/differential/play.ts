@@ -1,0 +1,182 @@
+import type { HandshakeOptions } from "../../test/interop/support/raw-connection.ts";
+import * as wire from "../../test/interop/support/requests.ts";
+import { until } from "../../test/support/until.ts";
+import { Link, type Received, type Session, TIMEOUT_MS } from "./link.ts";
+import type { Site } from "./site.ts";
+import type { Action, Request, Step, Stream } from "./stream.ts";
+
+/** What happened during one step, or during the preparation or the final inspection. */
+export interface RecordedStep {
+  readonly action: Action | "prepares" | "inspects";
+  readonly received: Received[];
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly lastZxid: bigint;
+}
+
+/** The preparation, the steps of the stream, the inspection of the tree, and the end of each remaining session. */
+export type Recording = readonly RecordedStep[];
+
+const SET_WATCHES = [101, 105];
+const EXPIRY_RETRY_MS = 500;
+const FAILING_WRITE = wire.remove("/missing");
+/** More zxids than a server can spend on attempts at one deletion before the wait for it times out. */
+const DELETION_ZXIDS = 128;
+
+/** Plays one stream on one site. */
+class Player {
+  readonly #site: Site;
+  readonly #recording: RecordedStep[] = [];
+  readonly #links = new Map<number, Link>();
+  #received: Received[] = [];
+  #lastZxid = 0n;
+  /** Menagerie reads its clock once per event-loop turn. A step's first turn starts after the ping before that step. */
+  #lastPingMs = Date.now();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  async play(stream: Stream): Promise<Recording> {
+    await this.#record("prepares", () => this.#site.reset());
+    for (const step of stream) await this.#record(step.action, () => this.#perform(step));
+    await this.#record("inspects", () => this.#inspect());
+    for (const client of [...this.#links.keys()]) {
+      const step: Step = { client, server: 0, action: "closes its session", requests: [] };
+      await this.#record(step.action, () => this.#perform(step));
+    }
+    return this.#recording;
+  }
+
+  /** All servers catch up after each step, so what the next client sees does not depend on timing. */
+  async #record(action: RecordedStep["action"], perform: () => Promise<unknown>): Promise<void> {
+    const startMs = this.#lastPingMs;
+    this.#received = [];
+    try {
+      await perform();
+      this.#lastPingMs = Date.now();
+      this.#lastZxid = await this.#site.settle();
+    } catch (cause) {
+      throw new Error(`Step ${this.#recording.length} (${action}) did not finish.`, { cause });
+    }
+    this.#recording.push({
+      action,
+      received: this.#received,
+      startMs,
+      endMs: Date.now(),
+      lastZxid: this.#lastZxid,
+    });
+  }
+
+  #open({ server }: Step, options?: HandshakeOptions): Promise<Link> {
+    return Link.open(this.#site.ports[server]!, options, (received) => this.#received.push(received));
+  }
+
+  /** Opens a connection for the client's session, or for a new session if it has none. */
+  async #connect(step: Step): Promise<Link> {
+    const link = await this.#open(step, this.#links.get(step.client)?.session);
+    this.#links.set(step.client, link);
+    this.#lastZxid = await this.#site.settle();
+    return link;
+  }
+
+  async #perform(step: Step): Promise<unknown> {
+    const known = this.#links.get(step.client);
+    const link = known?.isOpen ? known : await this.#connect(step);
+    const requests = step.requests.map((request) => this.#withRealZxid(request));
+    if (step.action === "sends") return link.exchange(requests);
+    // The reply to a ping follows all pending events, which would otherwise be lost with the connection.
+    await link.exchange([wire.ping]);
+    switch (step.action) {
+      case "is disconnected for":
+        await link.exchange(requests);
+        return link.awaitClose();
+      case "garbles":
+        return this.#garble(link, requests);
+      case "outlives":
+        return this.#outlive(link, requests);
+      case "reconnects":
+        await link.hangUp();
+        return (await this.#connect(step)).exchange(requests);
+      case "moves and leaves behind":
+        await this.#connect(step);
+        await link.exchange(requests);
+        return link.hangUp();
+      case "tries a wrong password":
+        await link.hangUp();
+        return this.#open(step, { ...link.session, password: Buffer.alloc(16, 1) });
+      case "claims a future zxid":
+        return this.#open(step, { ...link.session, lastZxidSeen: this.#lastZxid + 1n });
+      case "closes its session":
+        await link.exchange([wire.closeSession]);
+        this.#links.delete(step.client);
+        return link.awaitClose();
+      case "lets its session expire":
+        await link.hangUp();
+        await this.#expire(step, link.session!);
+        this.#links.delete(step.client);
+        return this.#open(step, link.session);
+    }
+  }
+
+  #withRealZxid(request: Request): Request {
+    if (!SET_WATCHES.includes(request.op)) return request;
+    const body = Buffer.from(request.body);
+    body.writeBigInt64BE(this.#lastZxid - body.readBigInt64BE());
+    return { ...request, body };
+  }
+
+  /** Apache spends no zxid on a write that it cannot decode. A failing write makes up for it, so later zxids match. */
+  async #garble(link: Link, requests: readonly Request[]): Promise<void> {
+    await link.exchange(requests);
+    await this.#padTo(1);
+  }
+
+  /** Sends failing writes until this step has used `count` zxids. */
+  async #padTo(count: number): Promise<void> {
+    const used = Number((await this.#site.settle()) - this.#lastZxid);
+    await this.#site.ask(Array.from({ length: count - used }, () => FAILING_WRITE));
+  }
+
+  async #outlive(link: Link, requests: readonly Request[]): Promise<void> {
+    await link.exchange(requests);
+    await this.#site.settle();
+    const isGone = async (): Promise<boolean> =>
+      !(await this.#site.paths()).some((path) => path.endsWith("/brief"));
+    await until("the deletion of a container or TTL znode", isGone, TIMEOUT_MS);
+    // A slow server proposes the deletion more than once. This write queues behind all of those attempts.
+    await this.#site.ask([FAILING_WRITE]);
+    await this.#padTo(DELETION_ZXIDS);
+  }
+
+  /**
+   * Resumes the session with a timeout of 1 ms, and waits for the txn that ends it. A follower may still report the old
+   * timeout to the leader, so this is repeated until it works.
+   */
+  async #expire({ server }: Step, session: Session): Promise<void> {
+    let retryAt = 0;
+    const hasExpired = async (): Promise<boolean> => {
+      if ((await this.#site.settle()) > this.#lastZxid) return true;
+      if (performance.now() < retryAt) return false;
+      await (await Link.open(this.#site.ports[server]!, { ...session, timeoutMs: 1 })).hangUp();
+      retryAt = performance.now() + EXPIRY_RETRY_MS;
+      return false;
+    };
+    await until("the expiry of a session", hasExpired, TIMEOUT_MS);
+  }
+
+  /** Reads the whole tree, to find effects that no request of the stream happened to look at. */
+  async #inspect(): Promise<void> {
+    const requests = (await this.#site.paths()).flatMap((path) => [wire.getData(path), wire.getAcl(path)]);
+    for (const [index, frame] of (await this.#site.ask(requests)).entries()) {
+      // The super user's xids depend on how often it has polled.
+      frame.writeInt32BE(index);
+      this.#received.push({ kind: "reply", frame, request: requests[index]! });
+    }
+  }
+}
+
+/** Plays a stream on a cleared tree, and records everything that its clients receive. */
+export function play(stream: Stream, site: Site): Promise<Recording> {
+  return new Player(site).play(stream);
+}

@@ -1,0 +1,105 @@
+import { setTimeout } from "node:timers/promises";
+import { Unpacker } from "../../test/interop/support/jute.ts";
+import * as wire from "../../test/interop/support/requests.ts";
+import { SUPER_DIGEST } from "../../test/interop/support/scenario.ts";
+import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
+import { type SubjectKind, type SubjectOptions, startSubject } from "../../test/support/servers/apache.ts";
+import { Link, SESSION_TIMEOUT_MS, TIMEOUT_MS } from "./link.ts";
+
+/** The tick is short so that sessions expire quickly. The limits are long so that a busy machine causes no election. */
+const CONFIG = {
+  tickTime: 100,
+  initLimit: 1200,
+  syncLimit: 1200,
+  minSessionTimeout: 1,
+  maxSessionTimeout: SESSION_TIMEOUT_MS,
+  maxClientCnxns: 0,
+  forceSync: "no",
+  preAllocSize: 1024,
+  extendedTypesEnabled: true,
+  enforceQuota: true,
+  "DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
+};
+
+const systemProperties = {
+  "znode.container.checkIntervalMs": "100",
+  "znode.container.maxPerMinute": "120",
+  "zookeeper.nio.sessionlessCnxnTimeout": String(TIMEOUT_MS),
+  "org.slf4j.simpleLogger.defaultLogLevel": "off",
+};
+
+/** The servers of one implementation. A super user is connected to each, to prepare and observe the streams. */
+export class Site {
+  /** The client ports, starting with the leader's. */
+  readonly ports: number[] = [];
+  readonly #admins: Link[] = [];
+  #processes: { dispose(): Promise<void> } | undefined;
+
+  /** Starts the servers. Call {@link dispose} afterwards, even if this fails. */
+  async start(kind: SubjectKind, servers: number, settings: SubjectOptions["config"] = {}): Promise<void> {
+    const options = { config: { ...CONFIG, ...settings }, systemProperties };
+    if (servers === 1) {
+      const subject = await startSubject(kind, { ...options, readyTimeoutMs: TIMEOUT_MS });
+      this.#processes = subject;
+      this.ports.push(subject.port);
+    } else {
+      const ensemble = await EnsembleProcesses.create({ ...options, members: Array(servers).fill(kind) });
+      this.#processes = ensemble;
+      for (const member of ensemble.members) member.launch();
+      await ensemble.awaitServing(undefined, 3 * TIMEOUT_MS);
+      const leaderFirst = new Set([await ensemble.leader(), ...ensemble.members]);
+      for (const { clientPort } of leaderFirst) this.ports.push(clientPort);
+    }
+    for (const port of this.ports) this.#admins.push(await Link.open(port));
+    await this.ask([wire.auth("digest", "super:secret")]);
+  }
+
+  /** Sends requests as the super user, and returns the replies. */
+  async ask(requests: readonly wire.WireRequest[], server = 0): Promise<Buffer[]> {
+    const replies = await this.#admins[server]!.exchange(requests);
+    if (replies.length < requests.length) throw new Error(`Server ${server} has stopped serving.`);
+    return replies;
+  }
+
+  /** Waits until all servers have applied the same txns, and returns the latest zxid. */
+  async settle(): Promise<bigint> {
+    const deadline = performance.now() + TIMEOUT_MS;
+    for (;;) {
+      const replies = await Promise.all(this.ports.map((_, server) => this.ask([wire.ping], server)));
+      const zxids = replies.map(([reply]) => reply!.readBigInt64BE(4));
+      if (new Set(zxids).size === 1) return zxids[0]!;
+      if (performance.now() > deadline) throw new Error(`The servers stay at different zxids: ${zxids}.`);
+      // Asking again at once would take the processor from the server that is behind.
+      await setTimeout(1);
+    }
+  }
+
+  /** The paths of all znodes that streams have made, with parents before their children. */
+  async paths(): Promise<string[]> {
+    const found: string[] = [];
+    for (let level = ["/t", "/zookeeper/quota/t"]; level.length > 0; ) {
+      const replies = await this.ask(level.map((path) => wire.getChildren(path)));
+      level = level.flatMap((path, index) => {
+        const reply = new Unpacker(replies[index]!.subarray(12));
+        if (reply.int() !== 0) return [];
+        found.push(path);
+        return reply.vector(() => `${path}/${reply.string()}`)!.sort();
+      });
+    }
+    return found;
+  }
+
+  /** Replaces what the previous stream has left with an empty `/t`. */
+  async reset(): Promise<void> {
+    const deletes = (await this.paths()).reverse().map((path) => wire.remove(path));
+    // A quota applies until its deletion has been applied, so the create is not pipelined.
+    const replies = [...(await this.ask(deletes)), ...(await this.ask([wire.create("/t")]))];
+    if (replies.some((reply) => reply.readInt32BE(12) !== 0))
+      throw new Error("The tree could not be cleared.");
+  }
+
+  /** Ends the servers and deletes their files. */
+  async dispose(): Promise<void> {
+    await this.#processes?.dispose();
+  }
+}

@@ -1,0 +1,142 @@
+import assert from "node:assert/strict";
+import { statfsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Rng } from "../../src/base/ports.ts";
+import { type Client, connect } from "../../src/client/index.ts";
+import type { Member } from "../../test/support/ensemble/ensemble.ts";
+import type { SubjectKind } from "../../test/support/servers/apache.ts";
+import { until } from "../../test/support/until.ts";
+import type { Testbed } from "./testbed.ts";
+
+/** The roles when a fault begins. */
+export interface Scene {
+  readonly testbed: Testbed;
+  readonly leader: Member;
+  readonly follower: Member;
+}
+
+/** Finds the leader and picks one of its followers. */
+export async function sceneOf(testbed: Testbed, rng: Rng): Promise<Scene> {
+  const leader = await testbed.ensemble.leader();
+  const followers = testbed.ensemble.members.filter((member) => member !== leader);
+  return { testbed, leader, follower: followers[rng.below(followers.length)]! };
+}
+
+/** The kinds of faults, as `--only` names them. */
+export const KINDS = ["kill", "pause", "partition", "full-disk", "slow-disk", "clock", "upgrade"] as const;
+
+/** A fault lasts until the testbed is healed. `inject` throws if the fault does not have the effect that it must. */
+export interface Fault {
+  readonly kind: (typeof KINDS)[number];
+  readonly name: string;
+  /** The server that stays down while the fault lasts. Any other server that ends has crashed. */
+  readonly ends?: "leader" | "follower";
+  inject(scene: Scene): unknown;
+}
+
+const DEADLINE_MS = 60_000;
+const DAY_SECONDS = 86_400;
+
+async function withClient<T>({ ensemble }: Testbed, use: (client: Client) => Promise<T>): Promise<T> {
+  const client = await connect(ensemble.connectString, { sessionTimeoutMs: 6_000 });
+  return use(client).finally(() => client.close());
+}
+
+async function isolate(testbed: Testbed, member: Member, ways: "both" | "outgoing" = "both"): Promise<void> {
+  for (const other of testbed.ensemble.members.filter((each) => each !== member)) {
+    testbed.drop(member, other);
+    if (ways === "both") testbed.drop(other, member);
+  }
+  const hasGivenUp = async (): Promise<boolean> =>
+    (await sleep(250).then(() => member.standing())) === "none";
+  await until(`the isolated server ${member.sid} stops serving`, hasGivenUp, DEADLINE_MS);
+}
+
+/** Shrinks the file system to what it holds. The server must end, and say why. */
+async function fillDisk(testbed: Testbed, member: Member): Promise<void> {
+  const { dataDir, sid } = member;
+  const logLength = member.log().length;
+  const before = statfsSync(dataDir);
+  const shrink = (): boolean => {
+    const { blocks, bfree, bsize } = statfsSync(dataDir);
+    testbed.namespaces!.resizeDisk(dataDir, (blocks - bfree) * bsize);
+    return true;
+  };
+  try {
+    await until("the disk shrinks", shrink, DEADLINE_MS);
+    const hasEnded = async (): Promise<boolean> => {
+      // A large write uses up the space that the log has preallocated.
+      if (member.isRunning) await withClient(testbed, (client) => client.set("/probe", Buffer.alloc(50_000)));
+      return !member.isRunning;
+    };
+    await until(`server ${sid} ends on a full disk`, hasEnded, DEADLINE_MS);
+    assert(
+      /ENOSPC|no space/i.test(member.log().slice(logLength)),
+      `server ${sid} did not report the full disk`,
+    );
+  } finally {
+    testbed.namespaces!.resizeDisk(dataDir, before.blocks * before.bsize);
+  }
+}
+
+async function slowDisks(testbed: Testbed, members: readonly Member[], diskDelayMs: number): Promise<void> {
+  const machines = members.map((member) => testbed.machine(member));
+  for (const machine of machines) machine.set({ diskDelayMs });
+  await until("writes are delayed", () => machines.every((each) => each.delayedWrites > 0), DEADLINE_MS);
+}
+
+/** The leader stamps each write, so the time of a write shows that the jump has reached the process. */
+async function jumpClock({ testbed, leader, follower }: Scene, clockOffsetSeconds: number): Promise<void> {
+  testbed.machine(leader).set({ clockOffsetSeconds });
+  testbed.machine(follower).set({ clockOffsetSeconds: -clockOffsetSeconds });
+  const { mtime } = await withClient(testbed, (client) => client.set("/probe", ""));
+  const errorMs = Math.abs(mtime - Date.now() - clockOffsetSeconds * 1000);
+  assert(errorMs < DEADLINE_MS, "a write after the clock jump does not have the leader's time");
+}
+
+async function rollTo(testbed: Testbed, kind: SubjectKind): Promise<void> {
+  for (const member of testbed.ensemble.members) {
+    await member.stop();
+    member.become(kind);
+    await testbed.heal();
+    await sleep(2_000);
+    // The next step would start a crashed server again without a word.
+    for (const { sid, isRunning } of testbed.ensemble.members) assert(isRunning, `server ${sid} has crashed`);
+  }
+}
+
+const fault = (kind: Fault["kind"], name: string, inject: Fault["inject"]): Fault => ({ kind, name, inject });
+
+/** Every fault of a run. */
+export const FAULTS: readonly Fault[] = [
+  ...(["leader", "follower"] as const).flatMap((role) => [
+    { ...fault("kill", `${role} killed`, (scene) => scene[role].kill()), ends: role },
+    fault("pause", `${role} paused`, (scene) => scene[role].pause()),
+    fault("partition", `${role} isolated`, (scene) => isolate(scene.testbed, scene[role])),
+    {
+      ...fault("full-disk", `${role}'s disk full`, (scene) => fillDisk(scene.testbed, scene[role])),
+      ends: role,
+    },
+    fault("slow-disk", `${role}'s disk takes 4 s`, (scene) => slowDisks(scene.testbed, [scene[role]], 4_000)),
+  ]),
+  fault("kill", "all killed and restarted", async ({ testbed }) => {
+    await testbed.ensemble.kill(1, 2, 3);
+    await testbed.heal();
+  }),
+  fault("partition", "leader's outgoing packets lost", ({ testbed, leader }) =>
+    isolate(testbed, leader, "outgoing"),
+  ),
+  fault("partition", "one link of the leader lost", ({ testbed, leader, follower }) => {
+    testbed.drop(leader, follower);
+    testbed.drop(follower, leader);
+  }),
+  fault("slow-disk", "all disks take 200 ms", ({ testbed }) =>
+    slowDisks(testbed, testbed.ensemble.members, 200),
+  ),
+  fault("clock", "leader's clock a day ahead", (scene) => jumpClock(scene, DAY_SECONDS)),
+  fault("clock", "leader's clock a day behind", (scene) => jumpClock(scene, -DAY_SECONDS)),
+  fault("upgrade", "rolling upgrade to Apache 3.9 and back", async ({ testbed }) => {
+    await rollTo(testbed, "apache-3.9");
+    await rollTo(testbed, "menagerie");
+  }),
+];

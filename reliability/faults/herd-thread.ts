@@ -1,0 +1,79 @@
+import { once } from "node:events";
+import { parentPort, Worker, workerData } from "node:worker_threads";
+import { Herd } from "./herd.ts";
+
+type Step = "join" | "write" | "stop" | "leave";
+
+interface HerdOrder {
+  readonly servers: string;
+  readonly clients: number;
+}
+
+/**
+ * Runs the crowd on a thread of its own. Thousands of clients that reconnect stall their thread for seconds, and the
+ * probes would report that as time without service.
+ */
+export class HerdThread {
+  readonly #worker: Worker;
+  /** Rejects if the thread fails, also while nobody waits for its answer. */
+  readonly #failed: Promise<never>;
+
+  constructor(order: HerdOrder) {
+    this.#worker = new Worker(new URL(import.meta.url), { workerData: order });
+    this.#failed = new Promise((_, reject) => this.#worker.once("error", reject));
+    this.#failed.catch(() => {});
+  }
+
+  /** Resolves when every client has a session and its znode. */
+  async join(): Promise<void> {
+    await this.#ask("join");
+  }
+
+  startWriting(): void {
+    this.#worker.postMessage("write");
+  }
+
+  /** Returns when each write was acknowledged, in ms since the writing began. */
+  stopWriting(): Promise<number[]> {
+    return this.#ask("stop");
+  }
+
+  /** Closes the sessions, and returns the findings. */
+  leave(): Promise<string[]> {
+    return this.#ask("leave");
+  }
+
+  async #ask<T>(step: Step): Promise<T> {
+    this.#worker.postMessage(step);
+    const [answer] = await Promise.race([this.#failed, once(this.#worker, "message")]);
+    return answer;
+  }
+}
+
+/** The entry point of the thread. */
+export function serveHerd(): void {
+  const parent = parentPort!;
+  const { servers, clients } = workerData as HerdOrder;
+  const herd = new Herd();
+  const ending = new AbortController();
+  const acknowledgedAtMs: number[] = [];
+  // Each failed connection makes an error, and mapping thousands of stacks would stall the clients.
+  process.setSourceMapsEnabled(false);
+  parent.on("message", async (step: Step) => {
+    switch (step) {
+      case "join":
+        return parent.postMessage(await herd.join(servers, clients));
+      case "write": {
+        const startMs = performance.now();
+        return await herd.write(ending.signal, () =>
+          acknowledgedAtMs.push(Math.round(performance.now() - startMs)),
+        );
+      }
+      case "stop":
+        ending.abort();
+        return parent.postMessage(acknowledgedAtMs);
+      case "leave":
+        return parent.postMessage(await herd.leave());
+    }
+  });
+}

@@ -1,0 +1,52 @@
+import type { Progress } from "./campaign.ts";
+import type { Mutant } from "./mutants.ts";
+import { OPERATORS } from "./operators.ts";
+import type { Coverage } from "./reach.ts";
+
+const SCORE_MIN = 0.95;
+
+/** Formats the score of some mutants. The first pass is named if tests that came later have improved on it. */
+function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: Progress): string {
+  const found = mutants.filter(({ id }) => id in noticed);
+  const atFirst = found.filter(({ id }) => firstPass?.includes(id)).length;
+  const hangs = found.filter(({ id }) => /: (hang: |the test process crashed)/.test(noticed[id]!)).length;
+  const parts = [
+    `${found.length} of ${mutants.length} (${((found.length / mutants.length) * 100).toFixed(1)} %)`,
+  ];
+  if (atFirst < found.length) parts.push(`${atFirst} in the first pass`);
+  if (hangs > 0) parts.push(`${hangs} by a hang or a crash`);
+  return parts.join(", ");
+}
+
+/** Prints the places that none of the surveyed tests runs through. */
+export function reportUnreached(places: readonly Mutant[], coverages: readonly Coverage[]): void {
+  const reached = new Set(coverages.flatMap(({ passed }) => passed.flatMap((test) => test.reached)));
+  const unreached = places.filter(({ id }) => !reached.has(id));
+  for (const { file, line, original } of unreached) console.log(`${file}:${line}  ${original}`);
+  console.log(`No test reaches ${unreached.length} of ${places.length} possible mutants.`);
+}
+
+/**
+ * Prints survivors and scores. Returns whether the score is high enough and every survivor has a reason. A survivor
+ * with a reason still lowers the score.
+ */
+export function report(
+  mutants: readonly Mutant[],
+  progress: Progress,
+  reasons: Readonly<Record<string, string>>,
+): boolean {
+  const { noticed } = progress;
+  const survivors = mutants.filter(({ id }) => !(id in noticed));
+  for (const { id, file, line, original, replacement } of survivors) {
+    console.log(`\nSurvivor ${id} at ${file}:${line}\n  ${original}  becomes  ${replacement}`);
+    console.log(`  ${reasons[id] ?? "It needs a test, or a reason in reliability/mutation/reasons.json."}`);
+  }
+  console.log();
+  for (const operator of Object.keys(OPERATORS)) {
+    const own = mutants.filter((mutant) => mutant.operator === operator);
+    if (own.length > 0) console.log(`${operator}: ${scoreOf(own, progress)}`);
+  }
+  console.log(`The tests notice ${scoreOf(mutants, progress)}.`);
+  const score = (mutants.length - survivors.length) / mutants.length;
+  return score >= SCORE_MIN && survivors.every(({ id }) => id in reasons);
+}

@@ -1,0 +1,28 @@
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { type Mutant, plantMutants } from "./mutants.ts";
+
+const COPIED = [
+  "src",
+  "sim",
+  "test",
+  "reliability",
+  "bench",
+  "conf",
+  "docs",
+  "package.json",
+  "tsconfig.json",
+];
+
+/** Copies the checkout to a temporary directory, plants `mutants` there, and returns its path. */
+export function makeScratchCopy(mutants: readonly Mutant[]): string {
+  const tree = mkdtempSync(join(tmpdir(), "mutation-"));
+  for (const name of COPIED) cpSync(name, join(tree, name), { recursive: true });
+  symlinkSync(resolve("node_modules"), join(tree, "node_modules"));
+  mkdirSync(join(tree, "tmp"));
+  writeFileSync(join(tree, "mutant-ids.json"), JSON.stringify(mutants.map(({ id }) => id)));
+  for (const file of new Set(mutants.map((mutant) => mutant.file)))
+    writeFileSync(join(tree, file), plantMutants(file, readFileSync(file, "utf8"), mutants));
+  return tree;
+}

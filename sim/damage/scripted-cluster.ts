@@ -1,0 +1,99 @@
+import { createPrng } from "../../src/base/prng.ts";
+import { loadDataRepair } from "../../src/server/ensemble/optional-parts.ts";
+import { allCheckers } from "../checkers/all-checkers.ts";
+import type { Checker } from "../observe/observation.ts";
+import { hookPeers } from "../observe/peer-hooks.ts";
+import { Trace, type Write } from "../observe/trace.ts";
+import type { PlantedBug } from "../run/ensemble-run.ts";
+import { WorkloadClient } from "../run/ensemble-workload.ts";
+import { membershipTextOf, shapeOf } from "../shapes/shape.ts";
+import { zooCfgOf } from "../shapes/zoo-cfg.ts";
+import { VirtualClock } from "../virtual/virtual-clock.ts";
+import { VirtualMember } from "../virtual/virtual-member.ts";
+import { VirtualNetwork } from "../virtual/virtual-network.ts";
+import { World } from "../world.ts";
+
+const STEP_MS = 50;
+const RESTART_MS = 100;
+
+export interface ScriptedClusterOptions {
+  readonly seed: number;
+  readonly bug?: PlantedBug | undefined;
+  /** Replaces the usual checkers. */
+  readonly checkers?: readonly Checker[];
+  /** Where a readable trace goes. */
+  readonly write?: Write | undefined;
+}
+
+/** Three voters under all checkers, without a nemesis: a script decides what happens to them. */
+export class ScriptedCluster {
+  readonly clock = new VirtualClock();
+  readonly world: World;
+  readonly network: VirtualNetwork;
+  /** They are stopped at first. One that fails or loses power at a write is restarted. */
+  readonly members: readonly VirtualMember[];
+  #clients = 0;
+
+  /** Runs a script on a new trio. */
+  static async run<T>(
+    options: ScriptedClusterOptions,
+    script: (cluster: ScriptedCluster) => Promise<T>,
+  ): Promise<T> {
+    await loadDataRepair();
+    const cluster = new ScriptedCluster(options);
+    const unpatch = options.bug?.patch?.();
+    const unhook = hookPeers({
+      created(peer) {
+        cluster.members[peer.sid - 1]!.peer = peer;
+        return options.bug?.mutate?.(peer.sid);
+      },
+    });
+    try {
+      return await script(cluster);
+    } finally {
+      for (const member of cluster.members) member.kill();
+      unhook();
+      unpatch?.();
+    }
+  }
+
+  private constructor({ seed, write, checkers = allCheckers() }: ScriptedClusterOptions) {
+    const { clock } = this;
+    const nowMs = (): number => clock.now().elapsedMs;
+    const shape = { ...shapeOf(seed, 3, "plain"), observers: [], operator: "none", snapCount: 1000 } as const;
+    const membership = membershipTextOf(shape);
+    this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });
+    this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world });
+    const ended = (member: VirtualMember): void => void clock.after(RESTART_MS, () => member.start());
+    const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeStranger: false };
+    this.members = shape.voters.map(
+      (sid) => new VirtualMember({ sid, config: zooCfgOf(sid, membership, shape), ...machine }),
+    );
+  }
+
+  /** Creates a client of these servers. */
+  client(servers: readonly number[] = [1, 2, 3]): WorkloadClient {
+    const { clock, network, world } = this;
+    const seed = ++this.#clients;
+    const pace = { sessionTimeoutMs: 4000, thinkMs: 1 };
+    return new WorkloadClient({ name: `c${seed}`, servers, seed, ...pace, clock, network, world });
+  }
+
+  /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */
+  async advanceUntil(ms: number, isDone: () => boolean): Promise<boolean> {
+    for (let left = ms; left > 0 && this.world.violation === undefined && !isDone(); left -= STEP_MS) {
+      await this.clock.advance(STEP_MS);
+    }
+    return this.world.violation === undefined && isDone();
+  }
+
+  /** Waits until these servers serve all committed txns, and has their trees checked. */
+  async settle(ms: number, members = this.members): Promise<boolean> {
+    const { world } = this;
+    const isUpToDate = ({ database }: VirtualMember): boolean =>
+      database?.lastProcessedZxid === world.history.tip;
+    if (!(await this.advanceUntil(ms, () => members.every(isUpToDate)))) return false;
+    for (const { sid, database } of members) world.see({ kind: "settled", server: sid, database: database! });
+    return world.violation === undefined;
+  }
+}

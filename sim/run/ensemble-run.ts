@@ -1,0 +1,353 @@
+import { createPrng } from "../../src/base/prng.ts";
+import type { Peer } from "../../src/core/zab/peer.ts";
+import { loadDataRepair, loadQuorumSecurity } from "../../src/server/ensemble/optional-parts.ts";
+import { several } from "../bugs/several.ts";
+import { allCheckers } from "../checkers/all-checkers.ts";
+import type { Feature, Stage } from "../features/feature.ts";
+import { featuresOf } from "../features/features-of.ts";
+import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
+import { foreignLearners } from "../foreign-learners.ts";
+import { type Mode, type ModeName, modeFlags } from "../modes/mode.ts";
+import { modeActs, takesReadOnly } from "../modes/mode-acts.ts";
+import { modeCheckers } from "../modes/mode-checkers.ts";
+import { ModeCounts } from "../modes/mode-counts.ts";
+import { ModeFaults } from "../modes/mode-faults.ts";
+import { Visitors } from "../modes/visitors.ts";
+import { Nemesis } from "../nemesis.ts";
+import { hookPeers, type PeerMutation } from "../observe/peer-hooks.ts";
+import { Trace, type Write } from "../observe/trace.ts";
+import { MemberOperator } from "../shapes/member-operator.ts";
+import { changeQuorums, changeRole } from "../shapes/operators.ts";
+import { membershipTextOf, type Shape, type ShapeName } from "../shapes/shape.ts";
+import { zooCfgOf } from "../shapes/zoo-cfg.ts";
+import { type SlowWalks, walksOf } from "../slow-walks.ts";
+import { VirtualClock } from "../virtual/virtual-clock.ts";
+import { VirtualMember, type VirtualMemberOptions } from "../virtual/virtual-member.ts";
+import { VirtualNetwork } from "../virtual/virtual-network.ts";
+import { type Violation, World } from "../world.ts";
+import { type Act, WorkloadClient } from "./ensemble-workload.ts";
+import { RECOVERY_MS, RecoveryPhase, THINK_MS } from "./recovery-phase.ts";
+import { planOf } from "./run-plan.ts";
+
+export interface EnsembleRunOptions {
+  readonly seed: number;
+  /** The number of voters: 3 (default) or 5. The `groups` shape chooses its own number. */
+  readonly servers?: number;
+  /** How the ensemble is set up; the seed's choice by default. */
+  readonly shape?: ShapeName;
+  /** A planted bug. */
+  readonly bug?: PlantedBug;
+  /** How long faults are injected, in ms; 20 s by default. */
+  readonly faultsMs?: number;
+  /** Overrides the mode that the seed chooses. A planted bug that names no mode runs in `plain`. */
+  readonly mode?: ModeName;
+  /** Makes leaders treat all learners as Apache servers. The mode then defaults to `plain`. */
+  readonly isForeign?: boolean;
+  /** Gives every server a `dataLogDir` apart from its `dataDir`. */
+  readonly hasLogDirectory?: boolean;
+  /** Lets every server put snapshots off with `snapshot.restTime`. */
+  readonly hasSnapshotInterval?: boolean;
+  /** Selects the checkers to run; all by default. */
+  readonly checks?: (name: string) => boolean;
+  /** Returns further actions for the client of this name. */
+  readonly acts?: (client: string) => readonly Act[];
+  /** Where a readable trace goes. */
+  readonly write?: Write;
+}
+
+/** A bug that the simulator injects by wrapping the production code. */
+export interface PlantedBug {
+  /** Returns the mutation for the state machine of a newly started server. */
+  mutate?(sid: number): PeerMutation;
+  /** Patches production code for one run, and returns a function that undoes the patch. */
+  patch?(): () => void;
+  readonly wrapDisk?: VirtualMemberOptions["wrapDisk"];
+  /** The settings of the mode that the servers ignore. */
+  readonly ignoredSettings?: RegExp;
+  /** The mode that it needs; default: plain. */
+  readonly mode?: ModeName;
+}
+
+export interface EnsembleRun {
+  readonly seed: number;
+  readonly shape: ShapeName;
+  readonly mode: ModeName;
+  /** The first violation that a checker found, if any. */
+  readonly violation: Violation | undefined;
+  /** A hash of all events in the run. The same options always give the same hash. */
+  readonly hash: string;
+  readonly simulatedMs: number;
+  readonly events: number;
+  readonly acknowledged: number;
+  readonly committed: number;
+  /** The number of epochs that a leader started. */
+  readonly epochs: number;
+  readonly faults: ReadonlyMap<string, number>;
+  /** The number of learner syncs, by method. */
+  readonly syncs: ReadonlyMap<string, number>;
+  /** The number of membership changes, by kind. */
+  readonly changes: ReadonlyMap<string, number>;
+  /** Counts of the events that are specific to the run's mode. */
+  readonly modeCounts: ReadonlyMap<string, number>;
+}
+
+const CLIENTS = 3;
+const SESSION_TIMEOUT_MS = 4000;
+const FAULTS_MS = 20_000;
+const FAULT_PAUSE_MS = 700;
+const STEP_MS = 250;
+
+/**
+ * Runs production servers and clients through a period of faults and a period of recovery. All randomness comes from
+ * the seed, so the same options produce the same run.
+ */
+export async function runEnsemble(options: EnsembleRunOptions): Promise<EnsembleRun> {
+  await Promise.all([loadDataRepair(), loadQuorumSecurity()]);
+  const run = new Run(options);
+  const unhooks = [
+    hookPeers({ created: (peer) => run.peerCreated(peer) }),
+    run.walks.hook(),
+    options.bug?.patch?.() ?? (() => {}),
+  ];
+  try {
+    return await run.toEnd();
+  } finally {
+    for (const unhook of unhooks) unhook();
+  }
+}
+
+class Run {
+  readonly #options: EnsembleRunOptions;
+  readonly #clock = new VirtualClock();
+  readonly #trace: Trace;
+  readonly #world: World;
+  readonly #network: VirtualNetwork;
+  readonly #members: readonly VirtualMember[];
+  readonly #clients: WorkloadClient[];
+  readonly #idle: WorkloadClient;
+  readonly #operator: WorkloadClient;
+  readonly #memberOperator: MemberOperator | undefined;
+  readonly #shape: Shape;
+  readonly #nemesis: Nemesis;
+  readonly #mode: Mode;
+  readonly #features: readonly Feature[];
+  readonly #modeFaults: ModeFaults;
+  readonly #visitors: Visitors;
+  readonly #modeCounts = new ModeCounts();
+  readonly walks: SlowWalks;
+
+  constructor(options: EnsembleRunOptions) {
+    const { seed, write, bug } = options;
+    this.#options = options;
+    this.walks = walksOf(seed);
+    const clock = this.#clock;
+    const nowMs = (): number => clock.now().elapsedMs;
+    const { mode, shape } = planOf(options);
+    this.#mode = mode;
+    const membership = membershipTextOf(shape);
+    const servers = [...shape.voters, ...shape.observers, ...shape.spares];
+    this.#trace = write === undefined ? new Trace(nowMs) : new Trace(nowMs, write);
+    const checkers = [...allCheckers(), ...modeCheckers(mode)].filter(
+      ({ name }) => options.checks?.(name) ?? true,
+    );
+    checkers.push(this.#modeCounts);
+    const world = new World({ membership, checkers, trace: this.#trace, nowMs });
+    const network = new VirtualNetwork({ clock, rng: createPrng(seed * 3 + 1), tap: world });
+    this.#world = world;
+    this.#network = network;
+    this.#members = servers.map((sid) => {
+      const wrapped = bug?.wrapDisk === undefined ? {} : { wrapDisk: bug.wrapDisk };
+      const ended = (member: VirtualMember): void => this.#nemesis.restartLater(member);
+      const config = shape.spares.includes(sid) ? undefined : zooCfgOf(sid, membership, shape);
+      const mayBeStranger = shape.operator === "members";
+      const process = { flags: modeFlags(mode), counterMax: mode.counterMax };
+      const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };
+      return new VirtualMember({ sid, config, mayBeStranger, seed, ...machine });
+    });
+    // If members change, all clients but one start with the initial voters and discover the others later.
+    const isFollowing = shape.operator === "members";
+    const begun = isFollowing ? shape.voters : servers;
+    this.#clients = Array.from({ length: CLIENTS }, (_, i) =>
+      i === 0 ? this.#client("c1", servers) : this.#client(`c${i + 1}`, begun, isFollowing),
+    );
+    this.#idle = this.#client("i1", servers);
+    this.#operator = this.#client("o1", servers);
+    if (shape.operator === "members") {
+      const say = (text: string): void => this.#trace.say("OPERATOR", text);
+      this.#memberOperator = new MemberOperator({ members: this.#members, shape, say });
+    }
+    this.#shape = shape;
+    this.#features = featuresOf(mode.name, this.#stage());
+    this.#nemesis = new Nemesis({
+      features: this.#features,
+      rng: createPrng(seed * 3 + 2),
+      clock,
+      network,
+      members: this.#members,
+      clients: this.#clients,
+      trace: this.#trace,
+      pauseMs: FAULT_PAUSE_MS,
+    });
+    this.#visitors = new Visitors({
+      rng: createPrng(seed * 7 + 4),
+      clock,
+      mode,
+      aside: () => this.#modeFaults.aside,
+      create: (name, host) => this.#client(name, host === undefined ? begun : [Number(host.slice(1))]),
+    });
+    this.#modeFaults = new ModeFaults({
+      rng: createPrng(seed * 7 + 6),
+      clock,
+      network,
+      hosts: this.#members.map(({ host }) => host),
+      clients: [...this.#clients, this.#idle].map(({ name }) => name),
+      trace: this.#trace,
+      mode,
+    });
+  }
+
+  #stage(): Stage {
+    return {
+      rng: createPrng(this.#options.seed * 13 + 8),
+      clock: this.#clock,
+      world: this.#world,
+      shape: this.#shape,
+      members: this.#members,
+      operator: this.#operator,
+      say: (who, text) => this.#trace.say(who, text),
+      count: (what) => this.#modeCounts.count(what),
+      restartLater: (member) => this.#nemesis.restartLater(member),
+      advanceUntil: (ms, isDone) => this.#advanceUntil(ms, isDone),
+    };
+  }
+
+  peerCreated(peer: Peer): PeerMutation | undefined {
+    const member = this.#members.find(({ sid }) => sid === peer.sid);
+    if (member !== undefined) member.peer = peer;
+    const { bug, isForeign = false } = this.#options;
+    const mutations = [
+      isForeign ? foreignLearners() : undefined,
+      ...[...this.#features, bug].map((each) => each?.mutate?.(peer.sid)),
+    ].filter((mutation) => mutation !== undefined);
+    return mutations.length > 1 ? several(...mutations.map((mutation) => () => mutation)) : mutations[0];
+  }
+
+  async toEnd(): Promise<EnsembleRun> {
+    for (const member of this.#members) if (member.isWanted) member.start();
+    await this.#underFaults();
+    if (this.#world.violation === undefined) await this.#afterFaults();
+    const { history, violation } = this.#world;
+    for (const member of this.#members) member.kill();
+    for (const client of [...this.#clients, this.#idle, this.#operator]) client.kill();
+    return {
+      seed: this.#options.seed,
+      shape: this.#shape.name,
+      mode: this.#mode.name,
+      violation,
+      hash: this.#trace.hash,
+      simulatedMs: this.#clock.now().elapsedMs,
+      events: this.#trace.events,
+      acknowledged: this.#clients.reduce((sum, { acknowledged }) => sum + acknowledged, 0),
+      committed: history.committed.length,
+      epochs: history.epochs,
+      faults: new Map([...this.#nemesis.counts, ...this.#modeFaults.counts]),
+      syncs: this.#world.syncs,
+      changes: this.#memberOperator?.counts ?? new Map(),
+      modeCounts: this.#modeCounts.counts,
+    };
+  }
+
+  /** Injects faults. The safety checkers must pass throughout. */
+  async #underFaults(): Promise<void> {
+    const preparing = this.#clients[0]!.prepare();
+    let isPrepared = false;
+    void preparing.then(() => {
+      isPrepared = true;
+    });
+    const isReady = await this.#advanceUntil(
+      RECOVERY_MS,
+      () => isPrepared || this.#world.history.committed.length > 4,
+    );
+    if (!isReady) return void this.#world.fail("liveness", "a new ensemble does not begin to serve");
+    void preparing.then(() => {
+      for (const client of this.#clients) void client.run();
+      void this.#idle.idle();
+      void this.#operate();
+      if (this.#mode.name === "sasl") this.#tryWrongPassword();
+    });
+    this.#nemesis.start();
+    this.#modeFaults.start();
+    this.#visitors.start();
+    await this.#advance(this.#options.faultsMs ?? FAULTS_MS);
+  }
+
+  #tryWrongPassword(): void {
+    const client = this.#client(CLIENT_WITH_WRONG_PASSWORD, this.#shape.voters);
+    void client.run();
+    this.#clock.after(SESSION_TIMEOUT_MS, () => client.kill());
+  }
+
+  async #operate(): Promise<void> {
+    const servers = this.#members.map(({ sid }) => sid);
+    switch (this.#shape.operator) {
+      case "none":
+        return;
+      case "roles":
+        return await this.#operator.repeat(4000, (client, rng) => changeRole(client, servers, rng));
+      case "quorums":
+        return await this.#operator.repeat(4000, (client, rng) => changeQuorums(client, rng));
+      case "members":
+        return await this.#operator.repeat(800, (client, rng) => this.#memberOperator!.step(client, rng));
+    }
+  }
+
+  async #afterFaults(): Promise<void> {
+    this.#trace.say("FAULT", "no more faults");
+    this.#modeFaults.stop();
+    this.#visitors.stop();
+    this.#nemesis.stop();
+    await new RecoveryPhase({
+      ...this.#stage(),
+      mode: this.#mode,
+      modeCounts: this.#modeCounts,
+      features: this.#features,
+      clients: this.#clients,
+      idle: this.#idle,
+      memberOperator: this.#memberOperator,
+      isForeign: this.#options.isForeign ?? false,
+      probeOf: (sid) => this.#client(`p${sid}`, [sid]),
+    }).check();
+  }
+
+  #client(name: string, servers: readonly number[], followsEnsemble = false): WorkloadClient {
+    const login =
+      name === CLIENT_WITH_WRONG_PASSWORD ? { ...CLIENT_LOGIN, password: "mistyped" } : CLIENT_LOGIN;
+    return new WorkloadClient({
+      sasl: this.#mode.name === "sasl" ? login : undefined,
+      name,
+      servers,
+      followsEnsemble,
+      seed: this.#options.seed * 1024 + name.charCodeAt(0) * 16 + Number(name.slice(1)),
+      sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      thinkMs: THINK_MS,
+      takesReadOnly: takesReadOnly(this.#mode, name),
+      acts: [...modeActs(this.#mode), ...(this.#options.acts?.(name) ?? [])],
+      clock: this.#clock,
+      network: this.#network,
+      world: this.#world,
+    });
+  }
+
+  async #advance(ms: number): Promise<void> {
+    await this.#advanceUntil(ms, () => false);
+  }
+
+  /** Advances time until `isDone` holds. Returns false after `ms`, or if a checker fails. */
+  async #advanceUntil(ms: number, isDone: () => boolean): Promise<boolean> {
+    for (let left = ms; left > 0 && this.#world.violation === undefined; left -= STEP_MS) {
+      if (isDone()) return true;
+      await this.#clock.advance(Math.min(left, STEP_MS));
+    }
+    return isDone();
+  }
+}

@@ -1,0 +1,22 @@
+import { type Mode, modeOf, modeSettings } from "../modes/mode.ts";
+import { type Shape, shapeOf } from "../shapes/shape.ts";
+import type { EnsembleRunOptions } from "./ensemble-run.ts";
+
+/** Short enough that some rests end by the clock, and long enough that others end by the size of the log. */
+const SNAPSHOT_MIN_INTERVAL_MS = 3000;
+
+/** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
+export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; readonly shape: Shape } {
+  const { seed, bug, servers = 3, hasLogDirectory = false } = options;
+  // The oracle needs two voters, so a seed does not choose it if another layout was asked for.
+  const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
+  const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit;
+  const mode = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));
+  const shape: Shape =
+    mode.name === "oracle"
+      ? { ...shapeOf(seed, 2, "plain"), operator: "none" }
+      : shapeOf(seed, servers, options.shape);
+  const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
+  if (options.hasSnapshotInterval) settings.push(`snapshot.restTime=${SNAPSHOT_MIN_INTERVAL_MS}`);
+  return { mode, shape: { ...shape, settings, hasLogDirectory } };
+}

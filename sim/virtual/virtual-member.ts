@@ -1,0 +1,262 @@
+import type { Disk, Rng } from "../../src/base/ports.ts";
+import { createPrng } from "../../src/base/prng.ts";
+import type { Config } from "../../src/config/config.ts";
+import type { Database } from "../../src/core/tree/database.ts";
+import type { Peer } from "../../src/core/zab/peer.ts";
+import type { SessionId } from "../../src/protocol/session-id.ts";
+import { prepareMember } from "../../src/server/ensemble/member-start.ts";
+import { ServerRun } from "../../src/server/server-run.ts";
+import { type QuorumRule, quorumRuleOf } from "../observe/quorum-rule.ts";
+import type { SlowWalks } from "../slow-walks.ts";
+import { hostOf, type World } from "../world.ts";
+import { listenOn } from "./virtual-client-port.ts";
+import type { VirtualClock } from "./virtual-clock.ts";
+import { CONFIG_FILE, configOn } from "./virtual-config.ts";
+import { type CrashKind, VirtualDisk } from "./virtual-disk.ts";
+import type { VirtualNetwork } from "./virtual-network.ts";
+import { VirtualClocks, VirtualProcess } from "./virtual-process.ts";
+
+export interface VirtualMemberOptions {
+  readonly sid: number;
+  /** The initial zoo.cfg, or undefined if the machine has no server yet (see {@link VirtualMember.configure}). */
+  readonly config: string | undefined;
+  /** Whether the server may be removed from the ensemble, in which case it is allowed to refuse to start. */
+  readonly mayBeStranger: boolean;
+  /** The `-D` flags for the server process. */
+  readonly flags?: readonly string[];
+  /** Overrides the highest zxid counter of an epoch. */
+  readonly counterMax?: number | undefined;
+  readonly seed: number;
+  readonly clock: VirtualClock;
+  readonly network: VirtualNetwork;
+  readonly world: World;
+  /** Slows down snapshots. By default they are written at full speed. */
+  readonly walks?: SlowWalks;
+  /** Wraps the server's disk to plant a bug. */
+  readonly wrapDisk?: (disk: Disk) => Disk;
+  /** Called when the process exits by itself or fails to start. */
+  readonly ended: (member: VirtualMember) => void;
+}
+
+/**
+ * One machine of the ensemble, with its clocks, disk and network address. It runs the production server and provides
+ * methods for injecting faults.
+ */
+export class VirtualMember {
+  readonly sid: number;
+  readonly host: string;
+  readonly clocks: VirtualClocks;
+  /** The extra latency of each write and sync, in ms of simulator time. */
+  diskSlowerByMs = 0;
+  #disk: VirtualDisk;
+  #process: VirtualProcess | undefined;
+  /** Whether the server should be restarted after it stops. */
+  isWanted: boolean;
+  /** The state machine of the running process, as captured by {@link hookPeers}. */
+  peer: Peer | undefined;
+  #server: ServerRun | undefined;
+  #isExcused = false;
+  #crash: CrashKind = "torn";
+  #lives = 0;
+  readonly #rng: Rng;
+  readonly #options: VirtualMemberOptions;
+
+  constructor(options: VirtualMemberOptions) {
+    const { sid, seed, clock, world } = options;
+    this.#options = options;
+    this.sid = sid;
+    this.host = hostOf(sid);
+    this.#rng = createPrng(seed * 64 + sid);
+    this.clocks = new VirtualClocks(clock, {
+      rate: 1 + (this.#rng.below(2001) - 1000) / 100_000,
+      elapsedMs: this.#rng.below(1_000_000_000),
+      wallOffsetMs: this.#rng.below(20_000) - 10_000,
+    });
+    this.#disk = new VirtualDisk({
+      rng: this.#rng,
+      delay: (operation) => this.#diskDelay(operation === "write" || operation === "sync"),
+      onDurable: () => world.becameDurable(sid),
+      onPowerOff: () => {
+        this.powerFailed(this.#crash);
+        options.ended(this);
+      },
+    });
+    this.isWanted = options.config !== undefined;
+    if (options.config !== undefined) this.#write(options.config);
+    world.useDisk(sid, this.#disk);
+  }
+
+  get isOn(): boolean {
+    return this.#process !== undefined;
+  }
+
+  get isPaused(): boolean {
+    return this.#process?.isPaused ?? false;
+  }
+
+  get disk(): VirtualDisk {
+    return this.#disk;
+  }
+
+  get lives(): number {
+    return this.#lives;
+  }
+
+  /** Sids of the configuration that the server would start with. */
+  get storedMembers(): readonly number[] {
+    return [...this.#storedRule.lines.keys()];
+  }
+
+  /** Whether the server may refuse to start, because it has nobody to repair damaged data from. */
+  get #isDamagedAndAlone(): boolean {
+    const isAlone = this.#storedRule.voters.every((voter) => voter === this.sid);
+    return isAlone && this.#options.world.durable(this.sid).isDamaged;
+  }
+
+  /** The running server's metrics, as `mntr` reports them. */
+  get metrics(): Map<string, number> {
+    return new Map([...(this.#server?.view.monitorValues() ?? [])].map(({ name, value }) => [name, value]));
+  }
+
+  get #storedRule(): QuorumRule {
+    const text = (path: string): string => Buffer.from(this.#disk.get(path) ?? []).toString("latin1");
+    const config = text(CONFIG_FILE);
+    const dynamic = /^dynamicConfigFile=(.*)$/m.exec(config)?.[1];
+    return quorumRuleOf(dynamic === undefined ? config : text(dynamic));
+  }
+
+  /** Whether the stored configuration lists this server. If not, the server refuses to start. */
+  get listsItself(): boolean {
+    return this.storedMembers.includes(this.sid);
+  }
+
+  /** Writes zoo.cfg while the server is stopped. */
+  configure(config: string): void {
+    this.#write(config);
+    this.#options.world.see({ kind: "configured", server: this.sid });
+  }
+
+  #write(config: string): void {
+    this.#disk.put(CONFIG_FILE, new TextEncoder().encode(config));
+  }
+
+  /** The server's in-memory database, or undefined while it is not serving. */
+  get database(): Database | undefined {
+    return this.peer?.server?.database;
+  }
+
+  /** Whether the running server tracks this global or local session. */
+  knowsSession(id: SessionId): boolean {
+    return this.peer?.server?.sessions.get(id) !== undefined;
+  }
+
+  /** Starts the server after the previous process has ended. */
+  start(): void {
+    const { clock, network, world, walks, sid } = this.#options;
+    const process = new VirtualProcess(clock, this.clocks);
+    this.#process = process;
+    // The new process is still allowed to fail if the disk is still full or broken.
+    this.#isExcused = this.#disk.isFailing;
+    this.#lives++;
+    world.see({ kind: "started", server: sid });
+    const attached = network.attach(this.host, process);
+    const { wrapDisk = (disk: Disk): Disk => disk } = this.#options;
+    const log = world.log(sid);
+    void (async () => {
+      try {
+        const server = await ServerRun.recover(this.#config(), {
+          disk: wrapDisk(this.#disk),
+          clock: process,
+          timer: walks?.timer(process) ?? process,
+          rng: createPrng(this.#rng.uint32()),
+          log: { ...log, debug: () => {} },
+          network: attached,
+          prepareMember,
+          listen: listenOn(attached),
+          fileDescriptors: () => null,
+        });
+        if (process.isDead) return;
+        this.#server = server;
+        await server.listen();
+        const failure = await server.ended;
+        if (!process.isDead) this.#endedByItself(failure?.message ?? "it was closed");
+      } catch (error) {
+        if (process.isDead) return;
+        const reason = error instanceof Error ? error.message : String(error);
+        const isExcused =
+          this.#isExcused || this.#isDamagedAndAlone || (this.#options.mayBeStranger && !this.listsItself);
+        world.see({ kind: "refused", server: sid, reason, isExcused });
+        this.#endedByItself(undefined);
+      }
+    })();
+  }
+
+  /** Kills the process but leaves the machine running. */
+  kill(): void {
+    if (!this.#end()) return;
+    this.#options.network.processEnded(this.host);
+    this.#disk.processEnded();
+  }
+
+  /** Cuts the machine's power. `kind` determines what happens to unsynced data. */
+  powerFailed(kind: CrashKind): void {
+    this.#end();
+    this.#options.network.powerFailed(this.host);
+    this.#disk = this.#disk.reboot(kind, this.#rng);
+    this.#options.world.useDisk(this.sid, this.#disk);
+  }
+
+  /** The power fails just before the `change`th change of the disk from now is acknowledged. */
+  powerFailsAt(change: number, kind: CrashKind): void {
+    this.#crash = kind;
+    this.#disk.cutPowerAt(this.#disk.changes + change);
+  }
+
+  pause(): void {
+    this.#process?.pause();
+  }
+
+  resume(): void {
+    this.#process?.resume();
+  }
+
+  /** Allows this server to fail or refuse to start, because a disk fault has been injected. */
+  excuse(): void {
+    this.#isExcused = true;
+  }
+
+  /** Restores the disk's free space and removes its injected faults. */
+  repairDisk(): void {
+    this.#disk.capacityBytes = Number.POSITIVE_INFINITY;
+    this.#disk.clearFaults();
+  }
+
+  #end(): boolean {
+    if (this.#process === undefined) return false;
+    this.#process.kill();
+    this.#process = undefined;
+    this.peer = this.#server = undefined;
+    this.#options.world.see({ kind: "ended", server: this.sid });
+    return true;
+  }
+
+  #endedByItself(failure: string | undefined): void {
+    const { world, ended, sid } = this.#options;
+    if (failure !== undefined) {
+      world.see({ kind: "failed", server: sid, reason: failure, isExcused: this.#isExcused });
+    }
+    this.kill();
+    ended(this);
+  }
+
+  #config(): Config {
+    const { sid, flags, counterMax } = this.#options;
+    const config = configOn(this.#disk, sid, flags);
+    return counterMax === undefined ? config : { ...config, ensemble: { ...config.ensemble, counterMax } };
+  }
+
+  #diskDelay(isSlow: boolean): Promise<void> {
+    const ms = isSlow ? this.#rng.below(3) + this.diskSlowerByMs : 0;
+    return ms === 0 ? Promise.resolve() : (this.#process?.wait(ms) ?? new Promise(() => {}));
+  }
+}

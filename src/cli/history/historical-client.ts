@@ -1,0 +1,75 @@
+import { KeeperError } from "../../client/errors.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type { HistoricalStatJson, HistoricalZnodeJson, HistoryQuery } from "../../protocol/history.ts";
+import { Int64 } from "../../protocol/int64.ts";
+import { nameOf, parentOf } from "../../protocol/path.ts";
+import type { ACL, Stat } from "../../protocol/records/data.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import { aclFromEntries } from "../../subtree/znode-values.ts";
+import { CommandError, ShellExit } from "../shell/command-error.ts";
+import { dataFromJson } from "../shell/output/data-text.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
+import type { HistoricalContext } from "./historical-context.ts";
+import { printLine } from "./line-text.ts";
+
+/** Fetches a past state, and offers it through the reading calls of a client, so that the usual commands can show it. */
+export async function historicalClient(
+  query: HistoryQuery,
+  context: HistoricalContext,
+): Promise<Pick<ShellClient, "get" | "exists" | "children" | "getAcl">> {
+  const znodes = new Map<
+    string | undefined,
+    { znode: HistoricalZnodeJson | undefined; children: string[] }
+  >();
+  let at = "";
+  for await (const line of context.ask(query)) {
+    if (line.type === "znode" || line.type === "hidden") {
+      if (line.path !== query.path) znodes.get(parentOf(line.path))?.children.push(nameOf(line.path));
+      znodes.set(line.path, { znode: line.type === "znode" ? line : undefined, children: [] });
+    } else if (line.type === "range") at = line.to;
+    else printLine(line, context);
+  }
+  if (znodes.size === 0) {
+    const advice = `"history ${query.path}" shows when it was there`;
+    throw new CommandError(
+      `Node does not exist: ${query.path} at ${at}. ${advice}`,
+      ShellExit.failed,
+      "NONODE",
+    );
+  }
+  const read = async (path: string) => {
+    const { znode, children } = znodes.get(path)!;
+    if (znode === undefined)
+      throw new KeeperError({
+        code: "NOAUTH",
+        codeNumber: ErrorCode.NOAUTH,
+        path,
+        op: "history",
+        zxid: Number(at) as Zxid,
+      });
+    return { data: dataFromJson(znode), stat: statOf(znode.stat), acl: aclOf(znode), children };
+  };
+  return {
+    get: read,
+    children: read,
+    getAcl: read,
+    exists: async (path) => (znodes.get(path)?.znode ? (await read(path)).stat : null),
+  };
+}
+
+/** The ACL of a past znode. */
+export function aclOf({ acl }: HistoricalZnodeJson): ACL[] {
+  return aclFromEntries(acl);
+}
+
+function statOf(json: HistoricalStatJson): Stat {
+  return {
+    ...(json as Required<HistoricalStatJson>),
+    czxid: Number(json.czxid) as Zxid,
+    mzxid: Number(json.mzxid) as Zxid,
+    pzxid: Number(json.pzxid) as Zxid,
+    ctime: Date.parse(json.ctime),
+    mtime: Date.parse(json.mtime),
+    ephemeralOwner: Int64.fromHex(json.ephemeralOwner),
+  };
+}

@@ -1,0 +1,94 @@
+import { createReadStream, existsSync, readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { TextLines } from "../../base/decode-text.ts";
+import { DiskError } from "../../base/ports.ts";
+import { ActorJournal } from "../../history/actor-journal.ts";
+import { Actors } from "../../history/actors.ts";
+import { answer } from "../../history/answers/answer.ts";
+import { HistoryReader } from "../../history/history-reader.ts";
+import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
+import { CommandError } from "../shell/command-error.ts";
+import { stepProgress } from "../step-progress.ts";
+import { blockingDisk } from "./blocking-disk.ts";
+import type { QueryHistory } from "./historical-context.ts";
+import type { LongOptions } from "./long-options.ts";
+
+/** Answers questions from a data directory. It takes no lock and writes nothing there, so a server may be running. */
+export function askFiles(options: LongOptions): QueryHistory {
+  return async function* (query) {
+    const bar = await stepProgress();
+    const notes = new Set<string>();
+    try {
+      const [disk, directory, indexDir] = [
+        blockingDisk(),
+        directoryOf(options, notes),
+        options.value("index-dir"),
+      ];
+      const machine = new HistoryReader({
+        disk,
+        directory,
+        indexDir,
+        savesIndex: indexDir !== undefined,
+        onSaveFailed: ({ code }) => notes.add(`The index could not be saved in ${indexDir} (${code})`),
+        onProgress: (done, total) => bar.update("reading the logs", done, total),
+      });
+      bar.update("reading the files");
+      const audited = await readAuditLogs(options.values("audit-log"), notes);
+      const journaled = await new ActorJournal(disk, directory.logDir).finder();
+      const findActor: typeof journaled = async (session, zxid) =>
+        audited.of(session) ?? journaled(session, zxid);
+      for await (const line of answer(query, {
+        machine,
+        findActor,
+        nowMs: Date.now(),
+        nextTurn: setImmediate,
+      })) {
+        bar.end();
+        yield line;
+      }
+      for (const text of notes) yield { type: "note", text };
+    } catch (error) {
+      if (!(error instanceof DiskError) && (error as NodeJS.ErrnoException).syscall === undefined)
+        throw error;
+      throw new CommandError(`${(error as Error).message}. Check the path, and that you may read it`);
+    } finally {
+      bar.end();
+    }
+  };
+}
+
+function directoryOf(options: LongOptions, notes: Set<string>): { snapDir: string; logDir: string } {
+  const snapDir = versionDirectory("data-dir", options);
+  const logDir = options.has("data-log-dir") ? versionDirectory("data-log-dir", options) : snapDir;
+  if (logNames(readdirSync(logDir)).length > 0) return { snapDir, logDir };
+  if (snapshotNames(readdirSync(snapDir)).length === 0) {
+    throw new CommandError(
+      `${snapDir} has no snapshots and no logs. Give the dataDir of the server's zoo.cfg`,
+    );
+  }
+  notes.add(`${logDir} has no logs. If the server has a dataLogDir, add --data-log-dir`);
+  return { snapDir, logDir };
+}
+
+/** Accepts a data directory, and also its `version-2` or a copy of that. */
+function versionDirectory(option: string, options: LongOptions): string {
+  const given = options.value(option)!;
+  if (!statSync(given, { throwIfNoEntry: false })?.isDirectory()) {
+    throw new CommandError(
+      `--${option}: there is no directory ${given}. Give the one that the server's zoo.cfg names`,
+    );
+  }
+  return existsSync(join(given, "version-2")) ? join(given, "version-2") : given;
+}
+
+async function readAuditLogs(files: readonly string[], notes: Set<string>): Promise<Actors> {
+  const actors = new Actors();
+  for (const file of files) {
+    const lines = new TextLines();
+    for await (const piece of createReadStream(file)) for (const line of lines.push(piece)) actors.read(line);
+    for (const line of lines.end()) actors.read(line);
+  }
+  if (files.length > 0 && actors.size === 0) notes.add(`There are no audit lines in ${files.join(", ")}`);
+  return actors;
+}

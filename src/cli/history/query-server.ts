@@ -1,0 +1,26 @@
+import type { Client } from "../../client/client.ts";
+import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
+import { stepProgress } from "../step-progress.ts";
+import type { QueryHistory } from "./historical-context.ts";
+
+/**
+ * Asks the server that the shell is connected to.
+ *
+ * @param guarded the same client behind `guardedClient`, which explains a missing connection or a failed login
+ */
+export function askServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): QueryHistory {
+  return async function* (query) {
+    await guarded.sync("/");
+    const bar = await stepProgress();
+    bar.update("the server is reading its logs");
+    try {
+      for await (const line of sendHistoryQuery(client as Client, query, signal)) {
+        bar.end();
+        yield line;
+      }
+    } finally {
+      bar.end();
+    }
+  };
+}

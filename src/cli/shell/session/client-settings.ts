@@ -1,0 +1,56 @@
+import { readFileSync } from "node:fs";
+import { parseConnectString } from "../../../client/connect-string.ts";
+import type { ConnectOptions } from "../../../client/options.ts";
+import { CommandError, ShellExit } from "../command-error.ts";
+import type { ProgramArguments } from "../parsing/program-arguments.ts";
+
+/**
+ * Builds the shell's connection options from its arguments, its environment and any client properties.
+ * @param onMissingLogin if given, a missing JAAS file or ticket is reported to it, and the options have no SASL
+ */
+export async function clientSettings(
+  args: ProgramArguments,
+  variables: Readonly<Record<string, string | undefined>>,
+  ignored?: (key: string) => void,
+  onMissingLogin?: (reason: string) => void,
+): Promise<{ readonly options: ConnectOptions; readonly timeoutMs: number }> {
+  const timeoutMs = readTimeout(args.timeoutText);
+  const options: ConnectOptions = {
+    sessionTimeoutMs: timeoutMs,
+    readOnly: args.allowsReadOnly ? "allowed" : "refused",
+    afterExpiry: "end",
+    // The client retries quickly because a person is waiting at the prompt.
+    backoff: { initialMs: 50, maxMs: 2000 },
+  };
+  const flags = [variables.CLIENT_JVMFLAGS, variables.JVMFLAGS].filter((text) => text?.includes("-D"));
+  if (args.clientConfiguration === undefined && flags.length === 0) return { options, timeoutMs };
+  const { clientProperties } = await import("./client-properties.ts");
+  const file =
+    args.clientConfiguration === undefined
+      ? undefined
+      : { name: args.clientConfiguration, bytes: readConfiguration(args.clientConfiguration) };
+  const all = { ...options, ...clientProperties(file, flags.join(" "), ignored, onMissingLogin) };
+  const { sasl, ...withoutSasl } = all;
+  if (sasl?.mechanism !== "GSSAPI" || onMissingLogin === undefined) return { options: all, timeoutMs };
+  const { missingForKerberos } = await import("./kerberos-check.ts");
+  const missing = await missingForKerberos(sasl, parseConnectString(args.server).servers[0]!.host);
+  if (missing !== undefined) onMissingLogin(missing);
+  return { options: missing === undefined ? all : withoutSasl, timeoutMs };
+}
+
+function readTimeout(text: string): number {
+  const timeoutMs = /^\d{1,10}$/.test(text) ? Number(text) : 0;
+  if (timeoutMs < 1 || timeoutMs > 0x7fff_ffff)
+    throw new CommandError(`-timeout must be a number of milliseconds, 1 ... 2147483647, not "${text}"`);
+  return timeoutMs;
+}
+
+function readConfiguration(file: string): Uint8Array {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    const reason = code === "ENOENT" ? "there is no such file" : `it cannot be read (${code})`;
+    throw new CommandError(`Error while processing ${file}: ${reason}`, ShellExit.badConfiguration);
+  }
+}

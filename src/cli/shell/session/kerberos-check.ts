@@ -1,0 +1,29 @@
+import { KerberosLogin } from "../../../client/kerberos-login.ts";
+import type { KerberosOptions } from "../../../client/kerberos-options.ts";
+import { KerberosUser } from "../../../transport/kerberos/kerberos-user.ts";
+
+/**
+ * Says what is missing for a Kerberos login: the package, the keytab or a valid ticket. Returns undefined if nothing
+ * is. Other failures are left to the real login, which reports them.
+ *
+ * @param host a server of the connect string. The check gets a ticket for it, but does not connect to it.
+ */
+export async function missingForKerberos(
+  options: KerberosOptions,
+  host: string,
+): Promise<string | undefined> {
+  const [user, login] = [new KerberosUser(options), new KerberosLogin(options)];
+  try {
+    await user.checkSetup();
+    if (options.keyTab !== undefined) return undefined;
+    const result = await login.step({ kind: "start", host });
+    const isMissing =
+      result.kind === "failed" && /there is no ticket|the ticket has expired/.test(result.message);
+    return isMissing ? result.message : undefined;
+  } catch (error) {
+    return (error as Error).message;
+  } finally {
+    login.close();
+    user.close();
+  }
+}

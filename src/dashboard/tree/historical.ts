@@ -1,0 +1,76 @@
+import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
+import type { Client } from "../../client/index.ts";
+import type { ChangeLine } from "../../protocol/history.ts";
+import { LIMITS } from "../limits.ts";
+import type { Answers, Stop } from "../shared/api.ts";
+
+const STOPS_MAX = 1000;
+const PREVIEW_BYTES = 120;
+const COMPARED_BYTES = 64 * 1024;
+const COMPARED_CHANGES_MAX = 20;
+
+/** The stops of the slider: the newest txns that changed a subtree up to `to`, and the moment before them. */
+export async function readStops(client: Client, path: string, to: string): Promise<Answers["history"]> {
+  const stops: Stop[] = [];
+  const notes: string[] = [];
+  for await (const line of sendHistoryQuery(client, {
+    ask: "changes",
+    path,
+    depth: -1,
+    to,
+    last: STOPS_MAX,
+    dataBytesMax: 0,
+  })) {
+    if (line.type === "note") notes.push(line.text);
+    if (line.type === "range") stops.unshift({ zxid: line.from, time: line.fromTime ?? null, changes: 0 });
+    if (line.type !== "change") continue;
+    const earlier = stops.at(-1)?.zxid === line.zxid ? stops.pop()!.changes : 0;
+    stops.push({ zxid: line.zxid, time: line.time, changes: earlier + 1 });
+  }
+  return { stops, notes };
+}
+
+/** A subtree just after the txn `at`. With `after`, also the first changes between that zxid and `at`. */
+export async function readHistorical(
+  client: Client,
+  path: string,
+  at: string,
+  after: string | undefined,
+): Promise<Answers["past"]> {
+  const [znodes, changes] = await Promise.all([
+    readZnodes(client, path, at),
+    after ? readChanges(client, path, after, at) : [],
+  ]);
+  return { znodes: znodes.slice(0, LIMITS.rowsMax), hasMore: znodes.length > LIMITS.rowsMax, changes };
+}
+
+async function readZnodes(client: Client, path: string, at: string): Promise<Answers["past"]["znodes"]> {
+  const znodes: Answers["past"]["znodes"][number][] = [];
+  for await (const line of sendHistoryQuery(client, {
+    ask: "state",
+    path,
+    depth: -1,
+    at,
+    dataBytesMax: PREVIEW_BYTES,
+  })) {
+    if (line.type === "znode" || line.type === "hidden") znodes.push(line);
+    if (znodes.length > LIMITS.rowsMax) break;
+  }
+  return znodes;
+}
+
+async function readChanges(client: Client, path: string, from: string, to: string): Promise<ChangeLine[]> {
+  const changes: ChangeLine[] = [];
+  for await (const line of sendHistoryQuery(client, {
+    ask: "changes",
+    path,
+    depth: -1,
+    from,
+    to,
+    dataBytesMax: COMPARED_BYTES,
+  })) {
+    if (line.type === "change") changes.push(line);
+    if (changes.length === COMPARED_CHANGES_MAX) break;
+  }
+  return changes;
+}

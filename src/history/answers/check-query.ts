@@ -1,0 +1,57 @@
+import type { HistoryQuery } from "../../protocol/history.ts";
+import { validatePath } from "../../protocol/path.ts";
+import { InvalidQueryError } from "../history-errors.ts";
+
+const PARAMETERS: Readonly<Record<HistoryQuery["ask"], readonly string[]>> = {
+  changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
+  state: ["path", "depth", "at", "dataBytesMax"],
+  diff: ["path", "depth", "from", "to", "dataBytesMax"],
+  undo: ["path", "from", "to", "zxid"],
+};
+
+const INT_MAX = 0x7fff_ffff;
+const NUMBERS: Readonly<Record<string, readonly [number, number]>> = {
+  depth: [-1, INT_MAX],
+  last: [1, 1_000_000],
+  dataBytesMax: [0, INT_MAX],
+};
+
+/** Validates a question from outside. Numbers may be given as text, as in a URL. @throws InvalidQueryError */
+export function checkQuery(given: object): HistoryQuery {
+  const { ask, ...parameters } = given as HistoryQuery;
+  if (typeof ask !== "string" || !Object.hasOwn(PARAMETERS, ask)) {
+    throw new InvalidQueryError(
+      `There is no such question. Ask for one of: ${Object.keys(PARAMETERS).join(", ")}`,
+    );
+  }
+  const entries = Object.entries(parameters).filter(([, value]) => value !== undefined);
+  const query: HistoryQuery = {
+    ask,
+    path: "/",
+    ...Object.fromEntries(entries.map(([name, value]) => [name, checkParameter(ask, name, value)])),
+  };
+  const { path, from, to, zxid } = query;
+  const problem = validatePath(path);
+  if (problem !== undefined)
+    throw new InvalidQueryError(`The path ${JSON.stringify(path)} is invalid: ${problem}`);
+  if (ask === "diff" && from === undefined)
+    throw new InvalidQueryError('diff needs "from": a zxid or a time');
+  if (ask === "undo" && (zxid === undefined ? from === undefined : (from ?? to) !== undefined)) {
+    throw new InvalidQueryError('undo needs either the zxid of one txn, or a range with "from" and "to"');
+  }
+  return query;
+}
+
+function checkParameter(ask: HistoryQuery["ask"], name: string, value: unknown): string | number {
+  const known = PARAMETERS[ask];
+  if (!known.includes(name))
+    throw new InvalidQueryError(`${ask} has no parameter "${name}". It takes: ${known.join(", ")}`);
+  if (typeof value !== "string" && typeof value !== "number")
+    throw new InvalidQueryError(`"${name}" must have one value`);
+  const [text, range] = [String(value), NUMBERS[name]];
+  if (range === undefined) return text;
+  if (/^-?\d+$/.test(text) && Number(text) >= range[0] && Number(text) <= range[1]) return Number(text);
+  throw new InvalidQueryError(
+    `"${name}" must be a whole number from ${range[0]} to ${range[1]}, not "${text}"`,
+  );
+}

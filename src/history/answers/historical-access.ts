@@ -1,0 +1,53 @@
+import { LastAcls } from "../../core/access/historical-acls.ts";
+import type { ReadPolicy } from "../../core/access/read-policy.ts";
+import { Perms } from "../../core/auth/perms.ts";
+import type { ACL } from "../../protocol/records/data.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import { type HistoricalZnode, isInScope, type Scope } from "../history-types.ts";
+import { aclChangesAfter } from "../replay/acl-changes.ts";
+import type { Archive } from "../replay/archive.ts";
+
+/** Somebody who asks a running server. */
+export type Viewer = ReadPolicy;
+
+/** Applies a viewer's {@link ReadPolicy} to one question, with the ACLs that the logs have for its scope. */
+export class HistoricalAccess {
+  readonly #viewer: Viewer | undefined;
+  readonly #later = new LastAcls();
+
+  private constructor(viewer: Viewer | undefined) {
+    this.#viewer = viewer;
+  }
+
+  /** Prepares for questions about the moments from `from` on. Without a viewer, everything may be read. */
+  static async of(
+    viewer: Viewer | undefined,
+    archive: Archive,
+    scope: Scope,
+    from: Zxid,
+  ): Promise<HistoricalAccess> {
+    const access = new HistoricalAccess(viewer);
+    if (viewer === undefined) return access;
+    for await (const change of aclChangesAfter(archive, from)) {
+      // An ACL that allows reading matters only after one that does not. Leaving it out saves memory.
+      if (isInScope(scope, change.path) && (access.#later.has(change.path) || !viewer.allows(change.acl)))
+        access.#later.add(change);
+    }
+    return access;
+  }
+
+  /** Whether the ACLs let the viewer read a znode that had this ACL at `zxid`. */
+  mayRead(path: string, acl: readonly ACL[] | null, zxid: Zxid): boolean {
+    return this.#viewer?.mayRead(path, acl, zxid, this.#later) ?? true;
+  }
+
+  /** Whether the viewer may see the password hashes in this ACL. */
+  mayAdminister(path: string, acl: readonly ACL[]): boolean {
+    return this.#viewer?.allowsThenAndNow(path, acl, Perms.ADMIN) ?? true;
+  }
+
+  /** Whether the data of this znode has been redacted. */
+  isRedacted(path: string, znode: HistoricalZnode | undefined): boolean {
+    return znode !== undefined && this.#viewer?.isRedacted(path, znode.stat.mzxid) === true;
+  }
+}

@@ -1,0 +1,84 @@
+import type { Timer } from "../base/ports.ts";
+import { counterOf, type Zxid } from "../protocol/zxid.ts";
+import type { LogRecord } from "../storage/log/log-format.ts";
+import { HistoryUnavailableError } from "./history-errors.ts";
+import type { HistoryFiles } from "./history-files.ts";
+import type { HistoricalChange, HistoricalZnode, Scope } from "./history-types.ts";
+import { keysOfScope } from "./index/keys.ts";
+import { LogIndex } from "./index/log-index.ts";
+import { Archive } from "./replay/archive.ts";
+import { replayAt, wholeSpan, zxidAtTime } from "./replay/reach.ts";
+import { heldFor } from "./replay/replay.ts";
+
+/** What a {@link HistoryReader} reads. */
+export interface TimeMachineOptions extends HistoryFiles {
+  /** Present inside a running server. */
+  readonly server?: {
+    /** The last committed zxid. Later txns are never shown, because they may still be discarded. */
+    readonly committed: () => Zxid;
+    readonly timer: Timer;
+  };
+}
+
+/** How long to wait, again and again, for a txn that other members have committed before this one has logged it. */
+const LOG_WAITS_MS = [5, 20, 100, 400, 1500, 3000];
+
+/**
+ * Reconstructs the past from snapshots and logs, which a server may be writing meanwhile. It does not check ACLs. Every
+ * method throws `HistoryUnavailableError` rather than give an answer that the files do not prove.
+ */
+export class HistoryReader {
+  readonly index: LogIndex;
+  readonly #options: TimeMachineOptions;
+
+  constructor(options: TimeMachineOptions) {
+    this.#options = options;
+    this.index = new LogIndex(options);
+  }
+
+  /** Lists the files as they are now. `copyBytesMax` limits each subtree that is loaded from them. */
+  async open(copyBytesMax = Infinity): Promise<Archive> {
+    const { server } = this.#options;
+    const committed = server?.committed();
+    for (const waitMs of LOG_WAITS_MS) {
+      const archive = await Archive.open({ ...this.#options, copyBytesMax }, this.index, committed);
+      const { stored, present } = archive;
+      if (server === undefined || stored >= present || counterOf(present) === 0) return archive;
+      await new Promise<void>((resolve) => server.timer.after(waitMs, resolve));
+    }
+    throw new HistoryUnavailableError(
+      "This server has not logged the latest txns. Ask again, or ask another server",
+    );
+  }
+
+  /** The znodes of a scope just after the txn `at`, with parents before their children. */
+  async state(query: Scope & { readonly at: Zxid }): Promise<Map<string, HistoricalZnode>> {
+    const { tree } = await replayAt(await this.open(), heldFor(query, true), query.at, query.at);
+    return new Map(tree.walk(query));
+  }
+
+  /** Yields all changes in a scope, as one array for each txn above `after` up to `through`. */
+  async *changes(
+    query: Scope & { readonly after: Zxid; readonly through: Zxid },
+  ): AsyncGenerator<readonly HistoricalChange[]> {
+    const { after, through } = query;
+    const archive = await this.open();
+    const concerned = archive.records(await wholeSpan(archive, after, through), after, keysOfScope(query));
+    // Often nothing has changed, and then no snapshot needs to be read.
+    if ((await concerned.next()).done) return;
+    await concerned.return(undefined);
+    const replay = await replayAt(archive, heldFor(query, true), after, through);
+    yield* replay.changes(query, through);
+  }
+
+  /** Yields the log records above `after` up to `through`, each exactly once. */
+  async *txns(after: Zxid, through: Zxid): AsyncGenerator<readonly LogRecord[]> {
+    const archive = await this.open();
+    yield* archive.records(await wholeSpan(archive, after, through), after);
+  }
+
+  /** The last zxid before the first txn that is stamped later than `timeMs`. */
+  async zxidAt(timeMs: number): Promise<Zxid> {
+    return zxidAtTime(await this.open(), timeMs);
+  }
+}

@@ -1,0 +1,47 @@
+import type { AncestorAcl } from "../core/access/historical-acls.ts";
+import type { Int64 } from "../protocol/int64.ts";
+import type { ACL, Stat } from "../protocol/records/data.ts";
+import type { Zxid } from "../protocol/zxid.ts";
+
+/** A znode and its descendants down to `depth` levels: 0 is the znode alone, and Infinity the whole subtree. */
+export interface Scope {
+  readonly path: string;
+  readonly depth: number;
+}
+
+/** A znode as it was at one moment. */
+export interface HistoricalZnode {
+  readonly data: Uint8Array | null;
+  readonly acl: readonly ACL[];
+  readonly stat: Stat;
+  readonly mode: "persistent" | "ephemeral" | "container" | "ttl";
+  /** Present if the mode is `ttl`. */
+  readonly ttlMs?: number;
+}
+
+/** What one operation of a txn did to one znode. */
+export interface HistoricalChange {
+  readonly zxid: Zxid;
+  readonly timeMs: number;
+  /** Zero if the server itself made the change. */
+  readonly session: Int64;
+  readonly path: string;
+  readonly kind: "create" | "delete" | "setData" | "setACL";
+  /** Present unless a client asked for exactly this change. `expiry` is the removal of a container or a TTL znode. */
+  readonly cause?: "sessionEnd" | "expiry" | "reconfig";
+  readonly before: HistoricalZnode | undefined;
+  readonly after: HistoricalZnode | undefined;
+  /** Those within the scope that was asked about are all there. */
+  readonly ancestorAcls: readonly AncestorAcl[];
+}
+
+/** Whether `path` lies in the scope. */
+export function isInScope({ path: top, depth }: Scope, path: string): boolean {
+  if (path === top) return true;
+  const start = top === "/" ? 0 : top.length;
+  if (path[start] !== "/" || !path.startsWith(top)) return false;
+  if (depth === Number.POSITIVE_INFINITY) return true;
+  let levels = 0;
+  for (let at = start; at >= 0 && levels <= depth; at = path.indexOf("/", at + 1)) levels++;
+  return levels <= depth;
+}

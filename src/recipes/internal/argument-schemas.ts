@@ -1,0 +1,71 @@
+import { callable, integer, isBytes, mustBe, oneOf, options, Schema } from "../../base/arguments/index.ts";
+import type { Client } from "../../client/index.ts";
+import { type Data, znodePath } from "../../protocol/argument-schemas.ts";
+import { validatePath } from "../../protocol/path.ts";
+
+/**
+ * Accepts any ordinary object: tests pass stubs, and a program may load both the ESM and the CommonJS build. It still
+ * rejects the usual mistakes, a connect string and a promise that was not awaited.
+ */
+export const aClient: Schema<Client> = new Schema("a client returned by connect", (value) => {
+  const isClient =
+    Object.prototype.toString.call(value) === "[object Object]" ||
+    typeof (value as Partial<Client> | null | undefined)?.createAll === "function";
+  return isClient ? undefined : mustBe("a client returned by connect", value);
+});
+
+const NAME = 'a znode\'s name, without "/"';
+
+/** Validates a string that is used as the name of a znode. */
+export const znodeName: Schema<string> = new Schema(NAME, (value) => {
+  if (typeof value !== "string") return mustBe(NAME, value);
+  const reason =
+    value === "" ? "it is empty" : value.includes("/") ? 'it has a "/"' : validatePath(`/${value}`);
+  return reason === undefined
+    ? undefined
+    : { at: "", problem: `must be ${NAME}, not ${JSON.stringify(value)}: ${reason}` };
+});
+
+/** The naming scheme for a recipe's znodes: Curator's `_c_<uuid>-<marker><seq>` or kazoo's `<32 hex><marker><seq>`. */
+export type Layout = "curator" | "kazoo";
+
+export const layout: Schema<Layout, "defaulted"> = oneOf("curator", "kazoo").default("curator");
+
+/** Validates a positive integer. */
+export const count: Schema<number> = integer({ from: 1 });
+
+/** Validates a bigint. */
+export const bigint: Schema<bigint> = new Schema("a bigint such as 1n", (value) =>
+  typeof value === "bigint" ? undefined : mustBe("a bigint such as 1n", value),
+);
+
+export const number: Schema<number> = new Schema("a number", (value) =>
+  Number.isFinite(value) ? undefined : mustBe("a number", value),
+);
+
+/** Validates a callback. */
+export const aFunction: Schema<(...args: never[]) => unknown> = callable();
+
+/**
+ * Validates the client and path arguments that every recipe takes. `call` names the recipe in error messages.
+ * @throws MisuseError if either is invalid
+ */
+export function checkPlace(call: string, client: unknown, path: unknown): void {
+  aClient.check(client, call, "client");
+  znodePath.check(path, call, "path");
+}
+
+/** Copies binary data that is needed later, because the caller may modify or transfer its buffer in the meantime. */
+export function ownData<D extends Data>(data: D): D {
+  return (isBytes(data) ? new Uint8Array(data) : data) as D;
+}
+
+const NONE = options({});
+
+/**
+ * Checks the arguments after the path of a recipe that has no options. An options object is ignored.
+ * @throws MisuseError if there is anything else
+ */
+export function checkNoOptions(call: string, rest: readonly unknown[]): void {
+  NONE.given(rest[0], call);
+}

@@ -1,0 +1,47 @@
+import type { Client } from "../../client/index.ts";
+import { type CacheEvent, TreeCache } from "../tree-cache.ts";
+import { checkPlace } from "./argument-schemas.ts";
+import type { WaitOptions } from "./deadline.ts";
+
+/** The base class of `NodeCache` and `ChildrenCache`. It wraps a {@link TreeCache} of limited depth. */
+export abstract class CacheView implements AsyncDisposable {
+  /** The path of the cached znode. */
+  readonly path: string;
+  /** @internal */
+  protected readonly cache: TreeCache;
+
+  /** @internal */
+  constructor(name: string, client: Client, path: string, depth: number) {
+    checkPlace(name, client, path);
+    this.path = path;
+    this.cache = new TreeCache(client, path, { depth });
+  }
+
+  /**
+   * Starts the cache and resolves with it once the initial load is complete.
+   * @throws MisuseError if the cache was already started
+   */
+  async start(options: WaitOptions = {}): Promise<this> {
+    await this.cache.start(options);
+    return this;
+  }
+
+  /** Calls `listener` for each {@link CacheEvent}. Returns a function that removes the listener. */
+  on(listener: (event: CacheEvent) => void): () => void {
+    return this.cache.on(listener);
+  }
+
+  /** Resolves once every watch event received so far has been applied to the cache. */
+  settled(): Promise<void> {
+    return this.cache.settled();
+  }
+
+  /** Stops watching. The cached data stays readable but is no longer updated. */
+  close(): Promise<void> {
+    return this.cache.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,128 @@
+import type { Client } from "../../client/index.ts";
+import { childOf } from "../../protocol/path.ts";
+import { Hold, type HoldOptions } from "../hold.ts";
+import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
+import { Deadline } from "./deadline.ts";
+import { inBatches } from "./in-batches.ts";
+import type { OwnedZnode } from "./owned-znode.ts";
+import { BUSY_PAUSE_MS, isCode, isSessionExpired, isTransient, retry } from "./retry.ts";
+import { textOf } from "./znode-path.ts";
+
+export interface CampaignOptions extends HoldOptions {
+  readonly id: string;
+  readonly rules: ContentionRules;
+}
+
+/**
+ * The election loop that `LeaderLatch` and `LeaderSelector` share. It competes for leadership until it is stopped. Each
+ * term as leader is one {@link Hold}. After losing a term it competes again, with the same znode if that still exists.
+ */
+export class Campaign {
+  readonly #client: Client;
+  readonly #base: string;
+  readonly #options: CampaignOptions;
+  readonly #contention: Contention;
+  readonly #stop = new AbortController();
+
+  constructor(client: Client, base: string, options: CampaignOptions) {
+    this.#client = client;
+    this.#base = base;
+    this.#options = options;
+    this.#contention = new Contention(client, base, options.rules, options.id);
+  }
+
+  get isStopped(): boolean {
+    return this.#stop.signal.aborted;
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  /**
+   * Calls `serve` for each term as leader. Its result decides what happens next:
+   *
+   * - "again": leadership was lost, so compete again, keeping the place in the queue if possible.
+   * - "resign": release leadership and rejoin at the end of the queue.
+   * - "end": release leadership and stop.
+   */
+  async run(serve: (hold: Hold) => Promise<"again" | "resign" | "end">): Promise<void> {
+    const deadline = new Deadline(`the election ${this.#base}`, { signal: this.#stop.signal });
+    let place: OwnedZnode | undefined;
+    try {
+      while (!this.isStopped) {
+        place = await this.#elected(place, deadline);
+        const hold = new Hold(this.#client, place, this.#options);
+        hold.watchNow();
+        const verdict = await serve(hold);
+        if (verdict !== "again" || hold.signal.reason?.reason === "expired") {
+          await hold.release();
+          place = undefined;
+        }
+        if (verdict === "end") return;
+      }
+    } catch (error) {
+      if (!this.isStopped) throw error;
+    } finally {
+      if (place !== undefined) await this.#contention.leave(place);
+    }
+  }
+
+  /** Waits until this process is elected. Reuses the previous term's znode if it is still in the queue. */
+  async #elected(before: OwnedZnode | undefined, deadline: Deadline): Promise<OwnedZnode> {
+    for (;;) {
+      try {
+        await deadline.until(connectedAgain(this.#client));
+        if (before !== undefined && (await this.#isThere(before, deadline)))
+          return await this.#contention.waitTurn(before, deadline);
+        return await this.#contention.acquire(deadline);
+      } catch (error) {
+        if (error instanceof ClientOver) throw error.cause;
+        if (this.isStopped) throw error;
+        if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
+        else if (isSessionExpired(error) || error instanceof PositionLostError) before = undefined;
+        else throw error;
+      }
+    }
+  }
+
+  async #isThere(place: OwnedZnode, deadline: Deadline): Promise<boolean> {
+    const stat = await retry(() => this.#client.exists(place.path, deadline.options));
+    return (
+      stat !== null &&
+      stat.czxid === place.stat.czxid &&
+      this.#client.session?.id.equals(stat.ephemeralOwner) === true
+    );
+  }
+
+  /** Resolves with the ids of all candidates, the leader first. */
+  async participants(): Promise<string[]> {
+    const deadline = new Deadline(`the participants of ${this.#base}`, { deadlineMs: 60_000 });
+    const names = await this.#contention.contenders(deadline);
+    const ids = await inBatches(names, async (name) => {
+      try {
+        return textOf(
+          (await retry(() => this.#client.get(childOf(this.#base, name), deadline.options))).data,
+        );
+      } catch (error) {
+        if (isCode(error, "NONODE")) return undefined;
+        throw error;
+      }
+    });
+    return ids.filter((id) => id !== undefined);
+  }
+}
+
+/**
+ * Wraps the error that ended the client. This distinguishes a final session expiry (`afterExpiry: "end"`) from one that
+ * is followed by a new session.
+ */
+class ClientOver extends Error {}
+
+async function connectedAgain(client: Client): Promise<void> {
+  try {
+    await client.when("connected");
+  } catch (cause) {
+    throw new ClientOver("the client has ended", { cause });
+  }
+}

@@ -1,0 +1,97 @@
+import { abortSignal, mustBe, type OptionsOf, options, Schema } from "../../base/arguments/index.ts";
+import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
+import { AbortedError, type CallOptions, DeadlineError } from "../../client/index.ts";
+
+const TIME = "a number of ms (Infinity for no end)";
+
+/** Callers often pass the time they have left, so zero and negative values are allowed and time out immediately. */
+const timeLeft = new Schema<number>(TIME, (value) =>
+  typeof value === "number" && !Number.isNaN(value) ? undefined : mustBe(TIME, value),
+);
+
+export const WAIT = options({
+  /** Aborts the wait. The call rejects with {@link AbortedError} and undoes what it has started. */
+  signal: abortSignal,
+  /**
+   * The time limit in milliseconds. When it passes, the call rejects with {@link DeadlineError} and undoes what it has
+   * started. Default: no limit.
+   */
+  deadlineMs: timeLeft.defaultText("no limit"),
+});
+/** Options that limit how long a recipe's method may wait. */
+export interface WaitOptions extends OptionsOf<typeof WAIT> {}
+
+/** Applies one deadline and one AbortSignal to all the client calls and waits that make up a recipe operation. */
+export class Deadline {
+  readonly #what: string;
+  readonly #signal: AbortSignal | undefined;
+  readonly #untilMs: number;
+
+  /** @param what names the operation in the error message "… was given up" */
+  constructor(what: string, options: WaitOptions = {}) {
+    this.#what = what;
+    this.#signal = options.signal;
+    this.#untilMs = performance.now() + (options.deadlineMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  /**
+   * The options for the next client call: the signal and the remaining time.
+   * @throws DeadlineError if the deadline has passed, or AbortedError if the signal was aborted
+   */
+  get options(): CallOptions {
+    return { signal: this.#signal, deadlineMs: this.#check() };
+  }
+
+  get #leftMs(): number {
+    return this.#untilMs - performance.now();
+  }
+
+  /** Returns the remaining milliseconds. Throws if the deadline has passed or the signal was aborted. */
+  #check(): number {
+    if (this.#signal?.aborted === true) throw this.#aborted();
+    const leftMs = this.#leftMs;
+    if (leftMs <= 0) throw this.#late();
+    return leftMs;
+  }
+
+  /** Waits for `promise`, but rejects if the deadline passes or the signal is aborted first. */
+  async until<T>(promise: Promise<T>): Promise<T> {
+    this.#check();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let abort = (): void => {};
+    const given = new Promise<never>((_, reject) => {
+      abort = () => reject(this.#aborted());
+      this.#signal?.addEventListener("abort", abort, { once: true });
+      const leftMs = this.#leftMs;
+      if (leftMs < TIMEOUT_MS_MAX) timer = setTimeout(() => reject(this.#late()), leftMs);
+    });
+    try {
+      return await Promise.race([promise, given]);
+    } finally {
+      clearTimeout(timer);
+      this.#signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  /** Sleeps for `ms` milliseconds, subject to the deadline and the signal. */
+  async pause(ms: number): Promise<void> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    try {
+      await this.until(
+        new Promise<void>((resolve) => {
+          timer = setTimeout(resolve, ms);
+        }),
+      );
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #aborted(): AbortedError {
+    return new AbortedError(`${this.#what} was given up: aborted`, "not-applied", this.#signal?.reason);
+  }
+
+  #late(): DeadlineError {
+    return new DeadlineError(`${this.#what} was given up: the deadline has passed`, "not-applied");
+  }
+}

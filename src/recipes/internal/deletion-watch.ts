@@ -1,0 +1,60 @@
+import type { Client } from "../../client/index.ts";
+import type { OwnedZnode } from "./owned-znode.ts";
+import { isCode, retry } from "./retry.ts";
+
+/** A watch costs a request and an event. Holds that are released within this time do without one. */
+const START_DELAY_MS = 10;
+
+/** Reports that a znode was deleted, or replaced by another with the same name, even before the watch started. */
+export class DeletionWatch {
+  readonly #client: Client;
+  readonly #znode: OwnedZnode;
+  readonly #onDeleted: () => void;
+  readonly #timer: ReturnType<typeof setTimeout>;
+  #state: "waiting" | "watching" | "stopped" = "waiting";
+
+  constructor(client: Client, znode: OwnedZnode, onDeleted: () => void) {
+    this.#client = client;
+    this.#znode = znode;
+    this.#onDeleted = onDeleted;
+    this.#timer = setTimeout(() => this.start(), START_DELAY_MS);
+    // A fake timer may be a number.
+    this.#timer.unref?.();
+  }
+
+  /** Starts watching without the delay. */
+  start(): void {
+    if (this.#state !== "waiting") return;
+    clearTimeout(this.#timer);
+    this.#state = "watching";
+    this.#check();
+  }
+
+  stop(): void {
+    if (this.#state === "watching") this.#client.unwatch(this.#znode.path, this.#check);
+    clearTimeout(this.#timer);
+    this.#state = "stopped";
+  }
+
+  /** Reads the znode even after a deletion event, because the end of the session causes that event too. */
+  readonly #check = (): void => {
+    void this.#isGone().then((isGone) => {
+      if (isGone && this.#state === "watching") this.#onDeleted();
+    });
+  };
+
+  async #isGone(): Promise<boolean> {
+    const { path, stat } = this.#znode;
+    // `exists` would leave a watch on a name that is never created again.
+    const options = { watch: this.#check, deadlineMs: Number.POSITIVE_INFINITY };
+    try {
+      return await retry(async () => {
+        if (this.#state !== "watching") return false;
+        return (await this.#client.get(path, options)).stat.czxid !== stat.czxid;
+      });
+    } catch (error) {
+      // The holder learns of the end of the session or the client from the client's state.
+      return isCode(error, "NONODE");
+    }
+  }
+}

@@ -1,0 +1,18 @@
+import { queueMicrotask } from "../../base/real-time.ts";
+import { aFunction } from "./argument-schemas.ts";
+
+/** A minimal event emitter. Each listener runs in its own microtask, so one that throws cannot affect the others. */
+export class Emitter<T> {
+  readonly #listeners = new Set<(event: T) => void>();
+
+  /** Adds a listener and returns a function that removes it. */
+  on(listener: (event: T) => void): () => void {
+    aFunction.check(listener, "on", "listener");
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  emit(event: T): void {
+    for (const listener of [...this.#listeners]) queueMicrotask(() => listener(event));
+  }
+}

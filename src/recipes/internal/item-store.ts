@@ -1,0 +1,214 @@
+import {
+  isBytes,
+  isNullish,
+  isText,
+  mustBe,
+  type OptionsOf,
+  oneOf,
+  options,
+  Schema,
+} from "../../base/arguments/index.ts";
+import type { Client } from "../../client/index.ts";
+import { childOf } from "../../protocol/path.ts";
+import { ownData } from "./argument-schemas.ts";
+import { Deadline, WAIT } from "./deadline.ts";
+import { ensurePersistent } from "./owned-znode.ts";
+import { itemBytes, type QueueLayout } from "./queue-layout.ts";
+import {
+  deleteOnce,
+  isCode,
+  isConnectionLost,
+  isSessionRenewed,
+  outcomeOf,
+  retryAcrossSessions,
+} from "./retry.ts";
+import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
+import { Wakeup } from "./wakeup.ts";
+
+export const PUT = options({
+  /**
+   * What to do if the connection breaks before the reply. "reject" fails with `outcome: "unknown"`. "again" retries,
+   * which may add the item twice. Default: "reject".
+   */
+  onLoss: oneOf("reject", "again").default("reject"),
+  ...WAIT.fields,
+});
+/** Options for adding an item to a queue. */
+export interface PutOptions extends OptionsOf<typeof PUT> {}
+
+export const TAKE = options({
+  /**
+   * What to do if the connection breaks during a take and the item is gone afterwards, so it is unknown which consumer
+   * removed it. With "deliver" an item may be delivered twice but is never lost. With "drop" it may be lost but is
+   * never delivered twice. Default: "deliver".
+   */
+  onLoss: oneOf("deliver", "drop").default("deliver"),
+  ...WAIT.fields,
+});
+/** Options for taking an item from a queue. */
+export interface TakeOptions extends OptionsOf<typeof TAKE> {}
+
+const ITEM = "a Buffer, a Uint8Array or a string";
+
+/** Validates the data of a queue item. */
+export const itemData: Schema<Uint8Array | string> = new Schema(ITEM, (value) =>
+  isText(value) || isBytes(value) || isNullish(value) ? undefined : mustBe(ITEM, value),
+);
+
+/** Stores items as persistent sequential znodes. The queue recipes are built on it. */
+export class ItemStore {
+  readonly path: string;
+  readonly #client: Client;
+  readonly #layout: QueueLayout;
+  /** Items not delivered yet from a znode that contained several. */
+  readonly #rest: Uint8Array[] = [];
+
+  constructor(client: Client, path: string, layout: QueueLayout) {
+    this.path = path;
+    this.#client = client;
+    this.#layout = layout;
+  }
+
+  /**
+   * Resolves with the item's path when it is in the queue.
+   * @throws MisuseError if the queue's sequence counter has reached its end
+   */
+  async put(data: Uint8Array | string, priority: number, options: PutOptions): Promise<string> {
+    const deadline = new Deadline(`putting into ${this.path}`, options);
+    const path = childOf(this.path, this.#layout.prefixOf(priority));
+    const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
+    const created = await this.#create(path, bytes, deadline, options);
+    if (!isEndSuffix(created.slice(path.length))) return created;
+    await deleteOnce(this.#client, created, () => deadline.options);
+    throw sequenceEndError(this.path);
+  }
+
+  async #create(path: string, bytes: Uint8Array, deadline: Deadline, options: PutOptions): Promise<string> {
+    for (;;) {
+      try {
+        const create = { data: bytes, mode: "persistent-sequential", ...deadline.options } as const;
+        return (await this.#client.create(path, create)).path;
+      } catch (error) {
+        if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, deadline);
+        else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
+          throw sequenceEndError(this.path);
+        else if (!this.#mayAskAgain(error, options)) throw error;
+      }
+    }
+  }
+
+  async #isAtEnd(deadline: Deadline): Promise<boolean> {
+    const stat = await retryAcrossSessions(this.#client, () =>
+      this.#client.exists(this.path, deadline.options),
+    );
+    return stat !== null && isCounterAtEnd(stat);
+  }
+
+  /** Whether a failed put may be retried: either it was certainly not applied, or the caller accepts duplicates. */
+  #mayAskAgain(error: unknown, { onLoss }: PutOptions): boolean {
+    if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return true;
+    return onLoss === "again" && (isConnectionLost(error) || isSessionRenewed(this.#client, error));
+  }
+
+  /** Removes and returns the first item, waiting for one if the queue is empty. */
+  async take(options: TakeOptions): Promise<Uint8Array> {
+    const deadline = new Deadline(`taking from ${this.path}`, options);
+    const wakeup = new Wakeup();
+    const stop = wakeup.ringOnEnd(this.#client);
+    try {
+      for (;;) {
+        const item = await this.#takeNow(deadline, options, wakeup);
+        if (item !== undefined) return item;
+        await wakeup.wait(deadline);
+      }
+    } finally {
+      stop();
+    }
+  }
+
+  /** Removes and returns the first item, or undefined if the queue is empty. */
+  poll(options: TakeOptions): Promise<Uint8Array | undefined> {
+    return this.#takeNow(new Deadline(`taking from ${this.path}`, options), options);
+  }
+
+  /** Lists the names of the items in queue order. */
+  async names(deadline: Deadline): Promise<string[]> {
+    return this.#itemsOf(await this.#children(deadline));
+  }
+
+  /**
+   * Like {@link names}, for a consumer. With `wakeup`, also watches the list.
+   * @throws MisuseError if only items from after the end of the sequence counter are left
+   */
+  async namesToTake(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
+    const children = await this.#children(deadline, wakeup);
+    const names = this.#itemsOf(children);
+    if (names.length === 0 && children.some((name) => this.#isPastEnd(name)))
+      throw sequenceEndError(this.path);
+    return names;
+  }
+
+  /** The last number is used again and again, so a consumer could read one item with it and delete another. */
+  #itemsOf(children: readonly string[]): string[] {
+    return children.filter((name) => this.#layout.isItem(name) && !isEndSuffix(name.slice(-10))).sort();
+  }
+
+  #isPastEnd(name: string): boolean {
+    const { isItem } = this.#layout;
+    return isItem(name) ? isEndSuffix(name.slice(-10)) : isItem(name.replace(/-(\d{10})$/, "$1"));
+  }
+
+  async #children(deadline: Deadline, wakeup?: Wakeup): Promise<readonly string[]> {
+    for (;;) {
+      try {
+        const options = { ...deadline.options, watch: wakeup?.at(this.path) };
+        const { children } = await retryAcrossSessions(this.#client, () =>
+          this.#client.children(this.path, options),
+        );
+        return children;
+      } catch (error) {
+        if (!isCode(error, "NONODE")) throw error;
+        if (wakeup === undefined) return [];
+        await ensurePersistent(this.#client, this.path, deadline);
+      }
+    }
+  }
+
+  async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<Uint8Array | undefined> {
+    const rest = this.#rest.shift();
+    if (rest !== undefined) return rest;
+    // Other consumers may take every listed item first. The watch then wakes the caller to list the queue again.
+    for (const name of await this.namesToTake(deadline, wakeup)) {
+      const data = await this.#remove(childOf(this.path, name), deadline, options);
+      if (data === undefined) continue;
+      const [first, ...others] = this.#layout.decode(data);
+      this.#rest.push(...others);
+      if (first !== undefined) return first;
+    }
+    return undefined;
+  }
+
+  /** Reads and deletes an item. Resolves with its data, or with undefined if another consumer took it. */
+  async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<Uint8Array | undefined> {
+    let isUnsure = false;
+    try {
+      const { data } = await retryAcrossSessions(this.#client, () =>
+        this.#client.get(path, deadline.options),
+      );
+      for (;;) {
+        try {
+          await this.#client.delete(path, deadline.options);
+          return data ?? new Uint8Array(0);
+        } catch (error) {
+          if (isCode(error, "NONODE") && isUnsure && options.onLoss !== "drop")
+            return data ?? new Uint8Array(0);
+          if (!isConnectionLost(error) && !isSessionRenewed(this.#client, error)) throw error;
+          isUnsure ||= outcomeOf(error) === "unknown";
+        }
+      }
+    } catch (error) {
+      if (isCode(error, "NONODE")) return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import type { Client } from "../../client/index.ts";
+import type { Deadline } from "./deadline.ts";
+
+/**
+ * Wakes a loop that waits for a condition. A `ring` is remembered until the next `wait`, so an event between checking
+ * the condition and waiting is not missed.
+ */
+export class Wakeup {
+  /** The paths passed to {@link at}, whose watches have to be removed at the end. */
+  readonly #paths = new Set<string>();
+  #isRung = false;
+  #answer: (() => void) | undefined;
+
+  /** Returns a watch callback that rings, and records `path` for the cleanup function of {@link ringOnEnd}. */
+  at(path: string): () => void {
+    this.#paths.add(path);
+    return this.ring;
+  }
+
+  readonly ring = (): void => {
+    this.#isRung = true;
+    this.#answer?.();
+  };
+
+  /** Resolves at the next ring, or at once if it has rung since the last wait. */
+  async wait(deadline: Deadline): Promise<void> {
+    if (!this.#isRung) {
+      try {
+        await deadline.until(
+          new Promise<void>((resolve) => {
+            this.#answer = resolve;
+          }),
+        );
+      } finally {
+        this.#answer = undefined;
+      }
+    }
+    this.#isRung = false;
+  }
+
+  /**
+   * Also rings when the session or the client ends, because the awaited event may then never arrive. Returns a cleanup
+   * function that removes this listener and all watches that have not fired.
+   */
+  ringOnEnd(client: Client): () => void {
+    const off = client.on("state", (state) => {
+      if (state === "expired" || state === "closed" || state === "authFailed") this.ring();
+    });
+    return () => {
+      off();
+      for (const path of this.#paths) client.unwatch(path, this.ring);
+      this.#paths.clear();
+    };
+  }
+}

@@ -1,0 +1,46 @@
+import { Buffer } from "node:buffer";
+import type { AdminCredential, AuthorizationResult } from "../../admin/admin-view.ts";
+import { Perms } from "../../core/auth/perms.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import { NO_NODE } from "../../core/tree/tree-types.ts";
+import type { ACL } from "../../protocol/records/data.ts";
+
+/**
+ * Decides whether the caller of an admin command has all of `permissions` on the ACL of `path` (operations 2.1). The
+ * caller authenticates with the same schemes as a client connection.
+ *
+ * @param counts whether an entry of the ACL is taken into account
+ */
+export function authorizeCaller(
+  caller: AdminCredential,
+  permissions: number,
+  path: string,
+  machine: Pick<ServerMachine, "authority" | "database">,
+  counts: (entry: ACL) => boolean = () => true,
+): AuthorizationResult {
+  const { authority, database } = machine;
+  const scheme = authority.scheme(caller.scheme);
+  if (scheme === undefined) return "unauthenticated";
+  const credential = caller.credential === null ? null : Buffer.from(caller.credential, "utf8");
+  const peer = { peerAddress: caller.remoteHost, certificate: caller.certificate };
+  const result = scheme.authenticate(credential, peer);
+  if (result.outcome !== "accepted" || result.ids.length === 0) return "unauthenticated";
+  const node = database.tree.lookup(path);
+  if (node === NO_NODE) return "unauthorized";
+  const acl = database.tree.acl(node).map((entry) => (counts(entry) ? entry : { ...entry, perms: 0 }));
+  for (let bit = 1; bit <= permissions; bit <<= 1) {
+    if ((permissions & bit) !== 0 && !authority.allows(acl, bit, result.ids)) return "unauthorized";
+  }
+  return "authorized";
+}
+
+/** Whether the caller has all permissions on `/` by name or as a super user, and not merely as `world:anyone`. */
+export function isNamedAdministrator(
+  caller: AdminCredential,
+  machine: Pick<ServerMachine, "authority" | "database">,
+): boolean {
+  // With skipACL every check passes, so it proves nothing about the caller.
+  if (machine.authority.allows([{ perms: 0, id: { scheme: "world", id: "anyone" } }], Perms.READ, []))
+    return false;
+  return authorizeCaller(caller, Perms.ALL, "/", machine, ({ id }) => id.scheme !== "world") === "authorized";
+}

@@ -1,0 +1,122 @@
+import type { Buffer } from "node:buffer";
+import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
+import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
+
+/** Answers a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
+export type AnswerCommand = (
+  word: string,
+  argument: Uint8Array,
+  connection: ClientConnection,
+) => Promise<void>;
+
+export interface GatewayOptions {
+  /** Passes an input to the machine. */
+  readonly step: (input: Input) => void;
+  readonly answerCommand: AnswerCommand;
+  /** A client went away by itself; the server has not closed the connection. */
+  readonly dropped: () => void;
+}
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
+/** Turns the events of all client connections into inputs for the machine, and sends the machine's output. */
+export class Gateway implements ClientHandler {
+  readonly #options: GatewayOptions;
+  readonly #connections = new Map<number, ClientConnection>();
+  /** The machine reads a frame only during the step, so this one object is reused for all frames. */
+  readonly #frame: Mutable<FrameReceived> = { kind: "frame", connection: 0, bytes: new Uint8Array(0) };
+  #lastId = 0;
+  #whenEmpty: (() => void) | undefined;
+
+  constructor(options: GatewayOptions) {
+    this.#options = options;
+  }
+
+  get size(): number {
+    return this.#connections.size;
+  }
+
+  connections(): Iterable<ClientConnection> {
+    return this.#connections.values();
+  }
+
+  get(connection: number): ClientConnection | undefined {
+    return this.#connections.get(connection);
+  }
+
+  nextConnectionId(): number {
+    return ++this.#lastId;
+  }
+
+  opened(connection: ClientConnection): void {
+    this.#connections.set(connection.id, connection);
+    this.#options.step({
+      kind: "connectionOpened",
+      connection: connection.id,
+      peerAddress: connection.peerAddress,
+      peerPort: connection.peerPort,
+      isSecure: connection.encryption !== undefined,
+      certificate: connection.encryption?.certificate,
+    });
+  }
+
+  frame(connection: ClientConnection, bytes: Buffer): void {
+    const frame = this.#frame;
+    frame.connection = connection.id;
+    frame.bytes = bytes;
+    this.#options.step(frame);
+  }
+
+  command(connection: ClientConnection, word: string, argument: Buffer): void {
+    void this.#options.answerCommand(word, argument, connection).finally(() => connection.close());
+  }
+
+  closed(connection: ClientConnection): void {
+    this.#connections.delete(connection.id);
+    if (!connection.wasClosedHere) this.#options.dropped();
+    this.#options.step({ kind: "connectionClosed", connection: connection.id });
+    if (this.#connections.size === 0) this.#whenEmpty?.();
+  }
+
+  /** Sends the output. Returns whether its memory may be reused. */
+  send(output: ConnectionOutput): boolean {
+    return this.#connections.get(output.connection)?.send(output.bytes, output.isClosing) ?? true;
+  }
+
+  pauseReading(connection: number): void {
+    this.#connections.get(connection)?.pauseReading();
+  }
+
+  resumeReading(connection: number): void {
+    this.#connections.get(connection)?.resumeReading();
+  }
+
+  /** Tells the machine when the client has taken what was sent. */
+  reportTaken(id: number): void {
+    const connection = this.#connections.get(id);
+    connection?.whenTaken(() => this.#options.step({ kind: "outputTaken", connection: id }));
+  }
+
+  /** Closes a connection at an operator's request. Its session stays alive. */
+  closeConnection(connection: number): void {
+    this.#options.step({ kind: "closeConnection", connection });
+  }
+
+  /** Stops reading from all connections. */
+  pauseAll(): void {
+    for (const connection of this.#connections.values()) connection.pauseReading();
+  }
+
+  /** Closes every connection after its pending output. Resolves when all are closed. */
+  closeAll(): Promise<void> {
+    if (this.#connections.size === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#whenEmpty = resolve;
+      for (const connection of this.#connections.values()) connection.close();
+    });
+  }
+
+  destroyAll(): void {
+    for (const connection of this.#connections.values()) connection.destroy();
+  }
+}

@@ -1,0 +1,178 @@
+import { Fifo } from "../../base/fifo.ts";
+import type { Clock, Timer } from "../../base/ports.ts";
+import type { LogEntry } from "../../core/ready.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+
+/** The part of the transaction log (`storage/log/txn-log.ts`) that the worker uses. */
+export interface AppendLog {
+  readonly fileBytes: number;
+  append(zxid: Zxid, bytes: Uint8Array): void;
+  commit(): Promise<Zxid>;
+  roll(): void;
+  close(): Promise<void>;
+}
+
+/** Decides after which record a new log file and a snapshot are due (`storage/snapshot/snapshot-policy.ts`). */
+export interface RollPolicy {
+  appended(records: number, fileBytes: number): boolean;
+}
+
+/** Receives the worker's measurements for the metrics. */
+export interface LogObserver {
+  /**
+   * Records handed over in one turn, how many wait for the disk with them, and how long putting them into the log took.
+   */
+  appended(records: number, waiting: number, elapsedMs: number): void;
+  /** Records that became durable together, and how long the first of them waited for that. */
+  flushed(records: number, waitedMs: number, flushMs: number): void;
+}
+
+export interface LogWorkerOptions {
+  readonly log: AppendLog;
+  readonly policy: RollPolicy;
+  readonly clock: Clock;
+  readonly timer: Timer;
+  /** `flushDelay`: how long records may be held to form a larger batch. With 0, they are flushed in every turn. */
+  readonly flushDelayMs: number;
+  /** `maxWriteQueuePollTime`: held records are flushed early when no new one has come for this long. */
+  readonly idleFlushMs: number;
+  /** `maxBatchSize`: held records are flushed early when there are this many. 0 means no limit. */
+  readonly batchRecordsMax: number;
+  /** Everything up to this zxid is durable. */
+  readonly persisted: (zxid: Zxid) => void;
+  /** A snapshot is due. `logBytes` is the size of the txns since the last one was due. */
+  readonly snapshotDue: (logBytes: number) => void;
+  /** The log cannot be written any more. Called once. */
+  readonly failed: (error: unknown) => void;
+  readonly observe: LogObserver;
+}
+
+interface Commit {
+  readonly lastZxid: Zxid;
+  readonly records: number;
+  readonly waitedMs: number;
+  readonly askedMs: number;
+}
+
+/**
+ * Writes the machine's records to the log. Records that arrive during one disk write all go into the next one. So a
+ * slow disk leads to larger batches instead of a longer queue (storage-formats 5.1).
+ */
+export class LogWorker {
+  readonly #options: LogWorkerOptions;
+  /** The number of appended records whose flush has not been requested yet. */
+  #held = 0;
+  #heldSinceMs = 0;
+  #lastFlushMs: number;
+  #cancelDelay: (() => void) | undefined;
+  #inFlight = 0;
+  /** The commits that were asked of the log and are not durable yet, oldest first. */
+  readonly #commits = new Fifo<Commit>();
+  #lastAppended = 0 as Zxid;
+  #bytesSinceRoll = 0;
+  #isFailed = false;
+  #drainWaiters: (() => void)[] = [];
+
+  constructor(options: LogWorkerOptions) {
+    this.#options = options;
+    this.#lastFlushMs = options.clock.now().elapsedMs;
+  }
+
+  /** Records that are not durable yet. */
+  get waiting(): number {
+    return this.#held + this.#inFlight;
+  }
+
+  append(entries: readonly LogEntry[]): void {
+    const { log, policy, clock, observe } = this.#options;
+    if (this.#isFailed) return;
+    const beganMs = clock.now().elapsedMs;
+    try {
+      for (const entry of entries) {
+        log.append(entry.zxid, entry.bytes);
+        this.#lastAppended = entry.zxid;
+        this.#bytesSinceRoll += entry.bytes.length;
+        if (!policy.appended(1, log.fileBytes)) continue;
+        log.roll();
+        this.#options.snapshotDue(this.#bytesSinceRoll);
+        this.#bytesSinceRoll = 0;
+      }
+    } catch (error) {
+      this.#fail(error);
+      return;
+    }
+    if (this.#held === 0) this.#heldSinceMs = beganMs;
+    this.#held += entries.length;
+    observe.appended(entries.length, this.waiting, clock.now().elapsedMs - beganMs);
+    this.#schedule();
+  }
+
+  /** Flushes the held records. Resolves when all records are durable, or the log has failed. */
+  drained(): Promise<void> {
+    this.#flush();
+    if (this.waiting === 0 || this.#isFailed) return Promise.resolve();
+    return new Promise((resolve) => this.#drainWaiters.push(resolve));
+  }
+
+  /** Makes everything durable that was appended, then closes the log. */
+  async close(): Promise<void> {
+    this.#flush();
+    await this.#options.log.close();
+  }
+
+  #schedule(): void {
+    const { flushDelayMs, idleFlushMs, batchRecordsMax, clock, timer } = this.#options;
+    if (flushDelayMs <= 0 || (batchRecordsMax > 0 && this.#held >= batchRecordsMax)) {
+      this.#flush();
+      return;
+    }
+    const untilFlushMs = this.#lastFlushMs + flushDelayMs - clock.now().elapsedMs;
+    this.#cancelDelay?.();
+    this.#cancelDelay = timer.after(Math.max(0, Math.min(untilFlushMs, idleFlushMs)), () => this.#flush());
+  }
+
+  #flush(): void {
+    this.#cancelDelay?.();
+    this.#cancelDelay = undefined;
+    const records = this.#held;
+    if (records === 0 || this.#isFailed) return;
+    const askedMs = this.#options.clock.now().elapsedMs;
+    const waitedMs = askedMs - this.#heldSinceMs;
+    this.#held = 0;
+    this.#inFlight += records;
+    this.#lastFlushMs = askedMs;
+    this.#commits.push({ lastZxid: this.#lastAppended, records, waitedMs, askedMs });
+    this.#options.log.commit().then(
+      (zxid) => this.#flushed(zxid),
+      (error) => this.#fail(error),
+    );
+  }
+
+  /** One write to the disk can complete the commits of several turns. They are reported once, as one batch. */
+  #flushed(zxid: Zxid): void {
+    const first = this.#commits.peek();
+    if (first === undefined || first.lastZxid > zxid) return;
+    let records = 0;
+    while (this.#commits.length > 0 && this.#commits.peek()!.lastZxid <= zxid)
+      records += this.#commits.shift()!.records;
+    this.#inFlight -= records;
+    this.#options.observe.flushed(
+      records,
+      first.waitedMs,
+      this.#options.clock.now().elapsedMs - first.askedMs,
+    );
+    this.#options.persisted(zxid);
+    if (this.waiting === 0) this.#endDrain();
+  }
+
+  #endDrain(): void {
+    for (const resolve of this.#drainWaiters.splice(0)) resolve();
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isFailed) return;
+    this.#isFailed = true;
+    this.#endDrain();
+    this.#options.failed(error);
+  }
+}

@@ -1,0 +1,69 @@
+import type { Disk } from "../../base/ports.ts";
+import type { Config } from "../../config/config.ts";
+import type { Database } from "../../core/tree/database.ts";
+import {
+  type DataDirectory,
+  type DataDirectoryOptions,
+  openDataDirectory,
+} from "../../storage/directory/data-directory.ts";
+import type { TxnLog } from "../../storage/log/txn-log.ts";
+import type { Recovered } from "../../storage/recovery/recovery.ts";
+import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
+import type { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
+import type { DataRepair } from "../ensemble/repair/data-repair.ts";
+import { recoverMember } from "../ensemble/repair/recover-member.ts";
+import { StorageFactory, type StorageObserver, type StoragePorts } from "./storage-factory.ts";
+
+export type { StorageObserver, StoragePorts } from "./storage-factory.ts";
+
+/** A server's data, recovered and open for writing. */
+export interface OpenStorage {
+  readonly storageFactory: StorageFactory;
+  readonly directory: DataDirectory;
+  readonly recovered: Recovered<Database>;
+  readonly database: Database;
+  readonly log: TxnLog;
+  readonly snapshots: SnapshotStore;
+  readonly policy: SnapshotPolicy;
+  /** Set if this is a member whose data was damaged at the start. `database` is empty in that case. */
+  readonly repair?: DataRepair | undefined;
+}
+
+/**
+ * Locks the data directory, recovers its data and opens the log for appending. Nothing on disk is changed before it has
+ * been validated.
+ *
+ * @throws {@link StartRejectedError} if this data must not be served
+ */
+export async function openStorage(
+  config: Config,
+  ports: StoragePorts,
+  observer: StorageObserver,
+): Promise<OpenStorage> {
+  const storageFactory = new StorageFactory(config, ports, observer);
+  const directory = await openDataDirectory(directoryOptionsOf(config, ports.disk));
+  try {
+    const { recovered, repair } = config.ensemble.isDistributed
+      ? await recoverMember(config, ports, storageFactory, directory)
+      : { recovered: await storageFactory.recover(directory), repair: undefined };
+    return {
+      storageFactory,
+      directory,
+      recovered,
+      repair,
+      database: recovered.target,
+      log: storageFactory.openLog(directory, recovered.logTail),
+      snapshots: storageFactory.openSnapshots(directory),
+      policy: storageFactory.createPolicy(recovered.recordsReplayed),
+    };
+  } catch (error) {
+    await directory.release();
+    throw error;
+  }
+}
+
+/** Returns the configured data directories. */
+export function directoryOptionsOf({ files }: Config, disk: Disk): DataDirectoryOptions {
+  const { dataDir, dataLogDir, createsMissingDirectories: isAutocreated } = files;
+  return { disk, dataDir, dataLogDir, isAutocreated };
+}

@@ -1,0 +1,74 @@
+import type { Log, Timer } from "../../base/ports.ts";
+import type { HistoryKeep } from "../../config/schema/history-options.ts";
+import type { DataDirectory } from "../../storage/directory/data-directory.ts";
+import { purge as purgeDirectory } from "../../storage/retention.ts";
+import type { StoragePorts } from "./storage-factory.ts";
+
+/** How often `history.keep` is enforced if `autopurge.purgeInterval` does not say. */
+const HISTORY_PURGE_INTERVAL_MS = 3_600_000;
+
+/** The options that decide which old files a server keeps. */
+export interface RetentionConfig {
+  readonly purgeIntervalMs: number;
+  readonly purgeRetainCount: number;
+  readonly historyKeep: HistoryKeep | null;
+}
+
+/** Starts the purges that a server's configuration asks for. Returns a function that stops them. */
+export function startPurges(
+  config: RetentionConfig,
+  { disk, clock, timer, log }: StoragePorts,
+  directory: DataDirectory,
+): () => Promise<void> {
+  const { purgeIntervalMs, purgeRetainCount: snapRetainCount, historyKeep } = config;
+  const history = () => (historyKeep === null ? undefined : { ...historyKeep, nowMs: clock.now().wallMs });
+  return startPurgeSchedule({
+    timer,
+    log,
+    intervalMs: purgeIntervalMs || (historyKeep === null ? 0 : HISTORY_PURGE_INTERVAL_MS),
+    purge: () => purgeDirectory({ disk, directory, snapRetainCount, history: history() }),
+  });
+}
+
+export interface PurgeScheduleOptions {
+  readonly timer: Timer;
+  readonly log: Log;
+  /** `autopurge.purgeInterval`; 0 means that nothing is purged. */
+  readonly intervalMs: number;
+  readonly purge: () => Promise<{ readonly removed: readonly string[]; readonly damaged: readonly string[] }>;
+}
+
+/**
+ * Purges old snapshots and logs now and then at every interval (`autopurge.*`). A failed purge only wastes disk space,
+ * so it is logged and retried at the next interval. Returns a function that stops the schedule and waits for a running
+ * purge.
+ */
+export function startPurgeSchedule(options: PurgeScheduleOptions): () => Promise<void> {
+  const { timer, intervalMs } = options;
+  if (intervalMs <= 0) return async () => {};
+  let cancel = (): void => {};
+  let isStopped = false;
+  let running: Promise<void> = Promise.resolve();
+  const run = (): void => {
+    running = purgeOnce(options).then(() => {
+      if (!isStopped) cancel = timer.after(intervalMs, run);
+    });
+  };
+  run();
+  return async () => {
+    isStopped = true;
+    cancel();
+    await running;
+  };
+}
+
+async function purgeOnce({ log, purge }: PurgeScheduleOptions): Promise<void> {
+  try {
+    const { removed, damaged } = await purge();
+    for (const file of damaged)
+      log.warn({ file }, "purge: this snapshot is damaged; an older one is kept in its place");
+    if (removed.length > 0) log.info({ files: removed.length }, "purged old snapshots and logs");
+  } catch (error) {
+    log.warn({}, `purge failed, the next one will try again: ${(error as Error).message}`);
+  }
+}

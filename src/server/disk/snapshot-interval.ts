@@ -1,0 +1,77 @@
+import type { Clock, Timer } from "../../base/ports.ts";
+
+/** How soon a snapshot that has waited is tried again, if it could not begin. */
+const RETRY_MS = 1000;
+
+export interface SnapshotIntervalOptions {
+  /** `snapshot.restTime`. With 0, no snapshot is put off. */
+  readonly restMs: number;
+  readonly clock: Clock;
+  readonly timer: Timer;
+  /** Starts the snapshot that has waited. Returns false if that is not possible now, as during an election. */
+  readonly tryStart: () => boolean;
+}
+
+/**
+ * Keeps a burst of small writes from rewriting a large tree again and again (docs/decisions/0006).
+ *
+ * A snapshot that is due waits until the rest after the previous one is over, or until the log since then is as large
+ * as that snapshot. So a burst writes about as many bytes of snapshots as of logs, however large the tree is.
+ */
+export class SnapshotInterval {
+  readonly #options: SnapshotIntervalOptions;
+  #endsAtMs = Number.NEGATIVE_INFINITY;
+  #snapshotBytes = 0;
+  /** The size of the txns that were logged since the last snapshot began. */
+  #logBytes = 0;
+  /** Set while a snapshot waits. */
+  #cancelTimer: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(options: SnapshotIntervalOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns true if the snapshot that is due now has to wait.
+   *
+   * @param logBytes the size of the txns since the last one was due
+   */
+  putsOff(logBytes: number): boolean {
+    this.#logBytes += logBytes;
+    const leftMs = this.#endsAtMs - this.#options.clock.now().elapsedMs;
+    if (leftMs <= 0 || this.#logBytes >= this.#snapshotBytes) return false;
+    if (this.#cancelTimer === undefined && !this.#isStopped) this.#wait(leftMs);
+    return true;
+  }
+
+  /** A snapshot has begun, for whatever reason. It stands for the one that was waiting. */
+  began(): void {
+    this.#cancel();
+    this.#logBytes = 0;
+    this.#endsAtMs = this.#options.clock.now().elapsedMs + this.#options.restMs;
+  }
+
+  /** A snapshot of this size is on the disk. */
+  wrote(bytes: number): void {
+    this.#snapshotBytes = bytes;
+  }
+
+  /** Drops the snapshot that is waiting, and any that is put off later. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  #wait(ms: number): void {
+    this.#cancelTimer = this.#options.timer.after(ms, () => {
+      this.#cancelTimer = undefined;
+      if (!this.#options.tryStart()) this.#wait(RETRY_MS);
+    });
+  }
+
+  #cancel(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+  }
+}

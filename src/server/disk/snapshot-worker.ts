@@ -1,0 +1,142 @@
+import type { Clock, Log, Timer } from "../../base/ports.ts";
+import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { SnapshotSource } from "../../storage/snapshot/snapshot-port.ts";
+import type { SnapshotFile } from "../../storage/snapshot/snapshot-store.ts";
+import { SnapshotAbandonedError } from "./served-snapshot.ts";
+import { SnapshotInterval } from "./snapshot-interval.ts";
+
+/** Where snapshots go (`storage/snapshot/snapshot-store.ts`). */
+export interface SnapshotTarget {
+  write(source: SnapshotSource): Promise<SnapshotFile>;
+}
+
+export interface SnapshotWorkerOptions {
+  readonly store: SnapshotTarget;
+  /** Returns a source that starts at the tree's current state, or undefined while no tree is served. */
+  readonly source: () => SnapshotSource | undefined;
+  readonly clock: Clock;
+  readonly timer: Timer;
+  readonly log: Log;
+  /** `snapshot.restTime`. */
+  readonly restMs: number;
+  /** The newest snapshot on disk when the server starts; undefined if there is none. */
+  readonly newest: LastSnapshot | undefined;
+  /** A snapshot could not be written. */
+  readonly failed: (error: unknown) => void;
+  /** Called after each snapshot with its duration in ms. */
+  readonly observe: (elapsedMs: number, file: SnapshotFile) => void;
+}
+
+export interface LastSnapshot {
+  readonly zxid: Zxid;
+  readonly timestampS: number;
+}
+
+/**
+ * Writes snapshots, one at a time. The store writes in slices while the tree keeps changing. Replaying the log makes
+ * such a snapshot consistent (storage-formats 3.4).
+ */
+export class SnapshotWorker {
+  readonly #options: SnapshotWorkerOptions;
+  readonly #rest: SnapshotInterval;
+  #running: Promise<void> | undefined;
+  #last: LastSnapshot | undefined;
+
+  constructor(options: SnapshotWorkerOptions) {
+    this.#options = options;
+    this.#last = options.newest;
+    const { restMs, clock, timer } = options;
+    this.#rest = new SnapshotInterval({ restMs, clock, timer, tryStart: () => this.#tryStart() });
+  }
+
+  /** The newest snapshot that is known to be good. */
+  get last(): LastSnapshot | undefined {
+    return this.#last;
+  }
+
+  /** Starts a snapshot now or after the rest. `logBytes` is the size of the txns since the last one was due. */
+  due(logBytes: number): void {
+    if (!this.#rest.putsOff(logBytes)) this.start();
+  }
+
+  /** From now on, no snapshot that was put off begins. */
+  stopWaiting(): void {
+    this.#rest.stop();
+  }
+
+  /** Starts a snapshot. It is skipped if the previous one is still being written. */
+  start(): void {
+    if (this.#running === undefined) this.#tryStart();
+    else this.#options.log.warn({}, "a snapshot is due, but the one before is still being written: skipped");
+  }
+
+  #tryStart(): boolean {
+    const source = this.#running === undefined ? this.#options.source() : undefined;
+    if (source === undefined) return false;
+    this.#running = this.#write(source).finally(() => {
+      this.#running = undefined;
+    });
+    return true;
+  }
+
+  /** Waits for the current snapshot, and keeps new ones from starting until `work` is done. */
+  async exclusively<T>(work: () => Promise<T>): Promise<T> {
+    while (this.#running !== undefined) await this.#running;
+    const running = work();
+    this.#running = running
+      .then(
+        () => undefined,
+        () => undefined,
+      )
+      .finally(() => {
+        this.#running = undefined;
+      });
+    return await running;
+  }
+
+  /** Records the newest snapshot. */
+  written(zxid: Zxid): void {
+    this.#last = { zxid, timestampS: Math.floor(this.#options.clock.now().wallMs / 1000) };
+  }
+
+  /** Resolves when no snapshot is being written. */
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  /** Writes a snapshot that an operator has asked for. If that fails, the promise rejects but the server goes on. */
+  onRequest(write: () => Promise<SnapshotFile>): Promise<SnapshotFile> {
+    return this.exclusively(async () => {
+      const file = await this.#measured(write);
+      // A request that is refused or fails must not replace the snapshot that is waiting.
+      this.#rest.began();
+      return file;
+    });
+  }
+
+  async #write(source: SnapshotSource): Promise<void> {
+    const { store, log, failed } = this.#options;
+    this.#rest.began();
+    try {
+      await this.#measured(() => store.write(source));
+    } catch (error) {
+      if (error instanceof SnapshotAbandonedError) log.info({}, `no snapshot was written: ${error.message}`);
+      else failed(error);
+    }
+  }
+
+  async #measured(write: () => Promise<SnapshotFile>): Promise<SnapshotFile> {
+    const { clock, log, observe } = this.#options;
+    const startedMs = clock.now().elapsedMs;
+    const file = await write();
+    this.#rest.wrote(file.bytes);
+    const elapsedMs = clock.now().elapsedMs - startedMs;
+    this.written(file.zxid);
+    observe(elapsedMs, file);
+    log.info(
+      { file: file.path, zxid: zxidToHex(file.zxid), bytes: file.bytes, elapsedMs },
+      "snapshot written",
+    );
+    return file;
+  }
+}

@@ -1,0 +1,208 @@
+import { unreachable } from "../../base/invariant.ts";
+import type { Disk, Log } from "../../base/ports.ts";
+import type { LogEntry } from "../../core/ready.ts";
+import type { Database } from "../../core/tree/database.ts";
+import type { JobDone, LinkId, LogInspected, StorageJob } from "../../core/zab/peer-io.ts";
+import { ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { LogRecord } from "../../storage/log/log-format.ts";
+import { type InspectedLog, inspectLog } from "../../storage/log/log-inspection.ts";
+import { readLog } from "../../storage/log/log-reader.ts";
+import type { LogTail } from "../../storage/log/log-tail-repair.ts";
+import { TruncationError, truncateLog } from "../../storage/log/log-truncate.ts";
+import type { TxnLog } from "../../storage/log/txn-log.ts";
+import type { Recovered } from "../../storage/recovery/recovery.ts";
+import { diagnose } from "../../storage/repair/diagnosis.ts";
+import { completeInstall } from "../../storage/snapshot/snapshot-install.ts";
+import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
+import type { DataRepair } from "../ensemble/repair/data-repair.ts";
+import type { LogWorker } from "./log-worker.ts";
+import type { OpenStorage } from "./open-storage.ts";
+import type { SnapshotWorker } from "./snapshot-worker.ts";
+
+export interface StorageManagerOptions {
+  readonly storage: OpenStorage;
+  readonly disk: Disk;
+  readonly log: Log;
+  readonly snapshots: SnapshotWorker;
+  /** Creates the worker for a newly opened log. */
+  readonly createWorker: (log: TxnLog, policy: SnapshotPolicy) => LogWorker;
+}
+
+const NOTHING: InspectedLog = { atOrBelow: undefined, above: undefined, bytes: 0, snapshotBytes: 0 };
+
+/**
+ * A member's data on disk. It appends records, reads the log for learners, and performs the jobs that replace the data.
+ * A job closes the log, waits for any snapshot in progress, does its work, and opens a new log.
+ */
+export class StorageManager {
+  readonly #options: StorageManagerOptions;
+  #log: TxnLog;
+  #worker: LogWorker;
+  /** A learner's sync has found a gap in the log at or below this zxid. */
+  #holeThrough = -1;
+  /** The log is known to be complete from the snapshot with this zxid on. */
+  #wholeFrom: Zxid;
+
+  constructor(options: StorageManagerOptions) {
+    this.#options = options;
+    const { log, policy, recovered } = options.storage;
+    this.#wholeFrom = recovered.snapshotZxid ?? ZXID_ZERO;
+    this.#log = log;
+    this.#worker = options.createWorker(log, policy);
+  }
+
+  /** Records that are not durable yet. */
+  get waiting(): number {
+    return this.#worker.waiting;
+  }
+
+  append(entries: readonly LogEntry[]): void {
+    this.#worker.append(entries);
+  }
+
+  drained(): Promise<void> {
+    return this.#worker.drained();
+  }
+
+  /** Makes everything durable that was appended, then closes the log. */
+  close(): Promise<void> {
+    return this.#worker.close();
+  }
+
+  /**
+   * Reads the durable records above `after` up to `through`. The log must still contain `after` itself. A purge may
+   * have removed that file since the survey, and a gap before a new epoch would go unnoticed (S16).
+   */
+  async *readLog(after: Zxid, through: Zxid): AsyncGenerator<readonly LogRecord[], void, void> {
+    const { disk, storage } = this.#options;
+    const { logDir } = storage.directory;
+    const durable = this.#log.lastDurableZxid;
+    const portions = readLog({
+      disk,
+      directory: logDir,
+      from: after,
+      through: through < durable ? through : durable,
+      recordBytesMax: storage.storageFactory.recordBytesMax,
+    });
+    let isFirst = true;
+    for await (const records of portions) {
+      if (isFirst && records[0]!.zxid !== after)
+        throw new Error(`it does not have ${zxidText(after)} any more`);
+      isFirst = false;
+      yield records.filter(({ zxid }) => zxid > after);
+    }
+  }
+
+  /** The log could not be read up to `through`: it is not offered to learners again. */
+  logFailed(through: Zxid): void {
+    this.#holeThrough = Math.max(this.#holeThrough, through);
+  }
+
+  async inspection(link: LinkId, zxid: Zxid): Promise<LogInspected> {
+    return { kind: "logSurveyed", link, zxid, ...(await this.#inspection(zxid)) };
+  }
+
+  async #inspection(zxid: Zxid): Promise<InspectedLog> {
+    if (zxid < this.#holeThrough) return NOTHING;
+    const { disk, storage, log } = this.#options;
+    const { directory, storageFactory } = storage;
+    const { recordBytesMax, snapshotSizeFactor } = storageFactory;
+    const known = { through: this.#log.lastDurableZxid, wholeFrom: this.#wholeFrom };
+    try {
+      return await inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });
+    } catch (error) {
+      // The file may have been purged meanwhile. A learner that cannot have the log gets a snapshot.
+      log.warn({}, `the log on disk cannot be looked through for a learner: ${(error as Error).message}`);
+      return NOTHING;
+    }
+  }
+
+  /** Rejects if the disk fails or the data is damaged, after which the server cannot continue. */
+  perform(job: StorageJob): Promise<JobDone> {
+    return this.#options.snapshots.exclusively(async () => {
+      await this.#worker.close();
+      this.#holeThrough = -1;
+      switch (job.kind) {
+        case "installSnapshot":
+          return await this.#install(job.zxid, job.database);
+        case "truncate":
+          return await this.#truncate(job.zxid);
+        case "reload":
+          return await this.#reload();
+        default:
+          return unreachable(job, "storage job");
+      }
+    });
+  }
+
+  async #install(zxid: Zxid, database: Database): Promise<JobDone> {
+    const { disk, storage, snapshots } = this.#options;
+    const { directory } = storage;
+    await storage.snapshots.writeForInstall(database.snapshotSource());
+    await this.#repair?.damagedFiles.moveReplacedAside();
+    await completeInstall({ disk, directory });
+    await this.#repair?.replaced(zxid);
+    snapshots.written(zxid);
+    this.#wholeFrom = zxid;
+    this.#openLog(endsAt(zxid), 0);
+    return { kind: "snapshotInstalled", zxid };
+  }
+
+  async #truncate(zxid: Zxid): Promise<JobDone> {
+    const { disk, storage } = this.#options;
+    const { directory, storageFactory } = storage;
+    try {
+      await truncateLog({ disk, directory, zxid, recordBytesMax: storageFactory.recordBytesMax });
+    } catch (error) {
+      if (!(error instanceof TruncationError)) throw error;
+      this.#openLog(endsAt(this.#log.lastDurableZxid), 0);
+      return { kind: "truncateRefused", reason: error.message };
+    }
+    return this.#continueWith(await this.#recover());
+  }
+
+  /** The repair, while the data is damaged. */
+  get #repair(): DataRepair | undefined {
+    const { repair } = this.#options.storage;
+    return repair?.isDamaged ? repair : undefined;
+  }
+
+  async #reload(): Promise<JobDone> {
+    if (this.#repair === undefined) return this.#continueWith(await this.#recover());
+    const recovered = await this.#repair.reload();
+    const { repairedEpoch } = recovered;
+    return { ...this.#continueWith(recovered), repairedEpoch, extent: this.#repair?.extent };
+  }
+
+  /** Damage that has appeared since the start ends the server. Its next start repairs it. */
+  async #recover(): Promise<Recovered<Database>> {
+    const { directory, storageFactory } = this.#options.storage;
+    const { recovered, damage } = await diagnose(storageFactory.recover(directory));
+    if (damage === undefined) return recovered!;
+    // A loss in the middle of the log leaves its last zxid unchanged.
+    const isInside =
+      recovered?.epochGap !== undefined || (damage.log !== undefined && damage.tornTail === undefined);
+    // A start without peers accepts a torn end, which stays in the file until the first append.
+    if (!isInside && recovered?.lastZxid === this.#log.lastDurableZxid) return recovered;
+    throw new Error(`${damage.finding} Start the server again, so that it fetches what it has lost`);
+  }
+
+  #continueWith(recovered: Recovered<Database>): JobDone & { kind: "recovered" } {
+    const { target, lastZxid, logTail, recordsReplayed, snapshotZxid } = recovered;
+    this.#wholeFrom = snapshotZxid ?? ZXID_ZERO;
+    this.#openLog(logTail, recordsReplayed);
+    return { kind: "recovered", database: target, lastZxid };
+  }
+
+  #openLog(after: LogTail, recordsReplayed: number): void {
+    const { storage, createWorker } = this.#options;
+    const { directory, storageFactory } = storage;
+    this.#log = storageFactory.openLog(directory, after);
+    this.#worker = createWorker(this.#log, storageFactory.createPolicy(recordsReplayed));
+  }
+}
+
+/** Describes a log that ends cleanly at `lastZxid` and needs no repair. */
+function endsAt(lastZxid: Zxid): LogTail {
+  return { lastZxid, torn: [], unterminated: [], empty: [] };
+}

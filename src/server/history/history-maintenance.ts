@@ -1,0 +1,71 @@
+import { ActorJournal } from "../../history/actor-journal.ts";
+import { nextZxid, type Zxid } from "../../protocol/zxid.ts";
+import { logNames } from "../../storage/directory/file-names.ts";
+import { type HistoryFoundation, historyReaderOf } from "./history-reader-of.ts";
+import { WorkShare } from "./work-share.ts";
+
+const UPKEEPS = new WeakMap<object, HistoryMaintenance>();
+
+/** The one {@link HistoryMaintenance} of a running server. */
+export function maintenanceOf(server: HistoryFoundation): HistoryMaintenance {
+  if (!UPKEEPS.has(server.storage)) UPKEEPS.set(server.storage, new HistoryMaintenance(server));
+  return UPKEEPS.get(server.storage)!;
+}
+
+/** Writes the files in the directory `history`, away from the path of requests. */
+export class HistoryMaintenance {
+  readonly journal: ActorJournal;
+  readonly #server: HistoryFoundation;
+  readonly #share: WorkShare;
+  #indexing: Promise<void> | undefined;
+  #saving: Promise<void> = Promise.resolve();
+  #savedThrough: Zxid;
+
+  constructor(server: HistoryFoundation) {
+    const { ports, storage, parts } = server;
+    this.#server = server;
+    this.journal = new ActorJournal(ports.disk, storage.directory.logDir);
+    this.#savedThrough = storage.recovered.lastZxid;
+    // A follower is also busy with the txns of other members' clients.
+    const requests = () => parts.machine().stats.packetsReceived + parts.machine().database.lastProcessedZxid;
+    this.#share = new WorkShare(ports, requests);
+  }
+
+  /** Indexes the finished parts of the log, and removes what belongs to purged parts. */
+  updateIndex(): Promise<void> {
+    this.#indexing ??= this.#index()
+      .catch((error) => {
+        if (!this.#share.isStopped) throw error;
+      })
+      .finally(() => {
+        this.#indexing = undefined;
+      });
+    return this.#indexing;
+  }
+
+  /** Adds the sessions that the audit log has seen since the last call to the journal. */
+  saveWriters(): Promise<void> {
+    const { audit, machine } = this.#server.parts;
+    const save = (): Promise<void> => {
+      const from = nextZxid(this.#savedThrough);
+      this.#savedThrough = machine().database.lastProcessedZxid;
+      return this.journal.append(audit.takeWriters(), from);
+    };
+    this.#saving = this.#saving.then(save, save);
+    return this.#saving;
+  }
+
+  /** Ends the indexing, and completes the journal. */
+  async stop(): Promise<void> {
+    this.#share.stop();
+    await this.#indexing;
+    await this.saveWriters();
+  }
+
+  async #index(): Promise<void> {
+    const { ports, storage } = this.#server;
+    await historyReaderOf(this.#server).index.update((work) => this.#share.run(work));
+    const [oldest] = logNames(await ports.disk.list(storage.directory.logDir));
+    if (oldest !== undefined) await this.journal.prune(oldest.zxid);
+  }
+}

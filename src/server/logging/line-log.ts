@@ -1,0 +1,106 @@
+import { inspect } from "node:util";
+import type { Log, LogLevel } from "../../base/ports.ts";
+import { wallMs } from "../../base/real-time.ts";
+import { callerOf } from "./log-origin.ts";
+
+/** A log entry before it is formatted. */
+export interface LogRecord {
+  readonly level: LogLevel;
+  readonly wallMs: number;
+  /** The code location that logged the entry, such as `LogWorker@123`. */
+  readonly origin: string;
+  /** Structured fields. `audit: true` marks an entry of the audit log. */
+  readonly fields: object;
+  readonly message: string;
+}
+
+/** The numeric value of each log level, as in pino. */
+export const SEVERITY: Readonly<Record<LogLevel, number>> = {
+  debug: 20,
+  info: 30,
+  warn: 40,
+  error: 50,
+  fatal: 60,
+};
+
+/** A Log that turns each call at `level` or above into a {@link LogRecord} and passes it to `write`. */
+export class RecordLog implements Log {
+  readonly #severityMin: number;
+  readonly #write: (record: LogRecord) => void;
+
+  constructor(level: LogLevel, write: (record: LogRecord) => void) {
+    this.#severityMin = SEVERITY[level];
+    this.#write = write;
+  }
+
+  debug(fields: object, message: string): void {
+    this.#record("debug", fields, message);
+  }
+  info(fields: object, message: string): void {
+    this.#record("info", fields, message);
+  }
+  warn(fields: object, message: string): void {
+    this.#record("warn", fields, message);
+  }
+  error(fields: object, message: string): void {
+    this.#record("error", fields, message);
+  }
+  fatal(fields: object, message: string): void {
+    this.#record("fatal", fields, message);
+  }
+
+  #record(level: LogLevel, fields: object, message: string): void {
+    if (SEVERITY[level] < this.#severityMin) return;
+    this.#write({ level, wallMs: wallMs(), origin: callerOf(this[level]), fields, message });
+  }
+}
+
+/** Log shippers recognise audit lines by the name of Apache's audit logger. */
+const AUDIT_LOGGER = "o.a.z.a.Slf4jAuditLogger";
+
+/**
+ * Formats a record in Apache's default log layout, with the server's local time. Fields follow the message as
+ * `key=value`, quoted if necessary. The result is always one line, even if it contains text from a client.
+ */
+export function formatLine(record: LogRecord, serverId: number | null): string {
+  const { level, fields, origin } = record;
+  const time = localTime(record.wallMs);
+  const name = level.toUpperCase();
+  const message = oneLine(record.message);
+  if ("audit" in fields) return `${time} ${name} ${AUDIT_LOGGER}: ${message}\n`;
+  const pairs = Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => ` ${key}=${formatValue(value)}`);
+  return `${time} [myid:${serverId ?? ""}] - ${name.padEnd(5)} [main:${origin}] - ${message}${pairs.join("")}\n`;
+}
+
+function formatValue(value: unknown): string {
+  const text = typeof value === "string" ? value : jsonOf(value);
+  return /[\s"=]/.test(text) || text === "" ? JSON.stringify(text) : oneLine(text);
+}
+
+function jsonOf(value: unknown): string {
+  try {
+    return JSON.stringify(value) ?? String(value);
+  } catch {
+    // JSON.stringify throws for a BigInt or a circular structure.
+    return inspect(value, { breakLength: Number.POSITIVE_INFINITY });
+  }
+}
+
+/** Escapes control characters and line breaks. Tabs are kept, because they separate the fields of the audit log. */
+function oneLine(text: string): string {
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: finding them is what this is for
+  return text.replace(/[\u0000-\u0008\u000a-\u001f\u007f-\u009f\u2028\u2029]/g, (character) => {
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  });
+}
+
+/** Formats a time as in Apache's log: `2026-11-21 10:20:30,123`. */
+function localTime(wallMs: number): string {
+  const date = new Date(wallMs);
+  const two = (value: number): string => String(value).padStart(2, "0");
+  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
+  const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+  return `${day} ${time},${String(date.getMilliseconds()).padStart(3, "0")}`;
+}

@@ -1,0 +1,338 @@
+import type { AdminView } from "../admin/admin-view.ts";
+import { decodeText } from "../base/decode-text.ts";
+import { DiskError, type Network } from "../base/ports.ts";
+import type { Config } from "../config/config.ts";
+import { zxidText } from "../protocol/zxid.ts";
+import { diskAdvice } from "../storage/disk-advice.ts";
+import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
+import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
+import type { AdminPorts } from "./admin/admin-foundation.ts";
+import type { ClientEndpoint } from "./admin/client-admission.ts";
+import { BackgroundServices } from "./background-services.ts";
+import { ClientPort } from "./clients/client-port.ts";
+import { type OpenStorage, openStorage, type StoragePorts } from "./disk/open-storage.ts";
+import type { prepareMember } from "./ensemble/member-start.ts";
+import { Observability } from "./observability/observability.ts";
+import { ServerMetrics } from "./observability/server-metrics.ts";
+import { Timeline } from "./observability/timeline.ts";
+import type { RunningServer } from "./running-server.ts";
+import type { ServerFoundation, ServerParts } from "./server-parts.ts";
+import { finishClients, within } from "./shutdown.ts";
+import { connectStandalone } from "./standalone-parts.ts";
+import { ExitCode, ServerFailure } from "./startup/exit-code.ts";
+import { openPortsLine } from "./startup/open-ports.ts";
+
+/** What a running server gets from its composition root. */
+export interface ServerSystem extends StoragePorts, AdminPorts {
+  /** Links to the other servers of an ensemble. */
+  readonly network: Network;
+  /** Only a member of an ensemble needs this. A standalone server starts sooner without loading its code. */
+  readonly prepareMember?: typeof prepareMember | undefined;
+  /** Binds a client port. */
+  readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
+  readonly fileDescriptors: ServerFoundation["fileDescriptors"];
+}
+
+/** How long a failed server may take to release its resources, in ms. */
+const FAIL_MAX_MS = 1_000;
+
+/**
+ * - `starting`: the data is recovered, but no client is served yet
+ * - `serving`
+ * - `stopping`: accepted requests are completed, and new ones are not read
+ * - `ended`: the server was closed by {@link RunningServer.close}, or has failed
+ */
+type State = "starting" | "serving" | "stopping" | "ended";
+
+/** The life cycle of a standalone server or a member of an ensemble. */
+export class ServerRun implements RunningServer {
+  /** Resolves when the server has ended: undefined after {@link close}, else why it failed. */
+  readonly ended: Promise<ServerFailure | undefined>;
+  readonly #config: Config;
+  readonly #system: ServerSystem;
+  readonly #storage: OpenStorage;
+  readonly #metrics: ServerMetrics;
+  readonly #observability = new Observability();
+  readonly #parts: ServerParts;
+  readonly #clientPort: ClientPort;
+  readonly #securePort: ClientPort;
+  readonly #services: BackgroundServices;
+  #resolveEnded: (failure: ServerFailure | undefined) => void = () => {};
+  #state: State = "starting";
+  #ready: Promise<void> = Promise.resolve();
+
+  /**
+   * Locks the data directory and recovers the data.
+   *
+   * @throws {@link StartRejectedError}, {@link ServerFailure} or DiskError, after releasing the directory
+   */
+  static async recover(config: Config, system: ServerSystem): Promise<ServerRun> {
+    const metrics = new ServerMetrics();
+    const storage = await openStorage(config, system, metrics.storage);
+    try {
+      const isMember = config.ensemble.isDistributed;
+      if (!isMember) refuseUnconfirmedEmpty(storage);
+      const connect = isMember ? await system.prepareMember!(config, system, storage) : connectStandalone;
+      const configText = await readConfigText(config, system);
+      const ephemeralCount = storage.database.tree.ephemeralCount;
+      const server = new ServerRun(config, system, storage, metrics, configText, connect);
+      // A standalone machine removes orphaned ephemerals without a txn. A snapshot must record that, or the next
+      // recovery would replay the log on a different tree than it was written for.
+      if (storage.database.tree.ephemeralCount !== ephemeralCount) await server.#snapshot();
+      return server;
+    } catch (error) {
+      await storage.directory.release();
+      throw error;
+    }
+  }
+
+  private constructor(
+    config: Config,
+    system: ServerSystem,
+    storage: OpenStorage,
+    metrics: ServerMetrics,
+    configText: string | null,
+    connect: (foundation: ServerFoundation) => ServerParts,
+  ) {
+    this.#config = config;
+    this.#system = system;
+    this.#storage = storage;
+    this.#metrics = metrics;
+    this.ended = new Promise((resolve) => {
+      this.#resolveEnded = resolve;
+    });
+    const timeline = new Timeline(system.clock);
+    timeline.add("start", "info", `The server started at zxid ${zxidText(storage.recovered.lastZxid)}`);
+    this.#parts = connect({
+      timeline,
+      config,
+      ports: system,
+      storage,
+      metrics,
+      configText,
+      isServing: () => this.#state === "serving",
+      clientPort: () => this.clientPort,
+      securePort: () => this.secureClientPort,
+      fileDescriptors: system.fileDescriptors,
+      clientsMoved: (to) => this.#clientPort.move(to),
+      failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
+    });
+    this.#parts.feed.attach({ config, ports: system, storage, parts: this.#parts });
+    const ports = {
+      config,
+      clients: this.#parts,
+      timer: system.timer,
+      log: system.log,
+      listen: system.listen,
+      rejected: () => metrics.connectionRejected(),
+      failed: (error: Error) => this.#fail(ExitCode.unexpected, "the client port cannot be served", error),
+    };
+    const { handshakes } = metrics;
+    this.#clientPort = new ClientPort({ ...ports, handshakes, isUnified: true });
+    this.#securePort = new ClientPort({ ...ports, handshakes, isUnified: false });
+    this.#services = new BackgroundServices({
+      config,
+      ports: system,
+      storage,
+      metrics,
+      parts: this.#parts,
+      endpoints: () => this.#endpoints(),
+      isRunning: () => this.#state === "serving",
+      failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
+    });
+  }
+
+  get metricsPort(): number | null {
+    return this.#observability.ports.http;
+  }
+
+  get secureMetricsPort(): number | null {
+    return this.#observability.ports.https;
+  }
+
+  get view(): AdminView {
+    return this.#parts.view;
+  }
+
+  /** The metrics that this server should update but does not. Tests check that there are none. */
+  get unfedMetrics(): readonly string[] {
+    return this.#metrics.registry.unconnected();
+  }
+
+  /** The bound client port; null before {@link listen} and without one. */
+  get clientPort(): number | null {
+    return this.#clientPort.bound?.port ?? null;
+  }
+
+  /** The bound port for clients that use TLS; null before {@link listen} and without one. */
+  get secureClientPort(): number | null {
+    return this.#securePort.bound?.port ?? null;
+  }
+
+  /** The AdminServer's bound port; null until {@link ready} and without one. */
+  get adminPort(): number | null {
+    return this.#services.adminPort;
+  }
+
+  /**
+   * Opens the ports, and then starts the parts that clients need not wait for.
+   *
+   * @param clientTls for the client ports that use TLS
+   */
+  async listen(clientTls?: TlsAcceptor): Promise<void> {
+    const { clients } = this.#config;
+    const { log } = this.#system;
+    const { replica, audit, ensemble } = this.#parts;
+    const observed = {
+      config: this.#config,
+      system: this.#system,
+      registry: this.#metrics.registry,
+      view: this.view,
+      highSequenceCounter: () => this.#metrics.highSequenceCounter(),
+    };
+    this.#metrics.observeRequests(await this.#observability.open(observed));
+    await ensemble?.begin();
+    // The server has failed if it could not bind the election port.
+    if (this.#state === "ended") throw (await this.ended)!;
+    replica.start();
+    this.#state = "serving";
+    const unifiedTls = clients.isPortUnified ? clientTls : undefined;
+    if (clients.port !== null)
+      await this.#clientPort.open({ host: clients.address, port: clients.port }, unifiedTls);
+    if (clients.securePort !== null)
+      await this.#securePort.open({ host: clients.secureAddress, port: clients.securePort }, clientTls);
+    const { host = null, port = null } = this.#clientPort.bound ?? {};
+    const securePort = this.secureClientPort ?? undefined;
+    const zxid = zxidText(this.#storage.recovered.lastZxid);
+    const what = ensemble === undefined ? "serving clients" : "listening for clients";
+    const sid = ensemble === undefined ? undefined : this.#config.files.serverId;
+    if (port !== null || securePort !== undefined)
+      log.info({ sid, address: host, port, securePort, zxid }, what);
+    else log.warn({ sid, zxid }, "running, but no client can connect: clientPort is not set");
+    if (this.#config.audit.isEnabled) audit.server("serverStart", "success");
+    this.#ready = this.#services.start().then(() => {
+      if (this.#state === "serving") log.info({}, openPortsLine(this.#config, this));
+    });
+  }
+
+  /** Resolves when the parts that start after the client port, such as the AdminServer, are running. */
+  async ready(): Promise<void> {
+    await this.#ready;
+  }
+
+  /** Stops reading requests, answers the accepted ones, and closes connections and files. */
+  async close(): Promise<void> {
+    if (this.#state === "stopping" || this.#state === "ended") {
+      await this.ended;
+      return;
+    }
+    this.#state = "stopping";
+    const { gateway, replica, worker, snapshots, audit, ensemble } = this.#parts;
+    snapshots.stopWaiting();
+    if (this.#config.audit.isEnabled) audit.server("serverStop", "invoked");
+    const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
+    gateway.pauseAll();
+    await stopped;
+    await finishClients(this.#parts, this.#system.timer, this.#config.requests.shutdownTimeoutMs);
+    replica.stop();
+    await ensemble?.end();
+    try {
+      await worker.close();
+    } catch (error) {
+      this.#fail(ExitCode.unexpected, "the transaction log cannot be closed", error);
+      await this.ended;
+      return;
+    }
+    await this.#giveBack();
+    this.#end(undefined);
+  }
+
+  /** Releases all resources after a failed start. */
+  async abandon(): Promise<void> {
+    if (this.#state === "ended") return;
+    this.#state = "ended";
+    this.#parts.replica.stop();
+    await this.#parts.worker.close();
+    await this.#giveBack();
+    this.#end(undefined);
+  }
+
+  #endpoints(): ClientEndpoint[] {
+    return [this.#clientPort, this.#securePort].flatMap((port) =>
+      port.bound === null ? [] : [{ host: port.bound.host, isSecure: port === this.#securePort }],
+    );
+  }
+
+  async #snapshot(): Promise<void> {
+    this.#parts.snapshots.start();
+    await this.#parts.snapshots.idle();
+    if (this.#state === "ended") throw (await this.ended)!;
+  }
+
+  /**
+   * Ends a failed server at once, without answering anything that is not durable. {@link ended} resolves soon, even if
+   * the disk hangs.
+   */
+  #fail(exitCode: ExitCode, what: string, error: unknown): void {
+    if (this.#state === "ended") return;
+    this.#state = "ended";
+    this.#metrics.unrecoverable();
+    const { replica, gateway } = this.#parts;
+    replica.stop();
+    gateway.destroyAll();
+    const detail = error instanceof Error ? error.message : String(error);
+    const failure = new ServerFailure(exitCode, `${what}: ${detail}${adviceAfter(error)}`, error);
+    void within(
+      this.#system.timer,
+      FAIL_MAX_MS,
+      this.#giveBack().catch(() => {}),
+    ).then(() => this.#end(failure));
+  }
+
+  async #giveBack(): Promise<void> {
+    // This comes first, because the tree of a failed server must not be written.
+    this.#parts.snapshots.stopWaiting();
+    await Promise.all([
+      this.#clientPort.stop(),
+      this.#securePort.stop(),
+      this.#observability.close(),
+      this.#parts.ensemble?.end(),
+      this.#parts.tickets.close(),
+      this.#parts.feed.close(),
+      this.#ready.then(() => this.#services.stop()),
+    ]);
+    await this.#parts.snapshots.idle();
+    await this.#storage.directory.release();
+  }
+
+  #end(failure: ServerFailure | undefined): void {
+    this.#state = "ended";
+    this.#resolveEnded(failure);
+  }
+}
+
+/** Returns advice for the operator if the error comes from a disk. */
+function adviceAfter(error: unknown): string {
+  if (!(error instanceof DiskError)) return "";
+  return `. ${diskAdvice(error.code) ?? "Check the disk"}, then start the server again`;
+}
+
+/** With `db.autocreate=false`, an empty directory probably means that a volume is not mounted. */
+function refuseUnconfirmedEmpty({ recovered, directory }: OpenStorage): void {
+  if (recovered.origin !== "untrusted-empty") return;
+  throw new ServerFailure(
+    ExitCode.dataDirInaccessible,
+    `${directory.snapDir} holds no data, and db.autocreate=false forbids to begin with an empty database: ` +
+      `restore the data, or create the empty file ${directory.dataLogDir}/initialize to confirm that there is none`,
+  );
+}
+
+/** Reads the text for the command `initial_configuration`. An unreadable file does not prevent the start. */
+async function readConfigText({ files }: Config, { disk }: ServerSystem): Promise<string | null> {
+  if (files.configFile === null) return null;
+  try {
+    return decodeText(await disk.readFile(files.configFile));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,46 @@
+import { openArchive } from "../../backup/open-archive.ts";
+import type { Disk, Log } from "../../base/ports.ts";
+import type { Config } from "../../config/config.ts";
+import { inspectDataDirectory } from "../../storage/directory/data-directory.ts";
+import { createNodeDisk } from "../../storage/node-disk.ts";
+import { checkAdminTls } from "../admin/admin-tls.ts";
+import { directoryOptionsOf } from "../disk/open-storage.ts";
+import { closeCredentials, openCredentials } from "../ensemble/security/quorum-credentials.ts";
+import { nodeClock, nodeRng, nodeTimer } from "../node-ports.ts";
+import { openMetricsTls } from "../observability/metrics-tls.ts";
+import { prepareStart } from "./prepare-start.ts";
+import { startFailure } from "./start-failure.ts";
+
+/**
+ * Throws what {@link startServer} would throw for this configuration, without starting anything. It does not check
+ * whether the ports are free, the data is sound, or a missing directory can be created.
+ *
+ * @param log receives warnings
+ * @throws ServerFailure with the exit code that the server would end with
+ */
+export async function checkStart(config: Config, log: Log): Promise<void> {
+  const disk = createNodeDisk(log);
+  try {
+    await prepareStart(config, { disk, clock: nodeClock, log });
+    await checkAdminTls(config, { disk, clock: nodeClock, timer: nodeTimer, log });
+    const ports = { disk, clock: nodeClock, timer: nodeTimer, rng: nodeRng, log };
+    closeCredentials(await openCredentials(config, ports));
+    (await openMetricsTls(config.metrics, ports))?.close();
+    await checkBackups(config, disk, log);
+    await inspectDataDirectory(directoryOptionsOf(config, disk));
+  } catch (error) {
+    throw startFailure(error, config);
+  }
+}
+
+/** A server starts even if its backups cannot work, so these are warnings. */
+async function checkBackups({ backup }: Config, disk: Disk, log: Log): Promise<void> {
+  const { location, intervalMs } = backup;
+  if (location === null) return;
+  if (intervalMs === 0) log.warn({}, "backup.interval is 0, so the server takes no backups");
+  try {
+    (await openArchive({ ...backup, location }, { disk, rng: nodeRng })).store.close?.();
+  } catch (error) {
+    log.warn({}, `scheduled backups will fail: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,47 @@
+import type { Clock, Disk, Log } from "../../base/ports.ts";
+import type { Config } from "../../config/config.ts";
+import { memberOf } from "../../core/quorum/membership.ts";
+import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
+import { prepareClientTls } from "../clients/client-tls.ts";
+import { checkKerberosSetup } from "../clients/ticket-checker.ts";
+import { ExitCode, ServerFailure } from "./exit-code.ts";
+import { portConflict } from "./own-ports.ts";
+
+/** Resources that startup loads in addition to the configuration, before it touches any data. */
+export interface StartNeeds {
+  /** The TLS acceptor for client connections, or undefined if no secure port is configured. */
+  readonly clientTls: TlsAcceptor | undefined;
+}
+
+/**
+ * Checks that a server can start with this configuration, without changing anything or opening a port. Startup and
+ * `menagerie check` both call it, so they reject the same configurations.
+ * @throws {@link ServerFailure} or ConfigError if the server cannot start
+ */
+export async function prepareStart(
+  config: Config,
+  system: { readonly disk: Disk; readonly clock: Clock; readonly log: Log },
+): Promise<StartNeeds> {
+  refuseStranger(config);
+  await checkKerberosSetup(config.auth);
+  const conflict = portConflict(config);
+  if (conflict !== undefined) throw new ServerFailure(ExitCode.unexpected, conflict);
+  return { clientTls: await prepareClientTls(config, system) };
+}
+
+/**
+ * Checks that an ensemble member's own id is in its server list, as Apache does. A server that joins by reconfig is
+ * already in its own list, though not yet in the other servers' lists.
+ * @throws {@link ServerFailure} if the id is not listed
+ */
+export function refuseStranger({ ensemble, files }: Config): void {
+  const { membership, isDistributed, dynamicConfigFile } = ensemble;
+  const { serverId: sid, dataDir, configFile } = files;
+  if (!isDistributed || membership === null || memberOf(membership, sid) !== undefined) return;
+  throw new ServerFailure(
+    ExitCode.unexpected,
+    `My id ${sid} not in the peer list: ${dataDir}/myid says ${sid}, and ` +
+      `${dynamicConfigFile ?? configFile ?? "the configuration"} lists ` +
+      `${membership.servers.map(({ id }) => `server.${id}`).join(", ")}. Correct myid, or add a line server.${sid}`,
+  );
+}

@@ -1,0 +1,179 @@
+import { randomBytes } from "node:crypto";
+import * as fs from "node:fs";
+import { connect, createServer, type Server } from "node:net";
+import { hostname, uptime } from "node:os";
+import { DiskError } from "../base/ports.ts";
+import { clearInterval, setInterval, sleep, wallMs } from "../base/real-time.ts";
+import { BEAT_MS, type LockSystem } from "./directory/directory-lock.ts";
+import { attempt, codeOf } from "./node-errors.ts";
+
+const IS_WINDOWS = process.platform === "win32";
+
+/** Implements {@link LockSystem} with Node's APIs. */
+export function createNodeLockSystem(): LockSystem {
+  const boot = procText("/proc/sys/kernel/random/boot_id", readText);
+  const namespace = procText("/proc/self/ns/pid", (path) => fs.readlinkSync(path));
+  const ownTicks = processStat(procText("/proc/self/stat", readText)).startTicks;
+  return {
+    self: {
+      pid: process.pid,
+      startTicks: ownTicks,
+      scope: boot === "" || namespace === "" || ownTicks === "" ? "" : `${boot} ${namespace}`,
+      host: hostname(),
+      kernel: boot === "" ? kernelName() : boot,
+    },
+    // The suffix is random because two containers that start together can have the same pid and the same time.
+    uniqueSuffix: () => randomBytes(8).toString("hex"),
+    list: (directory) => attempt("list", directory, () => fs.promises.readdir(directory)),
+    read: (path) => unlessGone(attempt("read", path, () => fs.promises.readFile(path, "utf8"))),
+    publish: async (path, content) => {
+      await attempt("create", path, () => fs.promises.writeFile(`${path}.tmp`, content));
+      await attempt("rename", path, () => fs.promises.rename(`${path}.tmp`, path));
+    },
+    remove: async (path) => {
+      await unlessGone(attempt("remove", path, () => fs.promises.unlink(path)));
+    },
+    deviceOf: async (directory) =>
+      String((await attempt("stat", directory, () => fs.promises.stat(directory))).dev),
+    listen,
+    isAnswered,
+    startTicksOf: async (pid) => {
+      const stat = procText(`/proc/${pid}/stat`, readText);
+      const { isDead, startTicks } = processStat(stat);
+      return stat === "" || isDead ? undefined : startTicks;
+    },
+    beat: (path) => {
+      const timer = setInterval(() => {
+        const now = wallMs() / 1000;
+        // Ignore errors, so that deleting the claim by hand does not crash the server.
+        fs.utimes(path, now, now, () => undefined);
+      }, BEAT_MS);
+      timer.unref();
+      return () => clearInterval(timer);
+    },
+    modifiedAt: async (path) =>
+      (await unlessGone(attempt("stat", path, () => fs.promises.stat(path))))?.mtimeMs,
+    sleep,
+  };
+}
+
+async function listen(directory: string, name: string): Promise<(() => Promise<void>) | undefined> {
+  // A successful connect is all the proof of life that is needed, so no data is exchanged.
+  const server = createServer((socket) => socket.destroy());
+  try {
+    await withSocketPath(directory, name, (path) => listening(server, path));
+  } catch {
+    // Some file systems do not support sockets. If the directory is not writable, publishing the claim reports it.
+    return undefined;
+  }
+  server.unref();
+  return async () => {
+    await new Promise((resolve) => server.close(resolve));
+    const path = `${directory}/${name}`;
+    await unlessGone(attempt("remove", path, () => fs.promises.unlink(path)));
+  };
+}
+
+function listening(server: Server, path: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    // Without `exclusive`, a node:cluster worker would listen through its primary, which can outlive it.
+    server.listen({ path, exclusive: true }, () => {
+      // Ignore later errors. Accepting can fail when file descriptors run out, but the kernel still connects.
+      server.off("error", reject).on("error", () => undefined);
+      resolve();
+    });
+  });
+}
+
+async function isAnswered(directory: string, name: string): Promise<boolean | undefined> {
+  try {
+    await withSocketPath(directory, name, connecting);
+    return true;
+  } catch (error) {
+    // EAGAIN means that the listen backlog is full, so the process is stalled but alive.
+    if (codeOf(error) === "EAGAIN") return true;
+    // A dead process leaves its Unix socket file behind, whereas a Windows named pipe disappears.
+    return codeOf(error) === (IS_WINDOWS ? "ENOENT" : "ECONNREFUSED") ? false : undefined;
+  }
+}
+
+function connecting(path: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const socket = connect(path);
+    socket.once("error", reject);
+    socket.once("connect", () => {
+      socket.off("error", reject).on("error", () => undefined);
+      socket.destroy();
+      resolve();
+    });
+  });
+}
+
+/** A socket path length, in bytes, that every system supports. Node silently truncates paths that are too long. */
+const SOCKET_PATH_MAX = 100;
+
+/**
+ * Calls `use` with the socket's address. On Linux it goes through /proc/self/fd, which keeps the path short for any
+ * directory. On Windows it is a named pipe, which is not in the directory at all.
+ */
+async function withSocketPath(
+  directory: string,
+  name: string,
+  use: (path: string) => Promise<void>,
+): Promise<void> {
+  if (IS_WINDOWS) {
+    await use(`\\\\.\\pipe\\${name}`);
+    return;
+  }
+  if (process.platform !== "linux") {
+    const path = `${directory}/${name}`;
+    if (Buffer.byteLength(path) > SOCKET_PATH_MAX) throw new Error(`${path} is too long for a socket`);
+    await use(path);
+    return;
+  }
+  const handle = await fs.promises.open(directory, "r");
+  try {
+    await use(`/proc/self/fd/${handle.fd}/${name}`);
+  } finally {
+    await handle.close();
+  }
+}
+
+/**
+ * Identifies the running kernel on systems without /proc. On Windows the host name is enough, because it is unique and
+ * pipes do not survive a reboot. Elsewhere the boot time in seconds is added. If a clock change shifts that time,
+ * claims are judged by their heartbeat instead.
+ */
+function kernelName(): string {
+  const machine = `${process.platform} ${hostname()}`;
+  return IS_WINDOWS ? machine : `${machine} ${Math.floor(wallMs() / 1000) - Math.floor(uptime())}`;
+}
+
+function readText(path: string): string {
+  return fs.readFileSync(path, "latin1");
+}
+
+/** Reads a value from /proc. Returns "" if it is unavailable. */
+function procText(path: string, read: (path: string) => string): string {
+  try {
+    return read(path).trim();
+  } catch {
+    return "";
+  }
+}
+
+/** Parses the state and start time, fields 3 and 22 of /proc/<pid>/stat. Field 2 may contain spaces and parentheses. */
+function processStat(stat: string): { readonly isDead: boolean; readonly startTicks: string } {
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return { isDead: fields[0] === "Z" || fields[0] === "X", startTicks: fields[19] ?? "" };
+}
+
+async function unlessGone<T>(result: Promise<T>): Promise<T | undefined> {
+  try {
+    return await result;
+  } catch (error) {
+    if (error instanceof DiskError && error.code === "ENOENT") return undefined;
+    throw error;
+  }
+}

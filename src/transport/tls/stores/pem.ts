@@ -1,0 +1,51 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { decodeText } from "../../../base/decode-text.ts";
+import { type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
+
+/** Decodes a PEM file with any text encoding and line endings. Returns undefined if the file is not PEM. */
+export function pemText(bytes: Uint8Array): string | undefined {
+  const text = decodeText(bytes).replace(/\r\n?/g, "\n");
+  return text.includes("-----BEGIN ") ? text : undefined;
+}
+
+/** @throws Error that says what is wrong with a certificate in it */
+export function readPem(text: string, password: string): StoreEntries {
+  // OpenSSL labels a certificate with trust settings "TRUSTED CERTIFICATE". Old versions wrote "X509 CERTIFICATE".
+  const certificates = pemBlocks(text, "(?:TRUSTED |X509 )?CERTIFICATE").map(
+    (pem) => new X509Certificate(pem).raw,
+  );
+  return {
+    openKeys: () =>
+      Promise.all(pemBlocks(text, "(?:[A-Z]+ )*PRIVATE KEY").map((pem) => openedKey(pem, password))),
+    certificates,
+    trusted: certificates,
+  };
+}
+
+/** @param label a regular expression */
+export function pemBlocks(text: string, label: string): string[] {
+  return (text.match(new RegExp(`-----BEGIN (${label})-----[^]*?-----END \\1-----`, "g")) ?? []).map(tidied);
+}
+
+/** OpenSSL rejects blank lines, except for the one that must follow the headers of an encrypted key. */
+function tidied(block: string): string {
+  // A shell variable or a YAML value may have turned the line ends into spaces.
+  const lines: string[] = block.match(/-----[A-Z][A-Z\d ]*-----|[\w-]+: +\S+|[^\s-]+/g) ?? [];
+  const lastHeader = lines.findLastIndex((line) => line.includes(": "));
+  if (lastHeader > 0) lines.splice(lastHeader + 1, 0, "");
+  return lines.join("\n");
+}
+
+async function openedKey(pem: string, password: string): Promise<Buffer> {
+  try {
+    const passphrase = password === "" ? {} : { passphrase: password };
+    return createPrivateKey({ key: pem, ...passphrase }).export({ type: "pkcs8", format: "der" });
+  } catch (cause) {
+    if (!pem.includes("ENCRYPTED"))
+      throw new Error(`its private key is damaged (${(cause as Error).message})`, { cause });
+    if (password === "") throw new Error("its private key is encrypted, and there is no password", { cause });
+    if (/bad decrypt/i.test((cause as Error).message)) throw new Error(WRONG_PASSWORD, { cause });
+    const { openOldKey } = await import("./old-key.ts");
+    return openOldKey(pem, password);
+  }
+}

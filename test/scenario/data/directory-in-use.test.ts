@@ -1,0 +1,50 @@
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeEach, expect, it } from "vitest";
+import { freePort } from "../../support/repository/checkout.ts";
+import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+
+let dataDir: string;
+const processes: ServerProcess[] = [];
+
+beforeEach(() => {
+  dataDir = temporaryDirectory("in-use");
+});
+afterEach(async () => {
+  for (const server of processes.splice(0)) await server.kill("SIGKILL");
+  rmSync(dataDir, { recursive: true, force: true });
+});
+afterAll(removeServerProgram);
+
+/** Starts a server whose claim is that of process 1 of a container: nobody outside can look that process up. */
+async function startInContainer(): Promise<ServerProcess> {
+  const server = await ServerProcess.start(await freePort(), dataDir);
+  processes.push(server);
+  const claim = join(dataDir, readdirSync(dataDir).find((name) => name.startsWith("menagerie.lock."))!);
+  const { scope, ...holder } = JSON.parse(readFileSync(claim, "utf8"));
+  writeFileSync(claim, JSON.stringify({ ...holder, pid: 1, scope: scope.replace(/pid:.*/, "pid:[1]") }));
+  return server;
+}
+
+it("a server that was killed in a container starts again without a wait", async () => {
+  const first = await startInContainer();
+  await first.kill("SIGKILL");
+  const second = await startInContainer();
+  // Nothing of the first is left.
+  expect(readdirSync(dataDir)).toHaveLength(3);
+  await second.kill("SIGTERM");
+  expect(readdirSync(dataDir)).toEqual(["version-2"]);
+  expect(second.output).toContain("serving clients");
+  expect(second.output).not.toContain("was claimed by");
+});
+
+it("a server in a container keeps others off its directory, even when it stands still", async () => {
+  const first = await startInContainer();
+  first.child.kill("SIGSTOP");
+  const second = await ServerProcess.spawn([String(await freePort()), dataDir]);
+  processes.push(second);
+  expect(await second.exited).toBe(3);
+  expect(second.output).toContain(`${dataDir} is in use by process 1 on host`);
+  expect(second.output).not.toContain("watching");
+});

@@ -1,0 +1,228 @@
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { type Client, connect } from "../../../src/client/index.ts";
+import { range } from "../../support/data/storage.ts";
+import { type EnsembleOptions, EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
+import { Checkout, freePort } from "../../support/repository/checkout.ts";
+import { Subject } from "../../support/servers/apache.ts";
+import { until } from "../../support/until.ts";
+
+/** The procedures of docs/recovery.md, with the real command and real server processes. */
+
+let checkout: Checkout;
+beforeAll(async () => {
+  checkout = await Checkout.create();
+});
+afterAll(() => checkout.remove());
+
+const program = (): string => checkout.path("dist/bin/zk-server.js");
+const cfg = ({ directory }: Member): string => join(directory, "zoo.cfg");
+const filesOf = ({ dataDir }: { readonly dataDir: string }): string => join(dataDir, "version-2");
+
+function startEnsemble(options: Partial<EnsembleOptions> = {}): Promise<EnsembleProcesses> {
+  const members = ["menagerie", "menagerie", "menagerie"] as const;
+  return EnsembleProcesses.start({ members, program: program(), config: { skipACL: "yes" }, ...options });
+}
+
+async function recover(...args: string[]): Promise<string> {
+  const main = checkout.path("dist/bin/menagerie.js");
+  const { code, stdout, stderr } = await checkout.run(process.execPath, [main, "recover", ...args]);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  return stdout;
+}
+
+async function report(member: Member): Promise<string> {
+  return checkout.write(`zk${member.sid}.json`, await recover(cfg(member), "--json"));
+}
+
+/** Copies the seed that `--keep` has named to the machines of the others, and installs it there. */
+async function seed(keepOutput: string, ...members: Member[]): Promise<void> {
+  const source = /starts from (.*)/.exec(keepOutput)![1]!;
+  for (const member of members) {
+    const copy = join(member.directory, basename(source));
+    cpSync(source, copy);
+    await recover(cfg(member), "--seed", copy, "--yes");
+  }
+}
+
+async function withClient<T>(
+  { address }: { readonly address: string },
+  use: (zk: Client) => Promise<T>,
+): Promise<T> {
+  const zk = await connect(address, { sessionTimeoutMs: 30_000 });
+  return await use(zk).finally(() => zk.close());
+}
+
+/** Creates znodes in order, and returns their names. */
+async function write(server: { readonly address: string }, prefix: string, count = 20): Promise<string[]> {
+  const names = range(1, count).map((number) => `${prefix}${number}`);
+  await withClient(server, (zk) =>
+    Promise.all(names.map((name) => zk.create(`/${name}`, { data: "x".repeat(100) }))),
+  );
+  return names;
+}
+
+async function expectServed(
+  servers: readonly { readonly address: string }[],
+  names: readonly string[],
+): Promise<void> {
+  for (const server of servers) {
+    const served = await withClient(server, async (zk) => {
+      await zk.sync("/");
+      return (await zk.children("/")).children;
+    });
+    expect([...served].sort()).toEqual([...names, "zookeeper"].sort());
+  }
+}
+
+function loseDisk(member: Member): void {
+  rmSync(filesOf(member), { recursive: true });
+}
+
+/** Zeroes the sector after the one that holds the znode `name`, in the only log. */
+function zeroAfter(directory: string, name: string): void {
+  const file = join(directory, readdirSync(directory).find((each) => each.startsWith("log."))!);
+  const bytes = readFileSync(file);
+  const start = Math.ceil((bytes.indexOf(`/${name}`) + 200) / 512) * 512;
+  writeFileSync(file, bytes.fill(0, start, start + 512));
+}
+
+/** Writes znodes that stay readable, then a large txn for the damage to hit, then znodes that follow it. */
+async function writeAroundHole(server: { readonly address: string }): Promise<string[]> {
+  const readable = await write(server, "a");
+  await withClient(server, (zk) => zk.set("/", "x".repeat(2000)));
+  await write(server, "after");
+  return readable;
+}
+
+it("replaces a lost disk while the others serve", async () => {
+  await using ensemble = await startEnsemble();
+  const [one, , three] = ensemble.members as [Member, Member, Member];
+  const names = await write(one, "a");
+  await three.kill();
+  loseDisk(three);
+  await recover(cfg(three), "--discard", "3", "--yes");
+  await ensemble.startAll();
+  await expectServed(ensemble.members, names);
+  // It votes from now on, also after a restart.
+  await ensemble.kill(1, 2, 3);
+  await ensemble.startMembers(2, 3);
+  await expectServed([three], names);
+  expect(readdirSync(filesOf(three))).not.toContain("awaiting-leader");
+});
+
+it("chooses between diverged histories, one machine at a time", async () => {
+  await using ensemble = await startEnsemble();
+  const [one, two, three] = ensemble.members as [Member, Member, Member];
+  const names = await write(one, "a");
+  await ensemble.kill(1, 2, 3);
+  for (const member of [two, three]) loseDisk(member);
+  await ensemble.startMembers(2, 3);
+  await write(two, "other", 30);
+  one.launch();
+  await until("the servers stop for safety", () => one.log().includes("menagerie recover"), 40_000);
+  await ensemble.stop(1, 2, 3);
+  const reports = await Promise.all(ensemble.members.map(report));
+  expect(await recover(...reports)).toMatch(
+    /Keeping server 2 LOSES:\n {2}22 txns that server 1 can read.*\n.*diverged/,
+  );
+  await seed(await recover(cfg(one), ...reports, "--keep", "1", "--yes"), two, three);
+  await ensemble.startMembers(2, 3);
+  names.push(...(await write(two, "b")));
+  await ensemble.startAll();
+  await expectServed(ensemble.members, names);
+});
+
+it("restores a copy with a hole, whichever members start first", async () => {
+  await using ensemble = await startEnsemble();
+  const [one] = ensemble.members as [Member];
+  const names = await writeAroundHole(one);
+  const copy = join(one.directory, "copy");
+  cpSync(filesOf(one), copy, { recursive: true });
+  zeroAfter(copy, "a20");
+  await ensemble.kill(1, 2, 3);
+  for (const member of ensemble.members) loseDisk(member);
+  cpSync(copy, filesOf(one), { recursive: true });
+  expect(await recover(...ensemble.members.map(cfg), "--keep", "1", "--yes")).toContain(
+    "Whatever its damage hides",
+  );
+  await ensemble.startMembers(2, 3);
+  await ensemble.startAll();
+  await expectServed(ensemble.members, names);
+});
+
+it("continues alone after a lost quorum, and grows again with a seed", async () => {
+  await using ensemble = await startEnsemble();
+  const [one, two, three] = ensemble.members as [Member, Member, Member];
+  const names = await write(one, "a");
+  await ensemble.kill(1, 2, 3);
+  for (const member of [two, three]) loseDisk(member);
+  const threeServers = readFileSync(cfg(one));
+  await recover(cfg(one), "--keep", "1", "--force-new-cluster", "--yes");
+  await ensemble.startMembers(1);
+  names.push(...(await write(one, "b")));
+  await one.stop();
+  writeFileSync(cfg(one), threeServers);
+  await seed(await recover(cfg(one), "--keep", "1", "--without", "2,3", "--yes"), two, three);
+  await ensemble.startAll();
+  await expectServed(ensemble.members, names);
+});
+
+it("continues alone with a dynamic configuration, and grows again by reconfig", async () => {
+  await using ensemble = await startEnsemble({ membership: "dynamic" });
+  const [one, two, three] = ensemble.members as [Member, Member, Member];
+  const members = (): Promise<string[]> =>
+    withClient(one, async (zk) => {
+      await zk.sync("/");
+      return `${Buffer.from((await zk.get("/zookeeper/config")).data!)}`.match(/^server\.\d/gm)!;
+    });
+  await withClient(one, (zk) => zk.reconfig({ joining: three.serverLine() }));
+  const names = await write(one, "a");
+  await ensemble.kill(1, 2, 3);
+  await recover(cfg(one), "--keep", "1", "--force-new-cluster", "--yes");
+  await ensemble.startMembers(1);
+  expect(await members()).toEqual(["server.1"]);
+  names.push(...(await write(one, "b")));
+  for (const member of [two, three]) {
+    loseDisk(member);
+    const dynamicConfigFile = join(member.directory, "joining.dynamic");
+    writeFileSync(
+      dynamicConfigFile,
+      ensemble.members
+        .slice(0, member.sid)
+        .map((each) => each.serverLine())
+        .join("\n"),
+    );
+    member.configure({ dynamicConfigFile });
+    await recover(cfg(member), "--discard", `${member.sid}`, "--yes");
+    await ensemble.startMembers(member.sid);
+    await withClient(one, (zk) => zk.reconfig({ joining: member.serverLine() }));
+  }
+  expect(await members()).toEqual(["server.1", "server.2", "server.3"]);
+  await one.kill();
+  await ensemble.awaitServing([2, 3]);
+  await expectServed([two, three], names);
+});
+
+it("keeps the readable data of a damaged standalone server with a log directory of its own", async () => {
+  const dataLogDir = checkout.path("standalone-log");
+  const server = new Subject(
+    "menagerie",
+    { program: program(), config: { dataLogDir, preAllocSize: 64 } },
+    await freePort(),
+  );
+  onTestFinished(() => server.dispose());
+  await server.start();
+  const names = await writeAroundHole(server);
+  expect(await recover(server.configFile)).toContain("Server 0 (running)");
+  await server.kill();
+  zeroAfter(join(dataLogDir, "version-2"), "a20");
+  expect(await recover(server.configFile)).toMatch(/damage .*log\.1 /);
+  await recover(server.configFile, "--keep", "0", "--yes");
+  await server.start();
+  names.push(...(await write(server, "b")));
+  await server.kill();
+  await server.start();
+  await expectServed([server], names);
+});

@@ -1,0 +1,89 @@
+import { expect, it } from "vitest";
+import type { Client } from "../../../src/client/index.ts";
+import {
+  type Hold,
+  LeaderLatch,
+  Lock,
+  LockingQueue,
+  ReadWriteLock,
+  Semaphore,
+  uniqueName,
+  WorkerIds,
+} from "../../../src/recipes/index.ts";
+import { childCount, eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
+
+const HOLDS: Readonly<Record<string, (zk: Client) => Promise<Hold>>> = {
+  "a lock": (zk) => new Lock(zk, "/r").acquire(),
+  "a read lock": (zk) => new ReadWriteLock(zk, "/r").acquireRead(),
+  "a write lock": (zk) => new ReadWriteLock(zk, "/r").acquireWrite(),
+  "a downgraded lock": async (zk) => {
+    const lock = new ReadWriteLock(zk, "/r");
+    await using write = await lock.acquireWrite();
+    return await lock.downgrade(write);
+  },
+  "a semaphore": (zk) => new Semaphore(zk, "/r", { maxLeases: 1 }).acquire(),
+  "a worker id": async (zk) => (await new WorkerIds(zk, "/r", { count: 1 }).claim()).hold,
+  "a unique name": (zk) => uniqueName(zk, "/r", "name-"),
+};
+
+it.each(Object.entries(HOLDS))(
+  "the holder of %s is told when its znode is deleted, but not when it changes",
+  async (_name, acquire) => {
+    await using world = await RecipeWorld.start();
+    const [zk, operator] = [await world.client(), await world.client()];
+    const hold = await acquire(zk);
+    const isWatched = () => zk.checkWatches(hold.path, "data");
+    await eventually(isWatched);
+    await operator.set(hold.path, "changed");
+    await eventually(isWatched);
+    expect(hold.isHeld).toBe(true);
+    await operator.delete(hold.path);
+    await eventually(() => !hold.isHeld);
+    expect(hold.signal.reason.reason).toBe("deleted");
+  },
+);
+
+it("a leader is told when its znode is deleted", async () => {
+  await using world = await RecipeWorld.start();
+  await using latch = new LeaderLatch(await world.client(), "/r").start();
+  const hold = await latch.lead();
+  await (await world.client()).delete(hold.path);
+  await eventually(() => hold.signal.aborted);
+  expect(hold.signal.reason.reason).toBe("deleted");
+});
+
+it("a holder is told of a deletion during a connection loss that it has outlasted", async () => {
+  await using world = await RecipeWorld.start();
+  const zk = await world.faulty();
+  const hold = await new Lock(zk, "/r", { onSuspended: "keep" }).acquire();
+  world.proxy.cut();
+  await (await world.client()).delete(hold.path);
+  world.proxy.heal();
+  await eventually(() => hold.signal.aborted);
+  expect(hold.signal.reason.reason).toBe("deleted");
+});
+
+it("a former holder does not release the znode of its successor, which has the same name", async () => {
+  await using world = await RecipeWorld.start();
+  const [zk, other] = [await world.client(), await world.client()];
+  const { hold } = await new WorkerIds(zk, "/r", { count: 1 }).claim();
+  await Promise.all([other.delete(hold.path), other.create(hold.path, { mode: "ephemeral" })]);
+  await eventually(() => !hold.isHeld);
+  await hold.release();
+  expect(await childCount(zk, "/r")).toBe(1);
+});
+
+it("a consumer whose lock was deleted leaves the item to the next, whose signal survives consuming", async () => {
+  await using world = await RecipeWorld.start();
+  const zk = await world.client();
+  const queue = new LockingQueue(zk, "/r");
+  await queue.put("item");
+  const first = await queue.take();
+  await zk.delete(first.path.replace("entries", "taken"));
+  await eventually(() => first.signal.aborted);
+  const second = await queue.take();
+  const { signal } = second;
+  expect([await first.consume(), await second.consume()]).toEqual([false, true]);
+  await zk.sync("/");
+  expect(signal.aborted).toBe(false);
+});

@@ -1,0 +1,99 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
+import { Changes } from "../../support/data/changes.ts";
+import type { Told } from "../../support/processes/holder.ts";
+import { bundle } from "../../support/repository/bundle.ts";
+import { RecipeWorld } from "../../support/servers/recipe-world.ts";
+
+const KINDS = [
+  "lock",
+  "write lock",
+  "multi-lock",
+  "semaphore",
+  "leader selector",
+  "leader latch",
+  "worker id",
+  "item",
+  "partition",
+];
+
+const directory = mkdtempSync(join(tmpdir(), "menagerie-processes-"));
+const running = new Set<ChildProcess>();
+
+beforeAll(() => bundle([new URL("../../support/processes/holder.ts", import.meta.url).pathname], directory));
+afterEach(() => {
+  for (const child of running) child.kill("SIGKILL");
+  running.clear();
+});
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+/** A program that wants one of everything, behind a network of its own. */
+class Holder {
+  readonly proxy: FaultProxy;
+  readonly child: ChildProcess;
+  readonly #changes = new Changes();
+  told: Told[] = [];
+
+  private constructor(proxy: FaultProxy, name: string) {
+    this.proxy = proxy;
+    this.child = fork(join(directory, "holder.mjs"), [proxy.connectString, name]);
+    running.add(this.child);
+    this.child.on("message", (told) => {
+      this.told.push(told as Told);
+      this.#changes.note();
+    });
+  }
+
+  static async start(world: RecipeWorld, name: string): Promise<Holder> {
+    return new Holder(await startFaultProxy({ target: world.server.connectString }), name);
+  }
+
+  /** What was told of this event. */
+  of(event: Told["event"]): string[] {
+    return this.told.flatMap((told) => (told.event === event ? [told.what] : []));
+  }
+
+  /** Resolves when all that there is has come to this. */
+  async all(event: Told["event"]): Promise<void> {
+    await this.#changes.until(() => KINDS.every((kind) => this.of(event).includes(kind)));
+  }
+}
+
+const FAULTS: Readonly<Record<string, (holder: Holder) => void>> = {
+  "is killed": ({ child }) => child.kill("SIGKILL"),
+  "stands still": ({ child }) => child.kill("SIGSTOP"),
+  "stands still, with its network gone": ({ child, proxy }) => {
+    proxy.drop("both");
+    child.kill("SIGSTOP");
+  },
+  "is cut off": ({ proxy }) => proxy.drop("both"),
+};
+
+it.each(Object.entries(FAULTS))(
+  "a holder that %s is followed by the next, and does nothing more",
+  async (name, fault) => {
+    await using world = await RecipeWorld.start();
+    const zk = await world.client();
+    await zk.createAll("/queue/entries/entry-100-", { mode: "persistent-sequential" });
+    const first = await Holder.start(world, "first");
+    await first.all("works");
+    const second = await Holder.start(world, "second");
+    fault(first);
+    await second.all("held");
+
+    // All that it has told until now was before the next one had it, unless it runs.
+    if (!name.startsWith("stands still"))
+      expect(first.of("lost").sort()).toEqual(name === "is killed" ? [] : [...KINDS].sort());
+    first.told = [];
+    if (name === "is killed") return;
+    first.child.kill("SIGCONT");
+    if (name.startsWith("stands still")) await first.all("lost");
+    expect(first.of("works")).toEqual([]);
+    await first.proxy.close();
+    await second.proxy.close();
+  },
+);

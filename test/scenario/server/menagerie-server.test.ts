@@ -1,0 +1,183 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { Checkout, freePort } from "../../support/repository/checkout.ts";
+
+let checkout: Checkout;
+const processes: ChildProcess[] = [];
+
+beforeAll(async () => {
+  checkout = await Checkout.create();
+});
+afterAll(() => checkout.remove());
+afterEach(() => {
+  for (const child of processes.splice(0)) child.kill("SIGKILL");
+  checkout.remove("data");
+});
+
+function menagerie(...words: string[]): ChildProcess {
+  const child = spawn(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...words], {
+    cwd: checkout.root,
+  });
+  processes.push(child);
+  return child;
+}
+
+/** Resolves with standard output as soon as it has so many lines. */
+async function firstLines(child: ChildProcess, lines: number): Promise<string> {
+  let text = "";
+  for await (const piece of child.stdout ?? []) {
+    text += piece;
+    if (text.split("\n").length > lines) break;
+  }
+  return text;
+}
+
+/** What the kernel answers to a client at this address: every 127.x.x.x is this machine. */
+async function isServed(host: string, port: number): Promise<boolean> {
+  const socket = connect({ host, port });
+  try {
+    await once(socket, "connect");
+    return true;
+  } catch (error) {
+    expect((error as { code?: string }).code).toBe("ECONNREFUSED");
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}
+
+describe("--quickstart", () => {
+  test("serves this machine, says how to connect, and ends on Ctrl-C", async () => {
+    const [port, adminPort] = [await freePort(), await freePort()];
+    const child = menagerie("server", "--quickstart", "--port", `${port}`, "--admin-port", `${adminPort}`);
+    expect(await firstLines(child, 3)).toBe(
+      `Ready: connect ZooKeeper clients to 127.0.0.1:${port}, look at http://127.0.0.1:${adminPort}/; data in ${checkout.path("data")}, Ctrl-C stops.
+Only this machine can connect. To let others in: npm start -- --address 0.0.0.0
+open ports: client localhost:${port} (this machine, plain, no authentication); admin 127.0.0.1:${adminPort} (this machine, plain, no authentication)
+`,
+    );
+    expect(await askFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");
+    expect(await isServed("127.0.0.2", port)).toBe(false);
+    const answer = (await (await fetch(`http://127.0.0.1:${adminPort}/commands/ruok`)).json()) as {
+      error: unknown;
+    };
+    expect(answer.error).toBeNull();
+    child.kill("SIGINT");
+    expect(await once(child, "exit")).toEqual([0, null]);
+    expect(existsSync(checkout.path("data/version-2"))).toBe(true);
+  });
+
+  test("--address 0.0.0.0 serves everybody; without an AdminServer none is named", async () => {
+    const port = await freePort();
+    const words = ["--port", `${port}`, "--address", "0.0.0.0", "-Dzookeeper.admin.enableServer=false"];
+    const child = menagerie("server", "--quickstart", ...words);
+    expect(await firstLines(child, 2)).toBe(
+      `Ready: connect ZooKeeper clients to 127.0.0.1:${port}; data in ${checkout.path("data")}, Ctrl-C stops.\nopen ports: client *:${port} (network, plain, no authentication)\n`,
+    );
+    expect(await isServed("127.0.0.2", port)).toBe(true);
+  });
+
+  test("where port 8080 is taken, the AdminServer gets another one", async () => {
+    // If somebody else has it, it is taken just as well.
+    const other = createServer().listen(8080, "127.0.0.1");
+    await Promise.race([once(other, "listening"), once(other, "error").catch(() => {})]);
+    try {
+      const child = menagerie("server", "--quickstart", "--port", "0");
+      const [, adminPort] = /look at http:\/\/127\.0\.0\.1:(\d+)\//.exec(await firstLines(child, 1)) ?? [];
+      expect(Number(adminPort)).toBeGreaterThan(0);
+      expect(adminPort).not.toBe("8080");
+      expect((await fetch(`http://127.0.0.1:${adminPort}/commands/ruok`)).status).toBe(200);
+    } finally {
+      other.close();
+    }
+  });
+
+  test("an --admin-port that is taken ends it with Apache's exit code, before it says that it is ready", async () => {
+    const other = createServer().listen(0, "127.0.0.1");
+    await once(other, "listening");
+    const { port } = other.address() as AddressInfo;
+    try {
+      const words = ["server", "--quickstart", "--port", "0", "--admin-port", `${port}`];
+      const outcome = await checkout.run(process.execPath, [
+        checkout.path("dist/bin/menagerie.js"),
+        ...words,
+      ]);
+      expect(outcome.code).toBe(4);
+      expect(outcome.stdout).toContain("the port is in use");
+      expect(outcome.stdout).not.toContain("Ready");
+    } finally {
+      other.close();
+    }
+  });
+
+  test("with a configuration file, that is what counts", async () => {
+    const port = await freePort();
+    const file = checkout.write("own.cfg", `dataDir=${checkout.path("data")}\nclientPort=${port}\n`);
+    const child = menagerie("server", "--quickstart", file);
+    let output = "";
+    child.stdout?.on("data", (piece) => {
+      output += piece;
+    });
+    await expect.poll(() => output, { timeout: 20_000 }).toContain("serving clients");
+    expect(await isServed("127.0.0.2", port)).toBe(true);
+  });
+});
+
+test("port datadir ticktime maxcnxns is a server too", async () => {
+  const child = menagerie("server", "0", "./data", "500", "7", "-Dzookeeper.4lw.commands.whitelist=conf");
+  let output = "";
+  child.stdout?.on("data", (piece) => {
+    output += piece;
+  });
+  await expect.poll(() => output, { timeout: 20_000 }).toContain("serving clients");
+  const port = Number(/port=(\d+)/.exec(output)?.[1]);
+  const conf = await askFourLetterWord("127.0.0.1", port, "conf", 5000);
+  expect(conf).toContain("tickTime=500\nmaxClientCnxns=7\nminSessionTimeout=1000\n");
+});
+
+test.each([
+  [
+    ["server"],
+    2,
+    "Invalid arguments, exiting abnormally\nUsage: ZooKeeperServerMain configfile | port datadir",
+  ],
+  [["server", "1", "2", "3", "4", "5"], 2, "Invalid arguments, exiting abnormally"],
+  [["server", "x", "data"], 2, 'clientPort=x: For input string: "x" (allowed: 0..65535)'],
+  [["server", "none.cfg"], 2, "none.cfg file is missing"],
+  [["server", "--quickstart", "--port", "x"], 2, "--port=x"],
+  [["server", "--quickstart", "zoo.cfg", "--port", "1"], 2, "set clientPort in it"],
+  [["server", "zoo.cfg", "--address", "::1"], 2, "set clientPortAddress in it"],
+  [["server", "status"], 1, "zoo.cfg: no such file"],
+  [["nonsense"], 1, "unknown command 'nonsense'"],
+])("menagerie %j ends with %i", async (words, code, told) => {
+  const outcome = await checkout.run(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...words]);
+  expect(outcome.code).toBe(code);
+  expect(outcome.stderr).toContain(told);
+});
+
+test("--version names both versions", async () => {
+  const { stdout } = await checkout.run(process.execPath, [
+    checkout.path("dist/bin/menagerie.js"),
+    "--version",
+  ]);
+  expect(stdout).toMatch(/^Apache ZooKeeper, version 3\.9\.4-menagerie-/);
+});
+
+test("menagerie server start and stop are those of zkServer.sh", async () => {
+  const port = await freePort();
+  checkout.write("conf/zoo.cfg", `dataDir=${checkout.path("data")}\nclientPort=${port}\n`);
+  const run = (verb: string) =>
+    checkout.run(process.execPath, [
+      checkout.path("dist/bin/menagerie.js"),
+      "server",
+      verb,
+      "-Dzookeeper.4lw.commands.whitelist=ruok",
+    ]);
+  expect((await run("start")).stdout).toBe("Starting zookeeper ... STARTED\n");
+  const answer = await askFourLetterWord("127.0.0.1", port, "ruok", 5000).finally(() => run("stop"));
+  expect(answer).toBe("imok");
+});

@@ -1,0 +1,123 @@
+import { execFileSync } from "node:child_process";
+import { constants, openSync, readSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, expect, it } from "vitest";
+import { WireClient } from "../../support/clients/wire-client.ts";
+import { freePort } from "../../support/repository/checkout.ts";
+import { removeServerProgram, ServerProcess } from "../../support/servers/server-process.ts";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+import { until } from "../../support/until.ts";
+
+/** What a server keeps for a reader that does not read is a part of their lines, which have these names. */
+const WRITES = 900;
+const BATCH = 300;
+const NAME = "n".repeat(2000);
+
+const directories: string[] = [];
+const processes: ServerProcess[] = [];
+
+afterEach(async () => {
+  for (const { child, exited } of processes.splice(0)) {
+    child.kill("SIGKILL");
+    await exited;
+  }
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
+});
+afterAll(removeServerProgram);
+
+/** Reads what has been written to a pipe since the last time. */
+type Reader = () => string;
+
+async function start(port: number, prelude = ":"): Promise<ServerProcess> {
+  const dataDir = temporaryDirectory("log");
+  directories.push(dataDir);
+  const server = await ServerProcess.start(port, dataDir, {
+    flags: ["-Dzookeeper.audit.enable=true"],
+    prelude,
+  });
+  processes.push(server);
+  return server;
+}
+
+/** Node gives its children sockets, as systemd gives them to services. */
+async function behindSocket(port: number): Promise<Reader> {
+  const server = await start(port);
+  server.child.stdout?.pause();
+  return () => {
+    server.child.stdout?.resume();
+    return server.output;
+  };
+}
+
+async function behindPipe(port: number): Promise<Reader> {
+  const directory = temporaryDirectory("pipe");
+  directories.push(directory);
+  const pipe = join(directory, "log");
+  execFileSync("mkfifo", [pipe]);
+  const descriptor = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);
+  await start(port, `exec >'${pipe}'`);
+  const buffer = Buffer.alloc(1 << 16);
+  let text = "";
+  return () => {
+    try {
+      for (let bytes = 1; bytes > 0; ) {
+        bytes = readSync(descriptor, buffer);
+        text += buffer.toString("latin1", 0, bytes);
+      }
+    } catch (error) {
+      // Nothing more for now.
+      if ((error as NodeJS.ErrnoException).code !== "EAGAIN") throw error;
+    }
+    return text;
+  };
+}
+
+it.each([
+  ["socket", behindSocket],
+  ["pipe", behindPipe],
+])(
+  "a server whose log nobody reads from its %s serves on, and tells later how much is missing",
+  async (_kind, open) => {
+    const port = await freePort();
+    const read = await open(port);
+    const client = await WireClient.connect(port);
+    let written = 0;
+    const write = async (): Promise<number> => (await client.create(`/${NAME}${written++}`)).err;
+    while (written < WRITES) {
+      const errors = await Promise.all(Array.from({ length: BATCH }, write));
+      expect(errors.filter((err) => err !== 0)).toEqual([]);
+    }
+    const lost = await until(
+      "the number of lost lines",
+      async () => {
+        await write();
+        const [, count] = /- (\d+) lines of this log are lost/.exec(read()) ?? [];
+        return count === undefined ? undefined : Number(count);
+      },
+      20_000,
+    );
+    await write();
+    const logged = (): number =>
+      read().match(/ operation=create\t.*result=success\n|\toperation=create\t.*result=success\n/g)?.length ??
+      0;
+    await expect.poll(() => logged() + lost).toBe(written);
+    expect(lost).toBeGreaterThan(0);
+  },
+);
+
+it("a server whose log nobody reads ends in order when it is asked to", async () => {
+  const port = await freePort();
+  await behindSocket(port);
+  const client = await WireClient.connect(port);
+  for (let batch = 0; batch < 3; batch++) {
+    await Promise.all(Array.from({ length: BATCH }, (_, n) => client.create(`/${NAME}${batch}-${n}`)));
+  }
+  expect(await exitOf(processes[0]!)).toBe(0);
+});
+
+/** Its streams stay open until they have been read. */
+function exitOf({ child }: ServerProcess): Promise<number | null> {
+  const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
+  child.kill("SIGTERM");
+  return exited;
+}

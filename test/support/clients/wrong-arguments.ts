@@ -1,0 +1,99 @@
+import { expect } from "vitest";
+import { MisuseError } from "../../../src/client/index.ts";
+
+/** One of every type that JavaScript has, and of some that programs mix up. */
+const VALUES = {
+  undefined: undefined,
+  null: null,
+  true: true,
+  zero: 0,
+  number: 42,
+  NaN: Number.NaN,
+  negative: -7.5,
+  bigint: 10n,
+  symbol: Symbol("s"),
+  text: "text",
+  path: "/a/path",
+  empty: "",
+  object: { nonsense: 1 },
+  array: ["text"],
+  bytes: Buffer.from("bytes"),
+  words: new Uint16Array(2),
+  function: () => {},
+  promise: Promise.resolve("text"),
+} as const;
+export type Sample = keyof typeof VALUES;
+export const ALL = Object.keys(VALUES) as Sample[];
+
+/** An argument or an option: a value that is right, and the samples that are. */
+export interface Argument {
+  readonly name: string;
+  readonly right?: unknown;
+  readonly takes: readonly Sample[];
+  /** Of options: what each one takes. */
+  readonly fields?: Readonly<Record<string, readonly Sample[]>>;
+}
+
+/** An argument for which these samples are right. */
+export const one = (name: string, right: unknown, ...takes: Sample[]): Argument => ({ name, right, takes });
+/** Options, and what each one takes. */
+export function given(fields: Argument["fields"] = {}, right: object = {}): Argument {
+  return { name: "", right, takes: ["undefined", "null", "object"], fields };
+}
+export type Call = (...args: unknown[]) => unknown;
+
+/** The refusal, or whatever came instead. */
+async function rejectionOf(call: () => unknown): Promise<unknown> {
+  try {
+    return await call();
+  } catch (error) {
+    return error;
+  }
+}
+
+function expectRejection(error: unknown, name: string, what: string): void {
+  expect(error, what).toBeInstanceOf(MisuseError);
+  // In words, and with the name of what is wrong.
+  expect((error as Error).message, what).toContain(name);
+}
+
+/** Calls with one wrong argument after the other. */
+export async function refuses(
+  args: readonly Argument[],
+  call: Call,
+  asked: readonly string[],
+): Promise<void> {
+  const right = args.map((argument) => argument.right);
+  for (const [i, { name, takes, fields }] of args.entries()) {
+    const withArgument = (value: unknown): unknown[] => right.with(i, value);
+    for (const sample of ALL.filter((sample) => !takes.includes(sample))) {
+      // A listener may be any function, and options any object with the right names.
+      const error = await rejectionOf(() => call(...withArgument(VALUES[sample])));
+      expectRejection(error, fields === undefined ? name : "", `${name || "options"} = ${sample}`);
+    }
+    if (fields === undefined) continue;
+    const base = right[i] as object;
+    for (const [field, fits] of Object.entries(fields)) {
+      // An optional field that is null counts as omitted.
+      const omitted = field in base ? ["undefined"] : ["undefined", "null"];
+      for (const sample of ALL.filter((s) => !omitted.includes(s) && !fits.includes(s))) {
+        const error = await rejectionOf(() => call(...withArgument({ ...base, [field]: VALUES[sample] })));
+        expectRejection(error, field, `${field}: ${sample}`);
+      }
+      const misspelt = `${field.slice(0, -1)}x`;
+      const error = await rejectionOf(() => call(...withArgument({ ...base, [misspelt]: 1 })));
+      expectRejection(error, `"${misspelt}"`, misspelt);
+    }
+  }
+  expect(asked).toEqual([]);
+}
+
+/** Names of all methods, those of the classes above included. */
+export function methodsOf(type: { readonly prototype: object }): string[] {
+  const names = new Set<string>();
+  for (let at = type.prototype; at !== Object.prototype; at = Object.getPrototypeOf(at)) {
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(at)))
+      if (typeof value === "function" && name !== "constructor") names.add(name);
+  }
+  return [...names].sort();
+}

@@ -1,0 +1,50 @@
+import type { ServerTree } from "../data/server-tree.ts";
+import { createdZnodes, invented, multis, refusedWrites, sequenceNumbers } from "./checks-nodes.ts";
+import { oneOrder, sessionOrder } from "./checks-order.ts";
+import { reads } from "./checks-reads.ts";
+import { ephemerals, equalTrees } from "./checks-servers.ts";
+import { chains } from "./checks-versions.ts";
+import { indexHistory } from "./operation-index.ts";
+import type { OperationLog } from "./operation-log.ts";
+
+/** What is there after a workload has stopped. */
+export interface Evidence {
+  readonly history: Pick<OperationLog, "writes" | "reads">;
+  /** By server, after a sync. */
+  readonly trees: ReadonlyMap<number, ServerTree>;
+  /** Hex ids of the sessions that live. */
+  readonly livingSessions: ReadonlySet<string>;
+}
+
+const CHECKS = {
+  createdZnodes,
+  refusedWrites,
+  invented,
+  multis,
+  sequenceNumbers,
+  chains,
+  sessionOrder,
+  oneOrder,
+  reads,
+};
+
+/**
+ * What contradicts the promises: every acknowledged write is on every server (or properly superseded), what was refused
+ * is not, all servers have the same tree, the order of zxids is that of each session and of real time, no version has
+ * two writers, sequence numbers are unique, ephemerals are those of the living sessions. Empty when all is well.
+ */
+export function checkHistory(evidence: Evidence): string[] {
+  return Object.values(findingsByCheck(evidence)).flat();
+}
+
+/** The findings of {@link checkHistory}, by the name of the check. */
+export function findingsByCheck({ history, trees, livingSessions }: Evidence): Record<string, string[]> {
+  const [first] = trees.values();
+  if (first === undefined) return { equalTrees: ["no server was read"] };
+  const index = indexHistory(history, first);
+  return {
+    equalTrees: [...equalTrees(trees)],
+    ephemerals: [...ephemerals(index, livingSessions)],
+    ...Object.fromEntries(Object.entries(CHECKS).map(([name, check]) => [name, [...check(index)]])),
+  };
+}

@@ -1,0 +1,14 @@
+import { expect } from "vitest";
+import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../../../sim/run/ensemble-run.ts";
+
+/** Nothing rang, or the message says what did and how to see it again. */
+export async function expectQuiet(options: EnsembleRunOptions): Promise<EnsembleRun> {
+  const run = await runEnsemble(options);
+  const { violation } = run;
+  const shape = options.shape === undefined ? "" : ` --shape ${options.shape}`;
+  const mode = options.mode === undefined ? "" : ` --mode ${options.mode}`;
+  const foreign = options.isForeign ? " --foreign" : "";
+  const command = `npm run sim -- --seed ${options.seed} --servers ${options.servers ?? 3}${shape}${mode}${foreign}`;
+  expect(violation && `${command}: ${violation.checker} rang: ${violation.message}`).toBeUndefined();
+  return run;
+}

@@ -1,0 +1,94 @@
+import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
+import { extension } from "../../../src/cli/certs/new-certificate.ts";
+import { type Asn1, readAsn1 } from "../../../src/transport/tls/stores/asn1.ts";
+import * as der from "../../../src/transport/tls/stores/asn1-write.ts";
+import { validDays } from "./test-ca.ts";
+
+/** A certificate with its key. */
+export interface Built {
+  readonly key: KeyObject;
+  readonly certificate: X509Certificate;
+  /** The certificate alone: a trust store. */
+  readonly pem: string;
+  /** The key, the certificate and its intermediate authorities: a key store. */
+  readonly store: string;
+  readonly name: Asn1;
+  readonly intermediates: string;
+}
+
+export interface CertificateSpec {
+  /** Self-signed without one. */
+  readonly issuer?: Built;
+  readonly days?: readonly [from: number, to: number];
+  readonly extensions?: readonly Asn1[];
+  readonly hash?: "sha1" | "sha256" | "md5";
+  /** An EC key without it. */
+  readonly rsaBits?: number;
+  readonly host?: string;
+  /** Certifies the key of this certificate again. */
+  readonly keyOf?: Built;
+}
+
+const ALGORITHMS: Readonly<Record<string, string>> = {
+  "ec sha1": "1.2.840.10045.4.1",
+  "ec sha256": "1.2.840.10045.4.3.2",
+  "rsa md5": "1.2.840.113549.1.1.4",
+  "rsa sha1": "1.2.840.113549.1.1.5",
+  "rsa sha256": "1.2.840.113549.1.1.11",
+};
+
+export const EXPIRED = [-120, -30] as const;
+
+export const EXTENSIONS = {
+  authority: extension(19, der.sequence(der.TRUE), der.TRUE),
+  lastAuthority: extension(19, der.sequence(der.TRUE, der.integer(0)), der.TRUE),
+  serverAuth: extension(37, der.sequence(der.oidValue("1.3.6.1.5.5.7.3.1"))),
+  codeSigning: extension(37, der.sequence(der.oidValue("1.3.6.1.5.5.7.3.3"))),
+  anyUsage: extension(37, der.sequence(der.oidValue("2.5.29.37.0"))),
+  onlyCrlSign: extension(15, der.bitString(Buffer.from([0x02]), 1), der.TRUE),
+  unknownCritical: extension(99, der.NULL, der.TRUE),
+  onlyExampleNames: extension(
+    30,
+    der.sequence(der.tagged(0, der.sequence(der.taggedBytes(2, Buffer.from("example.test"))))),
+  ),
+};
+
+/** Builds a certificate without key identifiers, including kinds that `menagerie certs` would never issue. */
+export function build(commonName: string, spec: CertificateSpec = {}): Built {
+  const { issuer, days = [-1, 90], extensions = [], hash = "sha256", rsaBits, host = "localhost" } = spec;
+  const { privateKey: key, publicKey } = spec.keyOf
+    ? { privateKey: spec.keyOf.key, publicKey: spec.keyOf.certificate.publicKey }
+    : rsaBits
+      ? generateKeyPairSync("rsa", { modulusLength: rsaBits })
+      : generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const name = der.sequence(der.setOf(der.sequence(der.oidValue("2.5.4.3"), der.utf8String(commonName))));
+  const signer = issuer?.key ?? key;
+  const oid = der.oidValue(ALGORITHMS[`${signer.asymmetricKeyType} ${hash}`]!);
+  const algorithm = signer.asymmetricKeyType === "rsa" ? der.sequence(oid, der.NULL) : der.sequence(oid);
+  const { validFromMs, validToMs } = validDays(...days);
+  const hosts = extension(17, der.sequence(der.taggedBytes(2, Buffer.from(host))));
+  const signed = der.sequence(
+    der.tagged(0, der.integer(2)),
+    der.integer(Buffer.concat([Buffer.from([1]), randomBytes(8)])),
+    algorithm,
+    issuer?.name ?? name,
+    der.sequence(der.time(validFromMs), der.time(validToMs)),
+    name,
+    readAsn1(publicKey.export({ type: "spki", format: "der" })),
+    der.tagged(3, der.sequence(hosts, ...extensions)),
+  );
+  const signature = der.bitString(sign(hash, der.writeAsn1(signed), signer));
+  const certificate = new X509Certificate(der.writeAsn1(der.sequence(signed, algorithm, signature)));
+  const pem = certificate.toString();
+  const chain = pem + (issuer?.intermediates ?? "");
+  const store = key.export({ type: "pkcs8", format: "pem" }) + chain;
+  return { key, certificate, pem, store, name, intermediates: issuer === undefined ? "" : chain };
+}
+
+/** Builds a certificate that may issue others. */
+export function buildCa(commonName: string, spec: CertificateSpec = {}): Built {
+  return build(commonName, {
+    ...spec,
+    extensions: [EXTENSIONS.authority, ...(spec.extensions ?? [])],
+  });
+}

@@ -1,0 +1,66 @@
+import { generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
+import {
+  type CertificateContent,
+  type Issuer,
+  newCertificate,
+} from "../../../src/cli/certs/new-certificate.ts";
+import { newRevocationList } from "../../../src/cli/certs/revocation-list.ts";
+
+const DAY_MS = 86_400_000;
+
+/** A validity from so many days after now to so many days after now. */
+export function validDays(from: number, to: number): { validFromMs: number; validToMs: number } {
+  return { validFromMs: Date.now() + from * DAY_MS, validToMs: Date.now() + to * DAY_MS };
+}
+
+/** An authority in memory that issues good and bad certificates, as PEM. It needs no openssl. */
+export class TestCa {
+  readonly #issuer: Required<Issuer>;
+
+  constructor(name = "Test Authority") {
+    this.#issuer = make({ name, use: "authority", hosts: [], ...validDays(-30, 30) });
+  }
+
+  /** The authority's certificate: a trust store. */
+  get pem(): string {
+    return this.#issuer.certificate.toString();
+  }
+
+  /** A key store. By default it is valid now, for both ends of a connection on this machine. */
+  issue(name: string, content: Partial<CertificateContent> = {}): string {
+    const defaults = { name, use: "server", hosts: ["localhost", "127.0.0.1"], ...validDays(-1, 2) } as const;
+    const { key, certificate } = make({ ...defaults, ...content }, this.#issuer);
+    return `${key.export({ type: "pkcs8", format: "pem" })}${certificate}`;
+  }
+
+  /** A list that revokes the certificates of these key stores. */
+  revocationList(keyStores: readonly string[], validity = validDays(-1, 2)): string {
+    const serialNumbers = keyStores.map((pem) => new X509Certificate(pem).serialNumber);
+    return newRevocationList({ serialNumbers, ...validity }, this.#issuer);
+  }
+}
+
+function make(
+  content: Omit<CertificateContent, "publicKey">,
+  issuer?: Issuer,
+): { key: KeyObject; certificate: X509Certificate } {
+  const { privateKey: key, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  return {
+    key,
+    certificate: new X509Certificate(newCertificate({ ...content, publicKey }, issuer ?? { key })),
+  };
+}
+
+/** One key store for each way in which a certificate can be bad, with the words that must name the reason. */
+export function badKeyStores(authority: TestCa) {
+  return {
+    expired: { pem: authority.issue("old", validDays(-3, -1)), words: "has expired" },
+    "clock off": { pem: authority.issue("early", validDays(1, 3)), words: "is not valid yet" },
+    "unknown authority": { pem: new TestCa("Other").issue("stranger"), words: "unknown authority" },
+    "wrong host": {
+      pem: authority.issue("elsewhere", { hosts: ["192.0.2.1"] }),
+      words: "issued for another host",
+    },
+    revoked: { pem: authority.issue("stolen"), words: "has been revoked" },
+  };
+}

@@ -1,0 +1,121 @@
+import { expect, test, vi } from "vitest";
+import { encodeNotification } from "../../../src/core/election/notification.ts";
+import type { PeerReady } from "../../../src/core/zab/peer-io.ts";
+import type { DataRepair } from "../../../src/server/ensemble/repair/data-repair.ts";
+import { RecordFetcher } from "../../../src/server/ensemble/repair/record-fetcher.ts";
+import {
+  encodeReadable,
+  type RepairMessage,
+  repairMessageIn,
+} from "../../../src/server/ensemble/repair/repair-wire.ts";
+import type { Doubt } from "../../../src/server/ensemble/repair/resume-rule.ts";
+import type { ServerFoundation } from "../../../src/server/server-parts.ts";
+import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
+import { logBytes, zx } from "../../support/data/storage.ts";
+import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
+
+const VOTE = encodeNotification(
+  { state: "looking", leader: 1, zxid: zx(3), electionEpoch: 1, peerEpoch: 1 },
+  new Uint8Array(0),
+);
+
+/** Server 2 of three, which lacks the txns after 5 and has sent its vote to the others. A tick takes 2 s. */
+function borrowing(doubt?: Doubt) {
+  const ports = new ManualPorts();
+  const config = {
+    files: { serverId: 2 },
+    sessions: { tickTimeMs: 2000 },
+    ensemble: { initLimitTicks: 10, syncLimitTicks: 5 },
+  };
+  const foundation = {
+    ports,
+    config,
+    storage: { storageFactory: { recordBytesMax: 4096 } },
+  } as unknown as ServerFoundation;
+  const filling = { wantedFrom: () => 5, offer: vi.fn(), donors: { rewind: vi.fn() } };
+  const repair = {
+    isDamaged: true,
+    isReady: false,
+    doubt,
+    extent: { lastZxid: 5, isExact: false },
+    committed: 0,
+    filling,
+    remind: vi.fn(),
+    resume: vi.fn(),
+  };
+  const requests: string[] = [];
+  const links = {
+    view: () => ({ committed: membershipOf(3), lastSeen: null }),
+    others: () => [1, 3],
+    notify(to: number, payload: Uint8Array) {
+      const { after, skip } = repairMessageIn(payload)!;
+      if (after >= 0) requests.push(`server ${to}, from byte ${skip}`);
+    },
+    step: vi.fn(),
+  };
+  const fetcher = new RecordFetcher(foundation, links, repair as unknown as DataRepair);
+  fetcher.withRequests({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
+  return {
+    repair,
+    requests,
+    step: links.step,
+    hear: (from: number, request?: RepairMessage) =>
+      fetcher.notified({ kind: "notification", from, payload: VOTE }, request),
+    lend: (skip: number, bytes: Uint8Array) =>
+      fetcher.answered(1, { kind: "records", after: zx(5), skip, bytes }),
+    tick(count: number): void {
+      for (let done = 0; done < count; done++) ports.tick();
+    },
+  };
+}
+
+test("a member that appears is asked once, and its vote waits two ticks for the records", () => {
+  const { hear, tick, requests, step } = borrowing();
+  hear(1);
+  hear(1);
+  expect(requests).toEqual(["server 1, from byte 0"]);
+  tick(1);
+  expect(step).not.toHaveBeenCalled();
+  tick(1);
+  expect(step.mock.calls).toMatchObject([[{ kind: "notification", from: 1 }]]);
+});
+
+test("a record that comes in two answers is put together", () => {
+  const { lend, requests, repair } = borrowing();
+  const frame = logBytes([6]).subarray(LOG_HEADER_BYTES);
+  lend(0, frame.subarray(0, 30));
+  lend(30, frame.subarray(30));
+  expect(requests).toEqual(["server 1, from byte 30"]);
+  expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }], 1);
+});
+
+test("a lender that had nothing is asked again after each syncLimit", () => {
+  const { lend, tick, requests } = borrowing();
+  lend(0, new Uint8Array(0));
+  tick(14);
+  expect(requests.filter((request) => request.startsWith("server 1"))).toHaveLength(2);
+});
+
+test("the operator is reminded of the silent voters after initLimit, and then once a minute", () => {
+  const { hear, tick, repair } = borrowing();
+  hear(1);
+  tick(59);
+  expect(repair.remind.mock.calls).toEqual([[[3]], [[3]]]);
+});
+
+test.each([
+  [1, 5, true],
+  [3, 5, false],
+  [3, 4, true],
+  [1, 6, false],
+])(
+  "if doubtful server %i can read up to txn %i, server 2 with 5 cuts its log first: %s",
+  (sid, readable, cuts) => {
+    const { hear, tick, repair } = borrowing({ kind: "torn", lastZxid: zx(5) });
+    hear(sid, { kind: "doubtful", after: zx(readable), skip: 0, bytes: encodeReadable(zx(readable), zx(0)) });
+    hear(4 - sid);
+    tick(2);
+    expect(repair.resume).toHaveBeenCalledTimes(cuts ? 1 : 0);
+  },
+);

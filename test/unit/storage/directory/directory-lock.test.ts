@@ -1,0 +1,223 @@
+import { describe, expect, it } from "vitest";
+import {
+  type LockHolder,
+  type LockSystem,
+  lockDirectory,
+} from "../../../../src/storage/directory/directory-lock.ts";
+import { RecordedLog } from "../../../support/servers/test-server.ts";
+
+type Holder = Partial<LockHolder> & {
+  pid: number;
+  /** The mounted file system through which it sees the directory. */
+  device?: string;
+  /** As the version before sockets, or on a file system without them. */
+  hasSockets?: boolean;
+};
+
+/** Several machines on one volume, with a clock that only moves when someone sleeps. */
+class World {
+  readonly files = new Map<string, { text: string; modifiedAt: number }>();
+  readonly alive = new Set<string>();
+  readonly log = new RecordedLog();
+  nowMs = 0;
+  #suffix = 0;
+  readonly #beats = new Map<string, string>();
+  /** Who listens, and from where it can be reached. */
+  readonly #sockets = new Map<string, { owner: string; reach: string }>();
+
+  claim(system: LockSystem) {
+    return lockDirectory(system, "/data", this.log);
+  }
+
+  boot({ device = "8:1", hasSockets = true, ...holder }: Holder): LockSystem {
+    const self = { startTicks: "100", scope: "boot-1 pid:[1]", host: "alpha", kernel: "boot-1", ...holder };
+    const key = (pid: number, ticks: string) => `${self.scope} ${pid} ${ticks}`;
+    const reach = `${self.kernel} ${device}`;
+    this.alive.add(key(self.pid, self.startTicks));
+    return {
+      self,
+      deviceOf: async () => device,
+      listen: async (directory, name) => {
+        if (!hasSockets) return undefined;
+        const path = `${directory}/${name}`;
+        this.files.set(path, { text: "", modifiedAt: this.nowMs });
+        this.#sockets.set(path, { owner: key(self.pid, self.startTicks), reach });
+        return async () => void this.files.delete(path);
+      },
+      isAnswered: async (directory, name) => {
+        const path = `${directory}/${name}`;
+        const socket = this.#sockets.get(path);
+        if (!this.files.has(path) || socket === undefined) return undefined;
+        return socket.reach === reach && this.alive.has(socket.owner);
+      },
+      uniqueSuffix: () => `${this.#suffix++}`,
+      list: async () => [...this.files.keys()].map((path) => path.slice("/data/".length)),
+      read: async (path) => this.files.get(path)?.text,
+      publish: async (path, text) => void this.files.set(path, { text, modifiedAt: this.nowMs }),
+      remove: async (path) => void this.files.delete(path),
+      startTicksOf: async (pid) => {
+        const found = [...this.alive].find((entry) => entry.startsWith(`${self.scope} ${pid} `));
+        return found?.split(" ").at(-1);
+      },
+      beat: (path) => {
+        this.#beats.set(path, key(self.pid, self.startTicks));
+        return () => this.#beats.delete(path);
+      },
+      modifiedAt: async (path) => this.files.get(path)?.modifiedAt,
+      sleep: async (ms) => {
+        this.nowMs += ms;
+        for (const [path, owner] of this.#beats) {
+          const file = this.files.get(path);
+          if (file !== undefined && this.alive.has(owner))
+            file.modifiedAt = Math.floor(this.nowMs / 2000) * 2000;
+        }
+        await new Promise((resolve) => setImmediate(resolve));
+      },
+    };
+  }
+
+  kill(system: LockSystem): void {
+    this.alive.delete(`${system.self.scope} ${system.self.pid} ${system.self.startTicks}`);
+  }
+}
+
+const namesIn = (world: World) => [...world.files.keys()].map((path) => path.slice("/data/".length)).sort();
+const ofClaim = (id: string) => [`menagerie.alive.${id}`, `menagerie.lock.${id}`];
+
+describe("claimDirectory", () => {
+  it("is a file and a socket, which go on release", async () => {
+    const world = new World();
+    const lock = await world.claim(world.boot({ pid: 10 }));
+    expect(namesIn(world)).toEqual(ofClaim("10.0"));
+    await lock.release();
+    expect(namesIn(world)).toEqual([]);
+  });
+
+  it("names the living holder", async () => {
+    const world = new World();
+    await world.claim(world.boot({ pid: 10 }));
+    await expect(world.claim(world.boot({ pid: 20 }))).rejects.toMatchObject({
+      code: "EBUSY",
+      message: "/data is in use by process 10 on host alpha (its claim is the file menagerie.lock.10.0)",
+    });
+    await expect(world.claim(world.boot({ pid: 0 }))).rejects.toThrow("in use by process 10");
+    expect(world.nowMs).toBe(0);
+    expect(namesIn(world)).toEqual(ofClaim("10.0"));
+  });
+
+  it("is not held twice by one process either", async () => {
+    const world = new World();
+    const system = world.boot({ pid: 10 });
+    await world.claim(system);
+    await expect(world.claim(system)).rejects.toMatchObject({ code: "EBUSY" });
+  });
+
+  it("is not taken for that of another process with the same pid", async () => {
+    const world = new World();
+    const dead = world.boot({ pid: 10, startTicks: "100", hasSockets: false });
+    await world.claim(dead);
+    world.kill(dead);
+    world.boot({ pid: 10, startTicks: "999" });
+    await world.claim(world.boot({ pid: 20 }));
+    expect(world.nowMs).toBe(0);
+  });
+
+  it("leaves other files alone", async () => {
+    const world = new World();
+    world.files.set("/data/myid", { text: "1", modifiedAt: 0 });
+    await (await world.claim(world.boot({ pid: 10 }))).release();
+    expect(namesIn(world)).toEqual(["myid"]);
+  });
+
+  it("is got by at most one of several that start together", async () => {
+    for (let round = 0; round < 20; round++) {
+      const world = new World();
+      const starts = [30, 10, 20, 40].map((pid) => world.claim(world.boot({ pid })));
+      const results = await Promise.allSettled(starts);
+      const winners = results.filter((result) => result.status === "fulfilled");
+      expect(winners.length).toBe(1);
+      expect(namesIn(world)).toHaveLength(2);
+    }
+  });
+});
+
+const CONTAINER = { pid: 1, scope: "boot-1 pid:[2]", host: "beta" };
+
+describe.each([
+  ["the same container", { pid: 10 }],
+  ["another container of this machine", CONTAINER],
+])("a claim of %s", (_, where) => {
+  it("does not outlive a killed process, at once", async () => {
+    const world = new World();
+    const dead = world.boot(where);
+    await world.claim(dead);
+    world.kill(dead);
+    await world.claim(world.boot({ pid: 20 }));
+    expect(world.nowMs).toBe(0);
+    expect(namesIn(world)).toEqual(ofClaim("20.1"));
+  });
+
+  it("is respected for as long as the process lives, even one that stands still", async () => {
+    const world = new World();
+    const other = world.boot(where);
+    await world.claim({ ...other, beat: () => () => undefined });
+    await expect(world.claim(world.boot({ pid: 20 }))).rejects.toThrow("in use by process");
+    expect(world.log.messages("info").join()).not.toContain("watching");
+  });
+});
+
+describe.each<[string, Holder]>([
+  ["another machine", { pid: 1, scope: "boot-2 pid:[1]", kernel: "boot-2", host: "beta" }],
+  ["another mount of the same network file system", { ...CONTAINER, device: "0:44" }],
+  ["a container with a version that knows no sockets", { ...CONTAINER, kernel: "", hasSockets: false }],
+])("a claim of %s", (_, where) => {
+  it("is watched, which is told: whether it lives cannot be asked", async () => {
+    const world = new World();
+    const other = world.boot(where);
+    await world.claim(other);
+    for (const pid of [9, 0]) {
+      await expect(world.claim(world.boot({ pid }))).rejects.toThrow("process 1 on host beta");
+    }
+    // A heartbeat each, and once the second in which the first of two waits.
+    expect(world.nowMs).toBeLessThan(6000);
+    expect(namesIn(world)).toContain("menagerie.lock.1.0");
+    world.kill(other);
+    const before = world.nowMs;
+    world.log.lines.length = 0;
+    await world.claim(world.boot({ pid: 9 }));
+    expect(world.nowMs - before).toBe(6500);
+    expect(world.log.messages("info")).toEqual([
+      "/data was claimed by process 1 on host beta, which cannot be checked from here: waiting up to 6.5 s for its heartbeat",
+    ]);
+    expect(namesIn(world)).toEqual(ofClaim("9.3"));
+  });
+});
+
+it("a claim of an unreadable kind is judged by its heartbeat", async () => {
+  const world = new World();
+  world.files.set("/data/menagerie.lock.77.x", { text: "not json", modifiedAt: 0 });
+  await world.claim(world.boot({ pid: 10 }));
+  expect(namesIn(world)).toEqual(ofClaim("10.0"));
+});
+
+it("a socket whose claim was deleted goes with the next start", async () => {
+  const world = new World();
+  const dead = world.boot({ pid: 10 });
+  await world.claim(dead);
+  world.kill(dead);
+  world.files.delete("/data/menagerie.lock.10.0");
+  await world.claim(world.boot({ pid: 20 }));
+  expect(namesIn(world)).toEqual(ofClaim("20.1"));
+});
+
+it("the first of two that start together waits for the other to step back, and says so", async () => {
+  const world = new World();
+  const first = world.boot({ pid: 20 });
+  const second = world.boot({ pid: 30 });
+  const claim = world.claim(first);
+  await expect(world.claim(second)).rejects.toThrow("in use by process 20");
+  await claim;
+  expect(world.log.messages("info")).toEqual([
+    "/data was claimed by process 30 on host alpha, waiting up to 1 s for it to withdraw its claim",
+  ]);
+});

@@ -1,0 +1,148 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
+import type { DataDirectory } from "../../../../src/storage/directory/data-directory.ts";
+import { inspectLog } from "../../../../src/storage/log/log-inspection.ts";
+import { logBytes, newDisk, openDirectory, range, traced, zx } from "../../../support/data/storage.ts";
+
+const NOTHING = { atOrBelow: undefined, above: undefined };
+
+let disk: VirtualDisk;
+let directory: DataDirectory;
+
+beforeEach(async () => {
+  disk = newDisk();
+  directory = await openDirectory(disk);
+  disk.put("/data/version-2/log.5", logBytes(range(5, 9)));
+  disk.put("/data/version-2/log.a", logBytes(range(10, 19)));
+  disk.put("/data/version-2/log.100000001", logBytes(range(0x1_0000_0001, 0x1_0000_0004)));
+  disk.put("/data/version-2/snapshot.4", Buffer.alloc(10));
+  disk.put("/data/version-2/snapshot.13", Buffer.alloc(123));
+});
+
+/** The server has begun with snapshot.13. */
+const KNOWN = { wholeFrom: zx(0x13), snapshotSizeFactor: 0 };
+
+function inspection(zxid: number, through = 0x1_0000_0004, known = KNOWN) {
+  return inspectLog({ disk, directory, zxid: zx(zxid), through: zx(through), ...known });
+}
+
+function sizes(...names: string[]): number {
+  return names.reduce((sum, name) => sum + disk.get(`/data/version-2/${name}`)!.length, 0);
+}
+
+describe("surveyLog", () => {
+  it.each([
+    ["in the middle of a file", 7, 7, 8],
+    ["at the end of a file", 9, 9, 10],
+    ["at an epoch's end", 19, 19, 0x1_0000_0001],
+    ["in a gap", 0x50, 19, 0x1_0000_0001],
+    ["at the end", 0x1_0000_0004, 0x1_0000_0004, undefined],
+    ["behind the end", 0x2_0000_0000, 0x1_0000_0004, undefined],
+  ])("finds what is around a zxid: %s", async (_, zxid, atOrBelow, above) => {
+    expect(await inspection(zxid)).toMatchObject({ atOrBelow, above, snapshotBytes: 123 });
+  });
+
+  it("tells the size of what would have to be read", async () => {
+    expect((await inspection(7)).bytes).toBe(sizes("log.5", "log.a", "log.100000001"));
+    expect((await inspection(9)).bytes).toBe(sizes("log.a", "log.100000001"));
+    expect((await inspection(19)).bytes).toBe(sizes("log.100000001"));
+    expect((await inspection(0x2_0000_0000)).bytes).toBe(0);
+  });
+
+  it("sees nothing beyond the last durable record, where the file is being written", async () => {
+    const begun = { ...KNOWN, wholeFrom: zx(4) };
+    const whole = logBytes(range(10, 19));
+    disk.put("/data/version-2/log.a", whole.subarray(0, whole.length - 7));
+    disk.put("/data/version-2/log.100000001", Buffer.from("half a header"));
+    expect(await inspection(7, 18, begun)).toMatchObject({ atOrBelow: 7, above: 8 });
+    expect(await inspection(17, 18, begun)).toMatchObject({ atOrBelow: 17, above: 18 });
+    expect(await inspection(18, 18, begun)).toMatchObject({ atOrBelow: 18, above: undefined, bytes: 0 });
+    expect(await inspection(12, 11, begun)).toMatchObject({ atOrBelow: 11, above: undefined });
+  });
+
+  it("reads no file that it does not need", async () => {
+    const opened: string[] = [];
+    const { disk: watched } = traced(disk);
+    const counting = {
+      ...watched,
+      openRead(path: string) {
+        opened.push(path);
+        return watched.openRead(path);
+      },
+    };
+    await inspectLog({ disk: counting, directory, zxid: zx(12), through: zx(0x1_0000_0004), ...KNOWN });
+    expect(new Set(opened)).toEqual(new Set(["/data/version-2/log.a"]));
+  });
+
+  it("nothing there is nothing found", async () => {
+    const empty = newDisk();
+    const nowhere = await openDirectory(empty);
+    expect(
+      await inspectLog({ disk: empty, directory: nowhere, zxid: zx(5), through: zx(9), ...KNOWN }),
+    ).toEqual({
+      atOrBelow: undefined,
+      above: undefined,
+      bytes: 0,
+      snapshotBytes: 0,
+    });
+  });
+
+  it("offers nothing in front of the log", async () => {
+    expect(await inspection(3)).toMatchObject(NOTHING);
+  });
+
+  describe("for a learner that is older than the snapshot with which the server has begun", () => {
+    const E1 = 0x1_0000_0000;
+    const begunAt = (zxid: number) => ({ ...KNOWN, wholeFrom: zx(zxid) });
+    const end = E1 + 4;
+
+    it("offers the log over the beginning of an epoch if no snapshot stands there", async () => {
+      expect(await inspection(12, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 12, above: 13 });
+      expect(await inspection(19, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 19, above: E1 + 1 });
+    });
+
+    it.each([
+      ["of a txn that the log does not have", 0x20],
+      ["of the zxid at which the epoch begins", E1],
+    ])("but not if one does: %s", async (_, bridge) => {
+      disk.put(`/data/version-2/snapshot.${bridge.toString(16)}`, Buffer.alloc(1));
+      for (const begun of [bridge, E1 + 2]) {
+        expect(await inspection(12, end, begunAt(begun))).toMatchObject(NOTHING);
+        expect(await inspection(19, end, begunAt(begun))).toMatchObject(NOTHING);
+      }
+      expect(await inspection(E1 + 1, end, begunAt(E1 + 2))).toMatchObject({
+        atOrBelow: E1 + 1,
+        above: E1 + 2,
+      });
+    });
+
+    it("nor if one may have been purged", async () => {
+      await disk.remove("/data/version-2/snapshot.4");
+      await disk.remove("/data/version-2/snapshot.13");
+      disk.put(`/data/version-2/snapshot.${(E1 + 1).toString(16)}`, Buffer.alloc(1));
+      expect(await inspection(12, end, begunAt(E1 + 2))).toMatchObject(NOTHING);
+    });
+
+    it("nor with a hole inside an epoch, in the same file", async () => {
+      disk.put("/data/version-2/log.a", logBytes([...range(10, 14), ...range(17, 19)]));
+      expect(await inspection(12)).toMatchObject(NOTHING);
+      expect(await inspection(17)).toMatchObject({ atOrBelow: 17, above: 18 });
+    });
+
+    it("and looks through no more than would be sent", async () => {
+      const { disk: watched } = traced(disk);
+      let opened = 0;
+      const counting = {
+        ...watched,
+        openRead: (path: string) => {
+          opened++;
+          return watched.openRead(path);
+        },
+      };
+      const known = { wholeFrom: zx(E1 + 2), snapshotSizeFactor: 0.33 };
+      const found = await inspectLog({ disk: counting, directory, zxid: zx(12), through: zx(end), ...known });
+      expect(found.bytes).toBeGreaterThan(0.33 * found.snapshotBytes);
+      expect(opened).toBe(1);
+    });
+  });
+});
