@@ -47,7 +47,7 @@ const HEAP_MIB_MAX = 512;
 async function bundle(file: string, directory: string): Promise<URL> {
   const outfile = join(directory, `${basename(file, ".ts")}.mjs`);
   // The helpers of the tests find the recorded files relative to their own directory.
-  const define = { "import.meta.dirname": JSON.stringify(resolve("test/support")) };
+  const define = { "import.meta.dirname": JSON.stringify(resolve("test/support/data")) };
   await build({
     entryPoints: [file],
     outfile,

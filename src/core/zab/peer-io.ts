@@ -97,7 +97,7 @@ export type JobDone =
  * in memory.
  */
 export interface LogInspected {
-  readonly kind: "logSurveyed";
+  readonly kind: "logInspected";
   readonly link: LinkId;
   /** The zxid that was asked about. */
   readonly zxid: Zxid;

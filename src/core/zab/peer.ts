@@ -206,7 +206,7 @@ export class Peer {
       case "resume":
         this.#roles.resume();
         break;
-      case "logSurveyed":
+      case "logInspected":
         role?.logInspected?.(input);
         break;
       case "epochsStored":

@@ -99,7 +99,7 @@ export class StorageManager {
   }
 
   async inspection(link: LinkId, zxid: Zxid): Promise<LogInspected> {
-    return { kind: "logSurveyed", link, zxid, ...(await this.#inspection(zxid)) };
+    return { kind: "logInspected", link, zxid, ...(await this.#inspection(zxid)) };
   }
 
   async #inspection(zxid: Zxid): Promise<InspectedLog> {

@@ -54,7 +54,7 @@ export class ChaosDisks {
     const atOrBelow = log.findLast((entry) => entry.zxid <= zxid)?.zxid;
     const above = log.find((entry) => entry.zxid > zxid)?.zxid;
     const sizes = { bytes: 1, snapshotBytes: 1_000_000 };
-    this.#world.soon(process, { kind: "logSurveyed", link, zxid, atOrBelow, above, ...sizes });
+    this.#world.soon(process, { kind: "logInspected", link, zxid, atOrBelow, above, ...sizes });
   }
 
   /** What the server's disk can do next. */

@@ -120,7 +120,7 @@ export class PeerDisks {
     const above = log.find((entry) => entry.zxid > zxid)?.zxid;
     const sizes = { bytes: 1, snapshotBytes: 1_000_000 };
     this.#world.later(() =>
-      this.#world.input(node, { kind: "logSurveyed", link, zxid, atOrBelow, above, ...sizes }),
+      this.#world.input(node, { kind: "logInspected", link, zxid, atOrBelow, above, ...sizes }),
     );
   }
 

@@ -268,7 +268,7 @@ describe("what others want of the log", () => {
     storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
     expect(await read(8, 11)).toEqual([9, 10]);
     expect(await storageManager.inspection(4, zx(9))).toMatchObject({
-      kind: "logSurveyed",
+      kind: "logInspected",
       link: 4,
       zxid: 9,
       atOrBelow: 9,
