@@ -2,7 +2,7 @@
 #
 #   npm pack
 #   docker build --file deploy/Dockerfile --tag menagerie .
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 
 ENV ZOO_CONF_DIR=/conf
 ENV ZOOCFGDIR=/conf

@@ -24,7 +24,7 @@ export const MENAGERIE_VERSION: string = build.version;
 const BUILT_AT = `${build.builtAt} UTC`;
 
 /**
- * The version in Apache's `x.y.z-QUALIFIER` format, such as `3.9.4-menagerie-0.1.0`. Existing parsers accept only
+ * The version in Apache's `x.y.z-QUALIFIER` format, such as `3.9.4-menagerie-0.2.0`. Existing parsers accept only
  * letters, digits, dots and hyphens.
  */
 export const VERSION = `${ZOOKEEPER_VERSION}-menagerie-${MENAGERIE_VERSION}`;

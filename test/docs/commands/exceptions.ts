@@ -47,7 +47,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/production.md",
-    command: "sudo npm install --global --prefix /opt/menagerie ./menagerie-0.1.0.tgz",
+    command: "sudo npm install --global --prefix /opt/menagerie ./menagerie-0.2.0.tgz",
     why: "takes minutes; test/package installs the packed file",
     instead:
       'mkdir -p /opt/menagerie/bin && ln -sf "$(command -v menagerie)" "$(command -v zkServer)" /opt/menagerie/bin/',
