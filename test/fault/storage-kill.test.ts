@@ -13,7 +13,7 @@ let scratch: string;
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "menagerie-kill-"));
   await build({
-    entryPoints: [join(import.meta.dirname, "../support/storage-writer.ts")],
+    entryPoints: [join(import.meta.dirname, "../support/data/storage-writer.ts")],
     bundle: true,
     platform: "node",
     format: "esm",

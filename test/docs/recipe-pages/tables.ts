@@ -32,7 +32,7 @@ const LOCK_TABLE: Table = ["new Lock(client, path, options)", "lock", "LOCK", LO
  * The tables of each page of docs/recipes. Calls that are not there take `signal` and `deadlineMs` only, or nothing.
  */
 export const TABLES: Readonly<Record<string, readonly Table[]>> = {
-  README: [["", "patience", "WAIT", WAIT]],
+  README: [["", "internal/deadline", "WAIT", WAIT]],
   barrier: [["close(options)", "barrier", "BARRIER_CLOSE", BARRIER_CLOSE]],
   caches: [["new TreeCache(client, path, options)", "tree-cache", "TREE_CACHE", TREE_CACHE]],
   counter: [
@@ -74,19 +74,19 @@ export const TABLES: Readonly<Record<string, readonly Table[]>> = {
   queue: [
     ["new Queue(client, path, options)", "queue", "QUEUE", QUEUE],
     ["new PriorityQueue(client, path, options)", "queue", "PRIORITY_QUEUE", PRIORITY_QUEUE],
-    ["put(data, options)", "item-store", "PUT", PUT],
-    ["take(options), poll(options)", "item-store", "TAKE", TAKE],
+    ["put(data, options)", "internal/item-store", "PUT", PUT],
+    ["take(options), poll(options)", "internal/item-store", "TAKE", TAKE],
   ],
   "read-write-lock": [["new ReadWriteLock(client, path, options)", "lock", "LOCK", LOCK]],
   semaphore: [["new Semaphore(client, path, options)", "semaphore", "SEMAPHORE", SEMAPHORE]],
   "service-discovery": [
-    ["new ServiceDiscovery(client, path, options)", "report", "ERRORS", ERRORS],
+    ["new ServiceDiscovery(client, path, options)", "internal/report", "ERRORS", ERRORS],
     ["register(service)", "service-discovery", "SERVICE", SERVICE],
   ],
   "set-partitioner": [
     ["new SetPartitioner(client, path, options)", "set-partitioner", "SET_PARTITIONER", SET_PARTITIONER],
   ],
-  "shared-value": [["watch(listener, options)", "report", "ERRORS", ERRORS]],
+  "shared-value": [["watch(listener, options)", "internal/report", "ERRORS", ERRORS]],
   "two-phase-commit": [],
   "unique-ids": [
     ["new UniqueIds(client, path, options)", "unique-ids", "UNIQUE_IDS", UNIQUE_IDS],
