@@ -1,5 +1,4 @@
 import { createPrng } from "../../src/base/prng.ts";
-import { loadDataRepair } from "../../src/server/ensemble/optional-parts.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Checker } from "../observe/observation.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
@@ -39,7 +38,6 @@ export class ScriptedCluster {
     options: ScriptedClusterOptions,
     script: (cluster: ScriptedCluster) => Promise<T>,
   ): Promise<T> {
-    await loadDataRepair();
     const cluster = new ScriptedCluster(options);
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({

@@ -1,9 +1,7 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { OPEN_ACL } from "../../src/client/acl.ts";
 import { op } from "../../src/client/operations.ts";
-import { LazyFeed } from "../../src/server/feed/lazy-feed.ts";
-import { FEED_LIMITS } from "../../src/server/feed/limits.ts";
-import { startFeed } from "../../src/server/feed/start-feed.ts";
+import { FEED_LIMITS, type FeedLimits } from "../../src/server/feed/limits.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Trace } from "../observe/trace.ts";
@@ -46,8 +44,7 @@ const ACTS: readonly Act[] = [
     ])),
 ];
 
-/** Runs production servers, writers and readers of the change feed under the faults of a seed. */
-export async function runFeed(seed: number, faultsMs = 15_000): Promise<FeedRun> {
+function feedLimitsOf(seed: number): FeedLimits {
   // Small limits make readers fall back on the logs, and cut pages in the middle of txns and states.
   const small = {
     recentBytesMax: 8_000,
@@ -56,17 +53,11 @@ export async function runFeed(seed: number, faultsMs = 15_000): Promise<FeedRun>
     pageBytesMax: 1_500,
     walksMax: 1,
   };
-  const { start } = LazyFeed;
-  LazyFeed.start = async (server) =>
-    startFeed(server, seed % 3 === 0 ? FEED_LIMITS : { ...FEED_LIMITS, ...small });
-  try {
-    return await run(seed, faultsMs);
-  } finally {
-    LazyFeed.start = start;
-  }
+  return seed % 3 === 0 ? FEED_LIMITS : { ...FEED_LIMITS, ...small };
 }
 
-async function run(seed: number, faultsMs: number): Promise<FeedRun> {
+/** Runs production servers, writers and readers of the change feed under the faults of a seed. */
+export async function runFeed(seed: number, faultsMs = 15_000): Promise<FeedRun> {
   const { clock, trace, world, members, clients, nemesis } = setUp(seed);
   const readers = [
     new VirtualReader("/", true),
@@ -122,6 +113,7 @@ function setUp(seed: number) {
         ended,
         config: zooCfgOf(sid, membership, shape),
         mayBeStranger: false,
+        feedLimits: feedLimitsOf(seed),
       }),
   );
   const clients = [1, 2, 3].map(

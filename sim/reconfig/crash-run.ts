@@ -1,5 +1,4 @@
 import { createPrng } from "../../src/base/prng.ts";
-import { loadDataRepair } from "../../src/server/ensemble/optional-parts.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Checker } from "../observe/observation.ts";
 import { hookPeers } from "../observe/peer-hooks.ts";
@@ -38,7 +37,6 @@ export interface CrashResult {
 
 /** Interrupts a reconfig by a power failure, restarts the servers, and checks that all members serve again. */
 export async function crashDuringReconfig(change: Change, crash: Crash): Promise<CrashResult> {
-  await loadDataRepair();
   const run = new CrashRun(change, crash);
   const unhook = hookPeers({
     created(peer) {

@@ -1,6 +1,5 @@
 import { createPrng } from "../../src/base/prng.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
-import { loadDataRepair, loadQuorumSecurity } from "../../src/server/ensemble/optional-parts.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Feature, Stage } from "../features/feature.ts";
@@ -102,7 +101,6 @@ const STEP_MS = 250;
  * the seed, so the same options produce the same run.
  */
 export async function runEnsemble(options: EnsembleRunOptions): Promise<EnsembleRun> {
-  await Promise.all([loadDataRepair(), loadQuorumSecurity()]);
   const run = new Run(options);
   const unhooks = [
     hookPeers({ created: (peer) => run.peerCreated(peer) }),

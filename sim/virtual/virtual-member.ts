@@ -5,10 +5,12 @@ import type { Database } from "../../src/core/tree/database.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
+import type { FeedLimits } from "../../src/server/feed/limits.ts";
 import { ServerRun } from "../../src/server/server-run.ts";
 import { type QuorumRule, quorumRuleOf } from "../observe/quorum-rule.ts";
 import type { SlowWalks } from "../slow-walks.ts";
 import { hostOf, type World } from "../world.ts";
+import { loadedModules } from "./loaded-modules.ts";
 import { listenOn } from "./virtual-client-port.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import { CONFIG_FILE, configOn } from "./virtual-config.ts";
@@ -22,6 +24,7 @@ export interface VirtualMemberOptions {
   readonly config: string | undefined;
   /** Whether the server may be removed from the ensemble, in which case it is allowed to refuse to start. */
   readonly mayBeStranger: boolean;
+  readonly feedLimits?: FeedLimits;
   /** The `-D` flags for the server process. */
   readonly flags?: readonly string[];
   /** Overrides the highest zxid counter of an epoch. */
@@ -172,6 +175,8 @@ export class VirtualMember {
           log: { ...log, debug: () => {} },
           network: attached,
           prepareMember,
+          modules: loadedModules(this.#options.feedLimits),
+          maintainsHistory: false,
           listen: listenOn(attached),
           fileDescriptors: () => null,
         });

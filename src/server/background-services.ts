@@ -1,25 +1,37 @@
 import type { AdminServer } from "../admin/http/start-admin-server.ts";
-import type { AdminFoundation } from "./admin/admin-foundation.ts";
+import type { AdminContext, AdminPorts } from "./admin/admin-context.ts";
+import type { AssembledServer } from "./assembled-server.ts";
+import type { ServerBackupContext } from "./backup/backup-context.ts";
 import { startPurges } from "./disk/purge-schedule.ts";
-import { startHistory } from "./history/start-history.ts";
+import { startHistoryMaintenance } from "./history/maintenance-schedule.ts";
 import { startStallMonitor } from "./observability/stall-monitor.ts";
-import type { ServerFoundation } from "./server-parts.ts";
+import type { ServerContext } from "./server-context.ts";
 import { ExitCode } from "./startup/exit-code.ts";
 
-/** The running server, as its background services need it. */
-type Server = AdminFoundation & Pick<ServerFoundation, "failed">;
+/** What only the background services need from the composition root. */
+export interface BackgroundPorts extends AdminPorts {
+  /** False to write neither the history index nor its journal in the background. The simulator sets this. */
+  readonly maintainsHistory?: boolean;
+}
+
+interface BackgroundContext
+  extends Pick<ServerContext, "config" | "storage" | "metrics" | "failed">,
+    Pick<AdminContext, "endpoints" | "isRunning">,
+    Omit<AssembledServer, "replica" | "worker" | "audit" | "tickets"> {
+  readonly ports: ServerContext["ports"] & BackgroundPorts;
+}
 
 /**
- * The parts of a server that clients need not wait for: purges, the upkeep of history, the stall monitor, scheduled
+ * The services that clients need not wait for: purges, the maintenance of history, the stall monitor, scheduled
  * backups and the AdminServer. They start after the client ports are open.
  */
 export class BackgroundServices {
-  readonly #server: Server;
+  readonly #context: BackgroundContext;
   readonly #stoppers: (() => void | Promise<void>)[] = [];
   #admin: AdminServer | undefined;
 
-  constructor(server: Server) {
-    this.#server = server;
+  constructor(context: BackgroundContext) {
+    this.#context = context;
   }
 
   /** The AdminServer's bound port, or null if it has not been started. */
@@ -29,14 +41,14 @@ export class BackgroundServices {
 
   /** Starts the services that the configuration asks for. */
   async start(): Promise<void> {
-    const { config, ports, storage } = this.#server;
+    const { config, ports, storage, history } = this.#context;
     this.#stoppers.push(startPurges(config.storage, ports, storage.directory));
-    // A simulated server has no real disk, and must not load code while it runs.
-    if (ports.measureDisk !== undefined) this.#stoppers.push(startHistory(this.#server));
+    if (ports.maintainsHistory !== false)
+      this.#stoppers.push(startHistoryMaintenance(this.#context, history));
     if (config.log.watchesStalls) this.#stoppers.push(this.#watchStalls());
     if (config.backup.location !== null) {
       const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
-      this.#stoppers.push(startBackupSchedule(this.#server));
+      this.#stoppers.push(startBackupSchedule(await this.#backupContext()));
     }
     if (config.admin.isEnabled) await this.#startAdmin();
   }
@@ -46,8 +58,12 @@ export class BackgroundServices {
     await Promise.all(this.#stoppers.splice(0).map((stop) => stop()));
   }
 
+  async #backupContext(): Promise<ServerBackupContext> {
+    return { ...this.#context, history: await this.#context.history.load() };
+  }
+
   #watchStalls(): () => void {
-    const { config, ports, metrics } = this.#server;
+    const { config, ports, metrics } = this.#context;
     return startStallMonitor({
       clock: ports.clock,
       timer: ports.timer,
@@ -60,17 +76,20 @@ export class BackgroundServices {
   }
 
   async #startAdmin(): Promise<void> {
-    const { config, ports, parts, failed } = this.#server;
+    const { config, ports, ensemble, feed, failed } = this.#context;
     try {
       const { startAdmin } = await import("./admin/start-admin.ts");
-      const admin = await startAdmin(this.#server);
+      const { BackupService } = await import("./backup/backup-service.ts");
+      const backups = new BackupService(await this.#backupContext());
+      const { hub } = await feed.load();
+      const admin = await startAdmin({ ...this.#context, hub, backups });
       this.#admin = admin;
       this.#stoppers.push(() => admin.close());
     } catch (error) {
       const what = "the AdminServer cannot be started";
       const { port } = config.admin;
       // Members on one machine often share the admin port by oversight. Apache's members continue too.
-      if (parts.ensemble === undefined) failed(ExitCode.adminServer, what, error);
+      if (ensemble === undefined) failed(ExitCode.adminServer, what, error);
       else ports.log.warn({ port }, `${what}, the server goes on without it: ${(error as Error).message}`);
     }
   }

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { randomFillSync } from "node:crypto";
+import { randomFillSync, randomInt } from "node:crypto";
 import type { Clock, Rng, Timer } from "../base/ports.ts";
 import {
   clearTimeout,
@@ -32,16 +32,7 @@ export const nodeTimer: Timer = {
   soon: (callback) => void setImmediate(callback),
 };
 
-const randomPool = new Uint32Array(256);
-let randomUsed = randomPool.length;
-
-function uint32(): number {
-  if (randomUsed === randomPool.length) {
-    randomFillSync(randomPool);
-    randomUsed = 0;
-  }
-  return randomPool[randomUsed++]!;
-}
+const uint32 = (): number => randomInt(0x1_0000_0000);
 
 export const nodeRng: Rng = {
   uint32,

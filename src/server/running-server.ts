@@ -21,7 +21,7 @@ export interface RunningServer {
   readonly secureMetricsPort: number | null;
   /** @deprecated `startServer` has already called this. It stays for code that was typed against version 0.1.0. */
   listen(): Promise<void>;
-  /** Resolves when the parts that start after the client port, such as the AdminServer, are running. */
+  /** Resolves when the services that start after the client port, such as the AdminServer, are running. */
   ready(): Promise<void>;
   /**
    * Stops reading requests, answers the accepted ones, and closes connections and files. Acknowledged writes are

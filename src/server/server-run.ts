@@ -6,31 +6,32 @@ import { zxidText } from "../protocol/zxid.ts";
 import { diskAdvice } from "../storage/disk-advice.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
-import type { AdminPorts } from "./admin/admin-foundation.ts";
 import type { ClientEndpoint } from "./admin/client-admission.ts";
-import { BackgroundServices } from "./background-services.ts";
+import type { AssembledServer } from "./assembled-server.ts";
+import { type BackgroundPorts, BackgroundServices } from "./background-services.ts";
 import { ClientPort } from "./clients/client-port.ts";
 import { type OpenStorage, openStorage, type StoragePorts } from "./disk/open-storage.ts";
 import type { prepareMember } from "./ensemble/member-start.ts";
+import type { ModulePorts } from "./lazy-modules.ts";
 import { Observability } from "./observability/observability.ts";
 import { ServerMetrics } from "./observability/server-metrics.ts";
 import { Timeline } from "./observability/timeline.ts";
 import type { RunningServer } from "./running-server.ts";
-import type { ServerFoundation, ServerParts } from "./server-parts.ts";
+import type { ServerContext } from "./server-context.ts";
 import { finishClients, within } from "./shutdown.ts";
-import { connectStandalone } from "./standalone-parts.ts";
+import { connectStandalone } from "./standalone.ts";
 import { ExitCode, ServerFailure } from "./startup/exit-code.ts";
 import { openPortsLine } from "./startup/open-ports.ts";
 
 /** What a running server gets from its composition root. */
-export interface ServerSystem extends StoragePorts, AdminPorts {
+export interface ServerSystem extends StoragePorts, BackgroundPorts, ModulePorts {
   /** Links to the other servers of an ensemble. */
   readonly network: Network;
   /** Only a member of an ensemble needs this. A standalone server starts sooner without loading its code. */
   readonly prepareMember?: typeof prepareMember | undefined;
   /** Binds a client port. */
   readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
-  readonly fileDescriptors: ServerFoundation["fileDescriptors"];
+  readonly fileDescriptors: ServerContext["fileDescriptors"];
 }
 
 /** How long a failed server may take to release its resources, in ms. */
@@ -53,7 +54,7 @@ export class ServerRun implements RunningServer {
   readonly #storage: OpenStorage;
   readonly #metrics: ServerMetrics;
   readonly #observability = new Observability();
-  readonly #parts: ServerParts;
+  readonly #server: AssembledServer;
   readonly #clientPort: ClientPort;
   readonly #securePort: ClientPort;
   readonly #services: BackgroundServices;
@@ -92,7 +93,7 @@ export class ServerRun implements RunningServer {
     storage: OpenStorage,
     metrics: ServerMetrics,
     configText: string | null,
-    connect: (foundation: ServerFoundation) => ServerParts,
+    connect: (context: ServerContext) => AssembledServer,
   ) {
     this.#config = config;
     this.#system = system;
@@ -103,7 +104,7 @@ export class ServerRun implements RunningServer {
     });
     const timeline = new Timeline(system.clock);
     timeline.add("start", "info", `The server started at zxid ${zxidText(storage.recovered.lastZxid)}`);
-    this.#parts = connect({
+    this.#server = connect({
       timeline,
       config,
       ports: system,
@@ -117,10 +118,9 @@ export class ServerRun implements RunningServer {
       clientsMoved: (to) => this.#clientPort.move(to),
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
     });
-    this.#parts.feed.attach({ config, ports: system, storage, parts: this.#parts });
     const ports = {
       config,
-      clients: this.#parts,
+      clients: this.#server,
       timer: system.timer,
       log: system.log,
       listen: system.listen,
@@ -131,11 +131,11 @@ export class ServerRun implements RunningServer {
     this.#clientPort = new ClientPort({ ...ports, handshakes, isUnified: true });
     this.#securePort = new ClientPort({ ...ports, handshakes, isUnified: false });
     this.#services = new BackgroundServices({
+      ...this.#server,
       config,
       ports: system,
       storage,
       metrics,
-      parts: this.#parts,
       endpoints: () => this.#endpoints(),
       isRunning: () => this.#state === "serving",
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
@@ -151,7 +151,7 @@ export class ServerRun implements RunningServer {
   }
 
   get view(): AdminView {
-    return this.#parts.view;
+    return this.#server.view;
   }
 
   /** The metrics that this server should update but does not. Tests check that there are none. */
@@ -175,14 +175,14 @@ export class ServerRun implements RunningServer {
   }
 
   /**
-   * Opens the ports, and then starts the parts that clients need not wait for.
+   * Opens the ports, and then starts the services that clients need not wait for.
    *
    * @param clientTls for the client ports that use TLS
    */
   async listen(clientTls?: TlsAcceptor): Promise<void> {
     const { clients } = this.#config;
     const { log } = this.#system;
-    const { replica, audit, ensemble } = this.#parts;
+    const { replica, audit, ensemble } = this.#server;
     const observed = {
       config: this.#config,
       system: this.#system,
@@ -215,7 +215,7 @@ export class ServerRun implements RunningServer {
     });
   }
 
-  /** Resolves when the parts that start after the client port, such as the AdminServer, are running. */
+  /** Resolves when the services that start after the client port, such as the AdminServer, are running. */
   async ready(): Promise<void> {
     await this.#ready;
   }
@@ -227,13 +227,13 @@ export class ServerRun implements RunningServer {
       return;
     }
     this.#state = "stopping";
-    const { gateway, replica, worker, snapshots, audit, ensemble } = this.#parts;
+    const { gateway, replica, worker, snapshots, audit, ensemble } = this.#server;
     snapshots.stopWaiting();
     if (this.#config.audit.isEnabled) audit.server("serverStop", "invoked");
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
     gateway.pauseAll();
     await stopped;
-    await finishClients(this.#parts, this.#system.timer, this.#config.requests.shutdownTimeoutMs);
+    await finishClients(this.#server, this.#system.timer, this.#config.requests.shutdownTimeoutMs);
     replica.stop();
     await ensemble?.end();
     try {
@@ -251,8 +251,8 @@ export class ServerRun implements RunningServer {
   async abandon(): Promise<void> {
     if (this.#state === "ended") return;
     this.#state = "ended";
-    this.#parts.replica.stop();
-    await this.#parts.worker.close();
+    this.#server.replica.stop();
+    await this.#server.worker.close();
     await this.#giveBack();
     this.#end(undefined);
   }
@@ -264,8 +264,8 @@ export class ServerRun implements RunningServer {
   }
 
   async #snapshot(): Promise<void> {
-    this.#parts.snapshots.start();
-    await this.#parts.snapshots.idle();
+    this.#server.snapshots.start();
+    await this.#server.snapshots.idle();
     if (this.#state === "ended") throw (await this.ended)!;
   }
 
@@ -277,7 +277,7 @@ export class ServerRun implements RunningServer {
     if (this.#state === "ended") return;
     this.#state = "ended";
     this.#metrics.unrecoverable();
-    const { replica, gateway } = this.#parts;
+    const { replica, gateway } = this.#server;
     replica.stop();
     gateway.destroyAll();
     const detail = error instanceof Error ? error.message : String(error);
@@ -291,17 +291,17 @@ export class ServerRun implements RunningServer {
 
   async #giveBack(): Promise<void> {
     // This comes first, because the tree of a failed server must not be written.
-    this.#parts.snapshots.stopWaiting();
+    this.#server.snapshots.stopWaiting();
     await Promise.all([
       this.#clientPort.stop(),
       this.#securePort.stop(),
       this.#observability.close(),
-      this.#parts.ensemble?.end(),
-      this.#parts.tickets.close(),
-      this.#parts.feed.close(),
+      this.#server.ensemble?.end(),
+      this.#server.tickets.close(),
+      this.#server.feed.close(),
       this.#ready.then(() => this.#services.stop()),
     ]);
-    await this.#parts.snapshots.idle();
+    await this.#server.snapshots.idle();
     await this.#storage.directory.release();
   }
 

@@ -1,18 +1,20 @@
 import type { Timer } from "../base/ports.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { AssembledServer } from "./assembled-server.ts";
+
+type ShutdownContext = Pick<AssembledServer, "gateway" | "worker">;
 
 /** How long a shutdown waits for clients that do not read their responses, in ms. */
 const CLOSE_MAX_MS = 2_000;
 
 /** Answers the accepted requests for up to `limitMs`, and then closes all connections. Reading must be paused. */
-export async function finishClients(parts: ServerParts, timer: Timer, limitMs: number): Promise<void> {
-  await within(timer, limitMs, finishAccepted(parts, timer));
-  const areClosed = await within(timer, CLOSE_MAX_MS, parts.gateway.closeAll());
-  if (!areClosed) parts.gateway.destroyAll();
+export async function finishClients(context: ShutdownContext, timer: Timer, limitMs: number): Promise<void> {
+  await within(timer, limitMs, finishAccepted(context, timer));
+  const areClosed = await within(timer, CLOSE_MAX_MS, context.gateway.closeAll());
+  if (!areClosed) context.gateway.destroyAll();
 }
 
 /** Waits until the log is drained. This loops, because an answer can release the next write of its session. */
-async function finishAccepted({ worker }: ServerParts, timer: Timer): Promise<void> {
+async function finishAccepted({ worker }: ShutdownContext, timer: Timer): Promise<void> {
   const turnEnded = (): Promise<void> => new Promise((resolve) => timer.soon(resolve));
   do {
     await turnEnded();

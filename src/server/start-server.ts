@@ -5,7 +5,7 @@ import { BacklogBudget, defaultBacklogBytes } from "../transport/backlog-budget.
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
 import { SocketBudget } from "../transport/socket-budget.ts";
-import type { AdminPorts } from "./admin/admin-foundation.ts";
+import type { AdminPorts } from "./admin/admin-context.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
 import { ServerRun } from "./server-run.ts";

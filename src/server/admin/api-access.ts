@@ -1,18 +1,13 @@
 import type { ApiAccess } from "../../admin/api-host.ts";
 import { FeedEndedError } from "../../protocol/feed.ts";
-import type { FeedHub } from "../feed/feed-hub.ts";
-import type { AdminFoundation } from "./admin-foundation.ts";
+import type { AdminContext } from "./admin-context.ts";
 import { localSessions } from "./local-sessions.ts";
 
 /** Gives the HTTP API the access to the data that its caller would have as a client. */
-export function apiAccess(
-  foundation: AdminFoundation,
-  hub: FeedHub,
-  memberHosts: () => readonly string[],
-): ApiAccess {
-  const { config, parts, isRunning } = foundation;
+export function apiAccess(context: AdminContext, memberHosts: () => readonly string[]): ApiAccess {
+  const { config, machine, hub, isRunning } = context;
   const { httpApiMode, httpApiOrigins, dashboardMode, dashboardHosts } = config.admin;
-  const { idsOf, ...sessions } = localSessions(foundation);
+  const { idsOf, ...sessions } = localSessions(context);
   return {
     ...sessions,
     // Somebody who has restricted the dashboard does not expect an upgrade to open the same port again.
@@ -20,7 +15,7 @@ export function apiAccess(
     allowedOrigins: httpApiOrigins,
     requiresSasl: config.auth.requiredSchemes.includes("sasl"),
     allowedHosts: () => [...dashboardHosts, ...memberHosts()],
-    isServing: () => isRunning() && parts.machine().role !== "read-only",
+    isServing: () => isRunning() && machine().role !== "read-only",
     follow(session, scope, start) {
       const ids = idsOf(session);
       if (ids === undefined)

@@ -3,19 +3,27 @@ import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { LocalConnections } from "../../transport/local-connections.ts";
-import type { AdminFoundation } from "./admin-foundation.ts";
+import type { AdminContext } from "./admin-context.ts";
 import { portRules } from "./client-admission.ts";
 
 /** Client connections inside the process for those callers of the AdminServer that a client port would admit. */
-export function localSessions({ config, ports, parts, endpoints, isRunning }: AdminFoundation) {
+export function localSessions({
+  config,
+  ports,
+  gateway,
+  words,
+  machine,
+  endpoints,
+  isRunning,
+}: AdminContext) {
   const rejection = (caller: HttpCaller) => whyNotAdmitted(caller, portRules(config, endpoints()));
   const connections = new LocalConnections({
     perAddressMax: config.clients.cnxnsPerAddressMax,
     totalMax: config.clients.cnxnsMax,
     frameBytesMax: config.requests.juteMaxBufferBytes,
-    nextConnectionId: () => parts.gateway.nextConnectionId(),
-    handler: parts.gateway,
-    words: parts.words,
+    nextConnectionId: () => gateway.nextConnectionId(),
+    handler: gateway,
+    words,
     timer: ports.timer,
     log: ports.log,
   });
@@ -31,7 +39,7 @@ export function localSessions({ config, ports, parts, endpoints, isRunning }: Ad
     /** Undefined if the session is not connected here, or has not authenticated as the server requires. */
     idsOf(session: string): readonly AuthId[] | undefined {
       const connection = [...connections.ids]
-        .map((id) => parts.machine().connections.get(id))
+        .map((id) => machine().connections.get(id))
         .find((each) => each?.phase === "open" && String(each.sessionId) === session);
       if (connection === undefined || !isRunning()) return undefined;
       return hasRequiredLogin(config.auth.requiredSchemes, connection.ids) ? connection.ids : undefined;

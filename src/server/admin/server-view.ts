@@ -73,17 +73,17 @@ export interface ServerViewDeps {
 export class ServerView implements AdminView {
   /** How often {@link resetServerStatistics} has been called. */
   statisticsResets = 0;
-  readonly #parts: ServerViewDeps;
+  readonly #deps: ServerViewDeps;
   readonly #servesSinceMs: number;
   #traceMask = TRACE_MASK_DEFAULT;
 
-  constructor(parts: ServerViewDeps) {
-    this.#parts = parts;
-    this.#servesSinceMs = parts.clock.now().elapsedMs;
+  constructor(deps: ServerViewDeps) {
+    this.#deps = deps;
+    this.#servesSinceMs = deps.clock.now().elapsedMs;
   }
 
   get #machine(): ServerMachine {
-    return this.#parts.machine();
+    return this.#deps.machine();
   }
 
   version(): string {
@@ -91,15 +91,15 @@ export class ServerView implements AdminView {
   }
 
   isServing(): boolean {
-    return this.#parts.isServing();
+    return this.#deps.isServing();
   }
 
   serverState(): ServerState {
-    return this.#parts.serverState();
+    return this.#deps.serverState();
   }
 
   now(): Instant {
-    return this.#parts.clock.now();
+    return this.#deps.clock.now();
   }
 
   uptimeMs(): number {
@@ -107,7 +107,7 @@ export class ServerView implements AdminView {
   }
 
   statistics(): ServerStatistics {
-    const { gateway, slowSyncCount } = this.#parts;
+    const { gateway, slowSyncCount } = this.#deps;
     const machine = this.#machine;
     const { stats } = machine;
     const locality = countLocality(gateway);
@@ -134,7 +134,7 @@ export class ServerView implements AdminView {
   }
 
   configuration(): ServerConfiguration {
-    const { config, directory, clientPort, securePort } = this.#parts;
+    const { config, directory, clientPort, securePort } = this.#deps;
     return {
       clientPort: clientPort() ?? -1,
       secureClientPort: securePort() ?? -1,
@@ -150,7 +150,7 @@ export class ServerView implements AdminView {
   }
 
   initialConfiguration(): string | null {
-    const { configText, quorum } = this.#parts;
+    const { configText, quorum } = this.#deps;
     return quorum === null && configText !== null ? hideSecrets(configText) : null;
   }
 
@@ -159,11 +159,11 @@ export class ServerView implements AdminView {
   }
 
   systemProperties(): Iterable<readonly [key: string, value: string]> {
-    return Object.entries(this.#parts.config.systemProperties);
+    return Object.entries(this.#deps.config.systemProperties);
   }
 
   async directorySizes(): Promise<DirectorySizes> {
-    const { directory, directoryBytes } = this.#parts;
+    const { directory, directoryBytes } = this.#deps;
     const [dataDirBytes, dataLogDirBytes] = await Promise.all([
       directoryBytes(directory.snapDir),
       directoryBytes(directory.logDir),
@@ -172,11 +172,11 @@ export class ServerView implements AdminView {
   }
 
   lastSnapshot(): LastSnapshot | null {
-    return this.#parts.snapshots.last ?? null;
+    return this.#deps.snapshots.last ?? null;
   }
 
   monitorValues(): Iterable<MonitorValue> {
-    return this.#parts.registry.values();
+    return this.#deps.registry.values();
   }
 
   /** Adds one, because ZooKeeper counts the root twice: as "" and as "/" (client-protocol 4.8). */
@@ -196,11 +196,11 @@ export class ServerView implements AdminView {
 
   sessions(): SessionListing {
     const { sessions, role } = this.#machine;
-    return sessionsOf(sessions, role, this.#parts.config.sessions.hasLocalSessions);
+    return sessionsOf(sessions, role, this.#deps.config.sessions.hasLocalSessions);
   }
 
   *connections(): Iterable<ConnectionInfo> {
-    const { gateway, config } = this.#parts;
+    const { gateway, config } = this.#deps;
     const { sessionlessCnxnTimeoutMs } = config.clients;
     const machine = this.#machine;
     for (const connection of machine.connections.values()) {
@@ -236,7 +236,7 @@ export class ServerView implements AdminView {
   }
 
   resetServerStatistics(): void {
-    const { slowSyncCount, registry, quorum } = this.#parts;
+    const { slowSyncCount, registry, quorum } = this.#deps;
     const machine = this.#machine;
     this.statisticsResets++;
     machine.stats.reset();
@@ -254,7 +254,7 @@ export class ServerView implements AdminView {
   }
 
   shedConnections(percentage: number): number {
-    const { gateway, randomBelow } = this.#parts;
+    const { gateway, randomBelow } = this.#deps;
     let count = 0;
     for (const connection of gateway.connections()) {
       if (randomBelow(100) >= percentage) continue;
@@ -265,7 +265,7 @@ export class ServerView implements AdminView {
   }
 
   quorum(): MemberView | null {
-    return this.#parts.quorum;
+    return this.#deps.quorum;
   }
 }
 

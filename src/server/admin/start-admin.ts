@@ -1,7 +1,6 @@
 import { type AdminServer, startAdminServer } from "../../admin/http/start-admin-server.ts";
 import type { Insights } from "../../admin/insights.ts";
-import { BackupService } from "../backup/backup-service.ts";
-import type { AdminFoundation } from "./admin-foundation.ts";
+import type { AdminContext } from "./admin-context.ts";
 import { openAdminTls } from "./admin-tls.ts";
 import { apiAccess } from "./api-access.ts";
 import { RecentChanges } from "./change-feed.ts";
@@ -12,13 +11,12 @@ import { memberLocations } from "./member-locations.ts";
 import { settingsInEffect } from "./settings-in-effect.ts";
 
 /** Starts the AdminServer and everything that only it needs. A server without one never loads this file. */
-export async function startAdmin(foundation: AdminFoundation): Promise<AdminServer> {
-  const { config, ports, parts } = foundation;
+export async function startAdmin(context: AdminContext): Promise<AdminServer> {
+  const { config, ports, view, hub, backups } = context;
   const { address, port, commandUrl, idleTimeoutMs, dashboardMode } = config.admin;
-  const { hub } = await parts.feed.load();
   const tls = await openAdminTls(config, ports);
   const feed = new RecentChanges(hub);
-  const insights = startInsights(foundation, () => server.port);
+  const insights = startInsights(context, () => server.port);
   const builtIn = async () => (await import("../../dashboard/embedded.ts")).dashboardPlugin;
   const load = dashboardMode === "off" ? undefined : (ports.dashboard ?? builtIn);
   const stop = (): void => {
@@ -26,13 +24,13 @@ export async function startAdmin(foundation: AdminFoundation): Promise<AdminServ
     insights.stop();
   };
   const server: AdminServer = await startAdminServer({
-    view: parts.view,
+    view,
     insights,
-    backups: new BackupService(foundation),
-    dashboard: load === undefined ? undefined : { load, access: localAccess(foundation, feed) },
+    backups,
+    dashboard: load === undefined ? undefined : { load, access: localAccess(context, feed) },
     api: {
       load: async () => (await import("../../http-api/plugin.ts")).apiPlugin,
-      access: apiAccess(foundation, hub, () => insights.members().map(({ host }) => host)),
+      access: apiAccess(context, () => insights.members().map(({ host }) => host)),
       readersMax: config.admin.feedReadersMax,
     },
     tls,
@@ -57,11 +55,10 @@ export async function startAdmin(foundation: AdminFoundation): Promise<AdminServ
 }
 
 function startInsights(
-  { config, ports, parts, storage }: AdminFoundation,
+  { config, ports, storage, timeline, machine, gateway, view }: AdminContext,
   ownPort: () => number,
 ): Insights & { stop(): void } {
   const { clock, timer, measureDisk = async () => null } = ports;
-  const { timeline, machine, gateway, view } = parts;
   const disks = new DiskWatch([config.files.dataDir, config.files.dataLogDir], measureDisk, timeline, timer);
   const history = new LoadSamples({
     clock,

@@ -2,14 +2,12 @@ import { openArchive } from "../../backup/open-archive.ts";
 import type { Store } from "../../backup/stores/store.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import type { AdminFoundation } from "../admin/admin-foundation.ts";
+import type { ServerBackupContext } from "./backup-context.ts";
 import { serverSource } from "./server-source.ts";
 
 /** How often a member looks whether it has become the leader. */
 const ROLE_CHECK_MS = 5_000;
 const RETRY_MS = 300_000;
-
-type Server = Pick<AdminFoundation, "config" | "ports" | "storage" | "parts" | "metrics">;
 
 /**
  * Takes a backup now and then after every `backup.interval`. Only a leader or a standalone server does, so all members
@@ -17,15 +15,15 @@ type Server = Pick<AdminFoundation, "config" | "ports" | "storage" | "parts" | "
  *
  * @returns a function that stops the schedule and cancels a running backup
  */
-export function startBackupSchedule(server: Server): () => Promise<void> {
-  const { location, intervalMs } = server.config.backup;
+export function startBackupSchedule(context: ServerBackupContext): () => Promise<void> {
+  const { location, intervalMs } = context.config.backup;
   if (location === null || intervalMs === 0) return async () => {};
-  const schedule = new BackupSchedule(server, location);
+  const schedule = new BackupSchedule(context, location);
   return () => schedule.stop();
 }
 
 class BackupSchedule {
-  readonly #server: Server;
+  readonly #context: ServerBackupContext;
   readonly #location: string;
   readonly #stopped = new AbortController();
   #running: Promise<void>;
@@ -34,10 +32,10 @@ class BackupSchedule {
   #lastSuccessMs = 0;
   #failures = 0;
 
-  constructor(server: Server, location: string) {
-    this.#server = server;
+  constructor(context: ServerBackupContext, location: string) {
+    this.#context = context;
     this.#location = location;
-    server.metrics.registry.registerGauges({
+    context.metrics.registry.registerGauges({
       backup_last_success_time: () => this.#lastSuccessMs / 1000,
       backup_failures: () => this.#failures,
     });
@@ -52,8 +50,8 @@ class BackupSchedule {
   }
 
   async #run(): Promise<void> {
-    const { config, ports, parts } = this.#server;
-    const isInCharge = parts.view.isServing() && ["leader", "standalone"].includes(parts.view.serverState());
+    const { config, ports, view } = this.#context;
+    const isInCharge = view.isServing() && ["leader", "standalone"].includes(view.serverState());
     if (!isInCharge) this.#failures = 0;
     const waitMs = isInCharge ? await this.#attempt() : ROLE_CHECK_MS;
     if (this.#stopped.signal.aborted) return;
@@ -64,12 +62,12 @@ class BackupSchedule {
 
   /** Returns the time until the next attempt, in ms. */
   async #attempt(): Promise<number> {
-    const { config, ports } = this.#server;
+    const { config, ports } = this.#context;
     const [location, { signal }] = [this.#location, this.#stopped];
     try {
       const archive = await openArchive({ ...config.backup, location }, ports, () => signal.throwIfAborted());
       this.#store = archive.store;
-      this.#succeeded(await takeBackup(serverSource(this.#server), archive, ports.rng, config.backup));
+      this.#succeeded(await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup));
       return config.backup.intervalMs;
     } catch (error) {
       this.#failures++;
@@ -83,7 +81,7 @@ class BackupSchedule {
   }
 
   #succeeded({ checkpoint, added, removed, warnings }: BackupResult): void {
-    const { log } = this.#server.ports;
+    const { log } = this.#context.ports;
     const location = this.#location;
     this.#lastSuccessMs = checkpoint.timeMs;
     this.#failures = 0;

@@ -12,8 +12,8 @@ import { NO_QUORUM, NOT_SERVING } from "../../admin/not-serving.ts";
 import type { Disk } from "../../base/ports.ts";
 import { hasRequiredLogin } from "../../core/access/admission-policy.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import type { AdminFoundation } from "../admin/admin-foundation.ts";
 import { isNamedAdministrator } from "../admin/authorize-caller.ts";
+import type { ServerBackupContext } from "./backup-context.ts";
 import { copyExactly } from "./exact-snapshot.ts";
 
 type Command = "snapshot" | "restore";
@@ -22,12 +22,12 @@ const READ_BYTES = 256 * 1024;
 
 /** Runs the commands for backups. `snapshot` and `restore` run one at a time and within their rate limits. */
 export class BackupService implements Backups {
-  readonly #server: AdminFoundation;
+  readonly #context: ServerBackupContext;
   readonly #allowedAtMs = { snapshot: Number.NEGATIVE_INFINITY, restore: Number.NEGATIVE_INFINITY };
   #running: Command | undefined;
 
-  constructor(server: AdminFoundation) {
-    this.#server = server;
+  constructor(context: ServerBackupContext) {
+    this.#context = context;
   }
 
   /**
@@ -35,8 +35,8 @@ export class BackupService implements Backups {
    * of `/` is not enough, unless the operator says so.
    */
   rejection(credential: AdminCredential): string | undefined {
-    const { config, parts } = this.#server;
-    if (isNamedAdministrator(credential, parts.machine())) return undefined;
+    const { config, machine } = this.#context;
+    if (isNamedAdministrator(credential, machine())) return undefined;
     const { requiredSchemes } = config.auth;
     if (!hasRequiredLogin(requiredSchemes, [credential])) {
       return `Clients must authenticate by ${requiredSchemes.join(" or ")}. Call as a super user, or as a user named in the ACL of /`;
@@ -46,13 +46,13 @@ export class BackupService implements Backups {
   }
 
   snapshot(caller: HttpCaller): Promise<TakenSnapshot> {
-    const { config, ports, parts, storage } = this.#server;
+    const { config, ports, storage, machine, view, snapshots } = this.#context;
     return this.#run("snapshot", config.admin.allowsSnapshot, caller, async () => {
-      await this.#requireSpace(parts.machine().database.tree.approximateDataBytes);
-      const { path, zxid, bytes } = await parts.snapshots.onRequest(async () => {
-        if (!parts.view.isServing()) throw new BackupError(503, NOT_SERVING);
-        if (parts.view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
-        const { copy } = await copyExactly(parts.machine, storage.storageFactory, ports);
+      await this.#requireSpace(machine().database.tree.approximateDataBytes);
+      const { path, zxid, bytes } = await snapshots.onRequest(async () => {
+        if (!view.isServing()) throw new BackupError(503, NOT_SERVING);
+        if (view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
+        const { copy } = await copyExactly(machine, storage.storageFactory, ports);
         return storage.snapshots.write(copy.snapshotSource());
       });
       return { zxid, bytes, read: () => readFile(ports.disk, path) };
@@ -60,7 +60,7 @@ export class BackupService implements Backups {
   }
 
   restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored> {
-    const { config, ports, parts, metrics } = this.#server;
+    const { config, ports, metrics, restorer, timeline } = this.#context;
     return this.#run("restore", config.admin.allowsRestore, caller, async () => {
       const startedMs = ports.clock.now().elapsedMs;
       this.#requireRestorable();
@@ -68,26 +68,26 @@ export class BackupService implements Backups {
       const snapshotZxid = database.lastProcessedZxid;
       await this.#requireSpace(bytes);
       this.#requireRestorable();
-      const zxid = await parts.restorer.restore(database);
+      const zxid = await restorer.restore(database);
       metrics.registry.summary("restore_time").add(ports.clock.now().elapsedMs - startedMs);
       const text = `${caller.address} restored the snapshot ${zxidText(snapshotZxid)} at zxid ${zxidText(zxid)}`;
-      parts.timeline.add("restore", "warn", text);
+      timeline.add("restore", "warn", text);
       for (const line of [text, ...warnings]) ports.log.warn({}, line);
       return { snapshotZxid, zxid, warnings };
     });
   }
 
   async read(caller: HttpCaller, query: BackupQuery): Promise<BackupAnswer> {
-    const { config, ports } = this.#server;
+    const { config, ports } = this.#context;
     if (!config.admin.allowsSnapshot)
       throw new BackupError(503, "The command is disabled by admin.snapshot.enabled=false");
     ports.log.info({ peer: caller.address }, `admin command backup reads the ${query.part}`);
     const { answerBackup } = await import("./server-source.ts");
-    return answerBackup(this.#server, query);
+    return answerBackup(this.#context, query);
   }
 
   async #receive(stream: AsyncIterable<Uint8Array>) {
-    const { config, storage } = this.#server;
+    const { config, storage } = this.#context;
     const { readBackup } = await import("./read-backup.ts");
     const database = storage.storageFactory.createDatabase();
     const limits = {
@@ -106,7 +106,7 @@ export class BackupService implements Backups {
   }
 
   #requireRestorable(): void {
-    const { view, restorer } = this.#server.parts;
+    const { view, restorer } = this.#context;
     if (!view.isServing()) throw new BackupError(503, NOT_SERVING);
     const obstacle = restorer.obstacle();
     if (obstacle !== undefined) throw new BackupError(409, obstacle);
@@ -114,7 +114,7 @@ export class BackupService implements Backups {
 
   /** A full disk ends the server, so a command must not fill it. */
   async #requireSpace(bytes: number): Promise<void> {
-    const { config, ports } = this.#server;
+    const { config, ports } = this.#context;
     const { dataDir } = config.files;
     const space = await ports.measureDisk?.(dataDir);
     const needed = bytes + config.storage.preallocateBytes;
@@ -131,7 +131,7 @@ export class BackupService implements Backups {
     caller: HttpCaller,
     work: () => Promise<T>,
   ): Promise<T> {
-    const { config, ports, metrics } = this.#server;
+    const { config, ports, metrics } = this.#context;
     const nowMs = ports.clock.now().elapsedMs;
     this.#admit(command, isEnabled, nowMs);
     ports.log.info({ peer: caller.address }, `admin command ${command} started`);
@@ -152,7 +152,7 @@ export class BackupService implements Backups {
   }
 
   #admit(command: Command, isEnabled: boolean, nowMs: number): void {
-    const { config, metrics } = this.#server;
+    const { config, metrics } = this.#context;
     if (!isEnabled) throw new BackupError(503, `The command is disabled by admin.${command}.enabled=false`);
     if (!config.storage.writesLastProcessedZxid) {
       throw new BackupError(500, "The command needs serializeLastProcessedZxid.enabled=true");

@@ -2,7 +2,7 @@ import { BackupError } from "../../admin/backups.ts";
 import type { Database } from "../../core/tree/database.ts";
 import type { Peer } from "../../core/zab/peer.ts";
 import { restoreObstacle } from "../../core/zab/restoring-leader.ts";
-import type { ServerFoundation } from "../server-parts.ts";
+import type { ServerContext } from "../server-context.ts";
 import type { Restorer } from "./restorer.ts";
 
 const POLL_MS = 20;
@@ -18,7 +18,7 @@ const SAME_DATA =
  * @param offer gives the database to the peer, which takes it as soon as its epoch is high enough
  */
 export function memberRestorer(
-  { config, ports, isServing: isRunning }: ServerFoundation,
+  { config, ports, isServing: isRunning }: Pick<ServerContext, "config" | "ports" | "isServing">,
   peer: Peer,
   offer: (database: Database) => void,
 ): Restorer {

@@ -8,22 +8,21 @@ import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { SnapshotAbandonedError } from "../disk/served-snapshot.ts";
-import { type HistoryFoundation, historyReaderOf } from "../history/history-reader-of.ts";
+import type { ServerBackupContext } from "./backup-context.ts";
 import { copyExactly } from "./exact-snapshot.ts";
 
 /** The committed data of this server, as the source of a backup. */
-export function serverSource(server: HistoryFoundation): Source {
-  const { parts, ports, storage } = server;
+export function serverSource(context: ServerBackupContext): Source {
+  const { ports, storage, view, machine, snapshots, history } = context;
   const requireQuorum = (): void => {
-    if (!parts.view.isServing() || parts.view.serverState() === "read-only")
-      throw new BackupError(503, NO_QUORUM);
+    if (!view.isServing() || view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
   };
   const copyTree = () => {
     requireQuorum();
-    return copyExactly(parts.machine, storage.storageFactory, ports);
+    return copyExactly(machine, storage.storageFactory, ports);
   };
   const describe = (database: Database, timeMs: number): Checkpoint => {
-    const { mismatches } = parts.machine().database.tree.digests;
+    const { mismatches } = machine().database.tree.digests;
     const damage = `the server's tree has differed from the digests in its log (mismatches: ${mismatches}).`;
     return { ...checkpointOf(database, timeMs), ...(mismatches > 0 && { damage }) };
   };
@@ -31,22 +30,22 @@ export function serverSource(server: HistoryFoundation): Source {
     name: "this server",
     async checkpoint() {
       requireQuorum();
-      return describe(parts.machine().database, ports.clock.now().wallMs);
+      return describe(machine().database, ports.clock.now().wallMs);
     },
     async snapshot() {
-      const { copy, timeMs } = await parts.snapshots.exclusively(copyTree).catch((error) => {
+      const { copy, timeMs } = await snapshots.exclusively(copyTree).catch((error) => {
         throw error instanceof SnapshotAbandonedError ? new BackupError(503, NO_QUORUM) : error;
       });
       return { checkpoint: describe(copy, timeMs), chunks: encodeSnapshot(copy) };
     },
-    txns: (after, through) => loggedTxns(historyReaderOf(server), after, through),
+    txns: (after, through) => loggedTxns(history.reader, after, through),
   };
 }
 
 /** Answers the admin command `backup`. */
-export async function answerBackup(server: HistoryFoundation, query: BackupQuery): Promise<BackupAnswer> {
-  const source = serverSource(server);
-  const { timer } = server.ports;
+export async function answerBackup(context: ServerBackupContext, query: BackupQuery): Promise<BackupAnswer> {
+  const source = serverSource(context);
+  const { timer } = context.ports;
   if (query.part === "snapshot") {
     const { checkpoint, chunks } = await source.snapshot();
     return { checkpoint, chunks: onePerTurn(chunks, timer) };

@@ -12,6 +12,7 @@ import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { SnapshotStore } from "../../storage/snapshot/snapshot-store.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import { recoverMember } from "../ensemble/repair/recover-member.ts";
+import type { ModulePorts } from "../lazy-modules.ts";
 import { StorageFactory, type StorageObserver, type StoragePorts } from "./storage-factory.ts";
 
 export type { StorageObserver, StoragePorts } from "./storage-factory.ts";
@@ -37,7 +38,7 @@ export interface OpenStorage {
  */
 export async function openStorage(
   config: Config,
-  ports: StoragePorts,
+  ports: StoragePorts & ModulePorts,
   observer: StorageObserver,
 ): Promise<OpenStorage> {
   const storageFactory = new StorageFactory(config, ports, observer);

@@ -5,7 +5,7 @@ import { memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
 import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
 import type { StorageManager } from "../disk/storage-manager.ts";
-import type { ServerFoundation } from "../server-parts.ts";
+import type { ServerContext } from "../server-context.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { ElectionNetwork } from "./election-network.ts";
 import { LearnerLinks } from "./learner-links.ts";
@@ -14,7 +14,9 @@ import { type BindAddress, PortListener } from "./port-listener.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
 import { WildcardHosts } from "./wildcard-hosts.ts";
 
-/** What the network side needs from the other parts of a member. */
+type NetworkContext = Pick<ServerContext, "config" | "ports" | "storage" | "failed">;
+
+/** What the network side needs from the rest of a member. */
 export interface MemberNetworkOptions {
   readonly view: QuorumView;
   /** Undefined without TLS and SASL between servers. */
@@ -40,14 +42,14 @@ export class MemberNetwork {
   #view: QuorumView;
   #wanted: NonNullable<PeerReady["listen"]> = { quorum: false, observerMaster: false };
 
-  constructor(foundation: ServerFoundation, options: MemberNetworkOptions) {
-    const { timer, log } = foundation.ports;
-    const network = options.security?.learnerNetwork() ?? foundation.ports.network;
+  constructor(context: NetworkContext, options: MemberNetworkOptions) {
+    const { timer, log } = context.ports;
+    const network = options.security?.learnerNetwork() ?? context.ports.network;
     this.#security = options.security;
-    this.#config = foundation.config;
+    this.#config = context.config;
     this.#view = options.view;
-    this.links = createLearnerLinks(foundation, options, network);
-    this.#election = createElectionNetwork(foundation, options);
+    this.links = createLearnerLinks(context, options, network);
+    this.#election = createElectionNetwork(context, options);
     this.#wildcards = new WildcardHosts(this.#config.files.serverId, this.#config.ensemble.membership);
     this.#election.setView(options.view);
     const port = { network, timer, log, quietTries: 3, accepted: this.links.accept.bind(this.links) };
@@ -129,7 +131,7 @@ export class MemberNetwork {
 }
 
 function createLearnerLinks(
-  { config, ports, storage: { storageFactory } }: ServerFoundation,
+  { config, ports, storage: { storageFactory } }: NetworkContext,
   { storageManager, step }: MemberNetworkOptions,
   network: Network,
 ): LearnerLinks {
@@ -150,7 +152,7 @@ function createLearnerLinks(
 }
 
 function createElectionNetwork(
-  { config, ports, failed }: ServerFoundation,
+  { config, ports, failed }: NetworkContext,
   { security, step }: MemberNetworkOptions,
 ): ElectionNetwork {
   const { network, timer, log } = ports;

@@ -2,12 +2,13 @@ import { invariant } from "../../base/invariant.ts";
 import type { Config } from "../../config/config.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
 import { openEpochs } from "../../storage/directory/epoch-rules.ts";
+import type { AssembledServer } from "../assembled-server.ts";
 import type { OpenStorage } from "../disk/open-storage.ts";
-import type { ServerFoundation, ServerParts } from "../server-parts.ts";
+import { modulesOf } from "../lazy-modules.ts";
+import type { ServerContext } from "../server-context.ts";
 import { refuseStranger } from "../startup/prepare-start.ts";
-import { connectMember } from "./member-parts.ts";
+import { connectMember } from "./member.ts";
 import { MembershipKeeper } from "./membership-keeper.ts";
-import { loadQuorumSecurity } from "./optional-parts.ts";
 import { SafetyFiles } from "./safety/safety-files.ts";
 
 /**
@@ -18,9 +19,9 @@ import { SafetyFiles } from "./safety/safety-files.ts";
  */
 export async function prepareMember(
   config: Config,
-  ports: ServerFoundation["ports"],
+  ports: ServerContext["ports"],
   { directory, recovered }: OpenStorage,
-): Promise<(foundation: ServerFoundation) => ServerParts> {
+): Promise<(context: ServerContext) => AssembledServer> {
   const { disk, log } = ports;
   const { membership } = config.ensemble;
   invariant(membership !== null, "a distributed configuration without servers");
@@ -37,8 +38,8 @@ export async function prepareMember(
   else await memberships.settle();
   const view = { committed: membership, lastSeen: config.ensemble.lastSeenMembership };
   const { hasTls, isPortUnified, sasl } = config.ensemble;
-  const secure = hasTls || isPortUnified || sasl.isEnabled ? await loadQuorumSecurity() : undefined;
+  const secure =
+    hasTls || isPortUnified || sasl.isEnabled ? await modulesOf(ports).quorumSecurity() : undefined;
   const security = await secure?.QuorumSecurity.open(config, ports, view);
-  return (foundation) =>
-    connectMember(foundation, { epochs, lineage, safetyFiles, view, memberships, security });
+  return (context) => connectMember(context, { epochs, lineage, safetyFiles, view, memberships, security });
 }

@@ -2,10 +2,10 @@ import type { Peer } from "../../core/zab/peer.ts";
 import type { DurableSend, LinkId, PeerInput } from "../../core/zab/peer-io.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { EpochFiles } from "../../storage/directory/epoch-files.ts";
+import { createLogWorker, createSnapshotWorker, type DiskContext } from "../disk/create-workers.ts";
 import type { DatabaseServer } from "../disk/served-snapshot.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
 import { StorageManager } from "../disk/storage-manager.ts";
-import { createLogWorker, createSnapshotWorker, type ServerFoundation } from "../server-parts.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { DurableQueue } from "./durable-queue.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
@@ -25,7 +25,7 @@ export interface MemberStorage {
   askOracle(): void;
 }
 
-/** What the storage needs from the other parts of a member. */
+/** What the storage needs from the rest of a member. */
 export interface MemberStorageOptions {
   readonly machine: Peer;
   readonly memberships: MembershipKeeper;
@@ -36,14 +36,11 @@ export interface MemberStorageOptions {
 }
 
 /** Connects the log, the snapshots, the epoch files and the configuration files of a member. */
-export function connectMemberStorage(
-  foundation: ServerFoundation,
-  options: MemberStorageOptions,
-): MemberStorage {
-  const { storage, ports } = foundation;
+export function connectMemberStorage(context: DiskContext, options: MemberStorageOptions): MemberStorage {
+  const { storage, ports } = context;
   const { machine, step } = options;
-  const { observersPersist } = foundation.config.ensemble;
-  const snapshots = createSnapshotWorker(foundation, () => serverToSave(machine, observersPersist));
+  const { observersPersist } = context.config.ensemble;
+  const snapshots = createSnapshotWorker(context, () => serverToSave(machine, observersPersist));
   const persisted = (zxid: Zxid): void => {
     // The acknowledgements leave first, because other servers are waiting for them.
     durable.persisted(zxid);
@@ -54,10 +51,10 @@ export function connectMemberStorage(
     disk: ports.disk,
     log: ports.log,
     snapshots,
-    createWorker: (log, policy) => createLogWorker(foundation, { log, policy }, snapshots, persisted),
+    createWorker: (log, policy) => createLogWorker(context, { log, policy }, snapshots, persisted),
   });
-  const durable = createDurableQueue(foundation, options, storageManager);
-  const { oraclePath } = foundation.config.ensemble;
+  const durable = createDurableQueue(context, options, storageManager);
+  const { oraclePath } = context.config.ensemble;
   const oracle = oraclePath === null ? undefined : new OracleFile(oraclePath, ports.disk, ports.log);
   return {
     snapshots,
@@ -82,7 +79,7 @@ export function serverToSave(
 }
 
 function createDurableQueue(
-  { ports, storage, failed }: ServerFoundation,
+  { ports, storage, failed }: DiskContext,
   { memberships, safetyFiles, send, step }: MemberStorageOptions,
   storageManager: StorageManager,
 ): DurableQueue {

@@ -32,20 +32,20 @@ export interface MemberViewDeps {
 /** The ensemble's state, as four-letter words and the AdminServer show it. */
 export class MemberView implements QuorumView {
   readonly electionAlg = 3;
-  readonly #parts: MemberViewDeps;
+  readonly #deps: MemberViewDeps;
   /** The packet counts of the observers' links at the last `orst`. */
   readonly #sentBefore = new Map<LinkId, number>();
 
-  constructor(parts: MemberViewDeps) {
-    this.#parts = parts;
+  constructor(deps: MemberViewDeps) {
+    this.#deps = deps;
   }
 
   get isLeader(): boolean {
-    return this.#parts.peer.server?.role === "leader";
+    return this.#deps.peer.server?.role === "leader";
   }
 
   get leaderId(): number {
-    return this.#parts.peer.leaderSid ?? -1;
+    return this.#deps.peer.leaderSid ?? -1;
   }
 
   get leaderHost(): string {
@@ -53,36 +53,36 @@ export class MemberView implements QuorumView {
   }
 
   get peerState(): string {
-    const { state, role } = this.#parts.peer;
+    const { state, role } = this.#deps.peer;
     const phases = role === null ? [] : [role.zabPhase, role.syncMode?.toLowerCase()];
     return [state, ...phases].filter((word) => word !== undefined).join(" - ");
   }
 
   get unservingState(): UnservingState {
-    return this.#parts.peer.role?.state ?? "leaderelection";
+    return this.#deps.peer.role?.state ?? "leaderelection";
   }
 
   get zabState(): ZabState {
-    return this.#parts.peer.role?.zabPhase ?? "election";
+    return this.#deps.peer.role?.zabPhase ?? "election";
   }
 
   get observerMasterId(): number | null {
-    const { server, role } = this.#parts.peer;
+    const { server, role } = this.#deps.peer;
     return server?.role === "observer" && role instanceof Learner ? role.masterSid : null;
   }
 
   get proposalSizes(): BufferSizes | null {
     if (!this.isLeader) return null;
-    const { lastProposalBytes, minProposalBytes, maxProposalBytes } = this.#parts.peer.peerStats;
+    const { lastProposalBytes, minProposalBytes, maxProposalBytes } = this.#deps.peer.peerStats;
     return { lastBytes: lastProposalBytes, minBytes: minProposalBytes, maxBytes: maxProposalBytes };
   }
 
   get initLimitTicks(): number {
-    return this.#parts.config.initLimitTicks;
+    return this.#deps.config.initLimitTicks;
   }
 
   get syncLimitTicks(): number {
-    return this.#parts.config.syncLimitTicks;
+    return this.#deps.config.syncLimitTicks;
   }
 
   get isObserver(): boolean {
@@ -90,11 +90,11 @@ export class MemberView implements QuorumView {
   }
 
   get membership(): readonly string[] {
-    return formatMembership(this.#parts.peer.view.committed).split("\n");
+    return formatMembership(this.#deps.peer.view.committed).split("\n");
   }
 
   get votingView(): readonly MemberInfo[] {
-    const { servers } = this.#parts.peer.view.committed;
+    const { servers } = this.#deps.peer.view.committed;
     return servers.filter(({ peerType }) => peerType === "participant").map(infoOf);
   }
 
@@ -115,16 +115,16 @@ export class MemberView implements QuorumView {
   }
 
   get clientAddress(): string {
-    return textOf(this.#own?.client ?? this.#parts.clientAddress);
+    return textOf(this.#own?.client ?? this.#deps.clientAddress);
   }
 
   get isVoting(): boolean {
-    const { peer } = this.#parts;
+    const { peer } = this.#deps;
     return memberOf(peer.view.committed, peer.sid)?.peerType === "participant";
   }
 
   resetProposalSizes(): void {
-    this.#parts.peer.peerStats.resetProposalSizes();
+    this.#deps.peer.peerStats.resetProposalSizes();
   }
 
   resetObserverStatistics(): void {
@@ -132,18 +132,18 @@ export class MemberView implements QuorumView {
     for (const learner of this.#observers()) {
       learner.packetsReceived = 0;
       learner.requests = 0;
-      this.#sentBefore.set(learner.link, this.#parts.traffic(learner.link).packetsSent);
+      this.#sentBefore.set(learner.link, this.#deps.traffic(learner.link).packetsSent);
     }
   }
 
   /** This server's `server.N` entry, even after it has been removed from the configuration. */
   get #own(): ServerSpec | undefined {
-    return this.#specOf(this.#parts.peer.sid);
+    return this.#specOf(this.#deps.peer.sid);
   }
 
   #specOf(sid: number): ServerSpec | undefined {
-    const { committed, lastSeen } = this.#parts.peer.view;
-    const { membership } = this.#parts.config;
+    const { committed, lastSeen } = this.#deps.peer.view;
+    const { membership } = this.#deps.config;
     for (const each of [committed, lastSeen, membership]) {
       const spec = each === null ? undefined : memberOf(each, sid);
       if (spec !== undefined) return spec;
@@ -152,12 +152,12 @@ export class MemberView implements QuorumView {
   }
 
   #observers(): ServedLearner[] {
-    return syncedLearners(this.#parts.peer).filter(({ isObserver }) => isObserver);
+    return syncedLearners(this.#deps.peer).filter(({ isObserver }) => isObserver);
   }
 
   #observerInfo({ link, remote, sid, establishedWallMs, packetsReceived, requests }: ServedLearner) {
-    const { packetsSent, queuedPackets, queuedBytes } = this.#parts.traffic(link);
-    const { role, database } = this.#parts.peer;
+    const { packetsSent, queuedPackets, queuedBytes } = this.#deps.traffic(link);
+    const { role, database } = this.#deps.peer;
     return {
       remoteAddress: `/${remote}`,
       serverId: sid,

@@ -9,14 +9,14 @@ import type { ReadHistory } from "./historical-spans.ts";
 const KINDS = { create: "created", setData: "dataChanged", setACL: "aclChanged", delete: "deleted" } as const;
 
 /** Gives the feed the changes that are older than those in its memory. */
-export function loggedChanges(historyReader: () => HistoryReader): ReadHistory {
+export function loggedChanges(historyReader: HistoryReader): ReadHistory {
   return async ({ path, isRecursive }, after, through, bytesMax) => {
     // This fails while the server has no quorum or its disk lags. That passes, so it is no reason for a reset.
-    await historyReader().open();
+    await historyReader.open();
     const span = new LoggedSpan(after);
     const depth = isRecursive ? Number.POSITIVE_INFINITY : 0;
     try {
-      for await (const changes of historyReader().changes({ path, depth, after, through })) {
+      for await (const changes of historyReader.changes({ path, depth, after, through })) {
         const { zxid, timeMs: time, session, cause } = changes[0]!;
         span.add({ zxid, time, session, changes: changes.map(recorded) }, cause === "sessionEnd");
         if (span.bytes >= bytesMax) break;
@@ -26,7 +26,7 @@ export function loggedChanges(historyReader: () => HistoryReader): ReadHistory {
       throw error;
     }
     if (span.bytes < bytesMax) span.through = through;
-    await addLaterAcls(span, historyReader());
+    await addLaterAcls(span, historyReader);
     return span;
   };
 }

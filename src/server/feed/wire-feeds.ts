@@ -4,32 +4,30 @@ import { encodeFeedReply, FeedRequest } from "../../protocol/feed-wire.ts";
 import { QUERY_PREFIX } from "../../protocol/history.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { validatePath } from "../../protocol/path.ts";
-import type { ClientSide } from "../server-parts.ts";
+import { AnswerPages } from "../history/answer-pages.ts";
+import type { FeedContext } from "./feed-context.ts";
 import type { FeedHub } from "./feed-hub.ts";
 import type { FeedReader as ChangeReader } from "./feed-reader.ts";
 
 /** The pages of a change feed, or of the answer to a question about the past. */
 type FeedReader = Pick<ChangeReader, "next" | "close">;
-type AskHistory = (connection: Connection, query: string) => FeedReader;
 
 /** Serves the feed on client connections, with the identities of each connection. */
 export class WireFeeds {
   readonly #hub: FeedHub;
-  readonly #sendHistoryQuery: AskHistory;
-  readonly #clients: Pick<ClientSide, "gateway" | "machine">;
+  readonly #context: FeedContext;
   /** The readers of each connection, by the client's number for them. */
   readonly #readers = new WeakMap<Connection, Map<number, FeedReader>>();
   readonly #busy = new Set<FeedReader>();
 
-  constructor(hub: FeedHub, clients: Pick<ClientSide, "gateway" | "machine">, sendHistoryQuery: AskHistory) {
-    this.#sendHistoryQuery = sendHistoryQuery;
+  constructor(hub: FeedHub, context: FeedContext) {
     this.#hub = hub;
-    this.#clients = clients;
+    this.#context = context;
   }
 
   /** Answers one request. Rejects if it breaks the protocol. */
   async answer(id: number, body: Uint8Array): Promise<void> {
-    const connection = this.#clients.machine().connections.get(id);
+    const connection = this.#context.machine().connections.get(id);
     if (connection === undefined) return;
     const request = FeedRequest.read(new JuteReader(body));
     const { feed } = request;
@@ -49,14 +47,14 @@ export class WireFeeds {
       readers.delete(feed);
       answer = error;
     }
-    this.#clients.gateway.get(id)?.send(encodeFeedReply(feed, answer));
+    this.#context.gateway.get(id)?.send(encodeFeedReply(feed, answer));
   }
 
   #open(connection: Connection, { path, isRecursive, from }: FeedRequest): FeedReader {
     if (from.startsWith(QUERY_PREFIX)) {
       // The hub does not count questions, and a client that never closes them must not fill the memory.
       if (this.#readers.get(connection)!.size > 10_000) throw new Error("it has over 10,000 open feeds");
-      return this.#sendHistoryQuery(connection, from);
+      return new AnswerPages(this.#context.history, connection, from);
     }
     const start = parseFeedStart(from);
     if (start === undefined || validatePath(path) !== undefined)

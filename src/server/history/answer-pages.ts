@@ -3,8 +3,7 @@ import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import type { FeedPage } from "../../protocol/feed.ts";
 import { QUERY_PREFIX } from "../../protocol/history.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
-import { answerClient } from "./answer-client.ts";
-import type { HistoryFoundation } from "./history-reader-of.ts";
+import type { HistoryService } from "./history-service.ts";
 
 const PAGE_BYTES = 128 * 1024;
 /** An answer is dropped if its next page is not asked for within this time. */
@@ -16,19 +15,19 @@ const CHECK_MS = 500;
  * asks for it. An event without data tells the client that the rest of the answer is lost.
  */
 export class AnswerPages {
-  readonly #server: HistoryFoundation;
+  readonly #server: HistoryService;
   readonly #connection: Connection;
   #lines: AsyncGenerator<object, void> | undefined;
   #unsent = Buffer.alloc(0);
   #stopWatching = (): void => {};
 
   /** @throws SyntaxError if the question is not JSON */
-  constructor(server: HistoryFoundation, connection: Connection, from: string) {
+  constructor(server: HistoryService, connection: Connection, from: string) {
     this.#server = server;
     this.#connection = connection;
     const text = from.slice(QUERY_PREFIX.length);
     // Without a question, the client wants to continue an answer that was begun on another connection.
-    if (text !== "") this.#lines = answerClient(server, { ...JSON.parse(text) }, connection.ids);
+    if (text !== "") this.#lines = server.query({ ...JSON.parse(text) }, connection.ids);
   }
 
   async next(): Promise<FeedPage> {
@@ -65,9 +64,9 @@ export class AnswerPages {
 
   /** An unfinished answer holds memory and files, so it must not outlive its reader. */
   #watchClient(idleMs: number): void {
-    const { parts, ports } = this.#server;
+    const { view, ports } = this.#server.context;
     if (this.#lines === undefined && this.#unsent.length === 0) return;
-    if (idleMs >= IDLE_MS_MAX || this.#connection.phase !== "open" || !parts.view.isServing()) this.close();
+    if (idleMs >= IDLE_MS_MAX || this.#connection.phase !== "open" || !view.isServing()) this.close();
     else this.#stopWatching = ports.timer.after(CHECK_MS, () => this.#watchClient(idleMs + CHECK_MS));
   }
 }

@@ -1,33 +1,28 @@
 import { ActorJournal } from "../../history/actor-journal.ts";
+import type { HistoryReader } from "../../history/history-reader.ts";
 import { nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import { logNames } from "../../storage/directory/file-names.ts";
-import { type HistoryFoundation, historyReaderOf } from "./history-reader-of.ts";
+import type { HistoryContext } from "./history-context.ts";
 import { WorkShare } from "./work-share.ts";
-
-const UPKEEPS = new WeakMap<object, HistoryMaintenance>();
-
-/** The one {@link HistoryMaintenance} of a running server. */
-export function maintenanceOf(server: HistoryFoundation): HistoryMaintenance {
-  if (!UPKEEPS.has(server.storage)) UPKEEPS.set(server.storage, new HistoryMaintenance(server));
-  return UPKEEPS.get(server.storage)!;
-}
 
 /** Writes the files in the directory `history`, away from the path of requests. */
 export class HistoryMaintenance {
   readonly journal: ActorJournal;
-  readonly #server: HistoryFoundation;
+  readonly #context: HistoryContext;
+  readonly #reader: HistoryReader;
   readonly #share: WorkShare;
   #indexing: Promise<void> | undefined;
   #saving: Promise<void> = Promise.resolve();
   #savedThrough: Zxid;
 
-  constructor(server: HistoryFoundation) {
-    const { ports, storage, parts } = server;
-    this.#server = server;
+  constructor(context: HistoryContext, reader: HistoryReader) {
+    const { ports, storage, machine } = context;
+    this.#context = context;
+    this.#reader = reader;
     this.journal = new ActorJournal(ports.disk, storage.directory.logDir);
     this.#savedThrough = storage.recovered.lastZxid;
     // A follower is also busy with the txns of other members' clients.
-    const requests = () => parts.machine().stats.packetsReceived + parts.machine().database.lastProcessedZxid;
+    const requests = () => machine().stats.packetsReceived + machine().database.lastProcessedZxid;
     this.#share = new WorkShare(ports, requests);
   }
 
@@ -45,7 +40,7 @@ export class HistoryMaintenance {
 
   /** Adds the sessions that the audit log has seen since the last call to the journal. */
   saveWriters(): Promise<void> {
-    const { audit, machine } = this.#server.parts;
+    const { audit, machine } = this.#context;
     const save = (): Promise<void> => {
       const from = nextZxid(this.#savedThrough);
       this.#savedThrough = machine().database.lastProcessedZxid;
@@ -63,8 +58,8 @@ export class HistoryMaintenance {
   }
 
   async #index(): Promise<void> {
-    const { ports, storage } = this.#server;
-    await historyReaderOf(this.#server).index.update((work) => this.#share.run(work));
+    const { ports, storage } = this.#context;
+    await this.#reader.index.update((work) => this.#share.run(work));
     const [oldest] = logNames(await ports.disk.list(storage.directory.logDir));
     if (oldest !== undefined) await this.journal.prune(oldest.zxid);
   }

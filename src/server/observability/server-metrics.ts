@@ -5,7 +5,7 @@ import { bindMachineStats } from "../../metrics/machine-metrics.ts";
 import { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { HandshakeCounts } from "../../transport/client-handshakes.ts";
 import type { LogObserver } from "../disk/log-worker.ts";
-import type { StorageObserver } from "../disk/open-storage.ts";
+import type { StorageObserver } from "../disk/storage-factory.ts";
 import type { TurnObserver } from "../replica.ts";
 import { quotaGauges } from "./quota-gauges.ts";
 import { type GaugeSources, serverGauges } from "./server-gauges.ts";

@@ -1,8 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type ChangeEvent, CREATOR_ACL, connect, OPEN_ACL, op } from "../../../src/client/index.ts";
-import { LazyFeed } from "../../../src/server/feed/lazy-feed.ts";
 import { FEED_LIMITS, type FeedLimits } from "../../../src/server/feed/limits.ts";
-import { type ServerFeed, startFeed } from "../../../src/server/feed/start-feed.ts";
+import * as feedModule from "../../../src/server/feed/start-feed.ts";
 import { startTestEnsemble, startTestServer } from "../../../src/testing/index.ts";
 import { take } from "../../support/clients/event-stream.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
@@ -13,9 +12,10 @@ const lines = (events: readonly ChangeEvent[]) =>
 const ALL = { scope: { path: "/", isRecursive: true }, ids: () => [] };
 
 /** Gives this test's servers other limits. Their feeds appear in the result once they are used. */
-function withLimits(limits: Partial<FeedLimits>): ServerFeed[] {
-  const feeds: ServerFeed[] = [];
-  const spy = vi.spyOn(LazyFeed, "start").mockImplementation(async (server) => {
+function withLimits(limits: Partial<FeedLimits>): feedModule.ServerFeed[] {
+  const feeds: feedModule.ServerFeed[] = [];
+  const { startFeed } = feedModule;
+  const spy = vi.spyOn(feedModule, "startFeed").mockImplementation((server) => {
     feeds.push(startFeed(server, { ...FEED_LIMITS, ...limits }));
     return feeds.at(-1)!;
   });

@@ -1,15 +1,15 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { CREATOR_ACL, OPEN_ACL } from "../../../src/client/index.ts";
-import { LazyFeed } from "../../../src/server/feed/lazy-feed.ts";
 import { FEED_LIMITS } from "../../../src/server/feed/limits.ts";
-import { startFeed } from "../../../src/server/feed/start-feed.ts";
+import * as feedModule from "../../../src/server/feed/start-feed.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 
 /** A server with the owner of some secrets, and a stranger who reads the feed from its beginning. */
 async function setUp(recentBytesMax: number) {
+  const { startFeed } = feedModule;
   const spy = vi
-    .spyOn(LazyFeed, "start")
-    .mockImplementation(async (server) => startFeed(server, { ...FEED_LIMITS, recentBytesMax }));
+    .spyOn(feedModule, "startFeed")
+    .mockImplementation((server) => startFeed(server, { ...FEED_LIMITS, recentBytesMax }));
   onTestFinished(() => spy.mockRestore());
   const server = await startTestServer();
   onTestFinished(async () => await server[Symbol.asyncDispose]());

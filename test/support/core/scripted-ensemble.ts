@@ -8,10 +8,6 @@ import { VirtualNetwork } from "../../../sim/virtual/virtual-network.ts";
 import { memberAddress, World } from "../../../sim/world.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { Client } from "../../../src/client/client.ts";
-import { loadDataRepair } from "../../../src/server/ensemble/optional-parts.ts";
-
-// An import in the middle of a run would take real time.
-await loadDataRepair();
 
 const TICK_MS = 200;
 

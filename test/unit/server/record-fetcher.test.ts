@@ -9,7 +9,7 @@ import {
   repairMessageIn,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
 import type { Doubt } from "../../../src/server/ensemble/repair/resume-rule.ts";
-import type { ServerFoundation } from "../../../src/server/server-parts.ts";
+import type { ServerContext } from "../../../src/server/server-context.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { logBytes, zx } from "../../support/data/storage.ts";
@@ -28,11 +28,11 @@ function borrowing(doubt?: Doubt) {
     sessions: { tickTimeMs: 2000 },
     ensemble: { initLimitTicks: 10, syncLimitTicks: 5 },
   };
-  const foundation = {
+  const context = {
     ports,
     config,
     storage: { storageFactory: { recordBytesMax: 4096 } },
-  } as unknown as ServerFoundation;
+  } as unknown as ServerContext;
   const filling = { wantedFrom: () => 5, offer: vi.fn(), donors: { rewind: vi.fn() } };
   const repair = {
     isDamaged: true,
@@ -54,7 +54,7 @@ function borrowing(doubt?: Doubt) {
     },
     step: vi.fn(),
   };
-  const fetcher = new RecordFetcher(foundation, links, repair as unknown as DataRepair);
+  const fetcher = new RecordFetcher(context, links, repair as unknown as DataRepair);
   fetcher.withRequests({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
   return {
     repair,

@@ -23,6 +23,7 @@ it("production's server serves production's client, and both survive what happen
   const config = virtualConfig({ dataDir: "/data", clientPort: "2181", "admin.enableServer": "false" });
   const server = await world.runUntil(
     ServerRun.recover(config, {
+      maintainsHistory: false,
       ...system,
       disk,
       network,

@@ -16,10 +16,9 @@ import { findExtent, type LogExtent } from "../../../storage/repair/log-extent.t
 import { type DataFiles, findGap, findHole, type LogHole } from "../../../storage/repair/log-hole.ts";
 import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
 import type { Timeline } from "../../observability/timeline.ts";
-import type { ServerFoundation } from "../../server-parts.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
 import { RecordFetcher } from "./record-fetcher.ts";
-import type { ExchangeLinks } from "./repair-exchange.ts";
+import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import type { Doubt } from "./resume-rule.ts";
 
 const REPAIRED = "mended the log with txns from other servers";
@@ -129,10 +128,10 @@ export class DataRepair {
   }
 
   /** Creates the network's side of the repair, once the member is put together. */
-  createFetcher(foundation: ServerFoundation, links: ExchangeLinks): RecordFetcher {
-    this.#timeline = foundation.timeline;
+  createFetcher(context: RepairContext, links: ExchangeLinks): RecordFetcher {
+    this.#timeline = context.timeline;
     this.#timeline.add("start", "warn", `The data is damaged: ${this.#damage?.finding}`);
-    this.#fetcher = new RecordFetcher(foundation, links, this);
+    this.#fetcher = new RecordFetcher(context, links, this);
     return this.#fetcher;
   }
 

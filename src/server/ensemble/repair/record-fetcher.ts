@@ -3,12 +3,13 @@ import { votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { NotificationReceived, PeerReady } from "../../../core/zab/peer-io.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 import { framedRecordsIn } from "../../../storage/repair/framed-records.ts";
-import type { ServerFoundation } from "../../server-parts.ts";
-import type { DataRepair } from "./data-repair.ts";
+import type { GapFilling } from "../../../storage/repair/gap-filling.ts";
+import type { HoleFilling } from "../../../storage/repair/hole-filling.ts";
+import type { LogExtent } from "../../../storage/repair/log-extent.ts";
 import { voteIn } from "./peer-vote.ts";
-import type { ExchangeLinks } from "./repair-exchange.ts";
+import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } from "./repair-wire.ts";
-import { mayResume, type VoterState } from "./resume-rule.ts";
+import { type Doubt, mayResume, type VoterState } from "./resume-rule.ts";
 
 /** After so many ticks without progress, the member stops waiting for single records. */
 const FETCH_TICKS = 2;
@@ -16,11 +17,23 @@ const FETCH_TICKS = 2;
 const REMINDER_MS = 60_000;
 const NO_BYTES = Buffer.alloc(0);
 
+/** What the fetcher needs from `DataRepair`. */
+interface RepairProgress {
+  readonly isDamaged: boolean;
+  readonly isReady: boolean;
+  readonly filling: HoleFilling | GapFilling | undefined;
+  readonly doubt: Doubt | undefined;
+  readonly extent: LogExtent;
+  readonly committed: Zxid;
+  resume(): void;
+  remind(silent: readonly number[]): void;
+}
+
 /** Asks the other members for the records that this one has lost, and tells the machine when a repair is ready. */
 export class RecordFetcher {
-  readonly #foundation: ServerFoundation;
+  readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
-  readonly #repair: DataRepair;
+  readonly #repair: RepairProgress;
   /** The position of each member's last request for records, or undefined if it is not damaged. */
   readonly #heard = new Map<number, Zxid | undefined>();
   /** The state of each member that is running, as its last notification shows it. */
@@ -36,8 +49,8 @@ export class RecordFetcher {
   #resumeTicks = 0;
   #cancelTick: (() => void) | undefined;
 
-  constructor(foundation: ServerFoundation, links: ExchangeLinks, repair: DataRepair) {
-    this.#foundation = foundation;
+  constructor(context: RepairContext, links: ExchangeLinks, repair: RepairProgress) {
+    this.#context = context;
     this.#links = links;
     this.#repair = repair;
   }
@@ -86,9 +99,7 @@ export class RecordFetcher {
     const received = Buffer.concat([begun, bytes]);
     const records = framedRecordsIn(received);
     const isPart =
-      records.length === 0 &&
-      bytes.length > 0 &&
-      skip < this.#foundation.storage.storageFactory.recordBytesMax;
+      records.length === 0 && bytes.length > 0 && skip < this.#context.storage.storageFactory.recordBytesMax;
     this.#donors.set(from, isPart ? received : NO_BYTES);
     if (isPart) this.#ask(from);
     if (this.#repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
@@ -138,7 +149,7 @@ export class RecordFetcher {
   }
 
   #awaitTick(): void {
-    const { config, ports } = this.#foundation;
+    const { config, ports } = this.#context;
     this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
       if (!this.isActive) return;
       this.#awaitTick();
@@ -147,7 +158,7 @@ export class RecordFetcher {
   }
 
   #tick(): void {
-    const { ensemble, sessions } = this.#foundation.config;
+    const { ensemble, sessions } = this.#context.config;
     this.#idleTicks++;
     const when = this.#mayResume();
     this.#resumeTicks = when === "no" ? 0 : this.#resumeTicks + 1;
@@ -172,12 +183,12 @@ export class RecordFetcher {
     if (doubt === undefined) return "no";
     const view = this.#links.view();
     const voters = new Map([...this.#states].filter(([sid]) => votersOf(view).has(sid)));
-    return mayResume({ sid: this.#foundation.config.files.serverId, doubt, committed, view, voters });
+    return mayResume({ sid: this.#context.config.files.serverId, doubt, committed, view, voters });
   }
 
   /** The other voters from which nothing has arrived. */
   get #silent(): number[] {
-    const { serverId } = this.#foundation.config.files;
+    const { serverId } = this.#context.config.files;
     return [...votersOf(this.#links.view())].filter((sid) => sid !== serverId && !this.#heard.has(sid));
   }
 }

@@ -6,7 +6,7 @@ import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import type { Recovered } from "../../../storage/recovery/recovery.ts";
 import { diagnose } from "../../../storage/repair/diagnosis.ts";
 import type { StorageFactory, StoragePorts } from "../../disk/storage-factory.ts";
-import { loadDataRepair } from "../optional-parts.ts";
+import { type ModulePorts, modulesOf } from "../../lazy-modules.ts";
 import type { DataRepair } from "./data-repair.ts";
 
 /**
@@ -17,12 +17,13 @@ import type { DataRepair } from "./data-repair.ts";
  */
 export async function recoverMember(
   config: Config,
-  ports: StoragePorts,
+  ports: StoragePorts & ModulePorts,
   storageFactory: StorageFactory,
   directory: DataDirectory,
 ): Promise<{ readonly recovered: Recovered<Database>; readonly repair?: DataRepair }> {
   const epochs = new EpochFiles(ports.disk, directory.snapDir);
-  const createRepair = async () => new (await loadDataRepair()).DataRepair(storageFactory, directory, ports);
+  const createRepair = async () =>
+    new (await modulesOf(ports).dataRepair()).DataRepair(storageFactory, directory, ports);
   const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
   await interrupted?.damagedFiles.moveReplacedAside();
   const canRepair = hasOtherVoters(config) && (await remembersEpochs(epochs));

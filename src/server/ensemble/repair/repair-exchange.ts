@@ -1,30 +1,21 @@
-import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
+import { isKnown } from "../../../core/quorum/quorum-view.ts";
 import type { Peer } from "../../../core/zab/peer.ts";
-import type { NotificationReceived, PeerInput, PeerReady } from "../../../core/zab/peer-io.ts";
+import type { NotificationReceived, PeerReady } from "../../../core/zab/peer-io.ts";
 import { RECORD_FRAME_BYTES } from "../../../storage/log/log-format.ts";
 import { readFramedRecords } from "../../../storage/repair/framed-records.ts";
-import type { ServerFoundation } from "../../server-parts.ts";
 import { SafetyHalt } from "../safety/safety-halt.ts";
+import type { DataRepair } from "./data-repair.ts";
 import type { RecordFetcher } from "./record-fetcher.ts";
+import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import { encodeDonatedRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
 import { VoteFilter } from "./vote-filter.ts";
-
-/** What the exchange needs from the other parts of a member. */
-export interface ExchangeLinks {
-  readonly view: () => QuorumView;
-  /** The other members, including observers. */
-  readonly others: () => readonly number[];
-  /** Sends on the election link to a member. */
-  readonly notify: (to: number, payload: Uint8Array) => void;
-  readonly step: (input: PeerInput) => void;
-}
 
 /**
  * Sits between the election links and the state machine. It lends log records to damaged members, and lets this member
  * borrow records while it is damaged itself. It also passes on the messages of a safety halt.
  */
 export class RepairExchange {
-  readonly #foundation: ServerFoundation;
+  readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
   readonly #fetcher: RecordFetcher | undefined;
   readonly #halt: SafetyHalt;
@@ -32,12 +23,12 @@ export class RepairExchange {
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
   readonly #requests = new Map<number, RepairMessage>();
 
-  constructor(foundation: ServerFoundation, machine: Peer, links: ExchangeLinks) {
-    this.#foundation = foundation;
+  constructor(context: RepairContext, machine: Peer, links: ExchangeLinks, repair: DataRepair | undefined) {
+    this.#context = context;
     this.#links = links;
-    this.#fetcher = foundation.storage.repair?.createFetcher(foundation, links);
-    this.#halt = new SafetyHalt(foundation, links, machine.lineage!);
-    this.#votes = new VoteFilter(foundation, links, machine);
+    this.#fetcher = repair?.createFetcher(context, links);
+    this.#halt = new SafetyHalt(context, links, machine.lineage!);
+    this.#votes = new VoteFilter(context, links, machine);
   }
 
   /** Handles a notification from another server. */
@@ -84,7 +75,7 @@ export class RepairExchange {
   }
 
   async #lend(to: number, first: RepairMessage): Promise<void> {
-    const { config, ports, storage } = this.#foundation;
+    const { config, ports, storage } = this.#context;
     const { recordBytesMax } = storage.storageFactory;
     if (first.after < 0 || first.skip > recordBytesMax + RECORD_FRAME_BYTES) return;
     const isBusy = this.#requests.has(to);

@@ -3,9 +3,8 @@ import { votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { Peer } from "../../../core/zab/peer.ts";
 import type { NotificationReceived } from "../../../core/zab/peer-io.ts";
 import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import type { ServerFoundation } from "../../server-parts.ts";
 import { voteIn } from "./peer-vote.ts";
-import type { ExchangeLinks } from "./repair-exchange.ts";
+import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import { committedIn, type RepairMessage, readableIn } from "./repair-wire.ts";
 
 type OwnHistory = Pick<Peer, "currentEpoch" | "lastZxid">;
@@ -16,7 +15,7 @@ type OwnHistory = Pick<Peer, "currentEpoch" | "lastZxid">;
  * considers the txns that are known to be committed. One without data may have acknowledged any txn.
  */
 export class VoteFilter {
-  readonly #foundation: ServerFoundation;
+  readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
   readonly #own: OwnHistory;
   /** For each damaged voter, the txn that a leader must have. */
@@ -24,8 +23,8 @@ export class VoteFilter {
   readonly #heldVotes = new Map<number, NotificationReceived>();
   #hasWarned = false;
 
-  constructor(foundation: ServerFoundation, links: ExchangeLinks, own: OwnHistory) {
-    this.#foundation = foundation;
+  constructor(context: RepairContext, links: ExchangeLinks, own: OwnHistory) {
+    this.#context = context;
     this.#links = links;
     this.#own = own;
   }
@@ -51,7 +50,7 @@ export class VoteFilter {
   }
 
   #noteClaim(from: number, zxid: Zxid): void {
-    const { config, ports } = this.#foundation;
+    const { config, ports } = this.#context;
     const silenceMs = Math.max(3, config.ensemble.syncLimitTicks) * config.sessions.tickTimeMs;
     const cancel = ports.timer.after(silenceMs, () => {
       this.#claims.delete(from);
@@ -65,7 +64,7 @@ export class VoteFilter {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
     const claims = [...this.#claims].map(([sid, { zxid }]) => `server ${sid} can read ${zxidText(zxid)}`);
-    this.#foundation.ports.log.warn(
+    this.#context.ports.log.warn(
       {},
       `this server votes for no leader that lacks the txns of a damaged member (${claims.join(", ")}). If no leader ` +
         "appears, run `menagerie recover`",

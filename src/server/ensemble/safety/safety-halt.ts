@@ -6,8 +6,7 @@ import type { PeerReady } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
-import type { ServerFoundation } from "../../server-parts.ts";
-import type { ExchangeLinks } from "../repair/repair-exchange.ts";
+import type { ExchangeLinks, RepairContext } from "../repair/repair-context.ts";
 import { encodeStandalone, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
 const REMINDER_MS = 60_000;
@@ -19,7 +18,7 @@ const RECOVER = "Run `menagerie recover` to compare the members and choose a his
  * it, upon which the objector halts too. Nothing is stored: the halt ends when the other side falls silent.
  */
 export class SafetyHalt {
-  readonly #foundation: ServerFoundation;
+  readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
   readonly #tracker: LineageTracker;
   #announced: Objection | undefined;
@@ -29,8 +28,8 @@ export class SafetyHalt {
   #cancelTick: (() => void) | undefined;
   #isStopped = false;
 
-  constructor(foundation: ServerFoundation, links: ExchangeLinks, tracker: LineageTracker) {
-    this.#foundation = foundation;
+  constructor(context: RepairContext, links: ExchangeLinks, tracker: LineageTracker) {
+    this.#context = context;
     this.#links = links;
     this.#tracker = tracker;
   }
@@ -95,12 +94,12 @@ export class SafetyHalt {
       this.#links.step({ kind: "lineageReceived", from, lineage: readLineage(new JuteReader(bytes)) });
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      this.#foundation.ports.log.warn({}, `server ${from} has sent a malformed lineage: ${error.message}`);
+      this.#context.ports.log.warn({}, `server ${from} has sent a malformed lineage: ${error.message}`);
     }
   }
 
   #halt(reason: string): void {
-    const { config, ports, timeline } = this.#foundation;
+    const { config, ports, timeline } = this.#context;
     const isNew = this.#ticksLeft === 0;
     this.#ticksLeft = Math.max(3, config.ensemble.syncLimitTicks);
     this.#schedule();
@@ -117,7 +116,7 @@ export class SafetyHalt {
   #schedule(): void {
     const isNeeded = this.#ticksLeft > 0 || this.#tracker.objection !== undefined;
     if (this.#cancelTick !== undefined || this.#isStopped || !isNeeded) return;
-    const { config, ports } = this.#foundation;
+    const { config, ports } = this.#context;
     this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
       this.#cancelTick = undefined;
       this.#announce();
@@ -139,7 +138,7 @@ export class SafetyHalt {
     const bytes = Buffer.alloc(12);
     bytes.writeInt32BE(epoch, 0);
     bytes.writeBigInt64BE(BigInt(id), 4);
-    const { serverId } = this.#foundation.config.files;
+    const { serverId } = this.#context.config.files;
     this.#links.notify(to, encodeStandalone(serverId, { kind, after: ZXID_NONE, skip: 0, bytes }));
   }
 }

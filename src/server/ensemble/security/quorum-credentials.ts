@@ -6,7 +6,7 @@ import {
   type SaslAcceptors,
   type SaslInitiators,
 } from "../../clients/section-login.ts";
-import type { StoragePorts } from "../../disk/open-storage.ts";
+import type { StoragePorts } from "../../disk/storage-factory.ts";
 import { ExitCode, ServerFailure } from "../../startup/exit-code.ts";
 
 /** The keys and logins with which servers identify each other. Each is absent unless it is configured. */

@@ -3,67 +3,60 @@ import { ServerMachine } from "../core/pipeline/server-machine.ts";
 import type { Database } from "../core/tree/database.ts";
 import { CONFIG_PATH } from "../core/tree/path.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../protocol/zxid.ts";
+import type { AssembledServer } from "./assembled-server.ts";
 import { ClientLogin } from "./clients/client-login.ts";
+import { type ClientServices, clientHandlers, createClientServices } from "./clients/client-services.ts";
+import { createLogWorker, createSnapshotWorker } from "./disk/create-workers.ts";
 import { StorageManager } from "./disk/storage-manager.ts";
 import { Replica } from "./replica.ts";
+import type { ServerContext } from "./server-context.ts";
 import { serverOptionsOf } from "./server-options.ts";
-import {
-  type ClientSide,
-  clientHandlers,
-  connectClientSide,
-  createLogWorker,
-  createSnapshotWorker,
-  type ServerFoundation,
-  type ServerParts,
-} from "./server-parts.ts";
 import { ExitCode } from "./startup/exit-code.ts";
 
 /** Connects the state machine of a standalone server to its storage and its clients. */
-export function connectStandalone(foundation: ServerFoundation): ServerParts {
-  return new Standalone(foundation).parts;
+export function connectStandalone(context: ServerContext): AssembledServer {
+  return new Standalone(context).assembled;
 }
 
 /** A restore replaces the machine, its host loop and the log. Everything else lasts as long as the server. */
 class Standalone {
-  readonly parts: ServerParts;
-  readonly #foundation: ServerFoundation;
+  readonly assembled: AssembledServer;
+  readonly #context: ServerContext;
   readonly #stats = new ServerStats();
   readonly #storageManager: StorageManager;
-  readonly #clients: ClientSide;
+  readonly #clients: ClientServices;
   #machine: ServerMachine;
   #replica: Replica;
   #restoring: Promise<Zxid> | undefined;
 
-  constructor(foundation: ServerFoundation) {
-    const { ports, storage } = foundation;
-    this.#foundation = foundation;
+  constructor(context: ServerContext) {
+    const { ports, storage } = context;
+    this.#context = context;
     this.#machine = this.#createMachine(storage.database);
-    const snapshots = createSnapshotWorker(foundation, () => this.#machine);
+    const snapshots = createSnapshotWorker(context, () => this.#machine);
     const storageManager = new StorageManager({
       storage,
       disk: ports.disk,
       log: ports.log,
       snapshots,
       createWorker: (log, policy) =>
-        createLogWorker(foundation, { log, policy }, snapshots, (zxid) =>
+        createLogWorker(context, { log, policy }, snapshots, (zxid) =>
           this.#replica.step({ kind: "persisted", zxid }),
         ),
     });
     this.#storageManager = storageManager;
-    this.#clients = connectClientSide(
-      foundation,
-      {
-        machine: () => this.#machine,
-        stats: this.#stats,
-        serverState: () => "standalone",
-        quorum: null,
-        isServing: () => foundation.isServing() && this.#restoring === undefined,
-        step: (input) => this.#replica.step(input),
-      },
+    this.#clients = createClientServices({
+      ...context,
+      machine: () => this.#machine,
+      stats: this.#stats,
+      serverState: () => "standalone",
+      quorum: null,
+      isServing: () => context.isServing() && this.#restoring === undefined,
+      step: (input) => this.#replica.step(input),
       snapshots,
-    );
+    });
     this.#replica = this.#createReplica();
-    this.parts = {
+    this.assembled = {
       ...this.#clients,
       snapshots,
       replica: { start: () => this.#replica.start(), stop: () => this.#replica.stop() },
@@ -82,7 +75,7 @@ class Standalone {
   }
 
   #createMachine(database: Database): ServerMachine {
-    const { config, ports } = this.#foundation;
+    const { config, ports } = this.#context;
     const { clock, rng } = ports;
     return new ServerMachine({
       server: serverOptionsOf(config),
@@ -95,7 +88,7 @@ class Standalone {
   }
 
   #createReplica(): Replica {
-    const { ports, metrics, failed } = this.#foundation;
+    const { ports, metrics, failed } = this.#context;
     const { clock, timer, log } = ports;
     return new Replica({
       machine: this.#machine,
@@ -129,10 +122,10 @@ class Standalone {
     try {
       await this.#storageManager.perform({ kind: "installSnapshot", zxid, database });
     } catch (error) {
-      this.#foundation.failed(ExitCode.snapshotFailed, "the restored snapshot could not be written", error);
+      this.#context.failed(ExitCode.snapshotFailed, "the restored snapshot could not be written", error);
       throw error;
     }
-    if (!this.#foundation.isServing()) return zxid;
+    if (!this.#context.isServing()) return zxid;
     // The new machine does not know the connections that were opened in the meantime.
     gateway.destroyAll();
     this.#machine = this.#createMachine(database);

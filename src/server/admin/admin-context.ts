@@ -1,10 +1,15 @@
+import type { Backups } from "../../admin/backups.ts";
 import type { DashboardPlugin } from "../../admin/dashboard-host.ts";
 import type { Config } from "../../config/config.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import type { CommandWords } from "../../transport/client-connection.ts";
+import type { Gateway } from "../clients/gateway.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
-import type { ServerMetrics } from "../observability/server-metrics.ts";
-import type { ServerParts } from "../server-parts.ts";
+import type { FeedHub } from "../feed/feed-hub.ts";
+import type { Timeline } from "../observability/timeline.ts";
 import type { ClientEndpoint } from "./client-admission.ts";
 import type { MeasureDisk } from "./disk-watch.ts";
+import type { ServerView } from "./server-view.ts";
 
 /** What only the AdminServer needs from the composition root. */
 export interface AdminPorts {
@@ -14,13 +19,18 @@ export interface AdminPorts {
   readonly dashboard?: (() => Promise<DashboardPlugin>) | undefined;
 }
 
-/** The running server, as its AdminServer needs it. */
-export interface AdminFoundation {
+/** What the AdminServer needs from the running server. */
+export interface AdminContext {
   readonly config: Config;
   readonly ports: StoragePorts & AdminPorts;
-  readonly storage: OpenStorage;
-  readonly metrics: ServerMetrics;
-  readonly parts: ServerParts;
+  readonly storage: Pick<OpenStorage, "storageFactory">;
+  readonly view: ServerView;
+  readonly machine: () => ServerMachine;
+  readonly gateway: Gateway;
+  readonly words: CommandWords;
+  readonly timeline: Timeline;
+  readonly hub: FeedHub;
+  readonly backups: Backups;
   readonly endpoints: () => readonly ClientEndpoint[];
   /** False once the server has begun to stop. */
   readonly isRunning: () => boolean;

@@ -6,16 +6,12 @@ import { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
 import { bindPeerStats } from "../../metrics/peer-metrics.ts";
 import type { Epochs } from "../../storage/directory/epoch-rules.ts";
+import type { AssembledServer, EnsembleLinks } from "../assembled-server.ts";
 import { memberRestorer } from "../backup/member-restorer.ts";
 import { ClientLogin } from "../clients/client-login.ts";
+import { type ClientServices, clientHandlers } from "../clients/client-services.ts";
 import { Replica } from "../replica.ts";
-import {
-  type ClientSide,
-  clientHandlers,
-  type EnsembleSide,
-  type ServerFoundation,
-  type ServerParts,
-} from "../server-parts.ts";
+import type { ServerContext } from "../server-context.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { connectMemberClients, moveClientPort } from "./member-clients.ts";
 import { memberGauges } from "./member-gauges.ts";
@@ -42,34 +38,34 @@ export interface MemberStart {
   readonly security: QuorumSecurity | undefined;
 }
 
-/** The state machine of a member, and the parts that carry out its decisions. */
+/** The state machine of a member, and the services that carry out its decisions. */
 interface Member {
   readonly machine: Peer;
   readonly storage: MemberStorage;
   readonly network: MemberNetwork;
   readonly exchange: RepairExchange;
   readonly commits: CommitRecorder;
-  readonly clients: ClientSide;
+  readonly clients: ClientServices;
 }
 
 /**
  * Puts a member of an ensemble together. Storage, network and clients report what happens through `step`. The replica
- * passes that to the state machine, and hands the machine's decisions back to the three parts.
+ * passes that to the state machine, and hands the machine's decisions back to those three.
  */
-export function connectMember(foundation: ServerFoundation, start: MemberStart): ServerParts {
-  const { clock, timer, log } = foundation.ports;
+export function connectMember(context: ServerContext, start: MemberStart): AssembledServer {
+  const { clock, timer, log } = context.ports;
   const startedAt = clock.now();
   const step = (input: PeerInput): void => replica.step(input);
 
-  const machine = createMachine(foundation, start, startedAt);
-  const storage: MemberStorage = connectMemberStorage(foundation, {
+  const machine = createMachine(context, start, startedAt);
+  const storage: MemberStorage = connectMemberStorage(context, {
     machine,
     memberships: start.memberships,
     safetyFiles: start.safetyFiles,
     send: (sends) => network.links.sendDurable(sends),
     step,
   });
-  const network: MemberNetwork = new MemberNetwork(foundation, {
+  const network: MemberNetwork = new MemberNetwork(context, {
     ...start,
     storageManager: storage.storageManager,
     step(input) {
@@ -78,16 +74,21 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
       else replica.step(input);
     },
   });
-  const exchange = new RepairExchange(foundation, machine, {
-    view: () => machine.view,
-    others: () => machine.view.committed.servers.map(({ id }) => id).filter((sid) => sid !== machine.sid),
-    notify: (to, payload) => network.notify(to, payload),
-    step,
-  });
+  const exchange = new RepairExchange(
+    context,
+    machine,
+    {
+      view: () => machine.view,
+      others: () => machine.view.committed.servers.map(({ id }) => id).filter((sid) => sid !== machine.sid),
+      notify: (to, payload) => network.notify(to, payload),
+      step,
+    },
+    context.storage.repair,
+  );
   const commits = new CommitRecorder(start.safetyFiles, timer, start.lineage.committed, (error) =>
     log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`),
   );
-  const clients = connectMemberClients(foundation, {
+  const clients = connectMemberClients(context, {
     machine,
     startedAt,
     links: network.links,
@@ -95,14 +96,14 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
     step,
   });
   const gauges = memberGauges(machine, () => clock.now().elapsedMs);
-  bindPeerStats(foundation.metrics.registry, machine.peerStats, gauges);
+  bindPeerStats(context.metrics.registry, machine.peerStats, gauges);
 
   const member = { machine, storage, network, exchange, commits, clients };
-  const replica = createReplica(foundation, member);
+  const replica = createReplica(context, member);
   return {
     replica,
     worker: storage.storageManager,
-    restorer: memberRestorer(foundation, machine, (database) => step({ kind: "restoreOffered", database })),
+    restorer: memberRestorer(context, machine, (database) => step({ kind: "restoreOffered", database })),
     snapshots: storage.snapshots,
     ...clients,
     ensemble: lifeCycleOf(member),
@@ -110,7 +111,7 @@ export function connectMember(foundation: ServerFoundation, start: MemberStart):
 }
 
 function createMachine(
-  { config, ports, storage }: ServerFoundation,
+  { config, ports, storage }: ServerContext,
   { epochs, lineage, view }: MemberStart,
   startedAt: Instant,
 ): Peer {
@@ -135,8 +136,8 @@ function createMachine(
   });
 }
 
-function createReplica(foundation: ServerFoundation, member: Member): Replica<PeerInput, PeerReady> {
-  const { ports, metrics, failed } = foundation;
+function createReplica(context: ServerContext, member: Member): Replica<PeerInput, PeerReady> {
+  const { ports, metrics, failed } = context;
   const { clock, timer, log } = ports;
   return new Replica<PeerInput, PeerReady>({
     machine: member.machine,
@@ -144,7 +145,7 @@ function createReplica(foundation: ServerFoundation, member: Member): Replica<Pe
     timer,
     handlers: {
       append: (entries) => member.storage.storageManager.append(entries),
-      performMember: (ready) => perform(foundation, member, ready),
+      performMember: (ready) => perform(context, member, ready),
       ...clientHandlers(member.clients, log),
     },
     failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
@@ -155,7 +156,7 @@ function createReplica(foundation: ServerFoundation, member: Member): Replica<Pe
 
 /** Carries out the decisions of one turn that a standalone server does not have. */
 function perform(
-  foundation: ServerFoundation,
+  context: ServerContext,
   { machine, storage, network, exchange, commits }: Member,
   ready: PeerReady,
 ): void {
@@ -164,7 +165,7 @@ function perform(
   for (const { link, zxid } of ready.inspections) storage.inspection(link, zxid);
   if (ready.asksOracle) storage.askOracle();
   if (ready.memberships !== undefined) {
-    moveClientPort(foundation, network.view.committed, ready.memberships.committed);
+    moveClientPort(context, network.view.committed, ready.memberships.committed);
     network.setView(ready.memberships);
   }
   network.perform(exchange.withRequests(ready));
@@ -172,7 +173,7 @@ function perform(
   commits.record(machine.lineage!.committed);
 }
 
-function lifeCycleOf({ storage, network, exchange, commits }: Member): EnsembleSide {
+function lifeCycleOf({ storage, network, exchange, commits }: Member): EnsembleLinks {
   return {
     begin: () => network.open(),
     async end() {

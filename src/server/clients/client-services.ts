@@ -1,0 +1,139 @@
+import type { Log } from "../../base/ports.ts";
+import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
+import type { Input } from "../../core/ready.ts";
+import type { CommandWords } from "../../transport/client-connection.ts";
+import { countLocality, ServerView, type ServerViewDeps } from "../admin/server-view.ts";
+import { LazyFeed } from "../feed/lazy-feed.ts";
+import type { HistoryService } from "../history/history-service.ts";
+import { Lazy } from "../lazy.ts";
+import { modulesOf } from "../lazy-modules.ts";
+import { AuditLog } from "../logging/audit-log.ts";
+import { reportEvent } from "../logging/machine-log.ts";
+import type { Timeline } from "../observability/timeline.ts";
+import type { IoHandlers } from "../replica.ts";
+import type { ServerContext } from "../server-context.ts";
+import { commandAnswers } from "./command-answers.ts";
+import { Gateway } from "./gateway.ts";
+import { TicketChecker } from "./ticket-checker.ts";
+
+/** The length of a four-letter word. */
+const WORD_BYTES = 4;
+
+/** The services that connect the machine to clients and operators. */
+export interface ClientServices {
+  readonly gateway: Gateway;
+  readonly view: ServerView;
+  readonly words: CommandWords;
+  readonly audit: AuditLog;
+  readonly tickets: TicketChecker;
+  readonly feed: LazyFeed;
+  readonly history: Lazy<HistoryService>;
+  readonly timeline: Timeline;
+  /** The current machine. Each role and each restore has a new one. */
+  readonly machine: ServerViewDeps["machine"];
+}
+
+/** What the services for clients need: the server's resources, and access to its current machine. */
+export interface ClientServicesContext
+  extends Omit<ServerContext, "clientsMoved" | "failed">,
+    Pick<ServerViewDeps, "machine" | "serverState" | "quorum" | "snapshots"> {
+  readonly stats: ServerStats;
+  readonly step: (input: Input) => void;
+}
+
+export function createClientServices(context: ClientServicesContext): ClientServices {
+  const { config, ports, storage, metrics, machine, stats, step } = context;
+  const { timer, log } = ports;
+  const audit = new AuditLog(log);
+  const gateway: Gateway = new Gateway({
+    step,
+    answerCommand: (word, argument, connection) => commands.answer(word, argument, connection),
+    dropped: () => metrics.connectionDropped(),
+  });
+  const view = createView(context, gateway);
+  const commands = commandAnswers({
+    config,
+    view,
+    timer,
+    log,
+    count(connection, packets) {
+      stats[packets]++;
+      if (packets === "packetsReceived") stats.counters.bytes_received_count += WORD_BYTES;
+      const asked = machine().connections.get(connection);
+      if (asked !== undefined) asked.stats[packets]++;
+    },
+  });
+  metrics.bind(machine, stats, {
+    aliveConnections: () => gateway.size,
+    locality: () => countLocality(gateway),
+    uptimeMs: () => view.uptimeMs(),
+    fileDescriptors: context.fileDescriptors,
+  });
+  const modules = modulesOf(ports);
+  const history = new Lazy(async () => {
+    const { HistoryService } = await modules.history();
+    return new HistoryService({ config, ports, storage, view, machine, audit });
+  });
+  const feed = new LazyFeed({ gateway, log }, async () =>
+    (await modules.feed()).startFeed({ config, ports, gateway, machine, history: await history.load() }),
+  );
+  return {
+    gateway,
+    view,
+    words: commands.words,
+    feed,
+    history,
+    tickets: new TicketChecker(config.auth, step),
+    audit,
+    timeline: context.timeline,
+    machine,
+  };
+}
+
+/** Returns the functions that send a Ready's output to clients and report its events. */
+export function clientHandlers(
+  { gateway, audit, tickets, feed, timeline }: ClientServices,
+  log: Log,
+): Omit<IoHandlers, "append"> {
+  return {
+    send: (output) => gateway.send(output),
+    pauseReading: (connection) => gateway.pauseReading(connection),
+    resumeReading: (connection) => gateway.resumeReading(connection),
+    reportTaken: (connection) => gateway.reportTaken(connection),
+    report(event) {
+      if (event.kind === "ticketPresented") tickets.check(event);
+      if (event.kind === "feedRequested") feed.answer(event.connection, event.body);
+      reportEvent(event, log, audit);
+      timeline.observe(event);
+    },
+  };
+}
+
+function createView(context: ClientServicesContext, gateway: Gateway): ServerView {
+  const { config, configText, ports, storage, metrics, clientPort, securePort } = context;
+  const { machine, serverState, quorum, isServing, snapshots } = context;
+  const { disk, clock, rng } = ports;
+  return new ServerView({
+    config,
+    configText,
+    directory: storage.directory,
+    machine,
+    serverState,
+    quorum,
+    gateway,
+    snapshots,
+    registry: metrics.registry,
+    clock,
+    clientPort,
+    securePort,
+    isServing,
+    async directoryBytes(directory) {
+      const names = await disk.list(directory);
+      const sizes = await Promise.all(names.map((name) => disk.size(`${directory}/${name}`)));
+      // A file may have been deleted since it was listed.
+      return sizes.reduce<number>((sum, size) => sum + (size ?? 0), 0);
+    },
+    slowSyncCount: metrics.slowSyncs,
+    randomBelow: (bound) => rng.below(bound),
+  });
+}

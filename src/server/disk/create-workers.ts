@@ -1,0 +1,68 @@
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { ServerContext } from "../server-context.ts";
+import { ExitCode } from "../startup/exit-code.ts";
+import { LogWorker } from "./log-worker.ts";
+import type { OpenStorage } from "./open-storage.ts";
+import { type DatabaseServer, ServedSnapshot } from "./served-snapshot.ts";
+import { SnapshotWorker } from "./snapshot-worker.ts";
+
+/** What the workers that write the log and the snapshots need. */
+export type DiskContext = Pick<
+  ServerContext,
+  "config" | "ports" | "storage" | "metrics" | "timeline" | "failed"
+>;
+
+/** @param served returns the machine whose database is written, or undefined while none is serving */
+export function createSnapshotWorker(
+  { config, ports, storage, metrics, timeline, failed }: DiskContext,
+  served: () => DatabaseServer | undefined,
+): SnapshotWorker {
+  const { recovered, snapshots } = storage;
+  const { clock, timer, log } = ports;
+  const isNew = recovered.origin === "new";
+  return new SnapshotWorker({
+    store: snapshots,
+    source: () => {
+      const server = served();
+      return server === undefined ? undefined : new ServedSnapshot(server, served);
+    },
+    clock,
+    timer,
+    log,
+    restMs: config.storage.snapshotRestMs,
+    newest: isNew
+      ? { zxid: recovered.lastZxid, timestampS: Math.floor(clock.now().wallMs / 1000) }
+      : undefined,
+    failed: (error) => failed(ExitCode.snapshotFailed, "the snapshot could not be written", error),
+    observe(elapsedMs, { zxid, bytes }) {
+      metrics.snapshot(elapsedMs);
+      timeline.add(
+        "snapshot",
+        "info",
+        `Wrote the snapshot ${zxidText(zxid)}: ${bytes} bytes in ${elapsedMs} ms`,
+      );
+    },
+  });
+}
+
+export function createLogWorker(
+  { config, ports, metrics, failed }: DiskContext,
+  { log, policy }: Pick<OpenStorage, "log" | "policy">,
+  snapshots: SnapshotWorker,
+  persisted: (zxid: Zxid) => void,
+): LogWorker {
+  const { flushDelayMs, writeQueuePollTimeMaxMs, batchTxnsMax } = config.storage;
+  return new LogWorker({
+    log,
+    policy,
+    clock: ports.clock,
+    timer: ports.timer,
+    flushDelayMs,
+    idleFlushMs: writeQueuePollTimeMaxMs,
+    batchRecordsMax: batchTxnsMax,
+    persisted,
+    snapshotDue: (logBytes) => snapshots.due(logBytes),
+    failed: (error) => failed(ExitCode.unexpected, "the transaction log cannot be written", error),
+    observe: metrics.log,
+  });
+}

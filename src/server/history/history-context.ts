@@ -1,0 +1,17 @@
+import type { AdminView } from "../../admin/admin-view.ts";
+import type { Clock, Disk, Log, Timer } from "../../base/ports.ts";
+import type { Config } from "../../config/config.ts";
+import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { DataDirectory } from "../../storage/directory/data-directory.ts";
+import type { AuditLog } from "../logging/audit-log.ts";
+
+/** What history needs from the running server. */
+export interface HistoryContext {
+  readonly config: Config;
+  readonly ports: { readonly disk: Disk; readonly clock: Clock; readonly timer: Timer; readonly log: Log };
+  readonly storage: { readonly directory: DataDirectory; readonly recovered: { readonly lastZxid: Zxid } };
+  readonly view: Pick<AdminView, "isServing" | "serverState">;
+  readonly machine: () => ServerMachine;
+  readonly audit: Pick<AuditLog, "takeWriters">;
+}

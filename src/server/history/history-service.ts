@@ -1,0 +1,110 @@
+import { DiskError } from "../../base/ports.ts";
+import { ReadPolicy } from "../../core/access/read-policy.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import { answer } from "../../history/answers/answer.ts";
+import { HistoryUnavailableError } from "../../history/history-errors.ts";
+import { HistoryReader } from "../../history/history-reader.ts";
+import {
+  type ClosingLine,
+  HistoryError,
+  type HistoryLine,
+  type HistoryQuery,
+} from "../../protocol/history.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { HistoryContext } from "./history-context.ts";
+import { HistoryMaintenance } from "./history-maintenance.ts";
+
+/** The most queries that a server runs at once. Each may hold copies of a subtree. */
+const QUERIES_MAX = 4;
+/** The most memory for the copies of one query. Every client may send one, so this must not grow with the tree. */
+const QUERY_BYTES_MAX = 256 * 1024 * 1024;
+
+/** The history of a running server. It authorises and runs clients' queries. The feed and backups share its reader. */
+export class HistoryService {
+  /** Shows committed txns only, without checking ACLs. It saves its index beside the logs. */
+  readonly reader: HistoryReader;
+  readonly maintenance: HistoryMaintenance;
+  readonly context: HistoryContext;
+  #running = 0;
+
+  constructor(context: HistoryContext) {
+    this.context = context;
+    this.reader = createReader(context);
+    this.maintenance = new HistoryMaintenance(context, this.reader);
+  }
+
+  /** Runs the query of a client with the identities `ids`. The last line says whether the result is complete. */
+  async *query(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine | ClosingLine, void> {
+    let closing: ClosingLine = { type: "end" };
+    try {
+      yield* this.#withinLimits(this.#authorizedLines(query, ids));
+    } catch (error) {
+      if (!(error instanceof HistoryError || error instanceof DiskError)) throw error;
+      closing = {
+        type: "error",
+        code: error instanceof HistoryError ? error.code : "UNAVAILABLE",
+        message: error.message,
+      };
+    }
+    yield closing;
+  }
+
+  async *#withinLimits<T>(lines: AsyncIterable<T>): AsyncGenerator<T> {
+    if (this.context.config.admin.feedReadersMax === 0)
+      throw new HistoryError(
+        "UNAVAILABLE",
+        "History is turned off on this server, together with the change feed",
+      );
+    if (this.#running >= QUERIES_MAX) {
+      throw new HistoryError(
+        "BUSY",
+        `The server is answering ${this.#running} questions about the past, which is its limit. Try again in a moment`,
+      );
+    }
+    this.#running++;
+    try {
+      yield* lines;
+    } finally {
+      this.#running--;
+    }
+  }
+
+  /** Authorises the query: {@link ReadPolicy} decides for each znode whether `ids` may see it. */
+  async *#authorizedLines(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine> {
+    const { ports, machine } = this.context;
+    // If the journal cannot be written, the result only lacks some names.
+    await this.maintenance.saveWriters().catch(() => undefined);
+    yield* answer(query, {
+      machine: this.reader,
+      viewer: new ReadPolicy(machine, ids),
+      findActor: await this.maintenance.journal.finder(),
+      bytesMax: QUERY_BYTES_MAX,
+      nowMs: ports.clock.now().wallMs,
+      nextTurn: () => new Promise((resolve) => ports.timer.soon(resolve)),
+    });
+  }
+}
+
+function createReader(context: HistoryContext): HistoryReader {
+  const { disk, timer, log } = context.ports;
+  let hasWarned = false;
+  return new HistoryReader({
+    disk,
+    directory: context.storage.directory,
+    savesIndex: true,
+    onSaveFailed({ message }) {
+      if (!hasWarned)
+        log.warn({}, `the history index cannot be saved, so history will be slower: ${message}`);
+      hasWarned = true;
+    },
+    server: { timer, committed: () => committedZxid(context) },
+  });
+}
+
+/** Without a leader, the tree may contain txns that were logged but never committed. */
+function committedZxid({ view, machine }: HistoryContext): Zxid {
+  if (view.isServing() && view.serverState() !== "read-only") return machine().database.lastProcessedZxid;
+  throw new HistoryUnavailableError(
+    "This server has no quorum, so it cannot tell which txns are committed. Ask another server",
+  );
+}
