@@ -1,31 +1,67 @@
+// Ports for servers that must know theirs before they start. Prefer port 0 wherever it is possible.
+//
+// A port is reserved by binding a UDP port that stands for it. That lock holds across workers, test runs and
+// checkouts, and the operating system releases it when the process ends.
+
 import { randomInt } from "node:crypto";
+import { createSocket, type Socket } from "node:dgram";
+import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 
-/**
- * Below what systems give to connections that are dialed and to listeners on port 0: nobody is given one of these
- * meanwhile.
- */
-const FIRST = 10_000;
-const LAST = 32_767;
+/** Both ranges lie outside the ephemeral ports, so no outgoing connection takes a port while its server is down. */
+const LOW = { first: 10_100, last: 32_767 };
+/** Preferred where the system leaves it free, because `startTestEnsemble` picks from the low range without a lock. */
+const HIGH = { first: 61_000, last: 65_500 };
+const EPHEMERAL_RANGE = "/proc/sys/net/ipv4/ip_local_port_range";
+const HIGH_ATTEMPTS = 200;
+const ATTEMPTS = 2_000;
 
-/** Of the workers of a test run, which work at the same time, each chooses among ports of its own. */
-const WORKERS = 16;
-const WORKER = Number(process.env.VITEST_POOL_ID ?? 0) % WORKERS;
+/** Reserves a free TCP port of the loopback interface until this process ends. */
+export function freePort(): Promise<number> {
+  return freeBasePort([0]);
+}
 
-/** Ports handed out before: nobody may have bound them yet. */
-const given = new Set<number>();
-
-/**
- * A TCP port of the loopback that is free now, and that neither this process nor another worker of this test run has
- * handed out.
- */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = randomInt(FIRST / WORKERS, (LAST + 1) / WORKERS) * WORKERS + WORKER;
-    if (given.has(port) || !(await isFree(port))) continue;
-    given.add(port);
-    return port;
+/** Reserves `base + offset` for every offset, like {@link freePort}, and returns the base. */
+export async function freeBasePort(offsets: readonly number[]): Promise<number> {
+  const highAttempts = isHighRangeUsable() ? HIGH_ATTEMPTS : 0;
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    const { first, last } = attempt < highAttempts ? HIGH : LOW;
+    const base = randomInt(first, last + 1 - Math.max(...offsets));
+    if (await reserve(offsets.map((offset) => base + offset))) return base;
   }
+  throw new Error(`found no free ports in ${ATTEMPTS} attempts`);
+}
+
+/** Reserves all of these ports until this process ends, or none if one is reserved or in use. */
+export async function reserve(ports: readonly number[]): Promise<boolean> {
+  const locks: Socket[] = [];
+  for (const port of ports) {
+    const socket = await lock(port);
+    if (socket !== undefined) locks.push(socket);
+    if (socket === undefined || !(await isFree(port))) {
+      for (const each of locks) each.close();
+      return false;
+    }
+  }
+  return true;
+}
+
+function isHighRangeUsable(): boolean {
+  if (!existsSync(EPHEMERAL_RANGE)) return false;
+  return Number(readFileSync(EPHEMERAL_RANGE, "utf8").trim().split(/\s+/)[1]) < HIGH.first;
+}
+
+function lock(port: number): Promise<Socket | undefined> {
+  return new Promise((resolve, reject) => {
+    const socket = createSocket("udp4").unref();
+    socket.once("error", (error: NodeJS.ErrnoException) => {
+      socket.close();
+      if (error.code === "EADDRINUSE") resolve(undefined);
+      else reject(error);
+    });
+    // Another number than the port's own, because a KDC listens on UDP too.
+    socket.bind(port ^ 0x8000, "127.0.0.1", () => resolve(socket));
+  });
 }
 
 function isFree(port: number): Promise<boolean> {

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
-import { Checkout, freePort } from "../../support/repository/checkout.ts";
+import { freeBasePort, freePort } from "../../support/free-port.ts";
+import { Checkout } from "../../support/repository/checkout.ts";
 import { until } from "../../support/until.ts";
 import type { CommandStep, Step } from "./page-steps.ts";
 import { otherPrograms, ownPrograms } from "./programs.ts";
@@ -92,8 +93,9 @@ export class Reader implements AsyncDisposable {
     const checkout = await Checkout.create();
     const ports = new Map<string, string>();
     for (const port of PORTS) ports.set(port, String(await freePort()));
-    // Those of an ensemble of one machine follow each other.
-    for (const i of [1, 2]) ports.set(String(2181 + i), String(Number(ports.get("2181")) + i));
+    // `menagerie ensemble` derives the client, quorum and election ports of all its servers from the first.
+    const base = await freeBasePort([0, 707, 1707].flatMap((first) => [first, first + 1, first + 2]));
+    for (const i of [0, 1, 2]) ports.set(String(2181 + i), String(base + i));
     return new Reader(checkout, ports, hosts, node);
   }
 

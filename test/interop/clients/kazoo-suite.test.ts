@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { freeBasePort } from "../../support/free-port.ts";
 import { searchForSecrets } from "../../support/security/secret-search.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { PROGRAMS, peers, REPOSITORY } from "../support/peers.ts";
@@ -15,7 +16,6 @@ const PYTEST =
   "-m pytest -q -ra --disable-warnings -p kazoo_servers -p no:cacheprovider --timeout=120 --tb=short --show-capture=no";
 
 let kdc: Kdc;
-let lanes = 0;
 
 beforeAll(async () => {
   // kazoo's tests expect these names.
@@ -29,6 +29,8 @@ afterAll(() => kdc.stop());
 /** Runs one part of the tests and returns pytest's report. */
 async function runShard(servers: number, shard: number): Promise<{ code: number | null; report: string }> {
   const { pythonPath } = peers();
+  // kazoo's harness counts the ports of its servers from one number.
+  const firstPort = await freeBasePort(Array.from({ length: 30 }, (_, offset) => offset));
   const logs = mkdtempSync(join(tmpdir(), "interop-kazoo-"));
   const child = spawn("python3", [...PYTEST.split(" "), join(pythonPath, "kazoo/tests")], {
     cwd: logs,
@@ -44,7 +46,7 @@ async function runShard(servers: number, shard: number): Promise<{ code: number 
       KAZOO_SERVER: process.env.INTEROP_SERVER ?? join(REPOSITORY, "dist/bin/zk-server.js"),
       KAZOO_LOGS: logs,
       KAZOO_SHARD: `${shard}/${SHARDS}`,
-      KAZOO_LANE: String(lanes++),
+      KAZOO_PORTS: String(firstPort),
     },
     stdio: ["ignore", "pipe", "pipe"],
   });

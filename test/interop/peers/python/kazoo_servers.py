@@ -5,11 +5,10 @@ kazoo's harness writes zoo.cfg, the JAAS file and the key stores, and it stops t
 KAZOO_SERVER  the server program
 KAZOO_LOGS    the directory for the servers' output
 KAZOO_SHARD   "2/4" runs the third of four parts of the tests
-KAZOO_LANE    a number that is unique among the runs that share the machine; it selects their ports
+KAZOO_PORTS   the first of 30 consecutive ports that are reserved for this run
 """
 
 import os
-import random
 import re
 import socket
 import subprocess
@@ -18,24 +17,10 @@ import types
 
 from kazoo.testing import KazooTestCase, KazooTestHarness, common
 
-PORTS = 30
-LANE_PORTS = 2000
 LOOPBACK_KEYS = ("clientPortAddress", "secureClientPortAddress", "admin.serverAddress")
 
 # These stop one server and continue on another, or change the members of the ensemble.
 NEED_AN_ENSEMBLE = ("::test_update_host_list", "::TestReadOnlyMode::", "::TestReconfig::")
-
-
-def free_ports():
-    """Returns the first of PORTS consecutive free ports, because the harness counts from one number."""
-    while True:
-        first = 10000 + int(os.environ["KAZOO_LANE"]) * LANE_PORTS + random.randrange(LANE_PORTS - PORTS)
-        try:
-            for port in range(first, first + PORTS):
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
-        except OSError:
-            continue
 
 
 def start_server(args):
@@ -85,7 +70,7 @@ def tear_down_class(cls, restart=KazooTestCase.tearDownClass):
 
 KazooTestCase.tearDownClass = classmethod(tear_down_class)
 os.environ["CI"] = "true"
-os.environ["ZOOKEEPER_PORT_OFFSET"] = str(free_ports())
+os.environ["ZOOKEEPER_PORT_OFFSET"] = os.environ["KAZOO_PORTS"]
 os.environ["ZOOKEEPER_VERSION"] = "3.9.4"
 os.environ["ZOOKEEPER_CLASSPATH"] = "none"
 common.subprocess = types.SimpleNamespace(Popen=start_server)
