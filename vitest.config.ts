@@ -1,24 +1,33 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "./test/support/package-names.ts";
+import { LongestFirst } from "./test/support/suites/longest-first.ts";
+import { filesOf, MODULE_CACHE, WORKERS } from "./test/support/suites/suites.ts";
 
-/**
- * Tests of code without state of its own: their files share a process, which spares each of them the loading of the
- * sources.
- */
-const SHARING = ["test/{unit,property,golden,simulation,repo}/**/*.test.ts"];
+/** For files that change no global state: they share a process, so each worker loads the sources once. */
+const SHARED = { isolate: false };
+const ISOLATED = { globalSetup: ["test/support/suites/bundle-once.ts"] };
 
+/** The suites that need neither a network nor Java. See test/README.md. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   test: {
     projects: [
-      { extends: true, test: { name: "sharing", include: SHARING, isolate: false } },
-      { extends: true, test: { name: "alone", include: ["test/{scenario,fault,docs}/**/*.test.ts"] } },
+      { extends: true, test: { name: "unit", ...filesOf("unit"), ...SHARED } },
+      { extends: true, test: { name: "formats", ...filesOf("formats"), ...SHARED } },
+      { extends: true, test: { name: "integration", ...filesOf("integration"), ...ISOLATED } },
+      { extends: true, test: { name: "processes", ...filesOf("processes"), ...ISOLATED } },
+      // These only compute, and CI runs them beside other suites.
+      {
+        extends: true,
+        test: { name: "simulation", ...filesOf("simulation"), ...SHARED, testTimeout: 300_000 },
+      },
     ],
-    // For a test that hangs; how long others take is for no test to judge, and machines are slow.
+    // Timeouts only end tests that hang. No test judges speed.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     setupFiles: ["test/support/secret-watch.ts"],
-    // One file per core of the smallest machine: vitest's own choice leaves one core idle.
-    maxWorkers: 2,
+    maxWorkers: WORKERS,
+    sequence: { sequencer: LongestFirst },
+    experimental: MODULE_CACHE,
   },
 });

@@ -35,15 +35,15 @@ export function totalsOf(file) {
   return totals;
 }
 
-/** The sum over several reports. */
-export function sumTotals(files) {
-  const sum = { passed: 0, failed: 0, skipped: 0, reasons: [] };
-  for (const file of files) {
-    const one = totalsOf(file);
-    sum.passed += one.passed;
-    sum.failed += one.failed;
-    sum.skipped += one.skipped;
-    sum.reasons.push(...one.reasons);
-  }
-  return sum;
+/**
+ * Counts of one step of CI. A step without a report is one check. A step with a report also fails by its exit code
+ * alone, which is how vitest reports an unhandled error.
+ */
+export function totalsOfStep(name, exit, reportFile) {
+  const totals =
+    reportFile === undefined
+      ? { passed: exit === 0 ? 1 : 0, failed: 0, skipped: 0, reasons: [] }
+      : totalsOf(reportFile);
+  if (exit === 0 || totals.failed > 0) return totals;
+  return { ...totals, failed: 1, reasons: [`${name} ended with exit code ${exit}`] };
 }

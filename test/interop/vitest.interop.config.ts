@@ -1,15 +1,20 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { LongestFirst } from "../support/suites/longest-first.ts";
+import { filesOf, MODULE_CACHE, WORKERS } from "../support/suites/suites.ts";
 
-/** Real peers: servers, JVMs and native clients. One file at a time, so that two cores are enough. */
+/** Real peers: servers, JVMs and native clients. Files run side by side, so none may use a fixed port or path. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   test: {
     root: new URL("../..", import.meta.url).pathname,
-    include: ["test/interop/**/*.test.ts"],
+    ...filesOf("interop"),
     setupFiles: ["test/support/secret-watch.ts"],
-    fileParallelism: false,
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    // Each file runs several servers, so memory sets a limit where cores do not.
+    maxWorkers: Math.min(WORKERS, 6),
+    sequence: { sequencer: LongestFirst },
+    experimental: MODULE_CACHE,
+    testTimeout: 240_000,
+    hookTimeout: 240_000,
   },
 });

@@ -1,12 +1,15 @@
 import { defineConfig } from "vitest/config";
+import { LongestFirst } from "../support/suites/longest-first.ts";
+import { filesOf, WORKERS } from "../support/suites/suites.ts";
 
-/** The package as a stranger gets it: packed, installed elsewhere, and run by the oldest and the newest Node. */
+/** The package as a user gets it: packed, installed elsewhere, and run by the oldest and the newest Node. */
 export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,
-    include: ["test/package/*.test.ts"],
-    globalSetup: ["test/package/support/prepare.ts"],
-    maxWorkers: 2,
+    ...filesOf("package"),
+    globalSetup: ["test/package/support/prepare.ts", "test/support/suites/bundle-once.ts"],
+    maxWorkers: WORKERS,
+    sequence: { sequencer: LongestFirst },
     // npm installs in them, and builds.
     testTimeout: 600_000,
     hookTimeout: 600_000,

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { RELEASES } from "../support/release/releases.ts";
+import { filesOf, WORKERS } from "../support/suites/suites.ts";
 import { extractTests, INCLUDED, ROOT } from "./support/released-tests.ts";
 
 const TIMEOUTS = { testTimeout: 60_000, hookTimeout: 60_000 };
@@ -9,8 +10,7 @@ const TIMEOUTS = { testTimeout: 60_000, hookTimeout: 60_000 };
 export default defineConfig({
   test: {
     root: ROOT,
-    // Most of these tests wait for sessions and elections, so more workers than cores pay off.
-    maxWorkers: 3,
+    maxWorkers: WORKERS,
     projects: [
       ...RELEASES.map((release) => ({
         resolve: {
@@ -32,7 +32,7 @@ export default defineConfig({
           server: { deps: { external: [/\/dist\//] } },
         },
       })),
-      { test: { ...TIMEOUTS, name: "stored", root: ROOT, include: ["test/releases/*.test.ts"] } },
+      { test: { ...TIMEOUTS, name: "stored", root: ROOT, ...filesOf("releases") } },
     ],
   },
 });

@@ -1,10 +1,11 @@
 import { defineConfig } from "vitest/config";
+import { filesOf } from "../support/suites/suites.ts";
 
 /** Programs in a Windows, or in Wine: slow to start, one at a time. */
 export default defineConfig({
   test: {
     root: new URL("../..", import.meta.url).pathname,
-    include: ["test/windows/**/*.test.ts"],
+    ...filesOf("windows"),
     fileParallelism: false,
     testTimeout: 300_000,
     hookTimeout: 600_000,

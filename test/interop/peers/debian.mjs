@@ -56,6 +56,19 @@ function missingPackages() {
   return [...new Set(missing)];
 }
 
+/** Unlike `apt-get install`, `apt-get update` cannot wait for a lock, which a new machine's own updates may hold. */
+function updatePackageLists(peer, env) {
+  const deadline = Date.now() + 600_000;
+  for (;;) {
+    try {
+      return run(peer, "apt-get", ["update", "-q"], { env: { ...env, LC_ALL: "C" } });
+    } catch (error) {
+      if (!error.message.includes("Could not get lock") || Date.now() > deadline) throw error;
+      spawnSync("sleep", ["5"]);
+    }
+  }
+}
+
 /** Apache ZooKeeper 3.8 with its C client, and the compilers, from the distribution's packages. */
 export function installDebianPackages() {
   const missing = missingPackages();
@@ -71,11 +84,16 @@ export function installDebianPackages() {
   }
   console.log(`interop: installing ${peer}`);
   const env = { DEBIAN_FRONTEND: "noninteractive" };
-  run(peer, "apt-get", ["update", "-q"], { env });
-  run(peer, "apt-get", ["install", "-y", "-q", "--no-install-recommends", ...missing], {
-    env,
-    timeoutMs: 1_200_000,
-  });
+  updatePackageLists(peer, env);
+  run(
+    peer,
+    "apt-get",
+    ["install", "-o", "DPkg::Lock::Timeout=600", "-y", "-q", "--no-install-recommends", ...missing],
+    {
+      env,
+      timeoutMs: 1_200_000,
+    },
+  );
   const still = missingPackages();
   if (still.length > 0)
     throw new PeerInstallError(peer, `still missing after installation: ${still.join(" ")}`);

@@ -14,9 +14,9 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { freePort } from "../free-port.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
+import { bundlePrograms } from "./programs.ts";
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 
@@ -42,23 +42,10 @@ export class Checkout {
     const root = mkdtempSync(join(tmpdir(), "menagerie-checkout-"));
     for (const directory of ["bin", "conf"])
       cpSync(join(ROOT, directory), join(root, directory), { recursive: true });
-    await build({
-      absWorkingDir: ROOT,
-      entryPoints: {
-        menagerie: "src/cli/main.ts",
-        "plain-text": "src/cli/plain-text.ts",
-        "zk-server": "src/cli/zk-server.ts",
-      },
-      outdir: join(root, "dist/bin"),
-      bundle: true,
-      splitting: true,
-      format: "esm",
-      platform: "node",
-      banner: {
-        js: 'import { createRequire as __r } from "node:module"; const require = __r(import.meta.url);',
-      },
-      logLevel: "error",
-    });
+    // Set by test/support/suites/bundle-once.ts in the suites that make many checkouts.
+    const bundled = process.env.BUNDLED_PROGRAMS;
+    if (bundled === undefined) await bundlePrograms(join(root, "dist/bin"));
+    else cpSync(bundled, join(root, "dist/bin"), { recursive: true });
     return new Checkout(root);
   }
 

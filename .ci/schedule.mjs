@@ -1,0 +1,22 @@
+/**
+ * Calls `run(name, failedNeeds)` for each of the `selected` steps once its predecessors have ended, and resolves when
+ * all have. `run` resolves with whether the step passed. A step that is not selected counts as passed, and still
+ * keeps the order of the steps around it.
+ */
+export async function schedule(steps, selected, run) {
+  const results = new Map();
+  const resultOf = (name) => {
+    if (!results.has(name)) results.set(name, start(name));
+    return results.get(name);
+  };
+  async function start(name) {
+    const { needs = [], after = [] } = steps[name];
+    const passed = await Promise.all([...needs, ...after].map(resultOf));
+    if (!selected.includes(name)) return true;
+    return await run(
+      name,
+      needs.filter((_, at) => !passed[at]),
+    );
+  }
+  await Promise.all(Object.keys(steps).map(resultOf));
+}

@@ -1,0 +1,44 @@
+// The steps of .ci/run. A step starts when the steps in its `needs` and `after` have ended.
+//
+//   needs     steps that must have passed; otherwise this one fails without running
+//   after     steps that must have ended, to limit the load or because both use a well-known port
+//   report    the arguments that make the command write vitest's JSON report to a file
+
+import { availableParallelism } from "node:os";
+
+const vitestReport = (file) => ["--reporter=default", "--reporter=json", `--outputFile.json=${file}`];
+
+const check = (script, after) => ({ command: ["npm", "run", script], needs: ["install"], after });
+const suite = (script, after, ...args) => ({
+  command: ["npm", "run", script, "--", ...args],
+  report: vitestReport,
+  needs: ["install"],
+  after,
+});
+
+/** Leaves out a suite's `pre` script, which would repeat the build of `npm ci`. */
+const prebuilt = (step) => ({ ...step, command: step.command.toSpliced(2, 0, "--ignore-scripts") });
+
+/** For suites that run beside the interop tests, and use the CPU time that those spend waiting. */
+const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
+
+export const STEPS = {
+  peers: { command: ["node", "scripts/interop.mjs", "--install-only"] },
+  install: { command: ["npm", "ci"] },
+  typecheck: check("typecheck", []),
+  lint: check("lint", []),
+  api: check("api:check", ["lint"]),
+  workflows: check("lint:workflows", ["api"]),
+  test: prebuilt(suite("test", ["typecheck", "workflows"])),
+  processes: prebuilt(suite("test:processes", ["test"])),
+  releases: prebuilt(suite("test:releases", ["processes"])),
+  newest: suite("test:newest", ["releases"]),
+  interop: {
+    command: ["npm", "run", "test:interop", "--", "--no-build"],
+    report: (file) => ["--json", file],
+    needs: ["install", "peers"],
+    after: ["newest"],
+  },
+  simulation: suite("test:simulation", ["newest"], HALF_THE_CORES),
+  package: suite("test:package", ["simulation"], HALF_THE_CORES),
+};

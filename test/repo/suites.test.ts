@@ -1,0 +1,101 @@
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { LONGEST } from "../support/suites/longest-first.ts";
+import { filesOf, SUITES } from "../support/suites/suites.ts";
+
+type SuiteName = keyof typeof SUITES;
+
+const ROOT = join(import.meta.dirname, "../..");
+const NAMES = Object.keys(SUITES) as SuiteName[];
+/** These need Maven builds of other products, or Wine. */
+const OUTSIDE_CI: readonly SuiteName[] = ["applications", "windows"];
+
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
+const { STEPS } = await import(join(ROOT, ".ci/steps.mjs"));
+const { schedule } = await import(join(ROOT, ".ci/schedule.mjs"));
+const { totalsOfStep } = await import(join(ROOT, ".ci/totals.mjs"));
+
+function suitesOf(file: string): SuiteName[] {
+  const isBelow = (pattern: string): boolean => file.startsWith(pattern.split("**")[0]!);
+  return NAMES.filter((name) => filesOf(name).include.some(isBelow) && !filesOf(name).exclude.some(isBelow));
+}
+
+describe("the suites", () => {
+  test("every test file belongs to exactly one suite", () => {
+    const files = ["test", "src", "sim", "bench", "reliability", "dashboard-ui", "scripts"]
+      .flatMap((folder) =>
+        readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" }).map(
+          (name) => `${folder}/${name.replaceAll("\\", "/")}`,
+        ),
+      )
+      .filter((file) => /\.(test|spec)\.tsx?$/.test(file));
+
+    expect(files).toContain("test/repo/suites.test.ts");
+    expect(files.filter((file) => !file.endsWith(".test.ts") || suitesOf(file).length !== 1)).toEqual([]);
+  });
+
+  test.each(NAMES)("%s is run by its npm script, and listed in test/README.md", (name) => {
+    const { script } = SUITES[name];
+    const ownConfig = `test/${name}/vitest.${name}.config.ts`;
+    const hasOwnConfig = existsSync(join(ROOT, ownConfig));
+    const command = script === "test:interop" ? read("scripts/interop.mjs") : scripts[script];
+
+    expect(read(hasOwnConfig ? ownConfig : "vitest.config.ts")).toContain(`...filesOf("${name}")`);
+    expect(command).toContain(hasOwnConfig ? ownConfig : `--project ${name}`);
+    expect(read("test/README.md")).toContain(`\`${name}\``);
+  });
+
+  test("CI runs every suite but the two that are documented as outside it", () => {
+    const steps = Object.values<{ command: string[]; report?: unknown }>(STEPS);
+    const isInCi = (name: SuiteName): boolean =>
+      steps.some(({ command, report }) => report !== undefined && command.includes(SUITES[name].script));
+
+    expect(NAMES.filter((name) => !isInCi(name))).toEqual(OUTSIDE_CI);
+  });
+
+  test("the files that start first exist", () => {
+    expect(LONGEST.filter((path) => !existsSync(join(ROOT, "test", path)))).toEqual([]);
+  });
+});
+
+describe(".ci/run", () => {
+  const steps = { a: {}, b: { after: ["a"] }, c: { after: ["b"] }, d: { needs: ["a"] } };
+
+  async function eventsOf(selected: string[]): Promise<string[]> {
+    const events: string[] = [];
+    await schedule(steps, selected, async (name: string, failedNeeds: string[]) => {
+      events.push(`start ${name}${failedNeeds.map((need) => ` without ${need}`)}`);
+      await new Promise((next) => setImmediate(next));
+      events.push(`end ${name}`);
+      return false;
+    });
+    return events;
+  }
+
+  test("runs independent steps side by side, and continues after a failure", async () => {
+    const events = await eventsOf(["a", "b", "c", "d"]);
+
+    expect(events.slice(0, 4)).toEqual(["start a", "end a", "start b", "start d without a"]);
+    expect(events.indexOf("start c")).toBeGreaterThan(events.indexOf("end b"));
+  });
+
+  test("keeps the order of selected steps when the step between them is left out", async () => {
+    expect(await eventsOf(["c", "a"])).toEqual(["start a", "end a", "start c", "end c"]);
+  });
+
+  test("counts a non-zero exit code and a missing report as failures", () => {
+    expect(totalsOfStep("lint", 0)).toMatchObject({ passed: 1, failed: 0 });
+    expect(totalsOfStep("lint", 1)).toMatchObject({ passed: 0, failed: 1 });
+    expect(totalsOfStep("test", 0, join(ROOT, "no-such-report.json"))).toMatchObject({ failed: 1 });
+  });
+
+  test("rejects an unknown step", () => {
+    const { status, stderr } = spawnSync(process.execPath, [join(ROOT, ".ci/main.mjs"), "tset"]);
+
+    expect(status).toBe(2);
+    expect(String(stderr)).toContain("tset");
+  });
+});

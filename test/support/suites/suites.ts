@@ -1,0 +1,41 @@
+import { availableParallelism } from "node:os";
+
+/** A set of test files, chosen by folder. */
+export interface Suite {
+  /** Folders of test/. A subfolder that another suite names belongs to that suite. */
+  readonly folders: readonly string[];
+  /** The npm script that runs it. */
+  readonly script: string;
+}
+
+/** Every suite. test/README.md describes them, and test/repo/suites.test.ts checks that no file is left out. */
+export const SUITES = {
+  unit: { folders: ["unit", "repo"], script: "test" },
+  formats: { folders: ["golden", "property"], script: "test" },
+  integration: { folders: ["scenario", "fault", "docs"], script: "test" },
+  processes: { folders: ["scenario/ensemble", "scenario/server", "docs/commands"], script: "test:processes" },
+  simulation: { folders: ["simulation"], script: "test:simulation" },
+  package: { folders: ["package"], script: "test:package" },
+  releases: { folders: ["releases"], script: "test:releases" },
+  interop: { folders: ["interop"], script: "test:interop" },
+  applications: { folders: ["applications"], script: "test:applications" },
+  windows: { folders: ["windows"], script: "test:windows" },
+} as const satisfies Record<string, Suite>;
+
+/** The `include` and `exclude` of a suite's vitest configuration. */
+export function filesOf(name: keyof typeof SUITES): { include: string[]; exclude: string[] } {
+  const { folders }: Suite = SUITES[name];
+  const nested = Object.values<Suite>(SUITES)
+    .flatMap((suite) => suite.folders)
+    .filter((other) => folders.some((folder) => other.startsWith(`${folder}/`)));
+  return {
+    include: folders.map((folder) => `test/${folder}/**/*.test.ts`),
+    exclude: nested.map((folder) => `test/${folder}/**`),
+  };
+}
+
+/** One worker more than there are cores, because tests also wait for sockets, disks and processes. */
+export const WORKERS = availableParallelism() + 1;
+
+/** Keeps transformed sources between runs, and shares them among suites. Entries are keyed by content. */
+export const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: ".cache/vitest" };
