@@ -6,11 +6,10 @@ export const VENDORED = {
   "cli-progress": "cli-progress",
   fastify: "fastify",
   "node-forge": "./scripts/build/node-forge-parts.cjs",
-  pino: "pino",
 };
 
-/** Unused parts of fastify, which make up half its size: the schema compilers and request injection. */
-const UNUSED = ["@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler", "light-my-request"];
+/** Unused parts of fastify, which make up most of its size: the schema compilers, request injection and the logger. */
+const UNUSED = ["@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler", "light-my-request", "pino"];
 
 const withoutUnused = {
   name: "without-unused",
@@ -23,16 +22,6 @@ const withoutUnused = {
   },
 };
 
-/** Lets one vendored package load another from its own file, as fastify does with pino. */
-const eachOnce = {
-  name: "each-once",
-  setup(build) {
-    build.onResolve({ filter: new RegExp(`^(${Object.keys(VENDORED).join("|")})$`) }, ({ path, kind }) =>
-      kind === "entry-point" ? undefined : { path: `./${path}.cjs`, external: true },
-    );
-  },
-};
-
 /** Builds the vendored packages into `out`/vendor, and returns the files that are in them. */
 export async function buildVendored(root, out) {
   const { metafile } = await build({
@@ -41,7 +30,7 @@ export async function buildVendored(root, out) {
     absWorkingDir: root,
     outdir: `${out}/vendor`,
     metafile: true,
-    plugins: [...NODE_BUNDLE.plugins, withoutUnused, eachOnce],
+    plugins: [...NODE_BUNDLE.plugins, withoutUnused],
     minifyIdentifiers: true,
     entryPoints: VENDORED,
     format: "cjs",

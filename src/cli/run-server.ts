@@ -95,7 +95,6 @@ export async function serve(
       log.info({}, "the process that started the server is gone: the server ends");
       void started.close();
     });
-    await processLog.open();
     const text = await Promise.race([greeting(started), started.ended]);
     if (typeof text === "string") processLog.print(text);
     failure = await started.ended;

@@ -109,13 +109,12 @@ describe("ProcessLog", () => {
     return { lines, processLog, log: processLog.log };
   }
 
-  it("keeps early lines for pino and their order and times", async () => {
-    const { lines, processLog, log } = create("json");
+  it("writes JSON lines at once, in order and with their times", () => {
+    const { lines, log } = create("json");
     const before = Date.now();
     log.info({ n: 1 }, "early");
     log.debug({}, "not at this level");
-    expect(lines).toEqual([]);
-    await processLog.open();
+    expect(lines).toHaveLength(1);
     log.warn({ n: 2 }, "late");
     const parsed = lines.map((text) => JSON.parse(text));
     expect(parsed).toMatchObject([
@@ -126,14 +125,13 @@ describe("ProcessLog", () => {
     expect(parsed[1].time).toBeGreaterThanOrEqual(parsed[0].time);
   });
 
-  it("writes lines for people", async () => {
-    const { lines, processLog, log } = create("text");
-    await processLog.open();
+  it("writes lines for people", () => {
+    const { lines, log } = create("text");
     log.error({ path: "/a" }, "broken");
     expect(SERVER_LINE.exec(lines[0]!)?.[6]).toBe("broken path=/a");
   });
 
-  it("goes on when the disk under it is full, and tells then how much is missing", async () => {
+  it("goes on when the disk under it is full, and tells then how much is missing", () => {
     const lines: string[] = [];
     let isFull = true;
     const write = (text: string): void => {
@@ -143,7 +141,6 @@ describe("ProcessLog", () => {
     };
     const processLog = new ProcessLog({ level: "info", format: "text", serverId: null, write });
     processLog.log.info({}, "early");
-    await processLog.open();
     processLog.log.info({}, "late");
     isFull = false;
     processLog.log.info({}, "again");
@@ -155,7 +152,7 @@ describe("ProcessLog", () => {
     ]);
   });
 
-  it.each(["text", "json"] as const)("flushes without pino when the process ends early (%s)", (format) => {
+  it.each(["text", "json"] as const)("keeps writing after a flush (%s)", (format) => {
     const { lines, processLog, log } = create(format);
     log.fatal({ code: 1 }, "the end");
     processLog.flush();
