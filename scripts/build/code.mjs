@@ -4,6 +4,7 @@ import { dirname, join, relative, sep } from "node:path";
 import { transform } from "esbuild";
 import { rolldown } from "rolldown";
 import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
+import { inlineKerberosHelper } from "./kerberos-helper.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
 import { topLevelAwait } from "./top-level-await.mjs";
 import { buildVendored, VENDORED } from "./vendor.mjs";
@@ -68,7 +69,7 @@ async function bundle(root, define) {
     external: Object.keys(peerDependencies),
     transform: { target: NODE_BUNDLE.target, define: { ...define, "import.meta.url": OWN_URL } },
     optimization: { inlineConst: { mode: "all" } },
-    plugins: [vendored, topLevelAwait(Object.values(PROGRAMS))],
+    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS))],
     checks: { bundlerTimings: false },
     onLog: (level, log, print) => print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
   });

@@ -103,7 +103,7 @@ export function nFold(input: Buffer, length: number): Buffer {
 }
 
 /** Undoes ciphertext stealing (RFC 3962, 5): it restores the last two blocks, and then decrypts as plain CBC. */
-function decryptCts(key: Buffer, encrypted: Buffer): Buffer {
+export function decryptCts(key: Buffer, encrypted: Buffer): Buffer {
   const decryptCbc = (bytes: Buffer): Buffer =>
     createDecipheriv(`aes-${key.length * 8}-cbc`, key, ZERO_BLOCK)
       .setAutoPadding(false)

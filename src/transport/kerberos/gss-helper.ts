@@ -1,18 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { ownFile } from "../../base/own-file.ts";
 import { TemporaryLoginError } from "../async-sasl.ts";
+import type { HelperCalls } from "./helper-process.ts";
 import { HELPER_PROGRAM } from "./helper-program.ts";
-
-/** The functions of the helper program. Tokens are in base64, and `id` names a client's context. */
-interface Calls {
-  load(): string;
-  accept(token: string): { reply: string | null; user: string; target: string };
-  begin(id: number, service: string, principal: string): string;
-  step(id: number, token: string): string | null;
-  unwrap(id: number, token: string): string;
-  wrap(id: number, message: string): string;
-  end(id: number): boolean;
-}
 
 interface Reply {
   readonly number: number;
@@ -68,10 +58,10 @@ export class GssHelper {
   }
 
   /** @throws Error with the library's message, or {@link TemporaryLoginError} if the process has failed */
-  async call<Name extends keyof Calls>(
+  async call<Name extends keyof HelperCalls>(
     name: Name,
-    ...args: Parameters<Calls[Name]>
-  ): Promise<ReturnType<Calls[Name]>> {
+    ...args: Parameters<HelperCalls[Name]>
+  ): Promise<Awaited<ReturnType<HelperCalls[Name]>>> {
     if (this.#users === 0) throw new Error("the Kerberos login is closed");
     if (this.#pending.size >= PENDING_CALLS_MAX || this.#pendingBytes >= PENDING_BYTES_MAX)
       throw new TemporaryLoginError(
@@ -79,7 +69,7 @@ export class GssHelper {
       );
     const reply = await this.#send(name, args);
     if (reply instanceof Error) throw reply;
-    if (reply.error === undefined) return reply.value as ReturnType<Calls[Name]>;
+    if (reply.error === undefined) return reply.value as Awaited<ReturnType<HelperCalls[Name]>>;
     throw new Error(reply.isMissing === true ? missingPackage(reply.error) : reply.error);
   }
 

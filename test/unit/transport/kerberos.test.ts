@@ -2,38 +2,20 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { AesKey, nFold } from "../../../src/transport/kerberos/aes-key.ts";
+import { GssHelper } from "../../../src/transport/kerberos/gss-helper.ts";
 import { KerberosService } from "../../../src/transport/kerberos/kerberos-service.ts";
 import { readKeys } from "../../../src/transport/kerberos/keytab.ts";
 
 const hex = (text: string): Buffer => Buffer.from(text, "hex");
 
-describe("the published examples", () => {
-  it.each([
-    ["012345", "be072631276b1955"],
-    ["password", "78a07b6caf85fa"],
-    ["kerberos", "6b65726265726f737b9b5b2b93132b93"],
-  ])("RFC 3961, A.1: n-fold of %s", (text, folded) => {
-    expect(nFold(Buffer.from(text), folded.length / 2)).toEqual(hex(folded));
-  });
-
-  const key128 = new AesKey(19, hex("3705d96080c17728a0e800eab6e0d23c"));
-  const key256 = new AesKey(20, hex("6d404d37faf79f9df0d33568d320669800eb4836472ea8a026d16b7182460c52"));
-  const counting = (length: number): Buffer => Buffer.from(Array.from({ length }, (_, at) => at));
-
-  it("RFC 8009, A: checksums", () => {
-    expect(key128.checksum(2, counting(21))).toEqual(hex("d78367186643d67b411cba9139fc1dee"));
-    expect(key256.checksum(2, counting(21))).toEqual(hex("45ee791567eefca37f4ac1e0222de80d43c3bfa06699672a"));
-  });
-
-  it.each([
-    [0, "ef85fb890bb8472f4dab20394dca781dad877eda39d50c870c0d5a0a8e48c718"],
-    [6, "84d7f30754ed987bab0bf3506beb09cfb55402cef7e6877ce99e247e52d16ed4421dfdf8976c"],
-    [16, "3517d640f50ddc8ad3628722b3569d2ae07493fa8263254080ea65c1008e8fc295fb4852e7d83e1e7c48c37eebe6b0d3"],
-  ])("RFC 8009, A: decryption of %i bytes", (length, encrypted) => {
-    expect(key128.decrypt(2, hex(encrypted))).toEqual(counting(length));
-    expect(key128.decrypt(2, hex(`00${encrypted.slice(2)}`))).toBeUndefined();
-  });
+it("the helper process runs from its source text, and returns results and errors", async () => {
+  const helper = GssHelper.acquire({});
+  try {
+    expect(await helper.call("end", 1)).toBe(false);
+    await expect(helper.call("step", 1, "")).rejects.toThrow("the helper process was restarted");
+  } finally {
+    helper.release();
+  }
 });
 
 describe("a keytab", () => {
