@@ -1,14 +1,12 @@
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { TestProject } from "vitest/node";
+import { installCached, installNode, NODE_VERSIONS } from "../../../scripts/install-cached.mjs";
 import { run } from "./run.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-
-/** The oldest Node that the package runs on, and the newest there is. */
-const NODES = { oldest: "20.19.0", newest: "26.15.1" };
 
 /** What strangers use, beside what this checkout has already. */
 const TOOLS = {
@@ -36,29 +34,6 @@ declare module "vitest" {
   }
 }
 
-/** A directory under .cache with these packages in it; installed once. */
-async function installed(name: string, packages: Readonly<Record<string, string>>): Promise<string> {
-  const directory = join(ROOT, ".cache/package", name);
-  const manifest = JSON.stringify({ private: true, dependencies: packages });
-  const file = join(directory, "package.json");
-  if (existsSync(file) && (await readFile(file, "utf8")) === manifest) return directory;
-  const next = `${directory}.next`;
-  for (const old of [directory, next]) await rm(old, { recursive: true, force: true });
-  await mkdir(next, { recursive: true });
-  await writeFile(join(next, "package.json"), manifest);
-  await run("npm", ["install", "--ignore-scripts", "--no-audit", "--no-fund"], { cwd: next });
-  // In its place only when it is whole.
-  await rename(next, directory);
-  return directory;
-}
-
-async function nodeOf(version: string): Promise<string> {
-  const platform = process.platform === "win32" ? "win" : process.platform;
-  const name = `node-${platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${platform}-${process.arch}`;
-  const directory = await installed(`node-${version}`, { [name]: version });
-  return join(directory, "node_modules", name, process.platform === "win32" ? "bin/node.exe" : "bin/node");
-}
-
 /** A repository with one commit more than ours: what the work tree holds that git does not ignore. */
 async function cloneWorkTree(directory: string): Promise<void> {
   await run("git", ["clone", "--quiet", "--no-checkout", ROOT, directory], { cwd: ROOT });
@@ -79,8 +54,8 @@ async function cloneWorkTree(directory: string): Promise<void> {
 }
 
 export default async function prepare(project: TestProject): Promise<() => Promise<void>> {
-  const nodes = { oldest: await nodeOf(NODES.oldest), newest: await nodeOf(NODES.newest) };
-  const tools = await installed("tools", TOOLS);
+  const nodes = { oldest: installNode(NODE_VERSIONS.at(0)!), newest: installNode(NODE_VERSIONS.at(-1)!) };
+  const tools = installCached("tools", TOOLS);
   const directory = await realpath(await mkdtemp(join(tmpdir(), "menagerie-package-")));
   const clone = join(directory, "clone");
   await cloneWorkTree(clone);

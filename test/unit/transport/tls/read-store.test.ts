@@ -59,7 +59,9 @@ describe("a key store", () => {
   ])("is read: %s", async (name, subjects) => {
     const { key, cert } = await readStores({ keyStore: store(name) });
     expect(subjectsOf(cert!).join(" ")).toBe(subjects);
-    expect(() => createSecureContext({ key, cert })).not.toThrow();
+    // Since Node.js 24, the default security level rejects RSA keys of less than 2048 bits.
+    const level = subjects.startsWith("rsa1024") ? { ciphers: "DEFAULT@SECLEVEL=1" } : {};
+    expect(() => createSecureContext({ key, cert, ...level })).not.toThrow();
   });
 
   it.each(Object.entries(SAVED))("in PEM may be saved by any editor: %s", async (name, save) => {

@@ -1,0 +1,41 @@
+// Installs what only some checks need into .cache/, once: other versions of Node.js, and users' tools.
+
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+const CACHE = join(import.meta.dirname, "../.cache/package");
+
+/** One release of each supported line of Node.js, from the oldest that the package runs on to the newest. */
+export const NODE_VERSIONS = ["20.19.0", "22.24.0", "24.23.0", "26.15.1"];
+
+/** Returns a directory in which these npm packages are installed. Several processes may call this at once. */
+export function installCached(name, packages) {
+  const directory = join(CACHE, name);
+  const manifest = JSON.stringify({ private: true, dependencies: packages });
+  const file = join(directory, "package.json");
+  const isInstalled = () => existsSync(file) && readFileSync(file, "utf8") === manifest;
+  if (isInstalled()) return directory;
+  mkdirSync(CACHE, { recursive: true });
+  // The directory gets its name only when it is complete.
+  const next = mkdtempSync(`${directory}.next-`);
+  try {
+    writeFileSync(join(next, "package.json"), manifest);
+    const args = ["install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund"];
+    execFileSync("npm", args, { cwd: next, stdio: "pipe", shell: process.platform === "win32" });
+    if (isInstalled()) return directory;
+    rmSync(directory, { recursive: true, force: true });
+    renameSync(next, directory);
+    return directory;
+  } finally {
+    rmSync(next, { recursive: true, force: true });
+  }
+}
+
+/** Returns the path of the executable of this version of Node.js. */
+export function installNode(version) {
+  const platform = process.platform === "win32" ? "win" : process.platform;
+  const name = `node-${platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${platform}-${process.arch}`;
+  const directory = installCached(`node-${version}`, { [name]: version });
+  return join(directory, "node_modules", name, process.platform === "win32" ? "bin/node.exe" : "bin/node");
+}

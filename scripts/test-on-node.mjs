@@ -1,0 +1,34 @@
+// Runs the server smoke test and the unit tests on another version of Node.js, by default the newest. It needs dist/.
+// Further arguments go to vitest, such as `--reporter=json --outputFile.json=FILE`.
+//
+//   node scripts/test-on-node.mjs [--node MAJOR] [vitest arguments]
+
+import { spawnSync } from "node:child_process";
+import { delimiter, dirname, join } from "node:path";
+import { installNode, NODE_VERSIONS } from "./install-cached.mjs";
+
+const args = process.argv.slice(2);
+const version =
+  args[0] === "--node"
+    ? NODE_VERSIONS.find((candidate) => candidate.split(".")[0] === args[1])
+    : NODE_VERSIONS.at(-1);
+if (version === undefined) {
+  console.error(`--node takes the major version of one of ${NODE_VERSIONS.join(", ")}`);
+  process.exit(2);
+}
+const vitestArgs = args[0] === "--node" ? args.slice(2) : args;
+const node = installNode(version);
+
+function succeeds(...nodeArgs) {
+  // Programs that the tests start as `node` must get this version too.
+  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env.PATH}` };
+  return (
+    spawnSync(node, nodeArgs, { cwd: join(import.meta.dirname, ".."), env, stdio: "inherit" }).status === 0
+  );
+}
+
+const results = [
+  succeeds("scripts/smoke-test.mjs"),
+  succeeds("node_modules/vitest/vitest.mjs", "run", "--project", "unit", ...vitestArgs),
+];
+if (results.includes(false)) process.exitCode = 1;
