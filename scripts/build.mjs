@@ -1,5 +1,5 @@
 // Builds dist/: the programs, the libraries for `import` and `require`, their types, the dashboard's pages, and the
-// licences of bundled packages. Code that is not needed at startup is imported dynamically and gets separate files.
+// licences and SBOM of bundled packages. Code that startup does not need is imported dynamically, from separate files.
 //
 //   node scripts/build.mjs [--no-types]
 
@@ -7,10 +7,12 @@ import { execFileSync } from "node:child_process";
 import { readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { bundledPackages } from "./build/bundled-packages.mjs";
 import { buildCode } from "./build/code.mjs";
 import { buildDeclarations } from "./build/declarations.mjs";
 import { writeLicences } from "./build/licences.mjs";
 import { buildPages } from "./build/pages.mjs";
+import { writeSbom } from "./build/sbom.mjs";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const OUT = join(ROOT, "dist");
@@ -23,7 +25,9 @@ async function bundle() {
     buildCode(ROOT, NEXT, { MENAGERIE_BUILD: JSON.stringify(await buildInfo()) }),
     buildPages(ROOT, NEXT),
   ]);
-  await writeLicences(ROOT, files.flat(), join(NEXT, "THIRD-PARTY-LICENCES.txt"));
+  const packages = await bundledPackages(ROOT, files.flat());
+  await writeLicences(packages, join(NEXT, "THIRD-PARTY-LICENCES.txt"));
+  await writeSbom(ROOT, packages, join(NEXT, "sbom.cdx.json"));
 }
 
 async function buildInfo() {

@@ -4,14 +4,12 @@ import { join } from "node:path";
 /** Recognizes a full licence text by its disclaimer. The text must ship with the code; a link is not enough. */
 const DISCLAIMER = /"?AS IS"?/i;
 
-/** Writes the licence of each package that has a file among `files` (paths below `root`). */
-export async function writeLicences(root, files, target) {
-  const directories = new Set(files.map((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)[0]));
+/** Writes the licence of each of the bundled `packages`. */
+export async function writeLicences(packages, target) {
   const texts = new Map();
-  for (const directory of directories) {
-    const manifest = JSON.parse(await readFile(join(root, directory, "package.json"), "utf8"));
+  for (const { directory, manifest } of packages) {
     const title = `${manifest.name} ${manifest.version} (${manifest.license})`;
-    texts.set(title, (await licenceIn(join(root, directory))) ?? licenceOf(manifest));
+    texts.set(title, (await licenceIn(directory)) ?? licenceOf(manifest));
   }
   const parts = [...texts]
     .sort(([a], [b]) => (a < b ? -1 : 1))

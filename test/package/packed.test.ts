@@ -38,9 +38,38 @@ describe("the package", () => {
     const text = await readFile(packed("dist/THIRD-PARTY-LICENCES.txt"), "utf8");
     const [, ...licences] = text.split(/\n-{80}\n/);
     const names = licences.map((licence) => /^\S+/m.exec(licence)?.[0]);
-    expect(names).toEqual(expect.arrayContaining(["commander", "fastify", "node-forge", "pino", "snappyjs"]));
+    expect(names).toEqual(expect.arrayContaining(["commander", "fastify", "node-forge", "snappyjs"]));
     for (const licence of licences) expect(licence).toMatch(/Copyright.*"?AS IS"?/is);
     expect(await readFile(packed("LICENSE"), "utf8")).toContain("END OF TERMS AND CONDITIONS");
+  });
+
+  test("has the notice with Apache's trademarks, and the security policy", async () => {
+    expect(await readFile(packed("NOTICE"), "utf8")).toMatch(/trademarks\s+of\s+The\s+Apache\s+Software/);
+    expect((await stat(packed("SECURITY.md"))).size).toBeGreaterThan(0);
+  });
+
+  test("has an SBOM of exactly the bundled packages, with their locked versions and no URL", async () => {
+    const text = await readFile(packed("dist/sbom.cdx.json"), "utf8");
+    const sbom = JSON.parse(text);
+    const components: { name: string; group?: string; version: string; purl: string }[] = sbom.components;
+    const listed = components.map(
+      ({ group, name, version }) => `${group ? `${group}/` : ""}${name} ${version}`,
+    );
+    const licences = await readFile(packed("dist/THIRD-PARTY-LICENCES.txt"), "utf8");
+    const licensed = [...licences.matchAll(/^-{80}\n\n(\S+ \S+) /gm)].map(([, title]) => title);
+    expect(listed.toSorted()).toEqual(licensed.toSorted());
+
+    const { packages } = JSON.parse(await readFile(join(ROOT, "package-lock.json"), "utf8"));
+    const purls = components.map(({ purl }) => decodeURIComponent(purl));
+    // One each from the programs, the vendored files, their dependencies and the dashboard's pages.
+    for (const name of ["commander", "fastify", "find-my-way", "@preact/signals"])
+      expect(purls).toContain(`pkg:npm/${name}@${packages[`node_modules/${name}`].version}`);
+    expect(purls.filter((purl) => /^pkg:npm\/(pino|ajv|vitest|esbuild)@/.test(purl))).toEqual([]);
+    expect(sbom).toMatchObject({
+      bomFormat: "CycloneDX",
+      metadata: { component: { purl: `pkg:npm/menagerie@${packages[""].version}` } },
+    });
+    expect(text).not.toContain("://");
   });
 
   test("has nothing that publint finds fault with", async () => {
