@@ -9,6 +9,8 @@ ENV ZOOCFGDIR=/conf
 ENV ZOO_DATA_DIR=/data
 ENV ZOO_DATA_LOG_DIR=/datalog
 ENV ZOO_LOG_DIR=/logs
+# Lets a derived image add the optional packages with `npm install --global`.
+ENV NODE_PATH=/usr/local/lib/node_modules
 ENV PATH=/opt/menagerie/bin:$PATH
 
 # The base image already has a user and a group with the id 1000, which owns the volumes of the official image.

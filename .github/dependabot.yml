@@ -1,0 +1,30 @@
+version: 2
+updates:
+  # The bundled libraries are devDependencies, and so are their dependencies.
+  - package-ecosystem: npm
+    directory: /
+    schedule:
+      interval: weekly
+    allow:
+      - dependency-type: all
+    groups:
+      minor-and-patch:
+        update-types: [minor, patch]
+    ignore:
+      # Their next major versions do not support Node.js 20.19.
+      - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
+      - dependency-name: commander
+        update-types: ["version-update:semver-major"]
+      - dependency-name: "*vitest*"
+        update-types: ["version-update:semver-major"]
+
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+
+  - package-ecosystem: docker
+    directory: /deploy
+    schedule:
+      interval: monthly

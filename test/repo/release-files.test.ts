@@ -1,0 +1,35 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { NODE_VERSIONS } from "../../scripts/install-cached.mjs";
+
+const ROOT = join(import.meta.dirname, "../..");
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+const { version, engines } = JSON.parse(read("package.json"));
+
+it("the lock file has the package's version", () => {
+  const lock = JSON.parse(read("package-lock.json"));
+  expect([lock.version, lock.packages[""].version]).toEqual([version, version]);
+});
+
+it("every package file and image tag in the manual and the deployment files has the package's version", () => {
+  const inFolder = (folder: string): string[] =>
+    readdirSync(join(ROOT, folder), { withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ name }) => `${folder}/${name}`);
+  const mentions = ["README.md", ...inFolder("docs"), ...inFolder("deploy")].flatMap((path) =>
+    [...read(path).matchAll(/menagerie(?:-([\d.]+)\.tgz|:(\d+\.\d+\.\d+))/g)].map(([, file, tag]) => ({
+      path,
+      named: file ?? tag,
+    })),
+  );
+  expect(mentions.length).toBeGreaterThan(0);
+  expect(mentions.filter(({ named }) => named !== version)).toEqual([]);
+});
+
+it("the engines field, the CI matrix and the image agree with the tested versions of Node.js", () => {
+  const majors = NODE_VERSIONS.map((tested) => tested.split(".")[0]);
+  expect(`${engines.node}.0`).toBe(`>=${NODE_VERSIONS[0]}`);
+  expect(/^ +node: \[(.*)\]$/m.exec(read(".github/workflows/ci.yml"))?.[1]?.split(", ")).toEqual(majors);
+  expect(majors).toContain(/^FROM node:(\d+)/m.exec(read("deploy/Dockerfile"))?.[1]);
+});
