@@ -42,6 +42,7 @@ const INPUTS = {
   server: {
     fourLetterWords: 5000,
     feedRequests: 5000,
+    historyRequests: 5000,
     adminRequests: 5000,
     apiRequests: 10_000,
     dashboardCalls: 10_000,

@@ -45,7 +45,7 @@ import { type ConnectionError, KeeperError, MisuseError } from "./errors.ts";
 import { CHANGES, type ChangesOptions } from "./feed/changes-options.ts";
 import { ClientFeeds } from "./feed/client-feeds.ts";
 import { FeedConnection } from "./feed/feed-connection.ts";
-import { FEEDS_OF } from "./feed/feeds-of.ts";
+import { HISTORY_PAGES } from "./feed/history-pages.ts";
 import { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
@@ -117,7 +117,6 @@ export class Client implements AsyncDisposable {
       () => this.#machine.endError !== undefined,
     );
     this.#feeds = new ClientFeeds(this.#machine, this.#dispatcher, () => this.#connectFeeds());
-    FEEDS_OF.set(this, this.#feeds);
     for (const { scheme, auth } of options.auth ?? []) this.addAuth(scheme, auth, FOR_EVER).catch(ignore);
     this.#host.step({ kind: "tick" });
   }
@@ -364,6 +363,11 @@ export class Client implements AsyncDisposable {
       String(from),
       signal,
     );
+  }
+
+  /** @internal Used by `sendHistoryQuery`. */
+  [HISTORY_PAGES](query: string, signal: AbortSignal | undefined): AsyncIterableIterator<Uint8Array> {
+    return this.#feeds.queryHistory(query, signal);
   }
 
   /**

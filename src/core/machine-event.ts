@@ -15,6 +15,8 @@ export type MachineEvent =
   | TicketPresented
   /** A client has sent a request for the change feed. The host answers it. */
   | { readonly kind: "feedRequested"; readonly connection: ConnectionId; readonly body: Uint8Array }
+  /** A client has sent a history request. The host answers it. */
+  | { readonly kind: "historyRequested"; readonly connection: ConnectionId; readonly body: Uint8Array }
   | ThrottleEvent
   | DataEvent
   | AuditEvent

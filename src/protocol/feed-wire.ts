@@ -1,15 +1,20 @@
 // The change feed on the client port. Its frames have the usual headers, with a reserved xid, because their replies do
 // not keep the order of the requests. A client numbers its feeds, and asks each of them for one page at a time.
 import { type ChangeEvent, FEED_OPCODE, FeedEndedError, type FeedPage } from "./feed.ts";
-import { FRAME_HEADER_BYTES } from "./frame.ts";
 import type { JuteReader } from "./jute-reader.ts";
-import { JuteWriter } from "./jute-writer.ts";
 import { boolean, buffer, type Codec, int, long, record, type ValueOf, vector, zxid } from "./record.ts";
 import { Stat } from "./records/data.ts";
+import { reservedFrame } from "./reserved-frame.ts";
 import { ZXID_ZERO } from "./zxid.ts";
 
 /** The xid of all requests and replies of the feed. */
 export const FEED_XID = -FEED_OPCODE;
+
+/**
+ * The older form of a history query is a feed whose `from` is this prefix and the query's JSON. The data of its events
+ * are the pages of the result. The prefix alone requests the next page.
+ */
+export const QUERY_PREFIX = "?";
 
 const text: Codec<string> = {
   bytesMin: 4,
@@ -59,7 +64,7 @@ const FeedReply = record("FeedReply", {
 
 /** Returns the whole frame of a request. */
 export function encodeFeedRequest(request: FeedRequest): Uint8Array {
-  return frame((writer) => {
+  return reservedFrame(FEED_XID, (writer) => {
     writer.writeInt(FEED_OPCODE);
     FeedRequest.write(writer, request);
   });
@@ -76,7 +81,7 @@ export function encodeFeedReply(feed: number, answer: FeedPage | FeedEndedError)
           from: answer.from,
           events: answer.events.map((event) => ({ reason: "", ...event })),
         };
-  return frame((writer) => {
+  return reservedFrame(FEED_XID, (writer) => {
     writer.writeZxid(ZXID_ZERO);
     writer.writeInt(0);
     FeedReply.write(writer, { feed, ...fields });
@@ -94,13 +99,4 @@ export function readFeedReply(reader: JuteReader): { feed: number; answer: FeedP
 function eventOf({ reason, ...fields }: ValueOf<typeof Event>): ChangeEvent {
   const event = { ...fields, data: fields.data && new Uint8Array(fields.data) } as ChangeEvent;
   return reason === "" ? event : { ...event, reason };
-}
-
-function frame(writeRest: (writer: JuteWriter) => void): Uint8Array {
-  const writer = new JuteWriter();
-  writer.writeInt(0);
-  writer.writeInt(FEED_XID);
-  writeRest(writer);
-  writer.setInt(0, writer.length - FRAME_HEADER_BYTES);
-  return writer.bytes();
 }

@@ -118,9 +118,3 @@ export class HistoryError extends Error {
     this.code = code;
   }
 }
-
-/**
- * On the client port, a question travels as a change feed whose `from` is this mark followed by the question's JSON.
- * The data of its events are consecutive pieces of the answer's lines. The mark alone asks for the next piece.
- */
-export const QUERY_PREFIX = "?";

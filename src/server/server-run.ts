@@ -298,7 +298,7 @@ export class ServerRun implements RunningServer {
       this.#observability.close(),
       this.#server.ensemble?.end(),
       this.#server.tickets.close(),
-      this.#server.feed.close(),
+      this.#server.feed.ifLoaded().then((feed) => feed?.hub.close()),
       this.#ready.then(() => this.#services.stop()),
     ]);
     await this.#server.snapshots.idle();

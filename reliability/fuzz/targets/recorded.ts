@@ -1,6 +1,7 @@
 // Valid inputs that several targets start from.
 import { encodeNotification } from "../../../src/core/election/notification.ts";
 import { FeedRequest } from "../../../src/protocol/feed-wire.ts";
+import { HistoryAction, HistoryRequest } from "../../../src/protocol/history-wire.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { logBytes, scanLog } from "../../../test/support/data/storage.ts";
 import { vectorBytes } from "../../../test/support/data/vectors.ts";
@@ -30,13 +31,21 @@ export function votesWith(config: string): Uint8Array[] {
   );
 }
 
-/** Requests for changes, and questions about the past. */
-export const FEED_REQUESTS = [
-  "now",
-  "state",
-  "0x2.1",
-  '?{"ask":"changes","path":"/a","depth":1,"from":"0x1","last":5}',
-  '?{"ask":"state","path":"/","at":"2026-01-02T03:04:05Z","dataBytesMax":9}',
-  '?{"ask":"diff","from":"10m ago","to":"0x3"}',
-  '?{"ask":"undo","zxid":"0x3"}',
-].map((from) => FeedRequest.encode({ feed: 1, isClosing: false, path: "/a", isRecursive: true, from }));
+const HISTORY_QUERIES = [
+  '{"ask":"changes","path":"/a","depth":1,"from":"0x1","last":5}',
+  '{"ask":"state","path":"/","at":"2026-01-02T03:04:05Z","dataBytesMax":9}',
+  '{"ask":"diff","from":"10m ago","to":"0x3"}',
+  '{"ask":"undo","zxid":"0x3"}',
+];
+
+/** Requests that open, continue and close a history query. */
+export const HISTORY_REQUESTS = [
+  { id: 1, action: HistoryAction.next, query: null },
+  { id: 1, action: HistoryAction.close, query: null },
+  ...HISTORY_QUERIES.map((query) => ({ id: 1, action: HistoryAction.open, query })),
+].map((request) => HistoryRequest.encode(request));
+
+/** Requests for changes, and history queries in their older form. */
+export const FEED_REQUESTS = ["now", "state", "0x2.1", ...HISTORY_QUERIES.map((query) => `?${query}`)].map(
+  (from) => FeedRequest.encode({ feed: 1, isClosing: false, path: "/a", isRecursive: true, from }),
+);

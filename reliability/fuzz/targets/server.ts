@@ -3,11 +3,12 @@ import { FOUR_LETTER_WORDS } from "../../../src/admin/four-letter-words/word-tab
 import { ADMIN_COMMANDS } from "../../../src/admin/http/command-table.ts";
 import { FEED_OPCODE } from "../../../src/protocol/feed.ts";
 import { FEED_XID } from "../../../src/protocol/feed-wire.ts";
+import { HISTORY_OPCODE, HISTORY_XID, HistoryAction } from "../../../src/protocol/history-wire.ts";
 import { buffer, int } from "../../../src/protocol/record.ts";
 import { connectPayload, encode } from "../../../test/support/core/core-harness.ts";
 import { joinRecords, type Target, texts } from "../target.ts";
 import { serverTarget } from "./own-server.ts";
-import { FEED_REQUESTS } from "./recorded.ts";
+import { FEED_REQUESTS, HISTORY_REQUESTS } from "./recorded.ts";
 
 /** Not a password that the tests watch for leaks: inputs move it into paths, which error messages repeat. */
 const SUPER = "digest super:fuzzer";
@@ -22,7 +23,7 @@ export function fourLetterWords(): Promise<Target> {
   return serverTarget(seeds, (ports, input) => ports.exchange(input));
 }
 
-/** Requests for the change feed and for history on the client port. */
+/** Requests for the change feed on the client port, and history queries in their older form. */
 export function feedRequests(): Promise<Target> {
   const frame = (body: Uint8Array) =>
     encode(buffer, Buffer.concat([encode(int, FEED_XID, int, FEED_OPCODE), body]));
@@ -32,6 +33,19 @@ export function feedRequests(): Promise<Target> {
     const frames = (input[4] === 0 ? [input] : [input, FEED_REQUESTS[0]!]).map(frame);
     const bytes = Buffer.concat([encode(buffer, connectPayload({ timeoutMs: 1 })), ...frames]);
     return ports.exchange(bytes, (answer) => answer.includes(Buffer.from(replyXid)));
+  });
+}
+
+/** History requests on the client port. */
+export function historyRequests(): Promise<Target> {
+  const frame = (body: Uint8Array) =>
+    encode(buffer, Buffer.concat([encode(int, HISTORY_XID, int, HISTORY_OPCODE), body]));
+  const replyXid = Buffer.from(encode(int, HISTORY_XID));
+  return serverTarget(HISTORY_REQUESTS, (ports, input) => {
+    // A request that closes a query has no reply, so one that has a reply follows it.
+    const frames = (input[7] === HistoryAction.close ? [input, HISTORY_REQUESTS[0]!] : [input]).map(frame);
+    const bytes = Buffer.concat([encode(buffer, connectPayload({ timeoutMs: 1 })), ...frames]);
+    return ports.exchange(bytes, (answer) => answer.includes(replyXid));
   });
 }
 

@@ -3,24 +3,33 @@ import { OpCode } from "../../protocol/opcode.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { CallDispatcher } from "../call-dispatcher.ts";
-import type { Client } from "../client.ts";
 import { ClosedError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import type { ClientMachine } from "../machine/client-machine.ts";
-import type { FeedConnection } from "./feed-connection.ts";
+import type { FeedClient, FeedConnection } from "./feed-connection.ts";
 import { feedPages } from "./feed-pages.ts";
+import { HistoryPages } from "./history-pages.ts";
 
 const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY };
 
-/** The change feeds of one client. Their connection exists only while one of them is being read. */
+/** Reads a feed or a query. `synced` is a zxid before every later write of the client, or 0 if none is known. */
+type Source<T> = (
+  connection: FeedConnection,
+  id: number,
+  synced: Zxid,
+  signal: AbortSignal,
+) => AsyncIterable<T>;
+
+/** The change feeds and history queries of one client. Their connection exists only while one of them is being read. */
 export class ClientFeeds {
   readonly #machine: ClientMachine;
   readonly #dispatcher: CallDispatcher;
   readonly #connect: () => FeedConnection;
   /** Each function adds credentials that a server has accepted from the client. */
-  readonly #credentials = new Map<string, (client: Client) => void>();
+  readonly #credentials = new Map<string, (client: FeedClient) => void>();
   /** Each function ends a feed that is being read. */
   readonly #running = new Set<() => void>();
+  readonly #history = new HistoryPages(() => this.#machine.servers.length);
   #connection: FeedConnection | undefined;
   #closing: Promise<void> | undefined;
   #lastFeed = 0;
@@ -32,13 +41,13 @@ export class ClientFeeds {
   }
 
   /** The client that keeps the feeds' connection, if there is one. */
-  get client(): Client | undefined {
+  get client(): FeedClient | undefined {
     return this.#connection?.client;
   }
 
   /** Gives the feeds an identity that the client has gained. */
   authenticated(scheme: string, auth: Uint8Array | null): void {
-    const add = (client: Client): void => void client.addAuth(scheme, auth, FOR_EVER).catch(() => {});
+    const add = (client: FeedClient): void => void client.addAuth(scheme, auth, FOR_EVER).catch(() => {});
     this.#credentials.set(`${scheme} ${auth}`, add);
     if (this.client !== undefined) add(this.client);
   }
@@ -49,10 +58,31 @@ export class ClientFeeds {
     from: string,
     signal: AbortSignal | undefined,
   ): AsyncIterableIterator<ChangeEvent> {
+    const [machine, { chroot }] = [this.#machine, this.#dispatcher];
+    return this.#open(signal, async function* (connection, feed, synced, stopped) {
+      const request = {
+        ...scope,
+        feed,
+        isClosing: false,
+        from: from === "now" && synced > 0 ? String(synced) : from,
+      };
+      for await (const { events } of feedPages(connection, request, () => machine.servers.length, stopped)) {
+        for (const event of events) yield { ...event, path: withoutChroot(event.path, chroot) };
+      }
+    });
+  }
+
+  /** Begins a history query, given as JSON, and yields the pages of its result. */
+  queryHistory(query: string, signal: AbortSignal | undefined): AsyncIterableIterator<Uint8Array> {
+    return this.#open(signal, (connection, id, _synced, stopped) =>
+      this.#history.read(connection, id, query, stopped),
+    );
+  }
+
+  #open<T>(signal: AbortSignal | undefined, source: Source<T>): AsyncIterableIterator<T> {
     const stop = new AbortController();
     // A feed with a given start waits for the sync too, because by then all earlier credentials are accepted.
-    const start = this.#sync(stop.signal).then((zxid) => (from === "now" && zxid > 0 ? String(zxid) : from));
-    const events = this.#events(scope, start, stop, signal);
+    const events = this.#events(source, this.#sync(stop.signal), stop, signal);
     return {
       [Symbol.asyncIterator]() {
         return this;
@@ -82,12 +112,12 @@ export class ClientFeeds {
     );
   }
 
-  async *#events(
-    scope: FeedScope,
-    start: Promise<string>,
+  async *#events<T>(
+    source: Source<T>,
+    sync: Promise<Zxid>,
     stop: AbortController,
     signal: AbortSignal | undefined,
-  ): AsyncGenerator<ChangeEvent, void, undefined> {
+  ): AsyncGenerator<T, void, undefined> {
     const feed = ++this.#lastFeed;
     const end = (): void => {
       stop.abort();
@@ -99,18 +129,11 @@ export class ClientFeeds {
     stop.signal.addEventListener("abort", end);
     if (signal?.aborted === true || this.#machine.endError !== undefined) end();
     try {
-      const request = { ...scope, feed, isClosing: false, from: await start };
+      const synced = await sync;
       stop.signal.throwIfAborted();
-      for await (const { events } of feedPages(
-        this.#connected(),
-        request,
-        () => this.#machine.servers.length,
-        stop.signal,
-      )) {
-        for (const event of events) {
-          stop.signal.throwIfAborted();
-          yield { ...event, path: withoutChroot(event.path, this.#dispatcher.chroot) };
-        }
+      for await (const item of source(this.#connected(), feed, synced, stop.signal)) {
+        stop.signal.throwIfAborted();
+        yield item;
       }
     } catch (error) {
       if (!stop.signal.aborted) throw error;

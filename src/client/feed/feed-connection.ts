@@ -2,11 +2,20 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FeedEndedError, FeedPage } from "../../protocol/feed.ts";
 import { encodeFeedRequest, FEED_XID, type FeedRequest, readFeedReply } from "../../protocol/feed-wire.ts";
 import { FrameReader } from "../../protocol/frame.ts";
+import {
+  encodeHistoryRequest,
+  HISTORY_XID,
+  HistoryAction,
+  HistoryReply,
+  type HistoryRequest,
+} from "../../protocol/history-wire.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
-import type { Client } from "../client.ts";
+import type { CallOptions } from "../call-options.ts";
 import type { ClientLink, ClientLinkHandler, ClientPorts } from "../client-ports.ts";
+import type { ServerAddress } from "../connect-string.ts";
 import { ConnectionError } from "../errors.ts";
+import type { ClientState } from "../types.ts";
 import { FeedError } from "./feed-error.ts";
 
 /** Room for the events that come before the largest one of a page. */
@@ -15,18 +24,34 @@ const PAGE_BYTES = 512 * 1024;
 /** What comes back for a request. `lost` means that there will be no reply. */
 export type FeedAnswer = FeedPage | FeedEndedError | FeedError | ConnectionError | "lost";
 
+/** A page of a history result, null if there is none, or the reason why there is no reply. */
+type HistoryOutcome = Uint8Array | null | ConnectionError | "lost" | "unimplemented";
+
+/** What the connection needs from the ordinary client that keeps it open. */
+export interface FeedClient {
+  readonly state: ClientState;
+  readonly server: string | undefined;
+  when(state: ClientState, options: CallOptions): Promise<ClientState>;
+  addAuth(scheme: string, auth: Uint8Array | null, options: CallOptions): Promise<void>;
+  updateServerList(servers: readonly ServerAddress[]): void;
+  close(): Promise<void>;
+}
+
 /**
- * The connection that all feeds of a client share. It has a session of its own, because Apache ZooKeeper closes a
- * connection on which it gets an unknown request, and that must not fail the application's other calls. An ordinary
- * client keeps it connected and logged in. The feed's frames are added to that client's link, and taken out of it.
+ * The connection that all feeds and history queries of a client share. It has a session of its own, because Apache
+ * ZooKeeper closes a connection on which it gets an unknown request, and that must not fail the application's other
+ * calls. An ordinary client keeps it connected and logged in. Our frames are added to that client's link, and taken
+ * out of it.
  */
 export class FeedConnection {
-  readonly client: Client;
+  readonly client: FeedClient;
   readonly #frameBytesMax: number;
   readonly #waiting = new Map<number, (answer: FeedAnswer) => void>();
+  /** The history queries that are open on the current link, each with the callback of its latest request. */
+  readonly #queries = new Map<number, (outcome: HistoryOutcome) => void>();
   #current: { readonly link: ClientLink; readonly handler: ClientLinkHandler } | undefined;
 
-  constructor(ports: ClientPorts, replyBytesMax: number, createClient: (ports: ClientPorts) => Client) {
+  constructor(ports: ClientPorts, replyBytesMax: number, createClient: (ports: ClientPorts) => FeedClient) {
     this.#frameBytesMax = replyBytesMax + PAGE_BYTES;
     this.client = createClient({
       ...ports,
@@ -38,14 +63,26 @@ export class FeedConnection {
   /** Waits for a connection and asks for a page. Rejects if `signal` is aborted first, or if the login fails. */
   async ask(request: FeedRequest, signal: AbortSignal): Promise<FeedAnswer> {
     await this.client.when("connected", { signal });
-    if (signal.aborted || !this.#send(request)) return "lost";
+    if (signal.aborted || !this.#send(encodeFeedRequest(request))) return "lost";
     return new Promise((resolve) => this.#waiting.set(request.feed, resolve));
   }
 
-  /** Closes one feed. */
-  forget(feed: number): void {
-    this.#answer(feed, "lost");
-    this.#send({ feed, isClosing: true, path: "", isRecursive: false, from: "" });
+  /** Like {@link ask}, for a page of a history result. */
+  async requestHistory(request: HistoryRequest, signal: AbortSignal): Promise<HistoryOutcome> {
+    await this.client.when("connected", { signal });
+    if (signal.aborted || !this.#send(encodeHistoryRequest(request))) return "lost";
+    return new Promise((resolve) => this.#queries.set(request.id, resolve));
+  }
+
+  /** Closes one feed or history query. */
+  forget(id: number): void {
+    this.#answer(id, "lost");
+    this.#queries.get(id)?.("lost");
+    this.#send(
+      this.#queries.delete(id)
+        ? encodeHistoryRequest({ id, action: HistoryAction.close, query: null })
+        : encodeFeedRequest({ feed: id, isClosing: true, path: "", isRecursive: false, from: "" }),
+    );
   }
 
   /** Leaves the current server. The client then connects to the next one. */
@@ -56,9 +93,9 @@ export class FeedConnection {
     current?.handler.closed({ kind: "lost", message });
   }
 
-  #send(request: FeedRequest): boolean {
+  #send(frame: Uint8Array): boolean {
     if (this.client.state !== "connected" || this.#current === undefined) return false;
-    this.#current.link.write(encodeFeedRequest(request));
+    this.#current.link.write(frame);
     return true;
   }
 
@@ -93,19 +130,23 @@ export class FeedConnection {
         if (!this.#take(frame)) others.writeBuffer(frame);
     } catch (cause) {
       const message = `a reply of the change feed is malformed or over replyBytesMax: ${(cause as Error).message}`;
-      this.#answerAll(new ConnectionError("protocol", message, { server: this.client.server, cause }));
+      const error = new ConnectionError("protocol", message, { server: this.client.server, cause });
+      this.#answerAll(error);
+      this.#endQueries(error);
       this.moveOn(message);
       return;
     }
     if (others.length > 0) handler.received(others.bytes());
   }
 
-  /** Handles a frame of the feed. Returns false for one that the client must get. */
+  /** Handles a frame of the feed or of history. Returns false for one that the client must get. */
   #take(frame: Uint8Array): boolean {
     const reader = new JuteReader(frame, this.#frameBytesMax);
-    if (reader.readInt() !== FEED_XID) return false;
+    const xid = reader.readInt();
+    if (xid !== FEED_XID && xid !== HISTORY_XID) return false;
     reader.readZxid();
     const err = reader.readInt();
+    if (xid === HISTORY_XID) return this.#takeHistory(err, reader);
     if (err === ErrorCode.UNIMPLEMENTED) {
       const message = `${this.client.server} has no change feed, so it is Apache ZooKeeper or an older Menagerie. Use watch() there.`;
       this.#answerAll(new FeedError("UNIMPLEMENTED", message));
@@ -117,9 +158,26 @@ export class FeedConnection {
     return true;
   }
 
+  #takeHistory(err: number, reader: JuteReader): boolean {
+    if (err === ErrorCode.UNIMPLEMENTED) {
+      this.#endQueries("unimplemented");
+      return true;
+    }
+    if (err !== ErrorCode.OK) return false;
+    const { id, page } = HistoryReply.read(reader);
+    this.#queries.get(id)?.(page && new Uint8Array(page));
+    return true;
+  }
+
+  #endQueries(outcome: HistoryOutcome): void {
+    for (const resolve of this.#queries.values()) resolve(outcome);
+    this.#queries.clear();
+  }
+
   #lost(): void {
     this.#current = undefined;
     this.#answerAll("lost");
+    this.#endQueries("lost");
   }
 
   #answerAll(answer: FeedAnswer): void {

@@ -3,13 +3,12 @@ import {
   HistoryError,
   type HistoryLine,
   type HistoryQuery,
-  QUERY_PREFIX,
 } from "../../protocol/history.ts";
 import { withoutChroot } from "../../protocol/path.ts";
 import type { Client } from "../client.ts";
 import { withChroot } from "../client-paths.ts";
 import { FeedError } from "./feed-error.ts";
-import { FEEDS_OF } from "./feeds-of.ts";
+import { HISTORY_PAGES } from "./history-pages.ts";
 
 /**
  * Asks a server about the past, with the identities of a connected client. The answer includes all writes that were
@@ -25,11 +24,11 @@ export async function* sendHistoryQuery(
   if (client.state !== "connected")
     throw new HistoryError("UNAVAILABLE", "History needs a connection to a server that has a quorum");
   const text = JSON.stringify({ ...query, path: withChroot(client.chroot, query.path) });
-  const events = FEEDS_OF.get(client)!.follow({ path: "/", isRecursive: false }, QUERY_PREFIX + text, signal);
-  // A feed would wait for a server for ever, but a person is waiting for this answer.
-  const stopListening = client.on("state", () => void events.return?.());
+  const pages = client[HISTORY_PAGES](text, signal);
+  // The connection would wait for a server for ever, but a person is waiting for this answer.
+  const stopListening = client.on("state", () => void pages.return?.());
   try {
-    for await (const line of linesOf(events)) {
+    for await (const line of linesOf(pages)) {
       if (line.type === "end") return;
       if (line.type === "error") throw new HistoryError(line.code, line.message);
       yield "path" in line ? { ...line, path: withoutChroot(line.path, client.chroot) } : line;
@@ -47,13 +46,10 @@ export async function* sendHistoryQuery(
 const NO_HISTORY =
   "This server is Apache ZooKeeper or an older Menagerie, and answers no questions about the past. Read its files instead: menagerie history PATH --data-dir DIR";
 
-async function* linesOf(
-  events: AsyncIterable<{ readonly data: Uint8Array | null }>,
-): AsyncGenerator<HistoryLine | ClosingLine> {
+async function* linesOf(pages: AsyncIterable<Uint8Array>): AsyncGenerator<HistoryLine | ClosingLine> {
   const decoder = new TextDecoder();
   let rest = "";
-  for await (const { data } of events) {
-    if (data === null) return;
+  for await (const data of pages) {
     const lines = (rest + decoder.decode(data, { stream: true })).split("\n");
     rest = lines.pop()!;
     for (const line of lines) yield JSON.parse(line);

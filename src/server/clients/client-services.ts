@@ -3,7 +3,7 @@ import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts
 import type { Input } from "../../core/ready.ts";
 import type { CommandWords } from "../../transport/client-connection.ts";
 import { countLocality, ServerView, type ServerViewDeps } from "../admin/server-view.ts";
-import { LazyFeed } from "../feed/lazy-feed.ts";
+import type { ServerFeed } from "../feed/start-feed.ts";
 import type { HistoryService } from "../history/history-service.ts";
 import { Lazy } from "../lazy.ts";
 import { modulesOf } from "../lazy-modules.ts";
@@ -26,7 +26,7 @@ export interface ClientServices {
   readonly words: CommandWords;
   readonly audit: AuditLog;
   readonly tickets: TicketChecker;
-  readonly feed: LazyFeed;
+  readonly feed: Lazy<ServerFeed>;
   readonly history: Lazy<HistoryService>;
   readonly timeline: Timeline;
   /** The current machine. Each role and each restore has a new one. */
@@ -72,9 +72,9 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const modules = modulesOf(ports);
   const history = new Lazy(async () => {
     const { HistoryService } = await modules.history();
-    return new HistoryService({ config, ports, storage, view, machine, audit });
+    return new HistoryService({ config, ports, storage, view, machine, gateway, audit });
   });
-  const feed = new LazyFeed({ gateway, log }, async () =>
+  const feed = new Lazy(async () =>
     (await modules.feed()).startFeed({ config, ports, gateway, machine, history: await history.load() }),
   );
   return {
@@ -92,9 +92,23 @@ export function createClientServices(context: ClientServicesContext): ClientServ
 
 /** Returns the functions that send a Ready's output to clients and report its events. */
 export function clientHandlers(
-  { gateway, audit, tickets, feed, timeline }: ClientServices,
+  { gateway, audit, tickets, feed, history, timeline }: ClientServices,
   log: Log,
 ): Omit<IoHandlers, "append"> {
+  /** Passes a request to a service that may not be loaded yet. A malformed request closes the connection. */
+  const serve = (
+    what: string,
+    service: Lazy<ServerFeed | HistoryService>,
+    { connection, body }: { connection: number; body: Uint8Array },
+  ): void => {
+    service
+      .load()
+      .then(({ wire }) => wire.answer(connection, body))
+      .catch(({ message }: Error) => {
+        log.warn({ connection }, `closing the connection after a request for ${what}: ${message}`);
+        gateway.closeConnection(connection);
+      });
+  };
   return {
     send: (output) => gateway.send(output),
     pauseReading: (connection) => gateway.pauseReading(connection),
@@ -102,7 +116,8 @@ export function clientHandlers(
     reportTaken: (connection) => gateway.reportTaken(connection),
     report(event) {
       if (event.kind === "ticketPresented") tickets.check(event);
-      if (event.kind === "feedRequested") feed.answer(event.connection, event.body);
+      if (event.kind === "feedRequested") serve("the change feed", feed, event);
+      if (event.kind === "historyRequested") serve("history", history, event);
       reportEvent(event, log, audit);
       timeline.observe(event);
     },

@@ -1,15 +1,14 @@
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import { FeedEndedError, type FeedPage, parseFeedStart } from "../../protocol/feed.ts";
-import { encodeFeedReply, FeedRequest } from "../../protocol/feed-wire.ts";
-import { QUERY_PREFIX } from "../../protocol/history.ts";
+import { encodeFeedReply, FeedRequest, QUERY_PREFIX } from "../../protocol/feed-wire.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { validatePath } from "../../protocol/path.ts";
-import { AnswerPages } from "../history/answer-pages.ts";
 import type { FeedContext } from "./feed-context.ts";
 import type { FeedHub } from "./feed-hub.ts";
 import type { FeedReader as ChangeReader } from "./feed-reader.ts";
+import { queryAsFeed } from "./query-as-feed.ts";
 
-/** The pages of a change feed, or of the answer to a question about the past. */
+/** The pages of a change feed, or of an older client's history query. */
 type FeedReader = Pick<ChangeReader, "next" | "close">;
 
 /** Serves the feed on client connections, with the identities of each connection. */
@@ -52,9 +51,9 @@ export class WireFeeds {
 
   #open(connection: Connection, { path, isRecursive, from }: FeedRequest): FeedReader {
     if (from.startsWith(QUERY_PREFIX)) {
-      // The hub does not count questions, and a client that never closes them must not fill the memory.
+      // The hub does not count queries, and a client that never closes them must not fill the memory.
       if (this.#readers.get(connection)!.size > 10_000) throw new Error("it has over 10,000 open feeds");
-      return new AnswerPages(this.#context.history, connection, from);
+      return queryAsFeed(this.#context.history, connection, from);
     }
     const start = parseFeedStart(from);
     if (start === undefined || validatePath(path) !== undefined)

@@ -4,6 +4,7 @@ import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
+import type { Gateway } from "../clients/gateway.ts";
 import type { AuditLog } from "../logging/audit-log.ts";
 
 /** What history needs from the running server. */
@@ -13,5 +14,6 @@ export interface HistoryContext {
   readonly storage: { readonly directory: DataDirectory; readonly recovered: { readonly lastZxid: Zxid } };
   readonly view: Pick<AdminView, "isServing" | "serverState">;
   readonly machine: () => ServerMachine;
+  readonly gateway: Pick<Gateway, "get">;
   readonly audit: Pick<AuditLog, "takeWriters">;
 }

@@ -1,6 +1,7 @@
 import { DiskError } from "../../base/ports.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import { answer } from "../../history/answers/answer.ts";
 import { HistoryUnavailableError } from "../../history/history-errors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
@@ -13,6 +14,8 @@ import {
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { HistoryContext } from "./history-context.ts";
 import { HistoryMaintenance } from "./history-maintenance.ts";
+import { QueryPages } from "./query-pages.ts";
+import { WireQueries } from "./wire-queries.ts";
 
 /** The most queries that a server runs at once. Each may hold copies of a subtree. */
 const QUERIES_MAX = 4;
@@ -24,17 +27,27 @@ export class HistoryService {
   /** Shows committed txns only, without checking ACLs. It saves its index beside the logs. */
   readonly reader: HistoryReader;
   readonly maintenance: HistoryMaintenance;
-  readonly context: HistoryContext;
+  readonly wire: WireQueries;
+  readonly #context: HistoryContext;
   #running = 0;
 
   constructor(context: HistoryContext) {
-    this.context = context;
+    this.#context = context;
     this.reader = createReader(context);
     this.maintenance = new HistoryMaintenance(context, this.reader);
+    this.wire = new WireQueries(context, (connection, json) => this.open(connection, json));
+  }
+
+  /**
+   * Prepares a query with the identities of a client's connection. It starts when its first page is requested.
+   * @throws SyntaxError if the query is not JSON
+   */
+  open(connection: Connection, json: string): QueryPages {
+    return new QueryPages(this.#context, connection, this.#run({ ...JSON.parse(json) }, connection.ids));
   }
 
   /** Runs the query of a client with the identities `ids`. The last line says whether the result is complete. */
-  async *query(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine | ClosingLine, void> {
+  async *#run(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine | ClosingLine, void> {
     let closing: ClosingLine = { type: "end" };
     try {
       yield* this.#withinLimits(this.#authorizedLines(query, ids));
@@ -50,7 +63,7 @@ export class HistoryService {
   }
 
   async *#withinLimits<T>(lines: AsyncIterable<T>): AsyncGenerator<T> {
-    if (this.context.config.admin.feedReadersMax === 0)
+    if (this.#context.config.admin.feedReadersMax === 0)
       throw new HistoryError(
         "UNAVAILABLE",
         "History is turned off on this server, together with the change feed",
@@ -71,7 +84,7 @@ export class HistoryService {
 
   /** Authorises the query: {@link ReadPolicy} decides for each znode whether `ids` may see it. */
   async *#authorizedLines(query: HistoryQuery, ids: readonly AuthId[]): AsyncGenerator<HistoryLine> {
-    const { ports, machine } = this.context;
+    const { ports, machine } = this.#context;
     // If the journal cannot be written, the result only lacks some names.
     await this.maintenance.saveWriters().catch(() => undefined);
     yield* answer(query, {

@@ -66,6 +66,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
       );
       return;
     case "feedRequested":
+    case "historyRequested":
       return;
     case "ticketPresented":
       log.debug({ connection: event.connection }, "checking a Kerberos ticket");

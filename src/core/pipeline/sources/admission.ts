@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { FEED_OPCODE } from "../../../protocol/feed.ts";
+import { HISTORY_OPCODE } from "../../../protocol/history-wire.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { hasRequiredLogin } from "../../access/admission-policy.ts";
@@ -111,7 +112,8 @@ export class Admission {
       return;
     }
     if (operation === undefined) {
-      if (type === FEED_OPCODE) this.#passToFeed(connection, bytes);
+      if (type === FEED_OPCODE) this.#passToHost("feedRequested", connection, bytes);
+      else if (type === HISTORY_OPCODE) this.#passToHost("historyRequested", connection, bytes);
       else this.#refuseUnknown(connection, xid, type);
       return;
     }
@@ -201,10 +203,10 @@ export class Admission {
     outbox.event({ kind: "authFailed", connection: id, peerAddress, scheme, reason });
   }
 
-  /** The host serves the change feed, because that may have to read the logs. */
-  #passToFeed(connection: Connection, bytes: Uint8Array): void {
+  /** The host serves the change feed and history, because they may have to read the logs. */
+  #passToHost(kind: "feedRequested" | "historyRequested", connection: Connection, bytes: Uint8Array): void {
     const body = Buffer.from(bytes.subarray(REQUEST_HEADER_BYTES));
-    this.#context.outbox.event({ kind: "feedRequested", connection: connection.id, body });
+    this.#context.outbox.event({ kind, connection: connection.id, body });
   }
 
   #refuseUnauthenticated(connection: Connection, xid: number): void {

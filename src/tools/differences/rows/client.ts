@@ -81,10 +81,11 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
-    case: "the opcode 0x66656564",
+    case: "the opcodes 0x66656564 and 0x68697374",
     apache: "UNIMPLEMENTED, connection closed",
-    menagerie: "a request for [the change feed](change-feed.md)",
-    why: "the feed then needs no other port or login than the client has",
+    menagerie:
+      "a request for [the change feed](change-feed.md) or for [history](history.md#on-the-client-port)",
+    why: "they then need no other port or login than the client has",
     check: "requests",
   },
   {

@@ -1,0 +1,53 @@
+import { Buffer } from "node:buffer";
+import type { Connection } from "../../core/pipeline/connections/connection.ts";
+import type { HistoryContext } from "./history-context.ts";
+
+const PAGE_BYTES = 128 * 1024;
+/** A result is dropped if its next page is not requested within this time. */
+const IDLE_MS_MAX = 60_000;
+const CHECK_MS = 500;
+
+/** Cuts the result of a query into pages of JSON lines. It computes a page only when the client requests it. */
+export class QueryPages {
+  readonly #context: HistoryContext;
+  readonly #connection: Connection;
+  #lines: AsyncGenerator<object, void> | undefined;
+  #unsent = Buffer.alloc(0);
+  #stopWatching = (): void => {};
+
+  constructor(context: HistoryContext, connection: Connection, lines: AsyncGenerator<object, void>) {
+    this.#context = context;
+    this.#connection = connection;
+    this.#lines = lines;
+  }
+
+  /** Resolves with null after the last page, or if the rest was dropped. */
+  async next(): Promise<Uint8Array | null> {
+    this.#stopWatching();
+    let text = "";
+    while (this.#lines !== undefined && this.#unsent.length + text.length < PAGE_BYTES) {
+      const { value, done } = await this.#lines.next();
+      if (done) this.#lines = undefined;
+      else text += `${JSON.stringify(value)}\n`;
+    }
+    const bytes = text === "" ? this.#unsent : Buffer.concat([this.#unsent, Buffer.from(text)]);
+    this.#unsent = bytes.subarray(PAGE_BYTES);
+    this.#watchClient(0);
+    return bytes.length === 0 ? null : bytes.subarray(0, PAGE_BYTES);
+  }
+
+  close(): void {
+    this.#stopWatching();
+    this.#lines?.return().catch(() => undefined);
+    this.#lines = undefined;
+    this.#unsent = Buffer.alloc(0);
+  }
+
+  /** An unfinished result holds memory and files, so it must not outlive its reader. */
+  #watchClient(idleMs: number): void {
+    const { view, ports } = this.#context;
+    if (this.#lines === undefined && this.#unsent.length === 0) return;
+    if (idleMs >= IDLE_MS_MAX || this.#connection.phase !== "open" || !view.isServing()) this.close();
+    else this.#stopWatching = ports.timer.after(CHECK_MS, () => this.#watchClient(idleMs + CHECK_MS));
+  }
+}

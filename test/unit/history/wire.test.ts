@@ -1,0 +1,63 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { FeedConnection } from "../../../src/client/feed/feed-connection.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
+import { type Client, CREATOR_ACL } from "../../../src/client/index.ts";
+import * as wire from "../../../src/protocol/history-wire.ts";
+import { startTestServer } from "../../../src/testing/index.ts";
+
+/** Its changes fill several pages. */
+const DATA = "ü".repeat(70_000);
+
+async function setUp() {
+  const server = await startTestServer();
+  onTestFinished(async () => {
+    vi.restoreAllMocks();
+    await server[Symbol.asyncDispose]();
+  });
+  const zk = await server.connect();
+  await zk.addAuth("digest", "owner:secret");
+  await zk.create("/a", { data: DATA, acl: CREATOR_ACL });
+  await zk.set("/a", "short");
+  return { server, zk };
+}
+
+async function values(zk: Client): Promise<unknown[]> {
+  const found: unknown[] = [];
+  for await (const line of sendHistoryQuery(zk, { ask: "changes", path: "/a" }))
+    if (line.type === "change" && line.after !== null && "data" in line.after) found.push(line.after.data);
+  return found;
+}
+
+test("a query uses the history request and not the change feed", async () => {
+  const { zk } = await setUp();
+  const feedRequests = vi.spyOn(FeedConnection.prototype, "ask");
+  expect(await values(zk)).toEqual([DATA, "short"]);
+  expect(feedRequests).not.toHaveBeenCalled();
+});
+
+test("a client falls back to the feed, with its identities, once a server has rejected the opcode", async () => {
+  const { zk } = await setUp();
+  const { encodeHistoryRequest } = wire;
+  const requests = vi.spyOn(wire, "encodeHistoryRequest").mockImplementation((request) => {
+    const frame = Buffer.from(encodeHistoryRequest(request));
+    frame.writeInt32BE(wire.HISTORY_OPCODE + 1, 8);
+    return frame;
+  });
+  expect(await values(zk)).toEqual([DATA, "short"]);
+  expect(await values(zk)).toEqual([DATA, "short"]);
+  expect(requests).toHaveBeenCalledTimes(1);
+});
+
+test("a result that loses its connection after the first page is reported as incomplete", async () => {
+  const { zk } = await setUp();
+  const { requestHistory } = FeedConnection.prototype;
+  vi.spyOn(FeedConnection.prototype, "requestHistory").mockImplementation(function (
+    this: FeedConnection,
+    request,
+    signal,
+  ) {
+    if (request.action === wire.HistoryAction.next) this.moveOn("the test ends the connection");
+    return requestHistory.call(this, request, signal);
+  });
+  await expect(values(zk)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+});
