@@ -10,11 +10,12 @@ import { until } from "../../support/until.ts";
 const lines = (events: readonly ChangeEvent[]) =>
   events.map(({ kind, path, data }) => `${kind} ${path} ${Buffer.from(data ?? [])}`.trim());
 const ALL = { scope: { path: "/", isRecursive: true }, ids: () => [] };
+/** The real function, read before a test replaces it. */
+const { startFeed } = feedModule;
 
 /** Gives this test's servers other limits. Their feeds appear in the result once they are used. */
 function withLimits(limits: Partial<FeedLimits>): feedModule.ServerFeed[] {
   const feeds: feedModule.ServerFeed[] = [];
-  const { startFeed } = feedModule;
   const spy = vi.spyOn(feedModule, "startFeed").mockImplementation((server) => {
     feeds.push(startFeed(server, { ...FEED_LIMITS, ...limits }));
     return feeds.at(-1)!;
