@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { MemberSettings, Setting } from "../../src/dashboard/shared/api.ts";
+import type { MemberSettings, Setting } from "../../src/monitor/types.ts";
 import { Check, Choice, Filter } from "../components/controls.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Card, Page, Table } from "../components/layout.tsx";

@@ -1,5 +1,6 @@
 import { useSignal } from "@preact/signals";
-import type { Answers, Sample } from "../../src/dashboard/shared/api.ts";
+import type { Answers } from "../../src/dashboard/shared/api.ts";
+import type { Sample } from "../../src/monitor/types.ts";
 import { Chart } from "../components/chart.tsx";
 import { Choice } from "../components/controls.tsx";
 import { Page } from "../components/layout.tsx";

@@ -1,4 +1,4 @@
-import type { Finding, MemberStatus, Overview, Role } from "../../src/dashboard/shared/api.ts";
+import type { HealthFinding, MemberStatus, Overview, Role } from "../../src/monitor/types.ts";
 import { Icon } from "../components/icon.tsx";
 import { Badge, Card, Facts, Page, type Tone } from "../components/layout.tsx";
 import { Empty, Loaded, Loading } from "../components/states.tsx";
@@ -41,7 +41,7 @@ export function OverviewPage() {
   );
 }
 
-type Headline = Omit<Finding, "level"> & { readonly level: Finding["level"] | "good" };
+type Headline = Omit<HealthFinding, "level"> & { readonly level: HealthFinding["level"] | "good" };
 
 function headlinesOf({ findings, members, time }: Overview, isOld: boolean): readonly Headline[] {
   if (isOld)

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { SessionDetail, Wait } from "../../src/dashboard/shared/api.ts";
+import type { SessionDetail, Wait } from "../../src/monitor/types.ts";
 import { Card, Facts, Page } from "../components/layout.tsx";
 import { PathLink, SessionLink, Text } from "../components/links.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { SessionSummary } from "../../src/dashboard/shared/api.ts";
+import type { SessionSummary } from "../../src/monitor/types.ts";
 import { Filter } from "../components/controls.tsx";
 import { Badge, Card, Page, Table } from "../components/layout.tsx";
 import { SessionLink } from "../components/links.tsx";

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { EnsembleEvent, Overview } from "../../src/dashboard/shared/api.ts";
+import type { EnsembleEvent, Overview } from "../../src/monitor/types.ts";
 import { Badge, Card, type Tone } from "../components/layout.tsx";
 import { Empty } from "../components/states.tsx";
 import { dateAndTime, duration, timeOfDay } from "../values/format.ts";

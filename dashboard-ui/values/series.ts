@@ -1,5 +1,5 @@
 import { HISTORY_INTERVAL_MS } from "../../src/admin/insights.ts";
-import type { Sample } from "../../src/dashboard/shared/api.ts";
+import type { Sample } from "../../src/monitor/types.ts";
 
 /** Members take their samples at different moments. This many empty slots behind a sample are not yet an outage. */
 const BRIDGED_SLOTS = 2;

@@ -1,4 +1,4 @@
-import { contenderOf } from "../../src/dashboard/shared/contenders.ts";
+import { contenderOf } from "../../src/monitor/sessions/contenders.ts";
 import { duration, plural } from "../values/format.ts";
 import { first, type Viewer } from "./viewer.ts";
 

@@ -1,4 +1,4 @@
-import { contenderOf, splitQueue } from "../../src/dashboard/shared/contenders.ts";
+import { contenderOf, splitQueue } from "../../src/monitor/sessions/contenders.ts";
 import { count, duration } from "../values/format.ts";
 import { first, type Viewer } from "./viewer.ts";
 

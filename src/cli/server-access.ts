@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { ConnectOptions } from "../client/index.ts";
-import type { Member } from "../dashboard/site.ts";
-import { memberAt } from "../dashboard/standalone.ts";
+import type { Member } from "../monitor/member.ts";
+import { memberAt } from "../monitor/remote-member.ts";
 import { BadInputError } from "../tools/doctor/check.ts";
 import { printable } from "../tools/printable.ts";
 import { remoteServers } from "./commands/dashboard.ts";

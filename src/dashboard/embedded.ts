@@ -1,14 +1,15 @@
 import { hostname } from "node:os";
 import type { DashboardHost, DashboardPlugin } from "../admin/dashboard-host.ts";
 import type { MemberLocation } from "../admin/insights.ts";
+import { shared } from "../base/pacing.ts";
 import { formatAddress } from "../client/index.ts";
+import { localClient } from "../client/local-client.ts";
+import { MONITOR_LIMITS } from "../monitor/limits.ts";
+import type { Member } from "../monitor/member.ts";
 import { askFourLetterWord } from "../transport/four-letter-client.ts";
 import { Rejection } from "./failure.ts";
-import { LIMITS } from "./limits.ts";
-import { localClient } from "./local-client.ts";
-import { shared } from "./pacing.ts";
 import { dashboard } from "./plugin.ts";
-import type { Member, Site } from "./site.ts";
+import type { Site } from "./site.ts";
 
 /** The dashboard at `/` of a server's AdminServer. */
 export const dashboardPlugin: DashboardPlugin = (app, { host }) => dashboard(app, { site: siteOf(host) });
@@ -74,7 +75,7 @@ function memberAt(host: DashboardHost, location: MemberLocation): Member {
     async word(word) {
       if (port === null)
         throw new Error("its AdminServer was not reached; admin.memberUrls says where that is");
-      return askFourLetterWord(location.host, port, word, LIMITS.memberTimeoutMs);
+      return askFourLetterWord(location.host, port, word, MONITOR_LIMITS.memberTimeoutMs);
     },
   };
 }

@@ -18,11 +18,7 @@ export const LIMITS = {
   readBytesMax: 8 * 1024 * 1024,
   writeBodyBytesMax: 8 * 1024 * 1024,
   readBodyBytesMax: 2 * 1024 * 1024,
-  /** Above this many ephemerals or watches a server is not asked to list them. */
-  listedPathsMax: 100_000,
-  /** Sessions in a list, and paths in each list of one session. */
+  /** Znodes on one page of the history view. */
   rowsMax: 500,
   changesMax: 2_000,
-  memberTimeoutMs: 4_000,
-  memberAnswerBytesMax: 64 * 1024 * 1024,
 } as const;

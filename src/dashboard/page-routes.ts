@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { FastifyInstance } from "fastify";
-import { shared } from "./pacing.ts";
+import { shared } from "../base/pacing.ts";
 
 const FILES = {
   "index.html": "text/html",

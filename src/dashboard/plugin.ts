@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from "fastify";
+import { isLocal, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import type { Client } from "../client/index.ts";
-import { guardCall, isLocal, SECURITY_HEADERS } from "./access/request-guard.ts";
+import { guardCall } from "./access/request-guard.ts";
 import { connected } from "./access/visitors.ts";
 import { CALLS, type Call, OPEN_CALLS, STREAMS } from "./calls.ts";
 import { failureOf, Rejection } from "./failure.ts";

@@ -1,13 +1,13 @@
+import { shared } from "../base/pacing.ts";
+import { EnsembleMonitor } from "../monitor/ensemble-monitor.ts";
+import { readSettings } from "../monitor/read-settings.ts";
+import { SessionDirectory } from "../monitor/sessions/session-directory.ts";
+import type { MemberSettings } from "../monitor/types.ts";
+import { withRemarks } from "../monitor/unusual-settings.ts";
 import { SignIn } from "./access/sign-in.ts";
 import { Visitors } from "./access/visitors.ts";
 import { Rejection } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
-import { EnsembleMonitor } from "./members/ensemble-monitor.ts";
-import { readSettings } from "./members/read-settings.ts";
-import { SessionDirectory } from "./members/session-directory.ts";
-import { withRemarks } from "./members/unusual-settings.ts";
-import { shared } from "./pacing.ts";
-import type { MemberSettings } from "./shared/api.ts";
 import type { Site } from "./site.ts";
 
 /** What all calls of one dashboard share. */
@@ -25,7 +25,10 @@ export interface Services {
 /** Makes the services. None of them starts a timer or opens a connection before it is used. */
 export function createServices(site: Site): Services {
   const visitors = new Visitors();
-  const ensemble = new EnsembleMonitor(site);
+  const ensemble = new EnsembleMonitor({
+    members: () => site.members(),
+    samplingLog: site.isEmbedded ? undefined : site.log,
+  });
   let walks = 0;
   return {
     site,

@@ -1,17 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Log } from "../base/ports.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
+import type { Member } from "../monitor/member.ts";
 import type { Changes } from "./shared/api.ts";
-
-/** A configured server, and the two ways to ask it. Both reject if that way is closed. */
-export interface Member {
-  readonly name: string;
-  readonly address: string;
-  readonly serverId: number | undefined;
-  /** Runs a command of its AdminServer and resolves with the JSON text. */
-  command(command: string): Promise<string>;
-  word(word: string): Promise<string>;
-}
 
 /** The sender of a request. */
 export interface Caller {

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { ApiHost } from "../admin/api-host.ts";
-import { hasKnownHost } from "../dashboard/access/request-guard.ts";
+import { hasKnownHost } from "../admin/http/request-origin.ts";
 import { ApiError } from "./api-error.ts";
 
 /**

@@ -2,7 +2,7 @@ import type { Buffer } from "node:buffer";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
 import type { ApiHost, ApiPlugin } from "../admin/api-host.ts";
 import { callerOf } from "../admin/http/http-caller.ts";
-import { isLocal, SECURITY_HEADERS } from "../dashboard/access/request-guard.ts";
+import { isLocal, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import { type ApiCall, parseBody } from "./api-call.ts";
 import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
 import { guardAgainstOtherSites } from "./browser-guard.ts";

@@ -3,7 +3,7 @@ import type { ApiHost } from "../admin/api-host.ts";
 import type { HttpCaller } from "../admin/dashboard-host.ts";
 import { clearTimeout, setTimeout } from "../base/real-time.ts";
 import type { Client, ConnectOptions, Identity } from "../client/index.ts";
-import { localClient } from "../dashboard/local-client.ts";
+import { localClient } from "../client/local-client.ts";
 import { ApiError } from "./api-error.ts";
 
 /** The most sessions that are kept between requests: in all, and for one address. */

@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { HttpCaller } from "../dashboard-host.ts";
+import { fetchCommand } from "./admin-client.ts";
 import { answerBody } from "./answer-body.ts";
-import { askMember } from "./ask-member.ts";
 import type { AdminServices } from "./command.ts";
 import { COMMAND_NAMES } from "./command-table.ts";
 import type { AdminTls } from "./https.ts";
@@ -14,6 +14,7 @@ interface Options extends AdminServices {
   readonly nextTurn: () => Promise<void>;
 }
 
+const MEMBER_TIMEOUT_MS = 5_000;
 const ANONYMOUS: HttpCaller = { address: "unknown", port: 0, localAddress: "unknown", encryption: undefined };
 
 /** Runs a command for the dashboard, on this server or on another member. See `DashboardHost.command`. */
@@ -32,7 +33,13 @@ export async function dashboardCommand(
   if (url === undefined) throw new Error(`The ensemble has no server ${serverId}`);
   if (url === null)
     throw new Error(`The AdminServer of server ${serverId} is unknown: add it to admin.memberUrls`);
-  return askMember(new URL(`${url}/${name}?${parameters}`), options.tls);
+  const target = new URL(`${url}/${name}?${parameters}`);
+  const { tls } = options;
+  if (target.protocol === "https:" && tls === undefined)
+    throw new Error(
+      `${target.origin} cannot be asked: set admin.portUnification or admin.forceHttps here too`,
+    );
+  return (await fetchCommand(target, { timeoutMs: MEMBER_TIMEOUT_MS, tls, requiresOk: true })).text;
 }
 
 async function runHere(options: Options, name: string, parameters: Map<string, string>): Promise<string> {

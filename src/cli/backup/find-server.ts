@@ -1,4 +1,4 @@
-import type { AdminIdentity } from "../../admin/http/stream-command.ts";
+import type { AdminIdentity } from "../../admin/http/admin-client.ts";
 import { BackupRejectedError, isRejection } from "../../backup/backup-rejected-error.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import type { BackupContext } from "./backup-context.ts";

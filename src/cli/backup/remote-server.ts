@@ -1,4 +1,4 @@
-import { type AdminIdentity, type StreamedAnswer, streamCommand } from "../../admin/http/stream-command.ts";
+import { type AdminIdentity, type StreamedAnswer, streamCommand } from "../../admin/http/admin-client.ts";
 import type { MemberLocation } from "../../admin/insights.ts";
 import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import type { Checkpoint } from "../../backup/checkpoint.ts";

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { inspect } from "node:util";
 import { type ConnectOptions, formatAddress, parseConnectString } from "../../client/index.ts";
-import { type RemoteServer, type RunningDashboard, startDashboard } from "../../dashboard/standalone.ts";
+import { type RunningDashboard, startDashboard } from "../../dashboard/standalone.ts";
+import type { MemberEndpoints } from "../../monitor/remote-member.ts";
 import type { Output } from "../output.ts";
 
 /** The options of `menagerie dashboard`. */
@@ -54,7 +55,7 @@ export async function dashboard(servers: string, options: DashboardOptions, outp
 }
 
 /** Pairs each server of a connect string with its AdminServer, as `--admin` describes them. */
-export function remoteServers(connectString: string, admin: string | undefined): RemoteServer[] {
+export function remoteServers(connectString: string, admin: string | undefined): MemberEndpoints[] {
   const { servers, chroot } = parseConnectString(connectString);
   if (chroot !== "")
     throw new Error(`it shows the whole tree, so leave ${chroot} out of the list of servers`);

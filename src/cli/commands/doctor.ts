@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { sleep } from "../../base/real-time.ts";
 import { splitFlags } from "../../config/settings.ts";
+import { isApache } from "../../monitor/server-state.ts";
 import {
   type DifferenceReport,
   differencesBeyondStart,
@@ -12,7 +13,6 @@ import { BadInputError, type Examination, runChecks } from "../../tools/doctor/c
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
 import { examineData } from "../../tools/doctor/data/examine-data.ts";
 import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
-import { isApache } from "../../tools/doctor/live/read-server.ts";
 import { type Machine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";

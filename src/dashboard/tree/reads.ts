@@ -1,10 +1,10 @@
 import { batches } from "../../base/batches.ts";
+import { nextTurn } from "../../base/pacing.ts";
 import { type Client, formatAcl, type GetResult, type Stat } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { absence, Rejection } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import { nextTurn } from "../pacing.ts";
 import { type Answers, PATHS_MAX, type StatResult, type Znode, type ZnodeStat } from "../shared/api.ts";
 
 const NAMES_PER_PIECE = 5_000;

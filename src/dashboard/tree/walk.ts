@@ -1,10 +1,10 @@
 import { batches } from "../../base/batches.ts";
 import { Fifo } from "../../base/fifo.ts";
+import { nextTurn } from "../../base/pacing.ts";
 import type { AclResult, Client } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
 import { absence } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import { nextTurn } from "../pacing.ts";
 import { PATHS_MAX, type WalkStep } from "../shared/api.ts";
 import { checkListable } from "./reads.ts";
 

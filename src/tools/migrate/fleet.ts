@@ -1,8 +1,8 @@
 import { type Client, type ConnectOptions, connect } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
-import type { Member } from "../../dashboard/site.ts";
+import type { Member } from "../../monitor/member.ts";
+import { isServing, membershipIn, readState, type ServerState } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
-import { isServing, membershipIn, readState, type ServerState } from "../doctor/live/read-server.ts";
 
 /** The running servers, as a migration sees them. */
 export interface Fleet {

@@ -1,10 +1,10 @@
 import { parseConnectString } from "../../client/index.ts";
+import { isApache, type ServerState } from "../../monitor/server-state.ts";
 import { serverSetup } from "../differences/server-setup.ts";
 import { type Setup, setupOf } from "../differences/setup.ts";
 import { BadInputError, type Level } from "../doctor/check.ts";
 import { votingText } from "../doctor/config/membership-checks.ts";
 import { examineServers } from "../doctor/live/examine-servers.ts";
-import { isApache, type ServerState } from "../doctor/live/read-server.ts";
 import type { ServerFacts } from "../doctor/live/server-checks.ts";
 import { type Compatibility, compatibilityOf } from "./compatibility.ts";
 import { COMMAND_FLAGS, type CommandName, type Commands, type Plan } from "./plan.ts";

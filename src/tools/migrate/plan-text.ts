@@ -1,4 +1,4 @@
-import { isServing, releaseOf, type ServerState } from "../doctor/live/read-server.ts";
+import { isServing, releaseOf, type ServerState } from "../../monitor/server-state.ts";
 import type { Assessment } from "./make-plan.ts";
 import type { PlannedServer } from "./plan.ts";
 import { remaining } from "./readiness.ts";

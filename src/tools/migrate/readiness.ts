@@ -1,6 +1,7 @@
 /** The pure decisions of a migration: whether a server may be stopped, and which one is next. */
+
+import { isApache, isServing, type ServerState } from "../../monitor/server-state.ts";
 import { hasQuorumWithout, voterCount, votingText } from "../doctor/config/membership-checks.ts";
-import { isApache, isServing, type ServerState } from "../doctor/live/read-server.ts";
 import type { Plan, Program } from "./plan.ts";
 
 const ORDER = ["observer", "follower", "leader"];

@@ -1,8 +1,7 @@
-import { EnsembleMonitor } from "../../dashboard/members/ensemble-monitor.ts";
-import { type ConnectionRow, readConnections } from "../../dashboard/members/read-sessions.ts";
-import type { Overview } from "../../dashboard/shared/api.ts";
-import type { Member } from "../../dashboard/site.ts";
-import { SILENT_LOG } from "../../server/start-server.ts";
+import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
+import type { Member } from "../../monitor/member.ts";
+import { type ConnectionRow, readConnections } from "../../monitor/sessions/read-sessions.ts";
+import type { Overview } from "../../monitor/types.ts";
 
 /** A client's connection to one of the servers. */
 export interface ClientRow extends ConnectionRow {
@@ -20,8 +19,7 @@ export interface TopSample extends Omit<Overview, "events"> {
 
 /** Returns a function that reads all servers, and derives rates from its previous reading. */
 export function createSampler(members: readonly Member[]): () => Promise<TopSample> {
-  // An embedded monitor has no timer of its own, so the servers are asked only when a sample is taken.
-  const ensemble = new EnsembleMonitor({ members: async () => members, isEmbedded: true, log: SILENT_LOG });
+  const ensemble = new EnsembleMonitor({ members: async () => members });
   let last: TopSample | undefined;
   return async () => {
     const monitors = await ensemble.monitors();

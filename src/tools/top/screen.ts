@@ -1,6 +1,6 @@
-import { hexOf } from "../../dashboard/members/ask.ts";
-import type { MemberStatus } from "../../dashboard/shared/api.ts";
-import { releaseOf } from "../doctor/live/read-server.ts";
+import { hexOf } from "../../monitor/commands.ts";
+import { releaseOf } from "../../monitor/server-state.ts";
+import type { MemberStatus } from "../../monitor/types.ts";
 import { printable } from "../printable.ts";
 import type { ClientRow, TopSample } from "./sampler.ts";
 

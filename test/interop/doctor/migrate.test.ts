@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { memberAt } from "../../../src/dashboard/standalone.ts";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
 import type { Examination } from "../../../src/tools/doctor/check.ts";
 import { examineServers, observeServers } from "../../../src/tools/doctor/live/examine-servers.ts";
 import { Workload } from "../../support/consistency/workload.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { remoteServers } from "../../../src/cli/commands/dashboard.ts";
-import { inferredEvents, sampleBetween } from "../../../src/dashboard/members/differences.ts";
-import { findingsOf } from "../../../src/dashboard/members/findings.ts";
-import { withRemarks } from "../../../src/dashboard/members/unusual-settings.ts";
-import { waitsOf } from "../../../src/dashboard/members/waits.ts";
-import type { MemberStatus } from "../../../src/dashboard/shared/api.ts";
+import { findingsOf } from "../../../src/monitor/findings.ts";
+import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
+import { waitsOf } from "../../../src/monitor/sessions/waits.ts";
+import type { MemberStatus } from "../../../src/monitor/types.ts";
+import { withRemarks } from "../../../src/monitor/unusual-settings.ts";
 
 const follower = (name: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
   name,

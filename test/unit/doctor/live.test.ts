@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type ConnectOptions, connectLazily } from "../../../src/client/index.ts";
-import type { Member } from "../../../src/dashboard/site.ts";
-import { memberAt } from "../../../src/dashboard/standalone.ts";
+import type { Member } from "../../../src/monitor/member.ts";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
 import {
   startTestServer as startInMemory,
   startTestEnsemble,

@@ -1,4 +1,4 @@
-import { membershipIn, type ServerState } from "../../../src/tools/doctor/live/read-server.ts";
+import { membershipIn, type ServerState } from "../../../src/monitor/server-state.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { Migration, type RunOptions } from "../../../src/tools/migrate/migration.ts";
 import type { OpenStep, Program } from "../../../src/tools/migrate/plan.ts";

@@ -1,9 +1,9 @@
-import type { MemberStatus, Role } from "../../../dashboard/shared/api.ts";
+import { isServing, releaseOf } from "../../../monitor/server-state.ts";
+import type { MemberStatus, Role } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
 import type { OptionValues } from "../config/option-values.ts";
 import { RESYNC } from "../data/recovery-checks.ts";
-import { isServing, releaseOf } from "./read-server.ts";
 import type { ServerFacts } from "./server-checks.ts";
 
 type Servers = readonly ServerFacts[];

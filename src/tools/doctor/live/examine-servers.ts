@@ -1,10 +1,11 @@
-import type { Member } from "../../../dashboard/site.ts";
+import type { Member } from "../../../monitor/member.ts";
+import { isServing, readState } from "../../../monitor/server-state.ts";
 import { type Examination, forEachNamed, runChecks } from "../check.ts";
 import { MEMBERSHIP_CHECKS } from "../config/membership-checks.ts";
 import { SECURITY_CHECKS } from "../config/security-checks.ts";
 import { SETTING_CHECKS } from "../config/setting-checks.ts";
 import { ENSEMBLE_CHECKS } from "./ensemble-checks.ts";
-import { isServing, readDetails, readState } from "./read-server.ts";
+import { readDetails } from "./read-server.ts";
 import { SERVER_CHECKS, type ServerFacts } from "./server-checks.ts";
 
 /**

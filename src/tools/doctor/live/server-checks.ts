@@ -1,9 +1,10 @@
+import { isApache, releaseOf, type ServerState } from "../../../monitor/server-state.ts";
 import { COUNTER_MAX } from "../../../protocol/zxid.ts";
 import type { Check } from "../check.ts";
 import { isNearlyFull, MAKE_ROOM } from "../data/directory-checks.ts";
 import { RESYNC } from "../data/recovery-checks.ts";
 import { MIB, mebibytes } from "../units.ts";
-import { isApache, releaseOf, type ServerDetails, type ServerState } from "./read-server.ts";
+import type { ServerDetails } from "./read-server.ts";
 
 /** Two readings of one server. */
 export interface ServerFacts extends ServerDetails {

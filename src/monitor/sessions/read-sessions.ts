@@ -1,9 +1,9 @@
 /**
  * Reads the connections, ephemerals and watches of a member. Each result is undefined if the member does not tell it.
  */
-import { forEachPaced } from "../pacing.ts";
-import { askCommand, askWord, hexOf, pairsOf } from "./ask.ts";
-import type { MemberMonitor } from "./member-monitor.ts";
+import { forEachPaced } from "../../base/pacing.ts";
+import { askCommand, askWord, hexOf, pairsOf } from "../commands.ts";
+import type { MemberMonitor } from "../member-monitor.ts";
 
 /** A connection, with the field names of the admin command `connections`. */
 export interface ConnectionRow {

@@ -1,8 +1,8 @@
-import type { Insights, SettingInfo } from "../../admin/insights.ts";
-import type { MemberSettings, Setting } from "../shared/api.ts";
-import type { Member } from "../site.ts";
-import { askCommand, askWord, isNotServing, notTold, pairsOf } from "./ask.ts";
+import type { Insights, SettingInfo } from "../admin/insights.ts";
+import { askCommand, askWord, ignoreFailure, isNotServing, pairsOf } from "./commands.ts";
+import type { Member } from "./member.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
+import type { MemberSettings, Setting } from "./types.ts";
 
 type Told = Omit<MemberSettings, "name">;
 
@@ -65,7 +65,7 @@ async function fromApache(member: Member): Promise<Told> {
   const [effective, properties, conf] = await Promise.all([
     askCommand<Record<string, unknown>>(member, "configuration"),
     askCommand<Record<string, string>>(member, "system_properties"),
-    fromWord(member).catch(notTold),
+    fromWord(member).catch(ignoreFailure),
   ]);
   const settings = new Map(conf?.settings.map((setting) => [setting.key, setting]));
   for (const [name, value] of Object.entries(properties)) {

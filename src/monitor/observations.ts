@@ -1,5 +1,5 @@
 /** Derives events and samples from two readings, for servers that keep no history of their own. */
-import type { EnsembleEvent, MemberStatus, Sample } from "../shared/api.ts";
+import type { EnsembleEvent, MemberStatus, Sample } from "./types.ts";
 
 /** A status and when it was read. */
 export interface Observation {

@@ -1,9 +1,9 @@
 import { createHash, randomBytes, randomInt } from "node:crypto";
 import type { Duplex } from "node:stream";
 import { clearTimeout, nextTick, performance, setImmediate, setTimeout, wallMs } from "../base/real-time.ts";
-import type { ClientLink, ClientLinkHandler } from "../client/client-ports.ts";
-import { Client, type ConnectOptions, parseConnectString } from "../client/index.ts";
-import { resolveOptions } from "../client/options.ts";
+import type { ClientLink, ClientLinkHandler } from "./client-ports.ts";
+import { Client, type ConnectOptions, parseConnectString } from "./index.ts";
+import { resolveOptions } from "./options.ts";
 
 /** Our usual client, with connections that `open` makes inside the process. */
 export function localClient(open: () => Duplex, options: ConnectOptions): Client {

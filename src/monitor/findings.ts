@@ -1,4 +1,4 @@
-import type { EnsembleEvent, Finding, MemberStatus } from "../shared/api.ts";
+import type { EnsembleEvent, HealthFinding, MemberStatus } from "./types.ts";
 
 const LEVELS = ["bad", "warn", "info"];
 /** For this long an event is still a finding. */
@@ -19,7 +19,7 @@ export function findingsOf(
   members: readonly MemberStatus[],
   events: readonly EnsembleEvent[],
   now: number,
-): Finding[] {
+): HealthFinding[] {
   const recent = events.filter(({ time }) => time > now - RECENT_MS);
   const findings = [
     ...members.flatMap((member) => [...roleFindings(member, members)]),
@@ -30,11 +30,11 @@ export function findingsOf(
   );
 }
 
-function finding(level: Finding["level"], title: string, advice: string): Finding {
+function finding(level: HealthFinding["level"], title: string, advice: string): HealthFinding {
   return { level, title, advice };
 }
 
-function* quorumFindings(members: readonly MemberStatus[]): Iterable<Finding> {
+function* quorumFindings(members: readonly MemberStatus[]): Iterable<HealthFinding> {
   const count = (...roles: string[]): number => members.filter(({ role }) => roles.includes(role)).length;
   if (count("unreachable") === members.length)
     yield finding("bad", "No server answers", "Check the addresses, and that the servers are running.");
@@ -58,7 +58,7 @@ function* quorumFindings(members: readonly MemberStatus[]): Iterable<Finding> {
     );
 }
 
-function* marginFindings(members: readonly MemberStatus[]): Iterable<Finding> {
+function* marginFindings(members: readonly MemberStatus[]): Iterable<HealthFinding> {
   const { quorum_size: voters, synced_followers: followers } =
     members.find(({ role }) => role === "leader")?.numbers ?? {};
   if (voters === undefined || followers === undefined || followers + 1 >= voters) return;
@@ -69,7 +69,7 @@ function* marginFindings(members: readonly MemberStatus[]): Iterable<Finding> {
   yield finding("warn", `Only ${followers + 1} of ${voters} voting servers are in sync`, advice);
 }
 
-function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): Iterable<Finding> {
+function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): Iterable<HealthFinding> {
   const { name, role, problem } = member;
   const leader = members.find((other) => other.role === "leader");
   if (
@@ -111,7 +111,7 @@ function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): 
     );
 }
 
-function* resourceFindings({ name, disk, numbers }: MemberStatus): Iterable<Finding> {
+function* resourceFindings({ name, disk, numbers }: MemberStatus): Iterable<HealthFinding> {
   if ((numbers.digest_mismatches_count ?? 0) > 0)
     yield finding(
       "bad",
@@ -139,7 +139,7 @@ function* resourceFindings({ name, disk, numbers }: MemberStatus): Iterable<Find
     );
 }
 
-function* eventFindings({ name }: MemberStatus, recent: readonly EnsembleEvent[]): Iterable<Finding> {
+function* eventFindings({ name }: MemberStatus, recent: readonly EnsembleEvent[]): Iterable<HealthFinding> {
   for (const [kind, [title, advice]] of Object.entries(AFTER_EVENT)) {
     if (recent.some((event) => event.member === name && event.kind === kind && event.level === "warn"))
       yield finding("warn", `${name} ${title}`, advice);

@@ -1,6 +1,6 @@
+import { forEachPaced } from "../../base/pacing.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
-import { forEachPaced } from "../pacing.ts";
-import { type Contender, contenderOf, splitQueue } from "../shared/contenders.ts";
+import { type Contender, contenderOf, splitQueue } from "./contenders.ts";
 import type { SessionPaths } from "./read-sessions.ts";
 
 /** A lock or election at which somebody waits, with the ids of the sessions. */

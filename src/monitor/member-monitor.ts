@@ -1,11 +1,11 @@
-import { type DiskSpace, HISTORY_INTERVAL_MS, type TimelineEvent } from "../../admin/insights.ts";
-import { wallMs } from "../../base/real-time.ts";
-import { shared } from "../pacing.ts";
-import type { EnsembleEvent, MemberHistory, MemberStatus, Sample } from "../shared/api.ts";
-import type { Member } from "../site.ts";
-import { askCommand, askWord, notTold, pairsOf } from "./ask.ts";
-import { inferredEvents, type Observation, reachabilityEvents, sampleBetween } from "./differences.ts";
+import { type DiskSpace, HISTORY_INTERVAL_MS, type TimelineEvent } from "../admin/insights.ts";
+import { shared } from "../base/pacing.ts";
+import { wallMs } from "../base/real-time.ts";
+import { askCommand, askWord, ignoreFailure, pairsOf } from "./commands.ts";
+import type { Member } from "./member.ts";
+import { inferredEvents, type Observation, reachabilityEvents, sampleBetween } from "./observations.ts";
 import { type Reading, readByCommands, readByWords } from "./read-status.ts";
+import type { EnsembleEvent, MemberHistory, MemberStatus, Sample } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 const EVENTS_MAX = 300;
@@ -50,7 +50,7 @@ export class MemberMonitor {
   /** Asks the AdminServer if it works, and otherwise a four-letter word. Undefined if neither answers. */
   async either<T>(byCommand: () => Promise<T>, byWord: () => Promise<T>): Promise<T | undefined> {
     if (this.status.role === "unreachable") return undefined;
-    return (this.#hasAdmin ? byCommand().catch(byWord) : byWord()).catch(notTold);
+    return (this.#hasAdmin ? byCommand().catch(byWord) : byWord()).catch(ignoreFailure);
   }
 
   get #hasAdmin(): boolean {
@@ -60,7 +60,7 @@ export class MemberMonitor {
   async #read(): Promise<void> {
     const reading = await this.#reading();
     const isOurs = this.#hasAdmin && reading.version?.includes("menagerie") === true;
-    const disks = isOurs ? await this.#copyOwnRecords().catch(notTold) : undefined;
+    const disks = isOurs ? await this.#copyOwnRecords().catch(ignoreFailure) : undefined;
     const before = fresh(this.#last);
     const now = { time: wallMs(), status: this.#statusOf(reading, disks ?? []) };
     this.#last = now;

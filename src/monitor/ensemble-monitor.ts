@@ -1,9 +1,10 @@
-import { HISTORY_INTERVAL_MS } from "../../admin/insights.ts";
-import { clearInterval, setInterval, setTimeout, wallMs } from "../../base/real-time.ts";
-import type { MemberStatus, Overview } from "../shared/api.ts";
-import type { Site } from "../site.ts";
+import { HISTORY_INTERVAL_MS } from "../admin/insights.ts";
+import type { Log } from "../base/ports.ts";
+import { clearInterval, setInterval, setTimeout, wallMs } from "../base/real-time.ts";
 import { findingsOf } from "./findings.ts";
+import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
+import type { MemberStatus, Overview } from "./types.ts";
 
 /** How long a page waits for slow members. Their answers appear with its next update. */
 const TIMEOUT_MS = 400;
@@ -13,31 +14,36 @@ const SAMPLING_MS = 3_600_000;
 const BEHIND_MS = 10_000;
 const EVENTS_MAX = 300;
 
-type MonitoredSite = Pick<Site, "members" | "isEmbedded" | "log">;
+/** What an {@link EnsembleMonitor} reads, and when. */
+export interface MonitorOptions {
+  members(): Promise<readonly Member[]>;
+  /** If set, the members are also sampled between visits, and failures of that are logged here. */
+  readonly samplingLog?: Pick<Log, "error"> | undefined;
+}
 
 /** Reads all members while somebody is looking. */
 export class EnsembleMonitor {
-  readonly #site: MonitoredSite;
+  readonly #options: MonitorOptions;
   #monitors: MemberMonitor[] = [];
   #sampler: NodeJS.Timeout | undefined;
   #lastVisit = 0;
   /** The leader's recent zxids, oldest first. */
   #leaderZxids: { readonly time: number; readonly zxid: bigint }[] = [];
 
-  constructor(site: MonitoredSite) {
-    this.#site = site;
+  constructor(options: MonitorOptions) {
+    this.#options = options;
   }
 
   /** The monitors of the current members, with new readings from those that answer promptly. */
   async monitors(): Promise<readonly MemberMonitor[]> {
-    this.#monitors = (await this.#site.members()).map(
+    this.#monitors = (await this.#options.members()).map(
       (member) =>
         this.#monitors.find(
           (old) => old.member.name === member.name && old.member.address === member.address,
         ) ?? new MemberMonitor(member),
     );
     this.#lastVisit = wallMs();
-    if (!this.#site.isEmbedded)
+    if (this.#options.samplingLog !== undefined)
       this.#sampler ??= setInterval(() => this.#sample(), HISTORY_INTERVAL_MS).unref();
     await Promise.race([this.#refresh(), new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS).unref())]);
     return this.#monitors;
@@ -71,7 +77,9 @@ export class EnsembleMonitor {
   #sample(): void {
     if (wallMs() - this.#lastVisit > SAMPLING_MS) this.stopSampling();
     else
-      this.#refresh().catch((err) => this.#site.log.error({ err }, "the dashboard could not take a sample"));
+      this.#refresh().catch((err) =>
+        this.#options.samplingLog?.error({ err }, "the dashboard could not take a sample"),
+      );
   }
 
   #withLag(members: readonly MemberStatus[], time: number): readonly MemberStatus[] {

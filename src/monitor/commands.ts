@@ -1,4 +1,4 @@
-import type { Member } from "../site.ts";
+import type { Member } from "./member.ts";
 
 /** Runs an admin command. Rejects if the member cannot be asked or answers with an error. */
 export async function askCommand<T>(member: Member, command: string): Promise<T> {
@@ -45,6 +45,6 @@ export function hexOf(value: string | number): string {
 }
 
 /** For `catch`, where a missing answer only leaves a gap on the page. */
-export function notTold(): undefined {
+export function ignoreFailure(): undefined {
   return undefined;
 }

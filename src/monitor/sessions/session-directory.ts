@@ -1,11 +1,11 @@
+import { forEachPaced, shared } from "../../base/pacing.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { parentOf } from "../../protocol/path.ts";
-import { LIMITS } from "../limits.ts";
-import { forEachPaced, shared } from "../pacing.ts";
-import type { Answers, Connection, SessionDetail, SessionSummary, Wait } from "../shared/api.ts";
-import { hexOf } from "./ask.ts";
-import type { EnsembleMonitor } from "./ensemble-monitor.ts";
-import type { MemberMonitor } from "./member-monitor.ts";
+import { hexOf } from "../commands.ts";
+import type { EnsembleMonitor } from "../ensemble-monitor.ts";
+import { MONITOR_LIMITS } from "../limits.ts";
+import type { MemberMonitor } from "../member-monitor.ts";
+import type { Connection, SessionDetail, SessionList, SessionSummary, Wait } from "../types.ts";
 import { readConnections, readEphemerals, readWatches, type SessionPaths } from "./read-sessions.ts";
 import { type Queue, type Waits, waitsOf } from "./waits.ts";
 
@@ -35,7 +35,7 @@ export class SessionDirectory {
   }
 
   /** The sessions whose id, address or server contains `filter`. Those that hold others up come first. */
-  async list(filter: string): Promise<Answers["sessions"]> {
+  async list(filter: string): Promise<SessionList> {
     const inventory = await this.#inventory();
     const sessions: SessionSummary[] = [];
     await forEachPaced(
@@ -48,7 +48,11 @@ export class SessionDirectory {
       },
     );
     sessions.sort((a, b) => b.holdsUp - a.holdsUp || b.waitsFor - a.waitsFor || (a.id < b.id ? -1 : 1));
-    return { sessions: sessions.slice(0, LIMITS.rowsMax), total: sessions.length, notes: inventory.notes };
+    return {
+      sessions: sessions.slice(0, MONITOR_LIMITS.rowsMax),
+      total: sessions.length,
+      notes: inventory.notes,
+    };
   }
 
   /**
@@ -64,7 +68,7 @@ export class SessionDirectory {
     const summary = summaryOf(inventory, id);
     if (summary === undefined) return null;
     const visible = async <T>(all: readonly T[] | undefined, pathOf: (item: T) => string): Promise<T[]> => {
-      const items = (all ?? []).slice(0, LIMITS.rowsMax);
+      const items = (all ?? []).slice(0, MONITOR_LIMITS.rowsMax);
       const allowed = await listable(items.map(pathOf));
       return items.filter((item) => allowed.has(pathOf(item)));
     };
@@ -128,10 +132,12 @@ export class SessionDirectory {
         "No server is serving clients, so sessions and their locks cannot be listed. They may still exist.",
       );
     const smallEnough = (what: string, metric: string): MemberMonitor[] => {
-      const small = serving.filter(({ status }) => (status.numbers[metric] ?? 0) <= LIMITS.listedPathsMax);
+      const small = serving.filter(
+        ({ status }) => (status.numbers[metric] ?? 0) <= MONITOR_LIMITS.listedPathsMax,
+      );
       if (small.length < serving.length)
         notes.push(
-          `Servers with more than ${LIMITS.listedPathsMax} ${what} are not asked to list them, because that would delay their clients.`,
+          `Servers with more than ${MONITOR_LIMITS.listedPathsMax} ${what} are not asked to list them, because that would delay their clients.`,
         );
       return small;
     };

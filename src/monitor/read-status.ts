@@ -1,14 +1,14 @@
-import type { MemberStatus, Role } from "../shared/api.ts";
-import type { Member } from "../site.ts";
 import {
   askCommand,
   askWord,
   FourLetterWordRejectedError,
   hexOf,
+  ignoreFailure,
   isNotServing,
-  notTold,
   pairsOf,
-} from "./ask.ts";
+} from "./commands.ts";
+import type { Member } from "./member.ts";
+import type { MemberStatus, Role } from "./types.ts";
 
 /** What a member says about itself. */
 export type Reading = Omit<MemberStatus, "name" | "address">;
@@ -35,8 +35,8 @@ export async function readByCommands(member: Member): Promise<Reading> {
   const [monitor, stats, leader, config] = await Promise.all([
     askCommand<Record<string, unknown>>(member, "monitor"),
     askCommand<{ server_stats: ServerStats }>(member, "server_stats").catch(unlessNotServing),
-    askCommand<{ leader_id: number }>(member, "leader").catch(notTold),
-    askCommand<{ server_id: number }>(member, "configuration").catch(notTold),
+    askCommand<{ leader_id: number }>(member, "leader").catch(ignoreFailure),
+    askCommand<{ server_id: number }>(member, "configuration").catch(ignoreFailure),
   ]);
   const version = typeof monitor.version === "string" ? monitor.version : undefined;
   const numbers = numbersOf(Object.entries(monitor));
@@ -69,7 +69,7 @@ export async function readByWords(member: Member): Promise<Reading> {
   if (!srvr.has("Mode"))
     return { role: "unreachable", problem: "the answer is not that of ZooKeeper", numbers: {} };
   const [mntr = "", confText = ""] = await Promise.all(
-    ["mntr", "conf"].map((word) => askWord(member, word).catch(notTold)),
+    ["mntr", "conf"].map((word) => askWord(member, word).catch(ignoreFailure)),
   );
   const conf = pairsOf(confText, "=");
   return {

@@ -1,4 +1,4 @@
-import type { MemberSettings, Setting } from "../shared/api.ts";
+import type { MemberSettings, Setting } from "./types.ts";
 
 /** Values that are allowed but often regretted. */
 const RISKS: readonly (readonly [key: string, value: RegExp, remark: string])[] = [

@@ -1,4 +1,4 @@
-import { performance, setImmediate } from "../base/real-time.ts";
+import { performance, setImmediate } from "./real-time.ts";
 
 /** Lets the event loop serve the server's clients before long work continues. */
 export function nextTurn(): Promise<void> {

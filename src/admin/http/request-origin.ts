@@ -1,0 +1,47 @@
+/** What the dashboard and the HTTP API need to guard against the pages of other sites. */
+import type { IncomingMessage } from "node:http";
+import { hostname } from "node:os";
+
+/** Sent with every answer. Trusted Types make the browser refuse to turn any string into HTML or script. */
+export const SECURITY_HEADERS = {
+  "content-security-policy": [
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "img-src 'self'",
+    "connect-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ].join("; "),
+  "cross-origin-resource-policy": "same-origin",
+  "referrer-policy": "no-referrer",
+  "x-content-type-options": "nosniff",
+  "cache-control": "no-store",
+} as const;
+
+const IP_ADDRESS = /^(\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])$/;
+const LOOPBACK = /^(localhost|(::ffff:)?127\.\d+\.\d+\.\d+|::1|\[::1\])$/;
+const PROXY_HEADERS = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
+
+/** Whether the request names this server in a way that another site cannot have arranged by DNS rebinding. */
+export function hasKnownHost(request: IncomingMessage, allowedHosts: readonly string[]): boolean {
+  const name = hostNameOf(request);
+  if ("encrypted" in request.socket || name === "localhost" || IP_ADDRESS.test(name)) return true;
+  return [hostname(), ...allowedHosts].some((known) => known.toLowerCase() === name);
+}
+
+/** Whether the browser runs on this machine or comes through a tunnel, with no sign of a proxy. */
+export function isLocal(request: IncomingMessage): boolean {
+  return (
+    LOOPBACK.test(request.socket.remoteAddress ?? "") &&
+    LOOPBACK.test(hostNameOf(request)) &&
+    PROXY_HEADERS.every((name) => request.headers[name] === undefined)
+  );
+}
+
+/** The name in the Host header, in lower case and without the port. */
+export function hostNameOf(request: IncomingMessage): string {
+  return (request.headers.host ?? "").toLowerCase().replace(/\.?(:\d+)?$/, "");
+}

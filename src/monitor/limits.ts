@@ -1,0 +1,8 @@
+/** The limits of what the monitor reads from servers. docs/dashboard.md lists them. */
+export const MONITOR_LIMITS = {
+  /** Above this many ephemerals or watches a server is not asked to list them. */
+  listedPathsMax: 100_000,
+  /** Sessions in a list, and paths in each list of one session. */
+  rowsMax: 500,
+  memberTimeoutMs: 4_000,
+} as const;

@@ -1,0 +1,9 @@
+/** A configured server, and the two ways to ask it. Both reject if that way is closed. */
+export interface Member {
+  readonly name: string;
+  readonly address: string;
+  readonly serverId: number | undefined;
+  /** Runs a command of its AdminServer and resolves with the JSON text. */
+  command(command: string): Promise<string>;
+  word(word: string): Promise<string>;
+}

@@ -1,0 +1,82 @@
+import { type Membership, MembershipError } from "../core/quorum/membership.ts";
+import { parseMembershipText } from "../core/quorum/membership-text.ts";
+import { askCommand, askWord, ignoreFailure, pairsOf } from "./commands.ts";
+import type { Member } from "./member.ts";
+import { MemberMonitor } from "./member-monitor.ts";
+import type { MemberStatus } from "./types.ts";
+
+/** The status of a server. Unlike in the dashboard, `numbers` has all values of `mntr`. */
+export interface ServerState extends MemberStatus {
+  readonly membership: Membership | undefined;
+}
+
+/** Reads the role, the counters and the membership of a server. One that does not answer is `unreachable`. */
+export function readState(member: Member): Promise<ServerState> {
+  return stateOf(new MemberMonitor(withCachedResponses(member)));
+}
+
+/** Whether the server accepts writes. */
+export function isServing({ role }: MemberStatus): boolean {
+  return ["leader", "follower", "observer", "standalone"].includes(role);
+}
+
+/** Whether the server is an Apache ZooKeeper, and if `before` is given, an earlier release than that. */
+export function isApache({ version }: MemberStatus, before?: string): boolean {
+  const release = /^\d+\.\d+\.\d+/.exec(version ?? "")?.[0];
+  if (release === undefined || version?.includes("menagerie")) return false;
+  return before === undefined || release.localeCompare(before, "en", { numeric: true }) < 0;
+}
+
+/** The product and its version, such as "Apache 3.9.3". */
+export function releaseOf({ version = "" }: MemberStatus): string {
+  const own = /menagerie-([\d.]+)/.exec(version)?.[1];
+  return own === undefined ? version.replace(/^([\d.]+).*/, "Apache $1") : `Menagerie ${own}`;
+}
+
+/** Parses the text of `/zookeeper/config`. Returns undefined if it names no ensemble. */
+export function membershipIn(text: string): Membership | undefined {
+  try {
+    return parseMembershipText(text, { allowsSeveralAddresses: true, hasOracle: false });
+  } catch (error) {
+    if (error instanceof MembershipError) return undefined;
+    throw error;
+  }
+}
+
+/** Refreshes a monitor, and adds all metrics and the membership to its status. */
+export async function stateOf(monitor: MemberMonitor): Promise<ServerState> {
+  await monitor.refresh();
+  const { status, member } = monitor;
+  const numbers = { ...status.numbers };
+  for (const [name, value] of await readPairs(monitor, "monitor", "mntr", "\t"))
+    if (Number.isFinite(Number(value))) numbers[name.replace(/^zk_/, "")] = Number(value);
+  const conf = isServing(status) ? await askWord(member, "conf").catch(ignoreFailure) : undefined;
+  return { ...status, numbers, membership: membershipIn(conf?.split("membership:")[1] ?? "") };
+}
+
+/** Reads keys and values from an admin command, or else from a four-letter word. */
+export async function readPairs(
+  monitor: MemberMonitor,
+  command: string,
+  word: string,
+  separator: string,
+): Promise<Map<string, string>> {
+  const told = await monitor.either(
+    async () => Object.entries(await askCommand<object>(monitor.member, command)),
+    async () => [...pairsOf(await askWord(monitor.member, word), separator)],
+  );
+  return new Map(told?.map(([key, value]) => [key, String(value)]));
+}
+
+/** Lets several readers share each answer, so that they describe the same moment and add no load. */
+export function withCachedResponses(member: Member): Member {
+  const once = (ask: (query: string) => Promise<string>) => {
+    const answers = new Map<string, Promise<string>>();
+    return (query: string) => answers.get(query) ?? answers.set(query, ask(query)).get(query)!;
+  };
+  return {
+    ...member,
+    word: once((word) => member.word(word)),
+    command: once((name) => member.command(name)),
+  };
+}
