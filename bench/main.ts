@@ -1,7 +1,8 @@
 // The entry point of `npm run bench`. scripts/bench.mjs bundles it and runs it in the repository's root.
 import { describeMachine } from "./machine.ts";
 import { Noise } from "./noise.ts";
-import { type BenchOptions, parseOptions } from "./options.ts";
+import type { BenchOptions } from "./options.ts";
+import { parseOptions } from "./parse-options.ts";
 import { REPOSITORY } from "./places.ts";
 import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";

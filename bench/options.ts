@@ -1,10 +1,10 @@
-import { Command, InvalidArgumentError, Option } from "commander";
-import { SUITE_NAMES, SUITES, type SuiteName } from "./suites/index.ts";
+/** The first word of the command line. */
+export type SuiteName = "standalone" | "ensemble" | "growth" | "client" | "tls";
 
 export type SubjectName = "apache" | "menagerie";
 
 /** The options that a figure depends on, with their defaults. They are stored with each result. */
-const SIZES = {
+export const SIZES = {
   seconds: [5, "measured seconds per round"],
   warmup: [5, "seconds of load before the first round; repeated while a JVM is compiling"],
   rounds: [5, "rounds per workload, sides in turn"],
@@ -18,10 +18,7 @@ const SIZES = {
 } as const;
 
 export type Sizes = { readonly [Name in keyof typeof SIZES]: number };
-const SIZE_NAMES = Object.keys(SIZES) as (keyof Sizes)[];
-
-const QUICK = { seconds: 1, warmup: 1, rounds: 1, znodes: 100_000, sessions: 1000, points: 2, kills: 1 };
-const CLIENT_SIZES: Partial<Sizes> = { seconds: 0.5, warmup: 1, rounds: 9 };
+export const SIZE_NAMES = Object.keys(SIZES) as (keyof Sizes)[];
 
 /** The command line. `--help` explains each option. */
 export interface BenchOptions extends Sizes {
@@ -46,112 +43,3 @@ export interface BenchOptions extends Sizes {
 
 /** Returns the flag that sets a size, such as `--failover-tick`. */
 export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
-
-function positive(isInteger: boolean): (text: string) => number {
-  return (text) => {
-    const value = Number(text);
-    const isGood = Number.isFinite(value) && value > 0 && (!isInteger || Number.isInteger(value));
-    if (!isGood) throw new InvalidArgumentError(`not a positive ${isInteger ? "integer" : "number"}`);
-    return value;
-  };
-}
-
-function commandOf(suite: SuiteName): Command {
-  const notComparable = ["baseline", "metrics", "cpuProf", "quick"];
-  const list = SUITES[suite].map(({ name, title }) => `  ${name.padEnd(20)}${title}`).join("\n");
-  const command = new Command("npm run bench --")
-    .usage(`[${SUITE_NAMES.join("|")}] [workload...] [options]`)
-    .description("Compares Menagerie with Apache ZooKeeper, side by side on the same workloads.")
-    .argument("[workload...]", "names or groups; default all of the suite")
-    .addHelpText("after", `\nWorkloads of the suite ${suite}:\n${list}`);
-  for (const name of SIZE_NAMES) {
-    const [usual, help] = SIZES[name];
-    const parse = positive(name !== "seconds" && name !== "warmup");
-    command.option(`${flagOf(name)} <n>`, help, parse, (suite === "client" && CLIENT_SIZES[name]) || usual);
-  }
-  return command
-    .option("--quick", "one short round of everything, at small sizes")
-    .addOption(
-      new Option("--subject <name>", "which servers")
-        .choices(["apache", "menagerie", "both"])
-        .default("both"),
-    )
-    .addOption(
-      new Option("--apache <line>", "3.8 from Debian or 3.9 from Maven")
-        .choices(["3.8", "3.9"])
-        .default("3.9"),
-    )
-    .option("--baseline <checkout>", "compare with another built checkout of Menagerie instead of Apache")
-    .option("--metrics", "measure what all metrics and the Prometheus exporter cost", false)
-    .option("--no-ceiling", "do not measure the bare servers, the bare client and the disk")
-    .option("--no-build", "measure dist/ as it is")
-    .option("--dir <path>", "where the servers keep their data; default .cache/bench")
-    .option("--cpu-prof <dir>", "write CPU profiles of our servers and our client into this directory")
-    .addOption(
-      new Option("--store", "store each result and update docs/performance.md").conflicts(notComparable),
-    )
-    .addOption(
-      new Option("--check", "fail if a stored ratio has lost more than 15 %").conflicts([
-        ...notComparable,
-        "store",
-      ]),
-    )
-    .option("--render", "only update docs/performance.md from the stored results");
-}
-
-function select(command: Command, suite: SuiteName): string[] {
-  const all = SUITES[suite];
-  const named = (text: string) =>
-    all.filter(
-      ({ name, group, title }) =>
-        name === text || group === text || (suite === "client" && title.includes(text)),
-    );
-  const unknown = command.args.find((text) => named(text).length === 0);
-  if (unknown !== undefined)
-    command.error(`no workload "${unknown}"; there are ${all.map(({ name }) => name).join(", ")}`);
-  const chosen = command.args.length === 0 ? all : command.args.flatMap(named);
-  return all.filter((workload) => chosen.includes(workload)).map(({ name }) => name);
-}
-
-/** `client 0.5 9` is short for `client --seconds 0.5 --rounds 9`. */
-function withClientFlags(args: readonly string[]): string[] {
-  const rest = [...args];
-  const flags = ["--seconds", "--rounds"].flatMap((flag) =>
-    /^[\d.]+$/.test(rest[0] ?? "") ? [flag, rest.shift()!] : [],
-  );
-  return [...flags, ...rest];
-}
-
-/** Reads the command line (without node and script). Exits with a message when it is wrong or asks for help. */
-export function parseOptions(args: readonly string[]): BenchOptions {
-  const namedSuite = SUITE_NAMES.find((name) => name === args[0]);
-  const suite = namedSuite ?? "standalone";
-  const rest = args.slice(namedSuite === undefined ? 0 : 1);
-  const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
-  const given = command.opts();
-  if ((given.store || given.check) && (given.subject !== "both" || given.apache !== "3.9")) {
-    command.error("stored results are ratios to Apache 3.9; leave out --subject and --apache");
-  }
-  const pick = (names: readonly string[]) =>
-    Object.fromEntries(names.map((name) => [name, given[name]])) as Sizes;
-  const givenSizes = pick(SIZE_NAMES.filter((name) => command.getOptionValueSource(name) === "cli"));
-  return {
-    ...pick(SIZE_NAMES),
-    ...(given.quick ? QUICK : {}),
-    ...givenSizes,
-    givenSizes,
-    suite,
-    workloads: select(command, suite),
-    isSelection: namedSuite !== undefined || command.args.length > 0,
-    subjects: given.subject === "both" ? ["apache", "menagerie"] : [given.subject],
-    apache: given.apache,
-    directory: given.dir,
-    cpuProfile: given.cpuProf,
-    baseline: given.baseline,
-    measuresMetrics: given.metrics,
-    ceiling: given.ceiling,
-    store: given.store === true,
-    check: given.check === true,
-    render: given.render === true,
-  };
-}

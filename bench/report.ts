@@ -1,5 +1,5 @@
+import type { Metric } from "./metric.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
-import type { Metric } from "./workloads.ts";
 
 /** What we are compared with: Apache's server or its Java client, and the two npm clients. */
 const RIVALS = ["apache", "native", "javascript"] as const;

@@ -4,7 +4,8 @@ import { LoadProcess } from "./load-process.ts";
 import { canPin } from "./machine.ts";
 import type { BenchOptions, SubjectName } from "./options.ts";
 import { CACHE } from "./places.ts";
-import { Cluster, type ClusterShape } from "./servers/cluster.ts";
+import { Cluster } from "./servers/cluster.ts";
+import type { ClusterShape } from "./servers/cluster-shape.ts";
 
 /** What the workloads of a run share: the load generator, a scratch directory, and servers that are already warm. */
 export class Stage implements AsyncDisposable {

@@ -1,17 +1,8 @@
 import type { LoadResult } from "./load/jobs.ts";
 import { LatencyHistogram } from "./load/latency-histogram.ts";
+import type { Metric } from "./metric.ts";
 import type { Caveats, Figures, Pooled } from "./report.ts";
 import type { Stage } from "./stage.ts";
-import type { Better } from "./statistics.ts";
-
-/** One figure that a workload measures. */
-export interface Metric {
-  readonly name: string;
-  readonly unit: string;
-  readonly better: Better;
-  /** For a point of a growth curve, its place on the axis. */
-  readonly at?: number;
-}
 
 /** What a workload has measured: for each side and round, one figure per metric. */
 export interface Measured extends Caveats {

@@ -7,6 +7,7 @@ import { fourLetterWord } from "../../test/support/servers/apache.ts";
 import { output } from "../machine.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
 import { plantTree } from "./big-tree.ts";
+import type { ClusterShape, Settings } from "./cluster-shape.ts";
 import { awaitHandshake } from "./ready-probe.ts";
 import { ServerProcess, settle } from "./server-process.ts";
 import { sideOf } from "./sides.ts";
@@ -14,9 +15,6 @@ import { sideOf } from "./sides.ts";
 const SERVING_TIMEOUT_MS = 180_000;
 const LOOK_EVERY_MS = 100;
 const MIB = 1024 * 1024;
-
-/** Keys of zoo.cfg. */
-export type Settings = Readonly<Record<string, string | number | boolean>>;
 
 /** What both products are given. Everything else is their default, also fsync and the pace of snapshots. */
 const COMMON: Settings = {
@@ -28,16 +26,6 @@ const COMMON: Settings = {
   "admin.enableServer": false,
   "4lw.commands.whitelist": "srvr,mntr",
 };
-
-/** What a workload needs of its servers. */
-export interface ClusterShape {
-  readonly servers: number;
-  /** The size of the big tree that they start with. Default: an empty directory. */
-  readonly znodes?: number;
-  readonly settings?: Settings;
-  /** Whether our servers measure the stalls of their event loop. */
-  readonly hasStallProbe?: boolean;
-}
 
 interface Member {
   readonly port: number;

@@ -4,7 +4,7 @@ import { freePort } from "../../test/support/free-port.ts";
 import type { BenchOptions, SubjectName } from "../options.ts";
 import { bundled, REPOSITORY } from "../places.ts";
 import { apacheOf } from "./apache.ts";
-import type { ClusterShape, Settings } from "./cluster.ts";
+import type { ClusterShape, Settings } from "./cluster-shape.ts";
 
 /** The usual scrape interval of Prometheus. */
 const SCRAPE_MS = 15_000;

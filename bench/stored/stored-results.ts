@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Sizes } from "../options.ts";
+import type { Sizes, SuiteName } from "../options.ts";
 import type { BenchReport, WorkloadReport } from "../report.ts";
-import { SUITE_NAMES, SUITES, type SuiteName } from "../suites/index.ts";
+import { SUITE_NAMES, SUITES } from "../suites/index.ts";
 
 /** One line of JSON per workload, so that a partial run changes only its own lines. */
 const FILE = "bench/stored/results.jsonl";

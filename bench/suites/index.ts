@@ -1,4 +1,5 @@
 import { CLIENT_WORKLOADS } from "../client/workloads.ts";
+import type { SuiteName } from "../options.ts";
 import { TLS_WORKLOADS } from "../tls/workloads.ts";
 import type { Workload } from "../workloads.ts";
 import { ENSEMBLE_WORKLOADS } from "./ensemble.ts";
@@ -19,7 +20,6 @@ export const SUITES = {
   growth: GROWTH_WORKLOADS,
   client: CLIENT_WORKLOADS,
   tls: TLS_WORKLOADS,
-} satisfies Record<string, readonly Workload[]>;
+} satisfies Record<SuiteName, readonly Workload[]>;
 
-export type SuiteName = keyof typeof SUITES;
 export const SUITE_NAMES = Object.keys(SUITES) as SuiteName[];

@@ -62,7 +62,7 @@ async function fill(stage: Stage): Promise<Measured> {
     const memory = [cluster.residentMib, cluster.peakMib];
     // A snapshot that was put off belongs to the directory too.
     if (name === "menagerie" && cluster.countFiles("log") > cluster.countFiles("snapshot")) {
-      await wait(storageOptions.snapshotRestMs.default);
+      await wait(storageOptions.snapshotMinIntervalMs.default);
       await cluster.settle();
     }
     return [...memory, cluster.diskMib];

@@ -4,7 +4,8 @@ import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
 import { counted, type Figures, type Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { Cluster, ClusterShape } from "../servers/cluster.ts";
+import type { Cluster } from "../servers/cluster.ts";
+import type { ClusterShape } from "../servers/cluster-shape.ts";
 import type { Stage } from "../stage.ts";
 import { cost, type Measured, P99, P999, type Workload } from "../workloads.ts";
 

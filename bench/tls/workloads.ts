@@ -3,11 +3,12 @@ import { connect } from "../../src/client/index.ts";
 import type { StormResult } from "../load/jobs.ts";
 import { LatencyHistogram } from "../load/latency-histogram.ts";
 import type { LoadProcess } from "../load-process.ts";
+import type { Metric } from "../metric.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns, warmUp } from "../rounds.ts";
 import type { Stage } from "../stage.ts";
 import { steadyLoads } from "../suites/loads.ts";
-import { CPU_COST, type Measured, type Metric, RATE, type Workload } from "../workloads.ts";
+import { CPU_COST, type Measured, RATE, type Workload } from "../workloads.ts";
 import { type SecureSubject, startSecure } from "./servers.ts";
 
 /** The connections of a round must have finished their handshakes before the measurement begins. */

@@ -10,7 +10,7 @@ import { isIsolated, Namespaces } from "./namespaces.ts";
 const SIDS = [1, 2, 3];
 const RECOVERY_DEADLINE_MS = 120_000;
 /** Small logs make snapshots, new log files and preallocation happen during the faults. */
-const CONFIG = { snapCount: 5_000, "snapshot.restTime": 60_000, preAllocSize: 64, initLimit: 20 };
+const CONFIG = { snapCount: 5_000, "snapshot.minInterval": 60_000, preAllocSize: 64, initLimit: 20 };
 
 /** Three server processes whose network, disks and clocks can be broken. */
 export interface Testbed {

@@ -44,7 +44,7 @@ export interface EnsembleRunOptions {
   readonly isForeign?: boolean;
   /** Gives every server a `dataLogDir` apart from its `dataDir`. */
   readonly hasLogDirectory?: boolean;
-  /** Lets every server put snapshots off with `snapshot.restTime`. */
+  /** Lets every server put snapshots off with `snapshot.minInterval`. */
   readonly hasSnapshotInterval?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;

@@ -20,7 +20,7 @@ export const USAGE = `npm run sim -- [options]
   --mode NAME    instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}
   --foreign      leaders take all learners for servers of Apache
   --log-dir      servers keep their logs in a dataLogDir of their own
-  --rest         servers put snapshots off, as with snapshot.restTime
+  --rest         servers put snapshots off, as with snapshot.minInterval
   --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
   --bug all      each of them at its known seed, or else at the first of --seeds seeds at which a checker fails
   --outcomes     only checkers of what clients and histories show, not of each step that leads there

@@ -1,12 +1,23 @@
-import { type Mode, modeOf, modeSettings } from "../modes/mode.ts";
-import { type Shape, shapeOf } from "../shapes/shape.ts";
-import type { EnsembleRunOptions } from "./ensemble-run.ts";
+import { type Mode, type ModeName, modeOf, modeSettings } from "../modes/mode.ts";
+import { type Shape, type ShapeName, shapeOf } from "../shapes/shape.ts";
 
 /** Short enough that some rests end by the clock, and long enough that others end by the size of the log. */
 const SNAPSHOT_MIN_INTERVAL_MS = 3000;
 
+/** The options of a run that decide its mode and shape. `EnsembleRunOptions` explains them. */
+interface PlanOptions {
+  readonly seed: number;
+  readonly servers?: number;
+  readonly shape?: ShapeName;
+  readonly mode?: ModeName;
+  readonly bug?: { readonly mode?: ModeName; readonly ignoredSettings?: RegExp };
+  readonly isForeign?: boolean;
+  readonly hasLogDirectory?: boolean;
+  readonly hasSnapshotInterval?: boolean;
+}
+
 /** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
-export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; readonly shape: Shape } {
+export function planOf(options: PlanOptions): { readonly mode: Mode; readonly shape: Shape } {
   const { seed, bug, servers = 3, hasLogDirectory = false } = options;
   // The oracle needs two voters, so a seed does not choose it if another layout was asked for.
   const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
@@ -17,6 +28,6 @@ export function planOf(options: EnsembleRunOptions): { readonly mode: Mode; read
       ? { ...shapeOf(seed, 2, "plain"), operator: "none" }
       : shapeOf(seed, servers, options.shape);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
-  if (options.hasSnapshotInterval) settings.push(`snapshot.restTime=${SNAPSHOT_MIN_INTERVAL_MS}`);
+  if (options.hasSnapshotInterval) settings.push(`snapshot.minInterval=${SNAPSHOT_MIN_INTERVAL_MS}`);
   return { mode, shape: { ...shape, settings, hasLogDirectory } };
 }

@@ -115,7 +115,7 @@ export class VirtualServer {
       clock,
       timer: clock,
       log: SILENT,
-      restMs: 0,
+      minIntervalMs: 0,
       newest: undefined,
       failed: fail,
       observe() {},

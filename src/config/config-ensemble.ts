@@ -1,8 +1,8 @@
 import type { Membership } from "../core/quorum/membership.ts";
 import type { LoginSection } from "./login-section.ts";
 import type { ValuesOf } from "./option.ts";
+import type { multiAddressOptions, quorumSaslOptions } from "./schema/ensemble-feature-options.ts";
 import type { ensembleOptions } from "./schema/ensemble-options.ts";
-import type { multiAddressOptions, quorumSaslOptions } from "./schema/ensemble-parts-options.ts";
 
 /** The settings of an ensemble. A standalone server has them too, with `membership` null. */
 export interface EnsembleConfig extends ValuesOf<typeof ensembleOptions> {

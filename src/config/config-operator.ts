@@ -1,4 +1,4 @@
-import type { GivenSetting } from "./given-settings.ts";
+import type { Origin } from "./config-error.ts";
 import type { ValuesOf } from "./option.ts";
 import type { metricsOptions, pathStatsOptions } from "./schema/metrics-options.ts";
 import type { adminOptions, auditOptions, LogLevel, logOptions } from "./schema/operator-options.ts";
@@ -30,4 +30,13 @@ export interface AuditConfig extends ValuesOf<typeof auditOptions> {}
 export interface LogConfig extends ValuesOf<typeof logOptions> {
   /** `zookeeper.log.threshold`, `zookeeper.console.threshold`: the lower of the two. */
   readonly level: LogLevel;
+}
+
+/** The text that the operator wrote for an option, and where. */
+export interface GivenSetting {
+  /** The key or system property as it was written. */
+  readonly key: string;
+  /** Null for a secret. */
+  readonly text: string | null;
+  readonly origin: Origin;
 }

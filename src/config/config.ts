@@ -75,7 +75,10 @@ export interface SessionsConfig extends ValuesOf<typeof sessionsOptions> {}
 export interface RequestsConfig extends ValuesOf<typeof requestsOptions> {}
 
 /** Transaction logs and snapshots. */
-export interface StorageConfig extends ValuesOf<typeof storageOptions> {}
+export interface StorageConfig extends ValuesOf<typeof storageOptions> {
+  /** The older name of `snapshotMinIntervalMs`, with the same value. A program that changes the value sets this one. */
+  readonly snapshotRestMs: number;
+}
 
 /** The data tree. */
 export interface TreeConfig extends ValuesOf<typeof treeOptions> {}

@@ -1,16 +1,7 @@
-import type { Origin } from "./config-error.ts";
+import type { GivenSetting } from "./config-operator.ts";
 import { OptionReader } from "./option-reader.ts";
 import { allOptions } from "./schema.ts";
 import type { FileSettings, JvmFlags } from "./settings.ts";
-
-/** The text that the operator wrote for an option, and where. */
-export interface GivenSetting {
-  /** The key or system property as it was written. */
-  readonly key: string;
-  /** Null for a secret. */
-  readonly text: string | null;
-  readonly origin: Origin;
-}
 
 /** The options that are set, by their primary key. */
 export function givenSettings(file: FileSettings, flags: JvmFlags): Record<string, GivenSetting> {

@@ -154,12 +154,14 @@ function resolveStorage(reader: OptionReader): Config["storage"] {
   const { writeQueuePollTimeMaxMs, flushDelayMs } = storage;
   const isSet = (field: keyof typeof storage): boolean => reader.find(schema.storage[field]) !== undefined;
   // An operator who has said how often snapshots are taken gets exactly that.
-  const hasRest = isSet("snapshotRestMs") || !(isSet("snapCount") || isSet("snapSizeLimitBytes"));
+  const hasInterval = isSet("snapshotMinIntervalMs") || !(isSet("snapCount") || isSet("snapSizeLimitBytes"));
+  const snapshotMinIntervalMs = hasInterval ? storage.snapshotMinIntervalMs : 0;
   return {
     ...storage,
     writeQueuePollTimeMaxMs:
       writeQueuePollTimeMaxMs < 0 ? Math.floor(flushDelayMs / 3) : writeQueuePollTimeMaxMs,
-    snapshotRestMs: hasRest ? storage.snapshotRestMs : 0,
+    snapshotMinIntervalMs,
+    snapshotRestMs: snapshotMinIntervalMs,
   };
 }
 

@@ -3,12 +3,12 @@ import { authOptions, authSwitches } from "./schema/auth-options.ts";
 import { backupOptions } from "./schema/backup-options.ts";
 import { certificateIdentityOptions } from "./schema/certificate-identity-options.ts";
 import { clientsOptions, throttleOptions } from "./schema/clients-options.ts";
-import { ensembleOptions } from "./schema/ensemble-options.ts";
 import {
   multiAddressOptions,
   observersPersistOptions,
   quorumSaslOptions,
-} from "./schema/ensemble-parts-options.ts";
+} from "./schema/ensemble-feature-options.ts";
+import { ensembleOptions } from "./schema/ensemble-options.ts";
 import { filesOptions } from "./schema/files-options.ts";
 import { metricsOptions, pathStatsOptions } from "./schema/metrics-options.ts";
 import { adminOptions, auditOptions, logOptions, logThresholds } from "./schema/operator-options.ts";

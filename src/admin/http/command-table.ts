@@ -1,7 +1,7 @@
 import type { AdminCommand } from "./command.ts";
 import { backup, restore, snapshot } from "./commands/backup.ts";
 import { connectionStatReset, connections } from "./commands/connections.ts";
-import { history, members, settings, timeline } from "./commands/insights.ts";
+import { loadSamples, members, settings, timeline } from "./commands/insights.ts";
 import { monitor } from "./commands/monitor.ts";
 import { leader, observerConnectionStatReset, observers, votingView, zabstate } from "./commands/quorum.ts";
 import {
@@ -32,11 +32,13 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   environment,
   get_trace_mask: getTraceMask,
   hash,
-  history,
+  // The older name of load_samples. It is no alias, because its reply must still say `"command": "history"`.
+  history: loadSamples,
   initial_configuration: initialConfiguration,
   is_read_only: isReadOnly,
   last_snapshot: lastSnapshot,
   leader,
+  load_samples: loadSamples,
   members,
   monitor,
   observer_connection_stat_reset: observerConnectionStatReset,

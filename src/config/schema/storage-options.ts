@@ -23,8 +23,10 @@ export const storageOptions = {
     since: "3.6",
   }),
   /** A snapshot that is due waits until the last one is this old, unless the log since then has grown to its size. */
-  snapshotRestMs: passThrough({
-    key: "snapshot.restTime",
+  snapshotMinIntervalMs: passThrough({
+    key: "snapshot.minInterval",
+    aliases: ["snapshot.restTime"],
+    properties: ["zookeeper.snapshot.minInterval", "zookeeper.snapshot.restTime"],
     type: integer("ms", { min: 0 }),
     default: 60_000,
     defaultText: "60000, or 0 if snapCount or snapSizeLimitInKb is set",

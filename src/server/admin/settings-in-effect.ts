@@ -1,6 +1,6 @@
 import type { SettingInfo } from "../../admin/insights.ts";
 import type { Config } from "../../config/config.ts";
-import type { GivenSetting } from "../../config/given-settings.ts";
+import type { GivenSetting } from "../../config/config-operator.ts";
 import type { Option, Options } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
 

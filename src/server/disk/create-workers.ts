@@ -29,7 +29,8 @@ export function createSnapshotWorker(
     clock,
     timer,
     log,
-    restMs: config.storage.snapshotRestMs,
+    // Programs that change a Config know this field, which otherwise equals snapshotMinIntervalMs.
+    minIntervalMs: config.storage.snapshotRestMs,
     newest: isNew
       ? { zxid: recovered.lastZxid, timestampS: Math.floor(clock.now().wallMs / 1000) }
       : undefined,

@@ -4,8 +4,8 @@ import type { Clock, Timer } from "../../base/ports.ts";
 const RETRY_MS = 1000;
 
 export interface SnapshotIntervalOptions {
-  /** `snapshot.restTime`. With 0, no snapshot is put off. */
-  readonly restMs: number;
+  /** `snapshot.minInterval`. With 0, no snapshot is put off. */
+  readonly minIntervalMs: number;
   readonly clock: Clock;
   readonly timer: Timer;
   /** Starts the snapshot that has waited. Returns false if that is not possible now, as during an election. */
@@ -49,7 +49,7 @@ export class SnapshotInterval {
   began(): void {
     this.#cancel();
     this.#logBytes = 0;
-    this.#endsAtMs = this.#options.clock.now().elapsedMs + this.#options.restMs;
+    this.#endsAtMs = this.#options.clock.now().elapsedMs + this.#options.minIntervalMs;
   }
 
   /** A snapshot of this size is on the disk. */

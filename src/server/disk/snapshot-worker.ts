@@ -17,8 +17,8 @@ export interface SnapshotWorkerOptions {
   readonly clock: Clock;
   readonly timer: Timer;
   readonly log: Log;
-  /** `snapshot.restTime`. */
-  readonly restMs: number;
+  /** `snapshot.minInterval`. */
+  readonly minIntervalMs: number;
   /** The newest snapshot on disk when the server starts; undefined if there is none. */
   readonly newest: LastSnapshot | undefined;
   /** A snapshot could not be written. */
@@ -45,8 +45,8 @@ export class SnapshotWorker {
   constructor(options: SnapshotWorkerOptions) {
     this.#options = options;
     this.#last = options.newest;
-    const { restMs, clock, timer } = options;
-    this.#rest = new SnapshotInterval({ restMs, clock, timer, tryStart: () => this.#tryStart() });
+    const { minIntervalMs, clock, timer } = options;
+    this.#rest = new SnapshotInterval({ minIntervalMs, clock, timer, tryStart: () => this.#tryStart() });
   }
 
   /** The newest snapshot that is known to be good. */

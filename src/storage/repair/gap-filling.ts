@@ -3,17 +3,10 @@ import { counterOf, follows, nextZxid, type Zxid } from "../../protocol/zxid.ts"
 import { DonorPositions } from "./donor-positions.ts";
 import type { FramedRecord } from "./framed-records.ts";
 import type { Filling } from "./hole-filling.ts";
+import type { LogGap } from "./log-hole.ts";
 
 /** How many bytes of copies are held in memory. A larger gap is repaired with a leader's snapshot. */
 const GAP_BYTES_MAX = 256 * 1024 * 1024;
-
-/** Txns that are missing between two log files, because a file was deleted or shortened. */
-export interface LogGap {
-  /** The last txn before the gap. */
-  readonly after: Zxid;
-  /** The first txn after the gap, with which the next file starts. */
-  readonly before: Zxid;
-}
 
 /**
  * Fills a gap with other servers' records. It works backwards from the txn after the gap: within an epoch each zxid has

@@ -9,10 +9,17 @@ import type { LogEnd } from "../log/log-format.ts";
 import { LogFileReader } from "../log/log-reader.ts";
 import type { Damage } from "./diagnosis.ts";
 import { fileChunks } from "./file-chunks.ts";
-import type { LogGap } from "./gap-filling.ts";
 
 /** How much of the file is held in memory. A larger hole is not mended; the server takes a snapshot instead. */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Txns that are missing between two log files, because a file was deleted or shortened. */
+export interface LogGap {
+  /** The last txn before the gap. */
+  readonly after: Zxid;
+  /** The first txn after the gap, with which the next file starts. */
+  readonly before: Zxid;
+}
 
 /** The first unreadable place in a log file. Where it ends is known only once it has been filled. */
 export interface LogHole {

@@ -121,6 +121,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
     expect([...unknown]).toEqual([
       "backup",
       "history",
+      "load_samples",
       "members",
       "settings",
       "shed_connections",

@@ -1,10 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { LatencyHistogram } from "../../../bench/load/latency-histogram.ts";
-import { parseOptions } from "../../../bench/options.ts";
+import type { Metric } from "../../../bench/metric.ts";
+import { parseOptions } from "../../../bench/parse-options.ts";
 import { type BenchReport, metricReports, renderTable } from "../../../bench/report.ts";
 import { SUITES } from "../../../bench/suites/index.ts";
 import { steadyLoads } from "../../../bench/suites/loads.ts";
-import { type Metric, P99, P999 } from "../../../bench/workloads.ts";
+import { P99, P999 } from "../../../bench/workloads.ts";
 
 const METRICS: readonly Metric[] = [
   { name: "rate", unit: "/s", better: "higher" },

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { parseOptions } from "../../../bench/options.ts";
+import { parseOptions } from "../../../bench/parse-options.ts";
 import { REPOSITORY } from "../../../bench/places.ts";
 import { type Figures, metricReports } from "../../../bench/report.ts";
 import { confirmedLosses, resultsToCheck } from "../../../bench/stored/check.ts";

@@ -636,8 +636,15 @@ test.each([
   ["", ["-Dzookeeper.snapCount=500"], 0],
   ["snapCount=500\nsnapshot.restTime=2000", [], 2000],
   ["snapshot.restTime=0", [], 0],
+  ["snapCount=500\nsnapshot.minInterval=3000", [], 3000],
+  ["snapshot.restTime=1\nsnapshot.minInterval=2", [], 2],
+  ["snapCount=500", ["-Dzookeeper.snapshot.minInterval=4"], 4],
+  ["snapCount=500", ["-Dzookeeper.snapshot.restTime=5"], 5],
 ])("snapshots rest by default only if nobody has said how often to take them: %j %j", (lines, flags, ms) => {
-  expect(resolve(`dataDir=/data\nclientPort=1\n${lines}\n`, {}, flags).storage.snapshotRestMs).toBe(ms);
+  expect(resolve(`dataDir=/data\nclientPort=1\n${lines}\n`, {}, flags).storage).toMatchObject({
+    snapshotMinIntervalMs: ms,
+    snapshotRestMs: ms,
+  });
 });
 
 /** A wrong value is no missing one, and what the default in its place would lead to is no fault of the operator's. */

@@ -10,7 +10,7 @@ import { RecordedLog } from "../../support/servers/test-server.ts";
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("SnapshotWorker", () => {
-  function create(restMs = 0) {
+  function create(minIntervalMs = 0) {
     const log = new RecordedLog();
     const clock = new VirtualClock({ elapsedMs: 5_000 });
     const failures: unknown[] = [];
@@ -31,7 +31,7 @@ describe("SnapshotWorker", () => {
       clock,
       timer: clock,
       log,
-      restMs,
+      minIntervalMs,
       newest: undefined,
       failed: (error) => failures.push(error),
       observe: (elapsedMs) => times.push(elapsedMs),
@@ -68,8 +68,8 @@ describe("SnapshotWorker", () => {
   });
 
   /** Returns a worker that began its first snapshot, of 10 bytes, 100 ms ago. */
-  async function afterOne(restMs: number) {
-    const made = create(restMs);
+  async function afterOne(minIntervalMs: number) {
+    const made = create(minIntervalMs);
     made.worker.due(1);
     await made.clock.advance(100);
     made.writes[0]!.resolve(1);
@@ -105,8 +105,8 @@ describe("SnapshotWorker", () => {
     expect(writes).toHaveLength(3);
   });
 
-  it.each([0, 100])("takes a snapshot at once if a rest of %i ms is over", async (restMs) => {
-    const { writes, worker } = await afterOne(restMs);
+  it.each([0, 100])("takes a snapshot at once if an interval of %i ms is over", async (minIntervalMs) => {
+    const { writes, worker } = await afterOne(minIntervalMs);
     worker.due(1);
     expect(writes).toHaveLength(2);
   });

@@ -48,7 +48,7 @@ async function open(on: VirtualDisk): Promise<void> {
     clock,
     timer: clock,
     log: SILENT_LOG,
-    restMs: 0,
+    minIntervalMs: 0,
     newest: undefined,
     failed: (error) => failures.push(error),
     observe() {},

@@ -25,7 +25,7 @@ export const timeline = insight(async ({ insights }, after) => ({
 }));
 
 /** The samples with a time above `after`. */
-export const history = insight(({ insights }, after) => ({
+export const loadSamples = insight(({ insights }, after) => ({
   interval_ms: HISTORY_INTERVAL_MS,
   samples: insights.history().filter(({ time }) => time > after),
 }));

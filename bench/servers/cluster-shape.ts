@@ -1,0 +1,12 @@
+/** Keys of zoo.cfg. */
+export type Settings = Readonly<Record<string, string | number | boolean>>;
+
+/** What a workload needs of its servers. */
+export interface ClusterShape {
+  readonly servers: number;
+  /** The size of the big tree that they start with. Default: an empty directory. */
+  readonly znodes?: number;
+  readonly settings?: Settings;
+  /** Whether our servers measure the stalls of their event loop. */
+  readonly hasStallProbe?: boolean;
+}
