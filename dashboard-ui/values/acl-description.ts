@@ -1,3 +1,5 @@
+import { splitAclEntry } from "../../src/subtree/acl-entry.ts";
+
 const PERMISSIONS = {
   r: "read",
   w: "write",
@@ -9,7 +11,7 @@ const list = new Intl.ListFormat("en-GB");
 
 /** An entry of the form `scheme:id:perms` as the two halves of a sentence. */
 export function aclInWords(entry: string): { readonly who: string; readonly may: string } {
-  const [, scheme = "", id = "", letters = ""] = /^([^:]*):(.*):([^:]*)$/s.exec(entry) ?? [];
+  const { scheme = "", id = "", perms: letters = "" } = splitAclEntry(entry) ?? {};
   const allowed = Object.entries(PERMISSIONS)
     .filter(([letter]) => letters.includes(letter))
     .map(([, words]) => words);

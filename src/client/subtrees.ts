@@ -1,8 +1,9 @@
-import { batches } from "../base/batches.ts";
+import { inParallel } from "../base/concurrency.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf } from "../protocol/path.ts";
 import type { BasicCalls } from "./basic-calls.ts";
 import type { CallOptions, CreateOptions } from "./call-options.ts";
-import { KeeperError, MisuseError } from "./errors.ts";
+import { MisuseError } from "./errors.ts";
 import type { CreateResult } from "./types.ts";
 
 /**
@@ -14,10 +15,6 @@ const PATH_BYTES_MAX = 1024 * 1024;
 
 /** The maximum number of passes that deleteAll makes while other clients keep creating znodes in the subtree. */
 const DELETE_ROUNDS_MAX = 10;
-
-function isCode(error: unknown, code: string): boolean {
-  return error instanceof KeeperError && error.code === code;
-}
 
 /** Creates `path` and its missing ancestors. Existing znodes are left unchanged. */
 export async function ensureServerPath(
@@ -74,7 +71,7 @@ export async function deleteAll(
   for (let round = 1; ; round++) {
     const levels = await subtreeLevels(client, path, options, callsMax);
     for (const level of levels.reverse())
-      await inBatches(level, callsMax, (at) => deleteIfLeaf(client, at, options));
+      await mapPaths(level, callsMax, (at) => deleteIfLeaf(client, at, options));
     try {
       await client.delete(path, options);
       return;
@@ -95,7 +92,7 @@ async function subtreeLevels(
   const levels: string[][] = [];
   let level = [path];
   while (level.length > 0) {
-    const lists = await inBatches(level, callsMax, (parent) => childrenOf(client, parent, options));
+    const lists = await mapPaths(level, callsMax, (parent) => childrenOf(client, parent, options));
     level = lists.flat();
     if (level.length > 0) levels.push(level);
   }
@@ -121,17 +118,11 @@ async function deleteIfLeaf(client: BasicCalls, path: string, options: CallOptio
   }
 }
 
-async function inBatches<R>(
+function mapPaths<R>(
   paths: readonly string[],
   callsMax: number,
   work: (path: string) => Promise<R>,
 ): Promise<R[]> {
-  const results: R[] = [];
-  const limits = {
-    count: Math.min(callsMax, CALLS_MAX),
-    bytes: PATH_BYTES_MAX,
-    bytesOf: (path: string) => path.length,
-  };
-  for (const batch of batches(paths, limits)) results.push(...(await Promise.all(batch.map(work))));
-  return results;
+  const longest = paths.reduce((length, path) => Math.max(length, path.length), 1);
+  return inParallel(paths, work, Math.min(callsMax, CALLS_MAX, Math.ceil(PATH_BYTES_MAX / longest)));
 }

@@ -1,4 +1,4 @@
-import { editDistance } from "../base/edit-distance.ts";
+import { nearestWithin } from "../base/edit-distance.ts";
 import { authFamilies } from "./schema/auth-options.ts";
 import { noEffectOptions } from "./schema/no-effect-options.ts";
 import { allOptions } from "./schema.ts";
@@ -26,14 +26,5 @@ export function isFamilyKey(key: string): boolean {
  */
 export function nearestKey(unknown: string): string | undefined {
   const wanted = unknown.replace(/^zookeeper\./, "").toLowerCase();
-  let nearest: string | undefined;
-  let nearestDistance = Math.min(3, Math.ceil(wanted.length / 3) + 1);
-  for (const key of knownKeys()) {
-    if (Math.abs(key.length - wanted.length) >= nearestDistance) continue;
-    const distance = editDistance(wanted, key.toLowerCase());
-    if (distance >= nearestDistance) continue;
-    nearest = key;
-    nearestDistance = distance;
-  }
-  return nearest;
+  return nearestWithin(wanted, knownKeys(), Math.min(2, Math.ceil(wanted.length / 3)));
 }

@@ -7,7 +7,7 @@ import { localClient } from "../client/local-client.ts";
 import { MONITOR_LIMITS } from "../monitor/limits.ts";
 import type { Member } from "../monitor/member.ts";
 import { askFourLetterWord } from "../transport/four-letter-client.ts";
-import { Rejection } from "./failure.ts";
+import { CallRejectedError } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
 import type { Site } from "./site.ts";
 
@@ -46,7 +46,7 @@ function siteOf(host: DashboardHost): Site {
     async changes(client, after) {
       const page = host.changes(String(client.session?.id), after);
       if (page === undefined)
-        throw new Rejection(
+        throw new CallRejectedError(
           "AUTHFAILED",
           "The server shows changes only to a connected, authenticated session. Sign in.",
         );

@@ -7,7 +7,7 @@ import type { Failure } from "./shared/api.ts";
  * A call that the dashboard refuses. Outcomes that the pages expect have HTTP status 200, as the errors of Apache's
  * admin commands have, because browsers report every other status as an error in their console.
  */
-export class Rejection extends Error {
+export class CallRejectedError extends Error {
   readonly code: string;
   readonly status: number;
 
@@ -30,7 +30,7 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
 
 /** What to tell the visitor. Undefined for an unexpected error, which belongs in the log. */
 export function failureOf(error: unknown): Failure | undefined {
-  if (error instanceof Rejection || error instanceof HistoryError)
+  if (error instanceof CallRejectedError || error instanceof HistoryError)
     return { code: error.code, message: error.message };
   if (error instanceof ImportError) return { code: error.code ?? "BADARGUMENTS", message: error.message };
   if (error instanceof AuthFailedError)

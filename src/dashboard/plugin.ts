@@ -5,7 +5,7 @@ import type { Client } from "../client/index.ts";
 import { guardCall } from "./access/request-guard.ts";
 import { connected } from "./access/visitors.ts";
 import { CALLS, type Call, OPEN_CALLS, STREAMS } from "./calls.ts";
-import { failureOf, Rejection } from "./failure.ts";
+import { CallRejectedError, failureOf } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { addPageRoutes } from "./page-routes.ts";
 import { createServices, type Services } from "./services.ts";
@@ -29,7 +29,8 @@ export async function dashboard(app: FastifyInstance, { site }: { readonly site:
         .send({ error: { code: "BADREQUEST", message: error.message + limit } });
     }
     const failure = explain(error, site);
-    const status = error instanceof Rejection ? error.status : failure.code === "INTERNAL" ? 500 : 200;
+    const status =
+      error instanceof CallRejectedError ? error.status : failure.code === "INTERNAL" ? 500 : 200;
     return reply.code(status).send({ error: failure });
   });
   addPageRoutes(app);
@@ -55,14 +56,14 @@ function routeOptions(name: string, services: Services): RouteShorthandOptions {
       await guardCall(request.raw, services.site);
       if (isOpen) return;
       if (services.site.isReadOnly)
-        throw new Rejection("READONLY", "This dashboard is configured to be read-only.", 403);
+        throw new CallRejectedError("READONLY", "This dashboard is configured to be read-only.", 403);
       if (callOf(name, request, services).operator === null) throw signInFirst();
     },
   };
 }
 
-function signInFirst(): Rejection {
-  return new Rejection("SIGNEDOUT", "Sign in to make changes.", 403);
+function signInFirst(): CallRejectedError {
+  return new CallRejectedError("SIGNEDOUT", "Sign in to make changes.", 403);
 }
 
 function callOf(name: string, request: FastifyRequest, services: Services): Call {
@@ -70,7 +71,7 @@ function callOf(name: string, request: FastifyRequest, services: Services): Call
   const caller = site.callerOf(request.raw);
   const token = String(request.headers[TOKEN_HEADER]);
   const checkAdmitted = (): void => {
-    if (caller.rejection !== undefined) throw new Rejection("NOTADMITTED", caller.rejection);
+    if (caller.rejection !== undefined) throw new CallRejectedError("NOTADMITTED", caller.rejection);
   };
   if (name === "signIn") checkAdmitted();
   return {

@@ -6,7 +6,7 @@ import type { MemberSettings } from "../monitor/types.ts";
 import { withRemarks } from "../monitor/unusual-settings.ts";
 import { SignIn } from "./access/sign-in.ts";
 import { Visitors } from "./access/visitors.ts";
-import { Rejection } from "./failure.ts";
+import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import type { Site } from "./site.ts";
 
@@ -41,7 +41,7 @@ export function createServices(site: Site): Services {
     ),
     async *limitWalks(walk) {
       if (walks >= LIMITS.walksMax)
-        throw new Rejection(
+        throw new CallRejectedError(
           "BUSY",
           `${walks} searches, exports or deletions are running, which is the limit. Try again in a moment.`,
         );

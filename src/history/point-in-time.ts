@@ -1,11 +1,10 @@
+import { parseDuration } from "../base/duration.ts";
 import { isExactZxid, type Zxid } from "../protocol/zxid.ts";
 import { InvalidQueryError } from "./history-errors.ts";
 
 /** A point in history: just after a txn, or a time in milliseconds since 1970. */
 export type PointInTime = { readonly zxid: Zxid } | { readonly timeMs: number };
 
-const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-const AGO = /^(\d+(?:\.\d+)?) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?: ago)?$/;
 const CLOCK = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[t ](\d?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(z|utc|[+-]\d\d:?\d\d)?)?$/;
 
@@ -28,9 +27,8 @@ export function parsePointInTime(text: string, nowMs: number): PointInTime {
 }
 
 function timeAgo(word: string, nowMs: number): number | undefined {
-  const match = AGO.exec(word);
-  if (match === null) return undefined;
-  return Math.round(nowMs - Number(match[1]) * UNIT_MS[match[2]![0] as keyof typeof UNIT_MS]);
+  const ms = parseDuration(word.replace(/ ago$/, ""));
+  return ms === undefined ? undefined : Math.round(nowMs - ms);
 }
 
 function timeOfDay(word: string, nowMs: number): number | undefined {

@@ -1,3 +1,12 @@
+import {
+  hasDigestMismatch,
+  hasRequestBacklog,
+  isLeaderless,
+  isNearlyFull,
+  isShortOfDescriptors,
+  lacksQuorum,
+  votersInSyncIfFewer,
+} from "./health-rules.ts";
 import type { EnsembleEvent, HealthFinding, MemberStatus } from "./types.ts";
 
 const LEVELS = ["bad", "warn", "info"];
@@ -38,7 +47,7 @@ function* quorumFindings(members: readonly MemberStatus[]): Iterable<HealthFindi
   const count = (...roles: string[]): number => members.filter(({ role }) => roles.includes(role)).length;
   if (count("unreachable") === members.length)
     yield finding("bad", "No server answers", "Check the addresses, and that the servers are running.");
-  else if (count("unreachable", "looking", "read-only") === members.length)
+  else if (lacksQuorum(members) && count("unknown") === 0)
     yield finding(
       "bad",
       "No server that answers has a quorum",
@@ -59,14 +68,15 @@ function* quorumFindings(members: readonly MemberStatus[]): Iterable<HealthFindi
 }
 
 function* marginFindings(members: readonly MemberStatus[]): Iterable<HealthFinding> {
-  const { quorum_size: voters, synced_followers: followers } =
-    members.find(({ role }) => role === "leader")?.numbers ?? {};
-  if (voters === undefined || followers === undefined || followers + 1 >= voters) return;
+  const leader = members.find(({ role }) => role === "leader");
+  const inSync = leader && votersInSyncIfFewer(leader);
+  const voters = leader?.numbers.quorum_size;
+  if (inSync === undefined || voters === undefined) return;
   const advice =
-    followers * 2 <= voters
+    (inSync - 1) * 2 <= voters
       ? "One more failure stops the ensemble. Restart no server until all are back."
       : "Bring the missing servers back before you restart another.";
-  yield finding("warn", `Only ${followers + 1} of ${voters} voting servers are in sync`, advice);
+  yield finding("warn", `Only ${inSync} of ${voters} voting servers are in sync`, advice);
 }
 
 function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): Iterable<HealthFinding> {
@@ -94,10 +104,7 @@ function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): 
       `${name} does not tell its state`,
       `Enable its AdminServer or allow the word: ${problem}.`,
     );
-  if (
-    (role === "looking" || role === "read-only") &&
-    members.some((other) => other === leader || other.role === "follower")
-  )
+  if (isLeaderless(member) && members.some((other) => other === leader || other.role === "follower"))
     yield finding(
       "warn",
       `${name} is cut off from the leader`,
@@ -111,27 +118,28 @@ function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): 
     );
 }
 
-function* resourceFindings({ name, disk, numbers }: MemberStatus): Iterable<HealthFinding> {
-  if ((numbers.digest_mismatches_count ?? 0) > 0)
+function* resourceFindings(member: MemberStatus): Iterable<HealthFinding> {
+  const { name, disk, numbers } = member;
+  if (hasDigestMismatch(member))
     yield finding(
       "bad",
       `The data of ${name} differs from the leader's`,
       "Its tree digest did not match. Keep a copy of its data directory, then let it synchronise from an empty one.",
     );
-  if (disk !== undefined && disk.freeBytes < Math.min(disk.totalBytes / 10, 10 * GIB))
+  if (disk !== undefined && isNearlyFull(disk.freeBytes, disk.totalBytes))
     yield finding(
       disk.freeBytes < GIB / 4 ? "bad" : "warn",
       `The disk of ${name} is nearly full`,
       "A server stops when it cannot write its log. Run menagerie purge, and set autopurge.purgeInterval.",
     );
   const { open_file_descriptor_count: open = 0, max_file_descriptor_count: limit = 0 } = numbers;
-  if (limit > 0 && open > limit * 0.85)
+  if (isShortOfDescriptors(member))
     yield finding(
       "warn",
       `${name} uses ${open} of ${limit} file descriptors`,
       "Raise its limit (ulimit -n), or find the client that leaks connections on the Sessions page.",
     );
-  if ((numbers.outstanding_requests ?? 0) >= 500)
+  if (hasRequestBacklog(member))
     yield finding(
       "warn",
       `${name} has ${numbers.outstanding_requests} requests waiting`,

@@ -1,4 +1,5 @@
 /** Derives events and samples from two readings, for servers that keep no history of their own. */
+import { STORM_PER_S } from "./health-rules.ts";
 import type { EnsembleEvent, MemberStatus, Sample } from "./types.ts";
 
 /** A status and when it was read. */
@@ -8,9 +9,6 @@ export interface Observation {
 }
 
 type Happening = Pick<EnsembleEvent, "kind" | "level" | "text">;
-
-/** This many handshakes a second are called a storm. */
-const STORM_PER_S = 20;
 
 /** By how much a counter grew; null if it is not known or was reset. */
 function growth(before: Observation, now: Observation, name: string): number | null {

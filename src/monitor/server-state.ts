@@ -1,6 +1,7 @@
 import { type Membership, MembershipError } from "../core/quorum/membership.ts";
 import { parseMembershipText } from "../core/quorum/membership-text.ts";
 import { askCommand, askWord, ignoreFailure, pairsOf } from "./commands.ts";
+import { isServing } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
 import type { MemberStatus } from "./types.ts";
@@ -13,11 +14,6 @@ export interface ServerState extends MemberStatus {
 /** Reads the role, the counters and the membership of a server. One that does not answer is `unreachable`. */
 export function readState(member: Member): Promise<ServerState> {
   return stateOf(new MemberMonitor(withCachedResponses(member)));
-}
-
-/** Whether the server accepts writes. */
-export function isServing({ role }: MemberStatus): boolean {
-  return ["leader", "follower", "observer", "standalone"].includes(role);
 }
 
 /** Whether the server is an Apache ZooKeeper, and if `before` is given, an earlier release than that. */

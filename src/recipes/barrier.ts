@@ -1,9 +1,10 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { checkNoOptions, checkPlace } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { isCode, retryAcrossSessions } from "./internal/retry.ts";
+import { retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 
 export const BARRIER_CLOSE = options({

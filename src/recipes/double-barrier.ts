@@ -1,6 +1,7 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError, type WatchCallback, type WatchEvent } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, count, layout } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
@@ -8,7 +9,6 @@ import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import {
   deleteEphemeral,
   deleteOnce,
-  isCode,
   isSession,
   isSessionRenewed,
   retryAcrossSessions,

@@ -1,9 +1,10 @@
 import { callable, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, count, number } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { isCode, isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
+import { isConnectionLost, isSessionRenewed, retry } from "./internal/retry.ts";
 import { textOf } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
 import { LostError } from "./lost-error.ts";

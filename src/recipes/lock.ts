@@ -1,13 +1,14 @@
 import { anything, type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { aFunction, checkPlace, type Layout, layout } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { inBatches } from "./internal/in-batches.ts";
-import { isCode, retry } from "./internal/retry.ts";
+import { mapCalls } from "./internal/map-calls.ts";
+import { retry } from "./internal/retry.ts";
 import { textOf } from "./internal/znode-path.ts";
 
 export const LOCK = options({
@@ -140,7 +141,7 @@ export class Lock {
   async contenders(options: WaitOptions = {}): Promise<string[]> {
     const deadline = new Deadline(`the contenders of ${this.path}`, WAIT.given(options, "Lock.contenders"));
     const names = await this.#contention.contenders(deadline);
-    const texts = await inBatches(names, (name) => this.#textOf(name, deadline));
+    const texts = await mapCalls(names, (name) => this.#textOf(name, deadline));
     return texts.filter((text) => text !== undefined);
   }
 

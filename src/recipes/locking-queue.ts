@@ -1,5 +1,6 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, type KeeperError, op, type Zxid } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
 import { checkNoOptions, checkPlace } from "./internal/argument-schemas.ts";
@@ -10,7 +11,6 @@ import { claim } from "./internal/ownership-state.ts";
 import { kazooPriorities, kazooQueue } from "./internal/queue-layout.ts";
 import {
   deleteEphemeral,
-  isCode,
   isConnectionLost,
   isSessionRenewed,
   outcomeOf,

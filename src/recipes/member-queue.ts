@@ -1,17 +1,12 @@
 import { type OptionsOf, options } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, count } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
-import {
-  deleteEphemeral,
-  isCode,
-  isSession,
-  isSessionRenewed,
-  retryAcrossSessions,
-} from "./internal/retry.ts";
+import { deleteEphemeral, isSession, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 
 export const MEMBER_QUEUE = options({

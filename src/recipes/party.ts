@@ -1,11 +1,12 @@
 import { type OptionsOf, oneOf, options, string } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { inBatches } from "./internal/in-batches.ts";
+import { mapCalls } from "./internal/map-calls.ts";
 import { ERRORS } from "./internal/report.ts";
-import { isCode, retryAcrossSessions } from "./internal/retry.ts";
+import { retryAcrossSessions } from "./internal/retry.ts";
 import { hexGuid, textOf } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
@@ -75,7 +76,7 @@ export class Party implements AsyncDisposable {
     const deadline = new Deadline(`the party ${this.path}`, WAIT.given(options, "Party.members"));
     const names = await this.#names(deadline);
     if (this.#isShallow) return names.map((name) => name.slice(GUID_LENGTH + 1));
-    const found = await inBatches(
+    const found = await mapCalls(
       names.filter((name) => name.includes(MARK)),
       (name) => this.#identifierOf(name, deadline),
     );

@@ -1,6 +1,7 @@
 import { type Complete, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { type Client, type Data, MisuseError, type Stat } from "../client/index.ts";
 import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { checkPlace, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, report } from "./internal/report.ts";
@@ -8,7 +9,6 @@ import {
   BUSY_PAUSE_MS,
   deleteEphemeral,
   deleteOnce,
-  isCode,
   isEnded,
   isSession,
   isSessionExpired,

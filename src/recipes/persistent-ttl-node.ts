@@ -9,12 +9,13 @@ import {
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ensureContainer } from "./internal/owned-znode.ts";
 import { ERRORS, report } from "./internal/report.ts";
-import { isCode, retryAcrossSessions } from "./internal/retry.ts";
+import { retryAcrossSessions } from "./internal/retry.ts";
 
 export const PERSISTENT_TTL_NODE = options({
   /** How long the znode survives after its last refresh. It is refreshed every `ttlMs / 2`. */

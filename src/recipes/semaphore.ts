@@ -1,11 +1,12 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
 import { checkPlace, count } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, ensurePersistent, type OwnedZnode } from "./internal/owned-znode.ts";
-import { deleteEphemeral, isCode, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
+import { deleteEphemeral, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { hexGuid, textOf } from "./internal/znode-path.ts";
 import { LOCK, Lock } from "./lock.ts";

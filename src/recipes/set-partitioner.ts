@@ -10,6 +10,7 @@ import {
   string,
 } from "../base/arguments/index.ts";
 import { type Client, MisuseError } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { Hold } from "./hold.ts";
 import { checkPlace, znodeName } from "./internal/argument-schemas.ts";
@@ -18,7 +19,7 @@ import { Emitter } from "./internal/emitter.ts";
 import { lookingSignal } from "./internal/looking-signal.ts";
 import { ensurePersistent } from "./internal/owned-znode.ts";
 import { ERRORS, report } from "./internal/report.ts";
-import { BUSY_PAUSE_MS, isCode, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
+import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { Lock } from "./lock.ts";
 import { Party } from "./party.ts";

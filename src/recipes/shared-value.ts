@@ -10,16 +10,11 @@ import {
   type Zxid,
 } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { aFunction, checkPlace, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
-import {
-  isCode,
-  isConnectionLost,
-  isSessionRenewed,
-  outcomeOf,
-  retryAcrossSessions,
-} from "./internal/retry.ts";
+import { isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
 
 /** A value together with its version. */
 export interface Versioned<T> {

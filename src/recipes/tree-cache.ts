@@ -7,12 +7,13 @@ import {
   type Watch,
   type WatchEvent,
 } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkPlace } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { Emitter } from "./internal/emitter.ts";
-import { inBatches } from "./internal/in-batches.ts";
-import { isCode, retryAcrossSessions } from "./internal/retry.ts";
+import { mapCalls } from "./internal/map-calls.ts";
+import { retryAcrossSessions } from "./internal/retry.ts";
 
 /** A znode as the cache knows it. */
 export interface CachedNode {
@@ -185,7 +186,7 @@ export class TreeCache implements AsyncDisposable {
   async #walk(path: string, depth: number): Promise<void> {
     let level = [path];
     for (let at = depth; at <= this.#depth && level.length > 0; at++) {
-      const lists = await inBatches(level, async (parent) => {
+      const lists = await mapCalls(level, async (parent) => {
         const [, names] = await Promise.all([
           this.#refresh(parent),
           at < this.#depth ? this.#list(parent) : [],
@@ -221,7 +222,7 @@ export class TreeCache implements AsyncDisposable {
       } else this.#keep({ ...node, stat });
       if (stat.pzxid !== node.stat.pzxid || !isSameNode) read += await this.#adopt(node.path);
     };
-    await inBatches(before, repair);
+    await mapCalls(before, repair);
     if (before.length === 0) await this.#walk(this.path, 0);
     this.#events.emit({ type: "repaired", read, kept: before.length - Math.min(read, before.length) });
   }

@@ -1,11 +1,12 @@
 import { listOf, oneOf, type Schema } from "../base/arguments/index.ts";
 import { AbortedError, type Client, type Data, DeadlineError, MisuseError, op } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
+import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkNoOptions, checkPlace, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { inBatches } from "./internal/in-batches.ts";
-import { isCode, isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
+import { mapCalls } from "./internal/map-calls.ts";
+import { isConnectionLost, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { textOf } from "./internal/znode-path.ts";
 
@@ -168,7 +169,7 @@ export class TwoPhaseCommit {
         const { data } = await retryAcrossSessions(this.#client, () => this.#client.get(path, call));
         return textOf(data);
       };
-      const votes = await inBatches(sites, read);
+      const votes = await mapCalls(sites, read);
       if (votes.includes("abort")) return "abort";
       return votes.every((vote) => vote === "commit") ? "commit" : undefined;
     }, deadline);

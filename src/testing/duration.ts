@@ -1,15 +1,10 @@
 import { mustBe, Schema } from "../base/arguments/index.ts";
-
-const UNITS_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
+import { parseDuration } from "../base/duration.ts";
 
 /** Milliseconds, or a number with its unit: `"250ms"`, `"30s"`, `"5m"`, `"1.5h"`, `"2d"`. */
-export type Duration = number | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
+export type Duration =
+  | number
+  | `${number}${"" | " "}${"ms" | "s" | "m" | "h" | "d" | "w" | `${"sec" | "second" | "min" | "minute" | "hour" | "day" | "week"}${"" | "s"}`}`;
 
 const DURATION = 'milliseconds, or a number with ms, s, m, h or d such as "30s"';
 
@@ -19,8 +14,7 @@ const aDuration: Schema<Duration> = new Schema(DURATION, (value) => {
 });
 
 function parsed(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text);
-  return match === null ? Number.NaN : Number(match[1]) * UNITS_MS[match[2]!]!;
+  return parseDuration(text) ?? Number.NaN;
 }
 
 /**

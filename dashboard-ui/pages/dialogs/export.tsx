@@ -1,11 +1,11 @@
 import { useSignal } from "@preact/signals";
 import { isMasked } from "../../../src/subtree/acl-entry.ts";
+import { exportLines } from "../../../src/subtree/export-file.ts";
 import type { ExportedZnode } from "../../../src/subtree/export-format.ts";
 import { download } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
 import { stream } from "../../state/api.ts";
-import { exportLines } from "../../values/export-file.ts";
 import { plural } from "../../values/format.ts";
 import { nameOf } from "../../values/paths.ts";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";

@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import { readExport } from "../../../src/subtree/export-file.ts";
 import { ImportError } from "../../../src/subtree/export-format.ts";
 import { applyImport, type ImportCounts, planImport } from "../../../src/subtree/import-plan.ts";
 import type { ImportTarget } from "../../../src/subtree/import-target.ts";
@@ -7,7 +8,6 @@ import { Dialog } from "../../components/dialog.tsx";
 import { Facts } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
 import { call } from "../../state/api.ts";
-import { readExport } from "../../values/export-file.ts";
 import { count } from "../../values/format.ts";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 

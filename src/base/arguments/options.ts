@@ -1,7 +1,7 @@
 import { intendedOption } from "./misspelling.ts";
 import { type Issue, misuse, mustBe, type Presence, Schema } from "./schema.ts";
 import { isBytes } from "./schemas.ts";
-import { literal, nearest } from "./wording.ts";
+import { literal, suggestedName } from "./wording.ts";
 
 /** Maps option names to their kinds. Each option's doc comment is shown in the manual and in editors. */
 export type Fields = Readonly<Record<string, Schema<unknown, Presence>>>;
@@ -181,7 +181,7 @@ function faultFinder(
 
 function unknownNameIssue(name: string, names: readonly string[], rejected: Rejected): Issue | undefined {
   if (rejected === "none" || name in Object.prototype) return undefined;
-  const near = rejected === "all" ? nearest(name, names) : intendedOption(name, names);
+  const near = rejected === "all" ? suggestedName(name, names) : intendedOption(name, names);
   if (near === undefined && rejected !== "all") return undefined;
   const hint = near === undefined ? `it has ${names.join(", ") || "none"}` : `did you mean "${near}"?`;
   return { at: "", problem: `has no option ${literal(name)}: ${hint}` };

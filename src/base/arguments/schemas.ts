@@ -1,6 +1,6 @@
 import { isDetached, isUint8Array } from "./detached.ts";
 import { type Issue, mustBe, type Presence, Schema } from "./schema.ts";
-import { alternatives, literal, nearest } from "./wording.ts";
+import { alternatives, literal, suggestedName } from "./wording.ts";
 
 function typed<T>(expected: string, is: (value: unknown) => boolean): Schema<T> {
   return new Schema<T>(expected, (value) => (is(value) ? undefined : mustBe(expected, value)));
@@ -100,7 +100,7 @@ export function oneOf<const T extends string>(...words: readonly T[]): Schema<T>
   return new Schema<T>(expected, (value) => {
     if (known.has(value)) return undefined;
     if (typeof value !== "string") return mustBe(expected, value);
-    const near = words.length > 2 ? nearest(value, words) : undefined;
+    const near = words.length > 2 ? suggestedName(value, words) : undefined;
     const hint = near === undefined ? "" : `: did you mean ${literal(near)}?`;
     return { at: "", problem: `must be ${expected}, not ${literal(value)}${hint}` };
   });

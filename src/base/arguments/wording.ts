@@ -1,4 +1,4 @@
-import { editDistance } from "../edit-distance.ts";
+import { nearest } from "../edit-distance.ts";
 import { isDetached, isUint8Array } from "./detached.ts";
 
 const TEXT_SHOWN_MAX = 40;
@@ -66,16 +66,11 @@ function classOf(value: object): string {
 }
 
 /** Returns the known name that `name` is probably a misspelling of, or undefined if none is close. */
-export function nearest(name: string, known: readonly string[]): string | undefined {
+export function suggestedName(name: string, known: readonly string[]): string | undefined {
   const asked = name.toLowerCase();
-  let best: string | undefined;
-  let bestDistance = Math.max(1, Math.floor(name.length / 3)) + 1;
-  for (const candidate of known) {
-    // The name may come from a request and be huge. A name this much longer than the candidate cannot be close to it.
-    if (asked.length - candidate.length >= bestDistance) continue;
-    const distance = editDistance(asked, candidate.toLowerCase());
-    if (distance < bestDistance) [best, bestDistance] = [candidate, distance];
-  }
   // Fall back to a substring match, which suggests `sessionTimeoutMs` for `timeout` and `ttlMs` for `ttl`.
-  return best ?? (asked.length < 3 ? undefined : known.find((k) => k.toLowerCase().includes(asked)));
+  return (
+    nearest(name, known) ??
+    (asked.length < 3 ? undefined : known.find((k) => k.toLowerCase().includes(asked)))
+  );
 }

@@ -1,10 +1,10 @@
+import { inParallel } from "../../base/concurrency.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import { ADVANCE_MAX, advanceCounter, isDenied } from "../../subtree/sequence-counter.ts";
 import type { ShellClient } from "../shell/session/shell-client.ts";
-import { inParallel } from "../shell/walk.ts";
 import { type AclChange, opens, type Raise, type Schedule, type Write } from "./undo-schedule.ts";
 
 /** The most operations in one batch of a phase that does not fit into one multi. */

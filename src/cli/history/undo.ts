@@ -1,10 +1,10 @@
+import { inParallel } from "../../base/concurrency.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery, RangeLine, StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
 import type { ShellClient } from "../shell/session/shell-client.ts";
-import { inParallel } from "../shell/walk.ts";
 import { stepProgress } from "../step-progress.ts";
 import { checkParents } from "./check-parents.ts";
 import type { HistoricalContext } from "./historical-context.ts";

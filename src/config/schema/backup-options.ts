@@ -1,5 +1,6 @@
+import { hoursOrDuration } from "../duration-type.ts";
 import { type Options, passThrough } from "../option.ts";
-import { hoursOrInterval, orNull, text } from "../text-type.ts";
+import { orNull, text } from "../text-type.ts";
 import { integer } from "../value-type.ts";
 
 const HOUR_MS = 3_600_000;
@@ -13,7 +14,7 @@ export const backupOptions = {
   /** The time between two scheduled backups. */
   intervalMs: passThrough({
     key: "backup.interval",
-    type: hoursOrInterval(),
+    type: hoursOrDuration(),
     default: HOUR_MS,
     defaultText: "1h",
     ...OURS,
@@ -21,7 +22,7 @@ export const backupOptions = {
   /** The time between two full backups. The others hold only the new txns. */
   fullIntervalMs: passThrough({
     key: "backup.fullInterval",
-    type: hoursOrInterval(FULL_INTERVAL_MAX_MS),
+    type: hoursOrDuration(FULL_INTERVAL_MAX_MS),
     default: 24 * HOUR_MS,
     defaultText: "1d",
     ...OURS,

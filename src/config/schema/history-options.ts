@@ -1,3 +1,4 @@
+import { parseDuration } from "../../base/duration.ts";
 import { type Options, passThrough } from "../option.ts";
 import type { ValueType } from "../value-type.ts";
 
@@ -7,19 +8,14 @@ export interface HistoryKeep {
   readonly bytes: number | null;
 }
 
-/** There is no `m`, because files would be deleted too early for somebody who means months. */
-const UNITS = new Map<string, readonly [keyof HistoryKeep, number]>([
-  ["min", ["ageMs", 60_000]],
-  ["h", ["ageMs", 3_600_000]],
-  ["d", ["ageMs", 86_400_000]],
-  ["w", ["ageMs", 604_800_000]],
-  ["mb", ["bytes", 1e6]],
-  ["gb", ["bytes", 1e9]],
-  ["tb", ["bytes", 1e12]],
-  ["mib", ["bytes", 2 ** 20]],
-  ["gib", ["bytes", 2 ** 30]],
-  ["tib", ["bytes", 2 ** 40]],
-]);
+const SIZE_UNITS = new Map(
+  Object.entries({ mb: 1e6, gb: 1e9, tb: 1e12, mib: 2 ** 20, gib: 2 ** 30, tib: 2 ** 40 }),
+);
+
+function parseSize(text: string): number | undefined {
+  const [, amount, unit = ""] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/.exec(text.toLowerCase()) ?? [];
+  return SIZE_UNITS.has(unit) ? Number(amount) * SIZE_UNITS.get(unit)! : undefined;
+}
 
 /** A time, a size or both, such as `30d,10GiB`. */
 export const keepLimits: ValueType<HistoryKeep | null> = {
@@ -30,13 +26,21 @@ export const keepLimits: ValueType<HistoryKeep | null> = {
     if (text.trim() === "") return { ok: true, value: null };
     const value: Record<keyof HistoryKeep, number | null> = { ageMs: null, bytes: null };
     for (const part of text.trim().split(/\s*,\s*|\s+(?=\d)/)) {
-      const [, amount, unit = ""] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/.exec(part.toLowerCase()) ?? [];
-      const [field, factor = 0] = UNITS.get(unit) ?? [];
-      if (field === undefined)
+      const ageMs = parseDuration(part);
+      const [field, amount] =
+        ageMs === undefined ? (["bytes", parseSize(part)] as const) : (["ageMs", ageMs] as const);
+      if (amount === undefined)
         return { ok: false, reason: `has "${part}", which is neither a time nor a size` };
       if (value[field] !== null) return { ok: false, reason: "has two limits of the same kind" };
-      value[field] = Math.round(Number(amount) * factor);
+      value[field] = Math.round(amount);
     }
+    // Files would be deleted too early for somebody who means months.
+    if (/\d\s*m\b/i.test(text))
+      return {
+        ok: true,
+        value,
+        correction: "counts in minutes, not months. Write min for minutes, or d for days",
+      };
     return { ok: true, value };
   },
 };

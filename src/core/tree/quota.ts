@@ -1,5 +1,5 @@
+import { formatStats, parseQuota, type QuotaNumbers } from "../../protocol/quota-text.ts";
 import { QUOTA_PATH } from "./path.ts";
-import { formatStats, parseQuota, type QuotaNumbers } from "./quota-text.ts";
 import { type TextKey, textKeyOf } from "./text-key.ts";
 import { type DataTreeOptions, NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";

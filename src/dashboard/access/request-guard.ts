@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { hasKnownHost, hostNameOf } from "../../admin/http/request-origin.ts";
-import { Rejection } from "../failure.ts";
+import { CallRejectedError } from "../failure.ts";
 import { TOKEN_HEADER } from "../shared/api.ts";
 import type { Site } from "../site.ts";
 
@@ -12,13 +12,13 @@ import type { Site } from "../site.ts";
 export async function guardCall(request: IncomingMessage, site: Site): Promise<void> {
   const from = request.headers["sec-fetch-site"] ?? "same-origin";
   if (request.headers[TOKEN_HEADER] === undefined || from !== "same-origin")
-    throw new Rejection("FOREIGN", "Only the dashboard's own pages may make this call.", 403);
+    throw new CallRejectedError("FOREIGN", "Only the dashboard's own pages may make this call.", 403);
   if (hasKnownHost(request, []) || hasKnownHost(request, await site.allowedHosts())) return;
   const name = hostNameOf(request);
   const remedy = site.isEmbedded
     ? "add the name to admin.dashboardHosts"
     : "allow the name with --allow-host";
-  throw new Rejection(
+  throw new CallRejectedError(
     "HOST",
     `The dashboard does not know the host name "${name}". Open it by IP address, or ${remedy}.`,
     403,

@@ -1,6 +1,6 @@
 import { performance } from "../../base/real-time.ts";
 import type { Client, ConnectOptions } from "../../client/index.ts";
-import { absence, failureOf, Rejection } from "../failure.ts";
+import { absence, CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Caller } from "../site.ts";
 import { type Proof, proveDigest } from "./digest-proof.ts";
@@ -46,15 +46,15 @@ export class SignIn {
       const isCertified = credentials.scheme === "certificate";
       const user = isCertified ? await certifiedUser(client, caller) : credentials.user;
       const proof = isCertified ? "right" : await this.#prove(client, caller, credentials);
-      if (proof === "wrong") throw new Rejection("AUTHFAILED", WRONG);
-      if (proof === "unknown" && !isLocal) throw new Rejection("UNPROVEN", UNPROVEN);
+      if (proof === "wrong") throw new CallRejectedError("AUTHFAILED", WRONG);
+      if (proof === "unknown" && !isLocal) throw new CallRejectedError("UNPROVEN", UNPROVEN);
       const token = this.#visitors.admit(caller, { user, isVerified: proof === "right" }, client);
       forgive();
       return token;
     } catch (error) {
       await client.close();
       if (failureOf(error)?.code !== "AUTHFAILED") throw error;
-      throw new Rejection("AUTHFAILED", credentials.scheme === "sasl" ? SASL_FAILED : WRONG);
+      throw new CallRejectedError("AUTHFAILED", credentials.scheme === "sasl" ? SASL_FAILED : WRONG);
     }
   }
 
@@ -78,7 +78,10 @@ export class SignIn {
     const attempts = this.#attempts;
     const count = attempts.get(address) ?? 0;
     if (count >= LIMITS.signInFailuresMax)
-      throw new Rejection("BUSY", `${count} sign-ins from your address have failed. Try again in a minute.`);
+      throw new CallRejectedError(
+        "BUSY",
+        `${count} sign-ins from your address have failed. Try again in a minute.`,
+      );
     attempts.set(address, count + 1);
     return () => attempts.set(address, attempts.get(address)! - 1);
   }
@@ -88,7 +91,7 @@ export class SignIn {
 async function certifiedUser(client: Client, caller: Caller): Promise<string> {
   const identity = (await client.whoAmI()).find(({ scheme }) => scheme === "x509");
   if (caller.hasCertificate && identity !== undefined) return identity.user;
-  throw new Rejection(
+  throw new CallRejectedError(
     "UNPROVEN",
     "The server knows no identity for your browser's certificate. Sign in with a password.",
   );
@@ -96,9 +99,9 @@ async function certifiedUser(client: Client, caller: Caller): Promise<string> {
 
 function optionsOf({ scheme, user, password }: Credentials): ConnectOptions {
   if (scheme === "certificate") return {};
-  if (user === "") throw new Rejection("BADARGUMENTS", "Enter the name of a user.");
+  if (user === "") throw new CallRejectedError("BADARGUMENTS", "Enter the name of a user.");
   if (scheme === "sasl") return { sasl: { mechanism: "DIGEST-MD5", username: user, password } };
   if (user.includes(":"))
-    throw new Rejection("BADARGUMENTS", "The name of a digest user cannot contain a colon.");
+    throw new CallRejectedError("BADARGUMENTS", "The name of a digest user cannot contain a colon.");
   return { auth: [{ scheme, auth: `${user}:${password}` }] };
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { type Client, type ConnectOptions, DeadlineError } from "../../client/index.ts";
-import { Rejection } from "../failure.ts";
+import { CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { Operator } from "../shared/api.ts";
 import type { Caller } from "../site.ts";
@@ -87,7 +87,7 @@ export async function connected(client: Client): Promise<Client> {
     const reason = client.connectionFailures.find(
       ({ kind }) => kind === "tls" || kind === "refused",
     )?.message;
-    throw new Rejection(
+    throw new CallRejectedError(
       "UNAVAILABLE",
       `The dashboard gets no session${reason ? ` (${reason})` : ""}. The Overview shows whether there is a quorum.`,
     );
@@ -106,7 +106,7 @@ function add(
   open: () => Client,
 ): Visit {
   if (table.size >= LIMITS.sessionsMax)
-    throw new Rejection(
+    throw new CallRejectedError(
       "BUSY",
       `The dashboard has reached its limit of ${LIMITS.sessionsMax} sessions. Try again later.`,
     );

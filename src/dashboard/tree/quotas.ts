@@ -1,14 +1,17 @@
 import { type Client, op } from "../../client/index.ts";
-import { NO_QUOTA, parseQuota } from "../../core/tree/quota-text.ts";
-import { nameOf, parentOf, QUOTA_PATH } from "../../protocol/path.ts";
-import { absence, Rejection } from "../failure.ts";
+import { QUOTA_PATH } from "../../protocol/path.ts";
+import { NO_QUOTA, parseQuota } from "../../protocol/quota-text.ts";
+import { isServerPath } from "../../subtree/export.ts";
+import {
+  INITIAL_STATS,
+  limitsPath,
+  limitsText,
+  quotaBelow,
+  removeQuota,
+  statsPath,
+} from "../../subtree/quota.ts";
+import { absence, CallRejectedError } from "../failure.ts";
 import type { Quota, QuotaLimits } from "../shared/api.ts";
-import { walk } from "./walk.ts";
-import { isServerPath } from "./writes.ts";
-
-const LIMITS_NAME = "zookeeper_limits";
-const limitsPath = (path: string): string => `${QUOTA_PATH}${path}/${LIMITS_NAME}`;
-const statsPath = (path: string): string => `${QUOTA_PATH}${path}/zookeeper_stats`;
 
 /** The quota on a znode or on one of its ancestors. */
 export async function readQuota(client: Client, target: string): Promise<Quota | null> {
@@ -29,12 +32,13 @@ export async function readQuota(client: Client, target: string): Promise<Quota |
 
 /** Sets a quota in the form that the shells use (client-protocol 9). Without any limit it removes the quota. */
 export async function writeQuota(client: Client, path: string, limits: QuotaLimits): Promise<void> {
-  if (path === "/" || isServerPath(path)) throw new Rejection("BADARGUMENTS", `${path} cannot have a quota.`);
+  if (path === "/" || isServerPath(path))
+    throw new CallRejectedError("BADARGUMENTS", `${path} cannot have a quota.`);
   await client.getAcl(path);
   const present = await readQuota(client, path);
   if (present !== null && present.path !== path) throw nested(present.path);
   const { count, bytes, countHardLimit, byteHardLimit } = limits;
-  const data = `count=${count},bytes=${bytes}=;byteHardLimit=${byteHardLimit};countHardLimit=${countHardLimit}`;
+  const data = limitsText(limits);
   if (Math.max(count, bytes, countHardLimit, byteHardLimit) < 0) {
     if (present !== null) await removeQuota(client, path);
   } else if (present !== null) await client.set(limitsPath(path), data);
@@ -42,27 +46,17 @@ export async function writeQuota(client: Client, path: string, limits: QuotaLimi
 }
 
 async function addQuota(client: Client, path: string, data: string): Promise<void> {
+  const below = await quotaBelow(client, path);
+  if (below !== undefined) throw nested(below);
   await client.ensurePath(QUOTA_PATH + path);
-  for await (const { found } of walk(client, QUOTA_PATH + path)) {
-    const below = found.find((znode) => nameOf(znode.path) === LIMITS_NAME);
-    if (below !== undefined) throw nested(parentOf(below.path)!.slice(QUOTA_PATH.length));
-  }
   await client.multi([
     op.create(limitsPath(path), { data }),
-    op.create(statsPath(path), { data: "count=0,bytes=0" }),
+    op.create(statsPath(path), { data: INITIAL_STATS }),
   ]);
 }
 
-async function removeQuota(client: Client, path: string): Promise<void> {
-  await client.deleteAll(QUOTA_PATH + path);
-  for (let at = parentOf(QUOTA_PATH + path)!; at !== QUOTA_PATH; at = parentOf(at)!) {
-    if ((await client.exists(at))?.numChildren !== 0) return;
-    await client.delete(at);
-  }
-}
-
-function nested(other: string): Rejection {
-  return new Rejection(
+function nested(other: string): CallRejectedError {
+  return new CallRejectedError(
     "BADARGUMENTS",
     `${other} already has a quota, and quotas cannot be nested. Remove that one first.`,
   );

@@ -3,7 +3,7 @@ import { nextTurn } from "../../base/pacing.ts";
 import { type Client, formatAcl, type GetResult, type Stat } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
-import { absence, Rejection } from "../failure.ts";
+import { absence, CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { type Answers, PATHS_MAX, type StatResult, type Znode, type ZnodeStat } from "../shared/api.ts";
 
@@ -57,7 +57,7 @@ export async function readMany(client: Client, paths: readonly string[]): Promis
     typeof stats[index] === "object" ? [{ path, stat: stats[index] }] : [],
   );
   if (sized.reduce((sum, { stat }) => sum + stat.dataLength, 0) > LIMITS.readBytesMax)
-    throw new Rejection(
+    throw new CallRejectedError(
       "TOOLARGE",
       `These znodes hold more than ${LIMITS.readBytesMax} bytes. Open them one by one.`,
     );
@@ -91,7 +91,7 @@ export async function* withData(
 export function checkListable(path: string, { numChildren }: Stat): void {
   if (numChildren <= LIMITS.childrenMax) return;
   const message = `${path} has ${numChildren} children, and the dashboard lists at most ${LIMITS.childrenMax}. Enter the path of a child to open it.`;
-  throw new Rejection("TOOLARGE", message);
+  throw new CallRejectedError("TOOLARGE", message);
 }
 
 /** The names of the children in pieces. They are not sorted: the browser has more time for that than a server. */

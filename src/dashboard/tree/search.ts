@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import { nameOf } from "../../protocol/path.ts";
 import type { WalkStep } from "../shared/api.ts";
 import { bufferOf, withData } from "./reads.ts";
-import { walk } from "./walk.ts";
+import { pacedWalk } from "./walk.ts";
 
 /**
  * Finds the znodes whose name, and optionally data, contains a text, in upper or lower case. A text with a slash is
@@ -16,7 +16,7 @@ export async function* search(
   const wanted = text.toLowerCase();
   const isNamed = (path: string): boolean =>
     (wanted.includes("/") ? path : nameOf(path)).toLowerCase().includes(wanted);
-  for await (const step of walk(client, "/")) {
+  for await (const step of pacedWalk(client, "/")) {
     yield { ...step, found: step.found.map(({ path }) => path).filter(isNamed) };
     if (scope === "names") continue;
     const rest = step.found.filter(({ path, stat }) => stat.dataLength > 0 && !isNamed(path));

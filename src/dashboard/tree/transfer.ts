@@ -1,20 +1,18 @@
 import type { Client } from "../../client/index.ts";
 import { clientTarget } from "../../subtree/client-target.ts";
+import { isExported } from "../../subtree/export.ts";
 import { type ExportedZnode, relativePath } from "../../subtree/export-format.ts";
 import { decide, type ImportCounts } from "../../subtree/import-plan.ts";
 import { exportedZnode } from "../../subtree/znode-values.ts";
 import type { WalkStep } from "../shared/api.ts";
 import { withData } from "./reads.ts";
-import { walk } from "./walk.ts";
-import { isServerPath } from "./writes.ts";
+import { pacedWalk } from "./walk.ts";
 
 /** A subtree as the shell exports it: without ephemerals, and without /zookeeper if the root is exported. */
 export async function* exportSubtree(client: Client, root: string): AsyncIterable<WalkStep<ExportedZnode>> {
   let deniedLeaves = 0;
-  for await (const step of walk(client, root)) {
-    const kept = step.found.filter(
-      ({ path, stat }) => stat.ephemeralOwner.isZero() && !(root === "/" && isServerPath(path)),
-    );
+  for await (const step of pacedWalk(client, root)) {
+    const kept = step.found.filter(({ path, stat }) => isExported(root, path, stat));
     const acls = new Map(kept.map(({ path, acl }) => [path, acl]));
     // The admin permission shows a znode's ACL but not its data. The walk only notices that if there are children.
     const countLeaf = (forbidden: string): void => {

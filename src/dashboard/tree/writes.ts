@@ -1,10 +1,11 @@
-import { type ACL, type Client, KeeperError } from "../../client/index.ts";
-import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
+import type { ACL, Client } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isMasked, splitAclEntry } from "../../subtree/acl-entry.ts";
+import { isServerPath } from "../../subtree/export.ts";
 import { aclFromEntries } from "../../subtree/znode-values.ts";
-import { Rejection } from "../failure.ts";
-import { walk } from "./walk.ts";
+import { CallRejectedError } from "../failure.ts";
+import { pacedWalk } from "./walk.ts";
 
 /** The znode that the operator was looking at when they decided on a change. */
 export interface Seen {
@@ -13,31 +14,26 @@ export interface Seen {
   readonly version: number;
 }
 
-/** Whether the path is /zookeeper or lies below it. */
-export function isServerPath(path: string): boolean {
-  return `${path}/`.startsWith(`${ZOOKEEPER_PATH}/`);
-}
-
 /** Decodes base64 strictly. Node would skip what it cannot read, and other bytes would be written. */
 export function bytesOf(base64: string, path: string): Buffer {
   const bytes = Buffer.from(base64, "base64");
   if (bytes.toString("base64") !== base64)
-    throw new Rejection("BADARGUMENTS", `The data for ${path} is not valid base64.`);
+    throw new CallRejectedError("BADARGUMENTS", `The data for ${path} is not valid base64.`);
   return bytes;
 }
 
 /** Parses entries of the form `scheme:id:perms`. An id may contain commas, as X.509 names do. */
 export function aclOf(entries: readonly string[], path: string): ACL[] {
   if (entries.length === 0)
-    throw new Rejection("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
+    throw new CallRejectedError("INVALIDACL", `The ACL for ${path} needs at least one entry.`);
   for (const entry of entries) {
     if (splitAclEntry(entry) === undefined)
-      throw new Rejection(
+      throw new CallRejectedError(
         "INVALIDACL",
         `"${entry}" in the ACL for ${path} is not scheme:id:permissions, with permissions from cdrwa.`,
       );
     if (isMasked(entry))
-      throw new Rejection(
+      throw new CallRejectedError(
         "INVALIDACL",
         `"${entry}" in the ACL for ${path} lacks its password hash and would lock that user out. Only users with the admin permission see and export hashes.`,
       );
@@ -54,7 +50,7 @@ export async function checkUnchanged(
   await client.sync(seen.path);
   const { stat } = await client.getAcl(seen.path);
   if (zxidText(stat.czxid) !== seen.czxid || stat[field] !== seen.version)
-    throw new Rejection(
+    throw new CallRejectedError(
       "BADVERSION",
       `Somebody else has changed ${seen.path} in the meantime. Your change was not made.`,
     );
@@ -68,12 +64,15 @@ export async function* deleteZnodes(
 ): AsyncIterable<number> {
   const { path: root, version } = seen;
   if (root === "/" || isServerPath(root))
-    throw new Rejection("BADARGUMENTS", `${root} belongs to the servers and cannot be deleted.`);
+    throw new CallRejectedError("BADARGUMENTS", `${root} belongs to the servers and cannot be deleted.`);
   await checkUnchanged(client, seen, "version");
   const steps: string[][] = [];
-  for await (const { found, denied } of scope === "subtree" ? walk(client, root) : []) {
+  for await (const { found, denied } of scope === "subtree" ? pacedWalk(client, root) : []) {
     if (denied > 0)
-      throw new Rejection("NOAUTH", `You may not read all znodes below ${root}. Nothing was deleted.`);
+      throw new CallRejectedError(
+        "NOAUTH",
+        `You may not read all znodes below ${root}. Nothing was deleted.`,
+      );
     steps.push(found.map(({ path }) => path).filter((path) => path !== root));
     yield 0;
   }
@@ -88,5 +87,5 @@ export async function* deleteZnodes(
 }
 
 function unlessGone(error: unknown): void {
-  if (!(error instanceof KeeperError && error.code === "NONODE")) throw error;
+  if (!isCode(error, "NONODE")) throw error;
 }

@@ -1,11 +1,12 @@
 import type { Client } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { Hold, type HoldOptions } from "../hold.ts";
 import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
 import { Deadline } from "./deadline.ts";
-import { inBatches } from "./in-batches.ts";
+import { mapCalls } from "./map-calls.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { BUSY_PAUSE_MS, isCode, isSessionExpired, isTransient, retry } from "./retry.ts";
+import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./retry.ts";
 import { textOf } from "./znode-path.ts";
 
 export interface CampaignOptions extends HoldOptions {
@@ -77,7 +78,7 @@ export class Campaign {
           return await this.#contention.waitTurn(before, deadline);
         return await this.#contention.acquire(deadline);
       } catch (error) {
-        if (error instanceof ClientOver) throw error.cause;
+        if (error instanceof CampaignEndedError) throw error.cause;
         if (this.isStopped) throw error;
         if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
         else if (isSessionExpired(error) || error instanceof PositionLostError) before = undefined;
@@ -99,7 +100,7 @@ export class Campaign {
   async participants(): Promise<string[]> {
     const deadline = new Deadline(`the participants of ${this.#base}`, { deadlineMs: 60_000 });
     const names = await this.#contention.contenders(deadline);
-    const ids = await inBatches(names, async (name) => {
+    const ids = await mapCalls(names, async (name) => {
       try {
         return textOf(
           (await retry(() => this.#client.get(childOf(this.#base, name), deadline.options))).data,
@@ -117,12 +118,12 @@ export class Campaign {
  * Wraps the error that ended the client. This distinguishes a final session expiry (`afterExpiry: "end"`) from one that
  * is followed by a new session.
  */
-class ClientOver extends Error {}
+class CampaignEndedError extends Error {}
 
 async function connectedAgain(client: Client): Promise<void> {
   try {
     await client.when("connected");
   } catch (cause) {
-    throw new ClientOver("the client has ended", { cause });
+    throw new CampaignEndedError("the client has ended", { cause });
   }
 }

@@ -1,9 +1,10 @@
 import type { Client, Data } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Layout } from "./argument-schemas.ts";
 import type { Deadline } from "./deadline.ts";
 import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import { deleteEphemeral, isCode, isSessionExpired, retry } from "./retry.ts";
+import { deleteEphemeral, isSessionExpired, retry } from "./retry.ts";
 import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hexGuid, sequenceOf } from "./znode-path.ts";

@@ -1,6 +1,7 @@
 import type { Client } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { isCode, retry } from "./retry.ts";
+import { retry } from "./retry.ts";
 
 /** A watch costs a request and an event. Holds that are released within this time do without one. */
 const START_DELAY_MS = 10;

@@ -9,19 +9,13 @@ import {
   Schema,
 } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
 import { Deadline, WAIT } from "./deadline.ts";
 import { ensurePersistent } from "./owned-znode.ts";
 import { itemBytes, type QueueLayout } from "./queue-layout.ts";
-import {
-  deleteOnce,
-  isCode,
-  isConnectionLost,
-  isSessionRenewed,
-  outcomeOf,
-  retryAcrossSessions,
-} from "./retry.ts";
+import { deleteOnce, isConnectionLost, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
 

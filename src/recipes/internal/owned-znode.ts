@@ -6,12 +6,12 @@ import {
   type Stat,
   ZooKeeperError,
 } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "./deadline.ts";
-import { inBatches } from "./in-batches.ts";
+import { mapCalls } from "./map-calls.ts";
 import {
   deleteOnce,
-  isCode,
   isConnectionLost,
   isEnded,
   isSessionExpired,
@@ -100,7 +100,7 @@ async function abandon(client: Client, parent: string, prefix: string): Promise<
   await retry(() => client.sync(parent, call));
   const { children } = await retry(() => client.children(parent, call));
   const names = children.filter((child) => child.startsWith(prefix));
-  await inBatches(names, (name) => deleteOnce(client, childOf(parent, name), () => call));
+  await mapCalls(names, (name) => deleteOnce(client, childOf(parent, name), () => call));
 }
 
 /**

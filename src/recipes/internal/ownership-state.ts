@@ -1,8 +1,9 @@
 import { type Client, ZooKeeperError } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { nameOf } from "../../protocol/path.ts";
 import { Deadline } from "./deadline.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import { deleteEphemeral, isCode, isConnectionLost, retry } from "./retry.ts";
+import { deleteEphemeral, isConnectionLost, retry } from "./retry.ts";
 import { textOf } from "./znode-path.ts";
 
 /**

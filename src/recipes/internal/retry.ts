@@ -10,6 +10,7 @@ import {
   SessionExpiredError,
   ZooKeeperError,
 } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
 
 /** Whether the connection broke while the call was in flight, so that it may or may not have been executed. */
 export function isConnectionLost(error: unknown): boolean {
@@ -23,10 +24,6 @@ export function isSessionExpired(error: unknown): boolean {
 /** Whether the error means that the client has ended, because it was closed or failed to authenticate. */
 export function isEnded(error: unknown): boolean {
   return error instanceof ClosedError || error instanceof AuthFailedError;
-}
-
-export function isCode(error: unknown, code: string): boolean {
-  return error instanceof KeeperError && error.code === code;
 }
 
 /** Whether the error is transient: the server was overloaded or had no quorum, did nothing, and a retry may succeed. */

@@ -1,9 +1,9 @@
 import { namespaceOf } from "../../core/pipeline/accounting/server-stats.ts";
 import type { DataTree } from "../../core/tree/data-tree.ts";
 import { QUOTA_PATH } from "../../core/tree/path.ts";
-import { parseQuota, type QuotaNumbers } from "../../core/tree/quota-text.ts";
 import type { GaugeSetName } from "../../metrics/gauge-table.ts";
 import type { GaugeSetSource } from "../../metrics/metrics-registry.ts";
+import { parseQuota, type QuotaNumbers } from "../../protocol/quota-text.ts";
 
 /** Returns gauges of quota limits and usage, summed per namespace (the first component of the path). */
 export function quotaGauges(tree: () => DataTree): Readonly<Record<GaugeSetName, GaugeSetSource>> {

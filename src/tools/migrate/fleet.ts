@@ -1,7 +1,8 @@
 import { type Client, type ConnectOptions, connect } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
+import { isServing } from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
-import { isServing, membershipIn, readState, type ServerState } from "../../monitor/server-state.ts";
+import { membershipIn, readState, type ServerState } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 
 /** The running servers, as a migration sees them. */

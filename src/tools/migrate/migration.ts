@@ -1,5 +1,5 @@
-import { isServing, type ServerState } from "../../monitor/server-state.ts";
-import { hasReached } from "../doctor/live/ensemble-checks.ts";
+import { hasReached, isServing } from "../../monitor/health-rules.ts";
+import type { ServerState } from "../../monitor/server-state.ts";
 import type { Fleet } from "./fleet.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
 import { programOf, remaining, unreadiness } from "./readiness.ts";

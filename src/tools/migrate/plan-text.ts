@@ -1,4 +1,5 @@
-import { isServing, releaseOf, type ServerState } from "../../monitor/server-state.ts";
+import { isServing } from "../../monitor/health-rules.ts";
+import { releaseOf, type ServerState } from "../../monitor/server-state.ts";
 import type { Assessment } from "./make-plan.ts";
 import type { PlannedServer } from "./plan.ts";
 import { remaining } from "./readiness.ts";

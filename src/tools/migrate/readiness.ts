@@ -1,6 +1,7 @@
 /** The pure decisions of a migration: whether a server may be stopped, and which one is next. */
 
-import { isApache, isServing, type ServerState } from "../../monitor/server-state.ts";
+import { hasDigestMismatch, isServing } from "../../monitor/health-rules.ts";
+import { isApache, type ServerState } from "../../monitor/server-state.ts";
 import { hasQuorumWithout, voterCount, votingText } from "../doctor/config/membership-checks.ts";
 import type { Plan, Program } from "./plan.ts";
 
@@ -63,7 +64,6 @@ function serverProblem(plan: Plan, id: number, state: ServerState): string | und
   if (serverId !== id) return `${name} is server ${serverId}, but the plan expects server ${id}.`;
   if (votingText(membership) !== plan.membership)
     return `${name} has the members "${votingText(membership)}" instead of "${plan.membership}".`;
-  if ((numbers.digest_mismatches_count ?? 0) > 0)
-    return `The data of ${name} differs from the leader's. See menagerie doctor.`;
+  if (hasDigestMismatch(state)) return `The data of ${name} differs from the leader's. See menagerie doctor.`;
   return undefined;
 }

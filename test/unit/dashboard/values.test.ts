@@ -4,11 +4,11 @@ import { expect, test } from "vitest";
 import { fromBase64, fromHex, toBase64 } from "../../../dashboard-ui/values/bytes.ts";
 import { decompress } from "../../../dashboard-ui/values/decompress.ts";
 import { bytesOfDraft, draftOf } from "../../../dashboard-ui/values/draft.ts";
-import { exportLines, readExport } from "../../../dashboard-ui/values/export-file.ts";
 import { indentJson, indentXml } from "../../../dashboard-ui/values/indent.ts";
 import { javaStrings } from "../../../dashboard-ui/values/java-strings.ts";
 import { timeSlots, valuesIn } from "../../../dashboard-ui/values/series.ts";
 import { viewsOf } from "../../../dashboard-ui/values/views.ts";
+import { exportLines, readExport } from "../../../src/subtree/export-file.ts";
 
 test("any bytes can be viewed, and pass through the editor unchanged", () => {
   const texts = fc

@@ -254,7 +254,7 @@ describe("history.keep", () => {
     expect(await listed(files.machine())).toEqual(range(oldest + 1, 14));
   });
 
-  test.each(["30", "6m", "-1d", "1d,2d", "1,5GB", "forever"])("%s is refused", (text) => {
+  test.each(["30", "6months", "-1d", "1d,2d", "1,5GB", "forever"])("%s is refused", (text) => {
     expect(keepLimits.parse(text, "property").ok).toBe(false);
   });
 });

@@ -157,7 +157,7 @@ describe("durations", () => {
     expect(durationMs(duration, "advanceClock")).toBe(ms);
   });
 
-  it.each(["30", "s", "-1s", "1 s", "", "1w", -1, Number.NaN, Number.POSITIVE_INFINITY])(
+  it.each(["30", "s", "-1s", "1 s 2", "", "1y", -1, Number.NaN, Number.POSITIVE_INFINITY])(
     "%s is none",
     (duration) => {
       expect(() => durationMs(duration as "1s", "advanceClock")).toThrow(

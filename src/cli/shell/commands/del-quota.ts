@@ -1,10 +1,8 @@
-import { NO_QUOTA, parseQuota } from "../../../core/tree/quota-text.ts";
-import { childOf, parentOf, QUOTA_PATH } from "../../../protocol/path.ts";
+import { NO_QUOTA, parseQuota } from "../../../protocol/quota-text.ts";
+import { limitsPath, limitsText, removeQuota } from "../../../subtree/quota.ts";
 import type { ShellCommand } from "../command.ts";
 import { checkPath } from "../parsing/path-check.ts";
 import { QUOTA_FIELDS, quotaOptions } from "../parsing/quota-options.ts";
-import { limitsPath, limitsText } from "../quota-znodes.ts";
-import type { ShellClient } from "../session/shell-client.ts";
 
 /**
  * `delquota [-n|-b|-N|-B] path`: removes one limit. Without an option it removes the whole quota, including parent
@@ -24,7 +22,7 @@ export const delQuota: ShellCommand = {
     }
     const letter = Object.keys(QUOTA_FIELDS).find((name) => args.has(name));
     if (letter === undefined) {
-      await removeQuota(client, QUOTA_PATH + path);
+      await removeQuota(client, path);
       return { path, limits: null };
     }
     const before = parseQuota((await client.get(at)).data) ?? NO_QUOTA;
@@ -33,11 +31,3 @@ export const delQuota: ShellCommand = {
     return { path, limits };
   },
 };
-
-async function removeQuota(client: ShellClient, root: string): Promise<void> {
-  for (const name of (await client.children(root)).children) await client.delete(childOf(root, name));
-  for (let at: string | undefined = root; at !== undefined && at !== QUOTA_PATH; at = parentOf(at)) {
-    if ((await client.children(at)).children.length > 0) return;
-    await client.delete(at);
-  }
-}

@@ -1,11 +1,12 @@
+import { inParallel } from "../../../base/concurrency.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { type DeleteOp, op } from "../../../client/operations.ts";
+import { walk } from "../../../subtree/walk.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 import { checkPath } from "../parsing/path-check.ts";
 import type { ShellClient } from "../session/shell-client.ts";
-import { inParallel, walk } from "../walk.ts";
 
 const BATCH_DEFAULT = 1000;
 

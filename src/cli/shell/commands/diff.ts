@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
+import { readSubtree } from "../../../subtree/export.ts";
 import { absolutePath, type ExportedZnode, type SubtreeExport } from "../../../subtree/export-format.ts";
+import { byCodeUnit } from "../../../subtree/walk.ts";
 import { dataOf, isSameData } from "../../../subtree/znode-values.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import { dataText } from "../output/data-text.ts";
 import { checkPath } from "../parsing/path-check.ts";
-import { byCodeUnit } from "../walk.ts";
-import { readSubtree } from "../znode-export.ts";
 import { readExport } from "./import.ts";
 
 interface Difference {

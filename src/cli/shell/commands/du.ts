@@ -1,9 +1,10 @@
+import { inParallel } from "../../../base/concurrency.ts";
 import { parentOf } from "../../../protocol/path.ts";
+import { levelOrder, walk } from "../../../subtree/walk.ts";
 import type { ShellCommand } from "../command.ts";
 import { byteCount } from "../parsing/byte-count.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
 import { checkPath } from "../parsing/path-check.ts";
-import { inParallel, levelOrder, walk } from "../walk.ts";
 
 interface Usage {
   path: string;

@@ -1,11 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { isMasked } from "../../../subtree/acl-entry.ts";
+import { readSubtree } from "../../../subtree/export.ts";
 import { EXPORT_FORMAT } from "../../../subtree/export-format.ts";
 import type { ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import { progressBar } from "../output/progress-bar.ts";
 import { checkPath } from "../parsing/path-check.ts";
-import { readSubtree } from "../znode-export.ts";
 
 /** `export path [file]`: writes a subtree as JSON to a file or to standard output. Ephemeral znodes are skipped. */
 export const exportTree: ShellCommand = {

@@ -1,10 +1,11 @@
+import { inParallel } from "../../../base/concurrency.ts";
 import { nameOf } from "../../../protocol/path.ts";
+import { levelOrder, walk } from "../../../subtree/walk.ts";
 import type { ShellCommand } from "../command.ts";
 import { dataText } from "../output/data-text.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
 import { checkPath } from "../parsing/path-check.ts";
 import type { ShellClient } from "../session/shell-client.ts";
-import { inParallel, levelOrder, walk } from "../walk.ts";
 
 /** `find path [-name pattern] [-data text] [-L levels] [-e]`: prints the znodes that match all conditions. */
 export const find: ShellCommand = {

@@ -1,3 +1,5 @@
+import { inParallel } from "../../../base/concurrency.ts";
+import { byCodeUnit, listings, walk } from "../../../subtree/walk.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { errorText } from "../output/error-text.ts";
@@ -5,7 +7,6 @@ import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 import { checkPath } from "../parsing/path-check.ts";
-import { byCodeUnit, inParallel, listings, walk } from "../walk.ts";
 
 const HELP = ["usage: ls [options] path", " -?   help", " -R   recurse", " -s   stat", " -w   watch"];
 

@@ -1,5 +1,6 @@
 import { KeeperError } from "../../../client/errors.ts";
 import type { ACL } from "../../../protocol/records/data.ts";
+import { levelOrder, walk } from "../../../subtree/walk.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { readAcl } from "../output/acl-text.ts";
@@ -7,7 +8,6 @@ import { errorText, keeperErrorCode } from "../output/error-text.ts";
 import { statJson, statLines } from "../output/stat-text.ts";
 import { checkPath } from "../parsing/path-check.ts";
 import { readVersion } from "../parsing/versions.ts";
-import { levelOrder, walk } from "../walk.ts";
 
 /** `setAcl [-s] [-v version] [-R] path acl`: replaces the ACL of a znode or, with `-R`, of a whole subtree. */
 export const setAcl: ShellCommand = {

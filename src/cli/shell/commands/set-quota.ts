@@ -1,14 +1,20 @@
 import { KeeperError } from "../../../client/errors.ts";
-import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../core/tree/quota-text.ts";
-import { childOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../../../protocol/path.ts";
+import { QUOTA_PATH, ZOOKEEPER_PATH } from "../../../protocol/path.ts";
+import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../protocol/quota-text.ts";
+import {
+  INITIAL_STATS,
+  limitsPath,
+  limitsText,
+  quotaAbove,
+  quotaBelow,
+  statsPath,
+} from "../../../subtree/quota.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 import { checkPath } from "../parsing/path-check.ts";
 import { QUOTA_FIELDS, quotaOptions } from "../parsing/quota-options.ts";
-import { LIMITS_NAME, limitsPath, limitsText, statsPath } from "../quota-znodes.ts";
 import type { ShellClient } from "../session/shell-client.ts";
-import { walk } from "../walk.ts";
 
 /** `setquota -n|-b|-N|-B val path`: sets one quota limit for a subtree and keeps the other limits. */
 export const setQuota: ShellCommand = {
@@ -58,26 +64,10 @@ function readLimit(args: ParsedArgs, context: CommandContext): Partial<QuotaNumb
 
 /** Quotas cannot be nested, so this throws if an ancestor or a descendant of `path` already has one. */
 async function refuseNested(client: ShellClient, path: string): Promise<void> {
-  const root = QUOTA_PATH + path;
-  for (const { path: at, children } of (await subtree(client, root)).values()) {
-    if (at !== root && children.includes(LIMITS_NAME))
-      throw new CommandError(`${path} has a child ${at.slice(QUOTA_PATH.length)} which has a quota`);
-  }
-  let at = QUOTA_PATH;
-  for (const segment of path.split("/").slice(1, -1)) {
-    at = childOf(at, segment);
-    if ((await client.exists(childOf(at, LIMITS_NAME))) !== null)
-      throw new CommandError(`${path} has a parent ${at.slice(QUOTA_PATH.length)} which has a quota`);
-  }
-}
-
-async function subtree(client: ShellClient, root: string): Promise<Awaited<ReturnType<typeof walk>>> {
-  try {
-    return await walk(client, root);
-  } catch (error) {
-    if (error instanceof KeeperError && error.code === "NONODE") return new Map();
-    throw error;
-  }
+  const child = await quotaBelow(client, path);
+  if (child !== undefined) throw new CommandError(`${path} has a child ${child} which has a quota`);
+  const parent = await quotaAbove(client, path);
+  if (parent !== undefined) throw new CommandError(`${path} has a parent ${parent} which has a quota`);
 }
 
 async function write(
@@ -92,7 +82,7 @@ async function write(
   if (isNew) {
     await makeParents(client, path);
     await client.create(limitsPath(path), { data: limitsText(limits) });
-    await client.create(statsPath(path), { data: "count=0,bytes=0" });
+    await client.create(statsPath(path), { data: INITIAL_STATS });
   }
   warn(context, limits, parseQuota((await client.get(statsPath(path))).data) ?? NO_QUOTA);
   if (!isNew) await client.set(limitsPath(path), limitsText(limits));

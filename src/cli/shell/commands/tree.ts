@@ -1,9 +1,10 @@
+import { inParallel } from "../../../base/concurrency.ts";
 import { childOf } from "../../../protocol/path.ts";
+import { type Met, walk } from "../../../subtree/walk.ts";
 import type { ShellCommand } from "../command.ts";
 import { byteCount } from "../parsing/byte-count.ts";
 import { LEVELS_OPTION, readLevels } from "../parsing/levels.ts";
 import { checkPath } from "../parsing/path-check.ts";
-import { inParallel, type Met, walk } from "../walk.ts";
 
 /** `tree [-L levels] [-s] path`: draws a subtree. `-s` adds each znode's size and version. */
 export const tree: ShellCommand = {

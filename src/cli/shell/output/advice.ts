@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
+import { nearest } from "../../../base/edit-distance.ts";
 import { parentOf } from "../../../protocol/path.ts";
 import { type CommandError, UsageError } from "../command-error.ts";
 import { COMMANDS, commandNamed } from "../command-table.ts";
-import { nearest } from "../parsing/nearest.ts";
 import { parseOptions } from "../parsing/option-parser.ts";
 
 /** The context needed to suggest a correction. */

@@ -1,4 +1,5 @@
-import type { Progress } from "../znode-export.ts";
+import type { Progress } from "../../../subtree/export.ts";
+import { stepProgress } from "../../step-progress.ts";
 
 /** A progress bar on standard error. */
 export interface ProgressBar {
@@ -11,22 +12,10 @@ const NONE: ProgressBar = { update: () => undefined, end: () => undefined };
 
 /** Creates a progress bar. It does nothing with `--json`, or if standard error is not a terminal. */
 export async function progressBar(title: string, isJson: boolean): Promise<ProgressBar> {
-  if (isJson || process.stderr.isTTY !== true) return NONE;
-  const { default: progress } = await import("cli-progress");
-  const format = `${title} [{bar}] {percentage}% {value}/{total} znodes`;
-  const bar = new progress.SingleBar({
-    format,
-    clearOnComplete: true,
-    hideCursor: true,
-    stream: process.stderr,
-  });
-  let isStarted = false;
+  if (isJson) return NONE;
+  const bar = await stepProgress();
   return {
-    update(done, total) {
-      if (!isStarted) bar.start(total, done);
-      isStarted = true;
-      bar.update(done);
-    },
-    end: () => bar.stop(),
+    update: (done, total) => bar.update(`${title}: ${done}/${total} znodes`, done, total),
+    end: bar.end,
   };
 }

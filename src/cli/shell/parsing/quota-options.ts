@@ -1,4 +1,4 @@
-import type { QuotaNumbers } from "../../../core/tree/quota-text.ts";
+import type { QuotaNumbers } from "../../../protocol/quota-text.ts";
 import type { OptionRow } from "./option-parser.ts";
 
 /** Maps each option letter to the quota limit that it sets. */

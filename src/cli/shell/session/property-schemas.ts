@@ -1,4 +1,4 @@
-import { nearest } from "../parsing/nearest.ts";
+import { nearest } from "../../../base/edit-distance.ts";
 
 /** Returns a description of the valid values if `value` is invalid, or else undefined. */
 type Check = (value: string) => string | undefined;

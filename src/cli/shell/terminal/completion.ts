@@ -1,6 +1,6 @@
 import { childOf } from "../../../protocol/path.ts";
+import { byCodeUnit } from "../../../subtree/walk.ts";
 import type { ShellClient } from "../session/shell-client.ts";
-import { byCodeUnit } from "../walk.ts";
 
 /**
  * Returns the tab completions for the last word of a line (command-line 2.4). A word that starts with a slash completes

@@ -1,4 +1,5 @@
 import type { StatsFs } from "node:fs";
+import { isNearlyFull } from "../../../monitor/health-rules.ts";
 import {
   installNames,
   isLogFileName,
@@ -10,7 +11,7 @@ import {
 } from "../../../storage/directory/file-names.ts";
 import type { Check } from "../check.ts";
 import { everybodyMay } from "../machine.ts";
-import { GIB, HOUR_MS, MIB, mebibytes } from "../units.ts";
+import { HOUR_MS, MIB, mebibytes } from "../units.ts";
 import type { DataFacts } from "./data-facts.ts";
 
 /** The numbers by which Linux names file systems in statfs(2). */
@@ -21,11 +22,6 @@ const OVERLAY = 0x794c7630;
 /** What to do about a disk that fills up. */
 export const MAKE_ROOM =
   "Run menagerie purge, set autopurge.purgeInterval, or enlarge the disk. Never delete logs by hand.";
-
-/** Whether less than 10 % and less than 10 GiB of a disk are free. */
-export function isNearlyFull(freeBytes: number, totalBytes: number): boolean {
-  return freeBytes < Math.min(totalBytes / 10, 10 * GIB);
-}
 
 /** The checks of names, permissions and file systems. */
 export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [

@@ -1,4 +1,11 @@
-import { isServing, releaseOf } from "../../../monitor/server-state.ts";
+import {
+  hasReached,
+  isLeaderless,
+  isServing,
+  lacksQuorum,
+  votersInSyncIfFewer,
+} from "../../../monitor/health-rules.ts";
+import { releaseOf } from "../../../monitor/server-state.ts";
 import type { MemberStatus, Role } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
@@ -37,7 +44,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     remedy:
       "Start the members that are down, and check the quorum and election ports between all of them. " +
       "If they stop for safety, or a majority is lost for good, run menagerie recover.",
-    find: (servers) => !servers.some(isServing) && withRole(servers, "looking", "read-only").map(roleText),
+    find: (servers) => lacksQuorum(servers) && servers.filter(isLeaderless).map(roleText),
   },
   {
     id: "server-not-joined",
@@ -86,10 +93,11 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "The ensemble survives fewer failures than planned, and perhaps none.",
     remedy: "Bring the missing voters back before you restart any other.",
     find: (servers) =>
-      withRole(servers, "leader").map(({ numbers, membership }) => {
+      withRole(servers, "leader").map((leader) => {
+        const { numbers, membership } = leader;
         const voters = membership === undefined ? (numbers.quorum_size ?? 0) : voterCount(membership);
-        const inSync = (numbers.synced_followers ?? voters) + 1;
-        return inSync < voters && `Only ${inSync} of ${voters} voters are in sync.`;
+        const inSync = votersInSyncIfFewer(leader, voters);
+        return inSync !== undefined && `Only ${inSync} of ${voters} voters are in sync.`;
       }),
   },
   {
@@ -224,11 +232,6 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     },
   },
 ];
-
-/** Whether a server has applied a leader's zxid. An Apache leader starts at a counter of 0, which no txn has. */
-export function hasReached(server: MemberStatus, leaderZxid = "0x0"): boolean {
-  return BigInt.asUintN(32, BigInt(leaderZxid)) === 0n || BigInt(server.zxid ?? 0) >= BigInt(leaderZxid);
-}
 
 function withRole(servers: Servers, ...roles: readonly Role[]): Servers {
   return servers.filter(({ role }) => roles.includes(role));

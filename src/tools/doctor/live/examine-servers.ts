@@ -1,5 +1,6 @@
+import { isServing } from "../../../monitor/health-rules.ts";
 import type { Member } from "../../../monitor/member.ts";
-import { isServing, readState } from "../../../monitor/server-state.ts";
+import { readState } from "../../../monitor/server-state.ts";
 import { type Examination, forEachNamed, runChecks } from "../check.ts";
 import { MEMBERSHIP_CHECKS } from "../config/membership-checks.ts";
 import { SECURITY_CHECKS } from "../config/security-checks.ts";

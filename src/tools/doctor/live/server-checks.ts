@@ -1,7 +1,14 @@
+import {
+  hasDigestMismatch,
+  hasRequestBacklog,
+  isNearlyFull,
+  isShortOfDescriptors,
+  STORM_PER_S,
+} from "../../../monitor/health-rules.ts";
 import { isApache, releaseOf, type ServerState } from "../../../monitor/server-state.ts";
 import { COUNTER_MAX } from "../../../protocol/zxid.ts";
 import type { Check } from "../check.ts";
-import { isNearlyFull, MAKE_ROOM } from "../data/directory-checks.ts";
+import { MAKE_ROOM } from "../data/directory-checks.ts";
 import { RESYNC } from "../data/recovery-checks.ts";
 import { MIB, mebibytes } from "../units.ts";
 import type { ServerDetails } from "./read-server.ts";
@@ -22,8 +29,8 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
     remedy: `If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
-    find: ({ numbers: { digest_mismatches_count: count = 0 } }) =>
-      count > 0 && `digest_mismatches_count is ${count}.`,
+    find: (server) =>
+      hasDigestMismatch(server) && `digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
   },
   {
     id: "critical-thread-failed",
@@ -81,8 +88,9 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server uses over 85 % of its file descriptors.",
     meaning: "At the limit it can neither accept a client nor open its next log.",
     remedy: "Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.",
-    find: ({ numbers: { open_file_descriptor_count: open = 0, max_file_descriptor_count: limit = 0 } }) =>
-      limit > 0 && open > 0.85 * limit && `It uses ${open} of ${limit} descriptors.`,
+    find: (server) =>
+      isShortOfDescriptors(server) &&
+      `It uses ${server.numbers.open_file_descriptor_count} of ${server.numbers.max_file_descriptor_count} descriptors.`,
   },
   {
     id: "heap-too-small",
@@ -120,9 +128,9 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "At least 500 requests are waiting in both readings.",
     meaning: "Requests arrive faster than the server answers them.",
     remedy: "Find the busiest clients with menagerie top, and check the disks of the voters.",
-    find: ({ numbers, before }) =>
-      Math.min(numbers.outstanding_requests ?? 0, before.numbers.outstanding_requests ?? 0) >= 500 &&
-      `${numbers.outstanding_requests} requests are waiting.`,
+    find: (server) =>
+      [server, server.before].every(hasRequestBacklog) &&
+      `${server.numbers.outstanding_requests} requests are waiting.`,
   },
   {
     id: "fsync-slow",
@@ -208,7 +216,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "Over 20 clients per second connected between the readings.",
     meaning: "Clients reconnect in a loop, or open a session for each operation.",
     remedy: "Find them with menagerie top. connection_throttle_tokens protects the server meanwhile.",
-    find: rising("connection_request_count", 20),
+    find: rising("connection_request_count", STORM_PER_S),
   },
   {
     id: "sessions-expiring",

@@ -9,11 +9,11 @@ import { WatchLedger } from "../../../../src/cli/shell/session/watch-ledger.ts";
 import { complete } from "../../../../src/cli/shell/terminal/completion.ts";
 import { LineHistory } from "../../../../src/cli/shell/terminal/line-history.ts";
 import { LineHistoryFile } from "../../../../src/cli/shell/terminal/line-history-file.ts";
-import { levelOrder, type Met, walk } from "../../../../src/cli/shell/walk.ts";
 import { KeeperError } from "../../../../src/client/errors.ts";
 import type { Stat } from "../../../../src/protocol/records/data.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { parseExport } from "../../../../src/subtree/export-format.ts";
+import { levelOrder, type Met, walk } from "../../../../src/subtree/walk.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

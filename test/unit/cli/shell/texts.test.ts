@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { nearest } from "../../../../src/base/edit-distance.ts";
 import { clientLine } from "../../../../src/cli/shell/commands/config.ts";
 import { aclLines, readAcl } from "../../../../src/cli/shell/output/acl-text.ts";
 import { dataFromJson, dataJson, dataText } from "../../../../src/cli/shell/output/data-text.ts";
@@ -7,7 +8,6 @@ import { eventLine, stateEvent, watchEvent } from "../../../../src/cli/shell/out
 import { hexDump } from "../../../../src/cli/shell/output/hex-dump.ts";
 import { painter } from "../../../../src/cli/shell/output/painter.ts";
 import { statJson, statLines } from "../../../../src/cli/shell/output/stat-text.ts";
-import { nearest } from "../../../../src/cli/shell/parsing/nearest.ts";
 import { checkPath } from "../../../../src/cli/shell/parsing/path-check.ts";
 import { COMMAND_NAMES } from "../../../../src/cli/shell/shell.ts";
 import { ConnectionError, DeadlineError, KeeperError, MisuseError } from "../../../../src/client/errors.ts";

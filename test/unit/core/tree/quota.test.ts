@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatStats, NO_QUOTA, parseQuota } from "../../../../src/core/tree/quota-text.ts";
+import { formatStats, NO_QUOTA, parseQuota } from "../../../../src/protocol/quota-text.ts";
 import { loadStream } from "../../../support/data/snapshot-stream.ts";
 import {
   apply,

@@ -1,7 +1,48 @@
-import { KeeperError } from "../../client/errors.ts";
-import type { WatchCallback } from "../../client/types.ts";
-import { childOf } from "../../protocol/path.ts";
-import type { ShellClient } from "./session/shell-client.ts";
+import { inParallel } from "../base/concurrency.ts";
+import { Fifo } from "../base/fifo.ts";
+import type { ChildrenResult, WatchCallback } from "../client/index.ts";
+import { isCode } from "../protocol/is-code.ts";
+import { childOf, parentOf } from "../protocol/path.ts";
+
+/** The call that a walk needs. */
+export interface ChildLister {
+  children(path: string, options?: { readonly watch?: WatchCallback }): Promise<ChildrenResult>;
+}
+
+/** The most paths in one batch of a traversal. */
+const BATCH_PATHS_MAX = 200;
+
+/** The order of every walk: batches of paths, parents before their children. */
+export class Traversal {
+  readonly #root: string;
+  readonly #families = new Fifo<{ readonly parent: string; readonly names: string[] }>();
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  /** Adds the children of a visited znode to the later batches. */
+  descend(parent: string, names: readonly string[]): void {
+    if (names.length > 0) this.#families.push({ parent, names: [...names] });
+  }
+
+  *batches(): Iterable<readonly string[]> {
+    for (let paths = [this.#root]; paths.length > 0; paths = this.#nextPaths()) yield paths;
+  }
+
+  /** Families take turns, so that one huge znode does not keep a search from the rest of the tree. */
+  #nextPaths(): string[] {
+    const paths: string[] = [];
+    while (paths.length < BATCH_PATHS_MAX) {
+      const family = this.#families.shift();
+      if (family === undefined) break;
+      for (const name of family.names.splice(paths.length - BATCH_PATHS_MAX))
+        paths.push(childOf(family.parent, name));
+      if (family.names.length > 0) this.#families.push(family);
+    }
+    return paths;
+  }
+}
 
 /** A znode visited by {@link walk}, with the sorted names of its children. */
 export interface Met {
@@ -10,9 +51,6 @@ export interface Met {
   readonly depth: number;
   readonly children: readonly string[];
 }
-
-/** The most requests in flight: enough to hide network latency, but few enough to be fair to other clients. */
-const IN_FLIGHT_MAX = 64;
 
 export interface WalkOptions {
   /** Do not go deeper than this many levels below the root. */
@@ -25,33 +63,31 @@ export interface WalkOptions {
 }
 
 /**
- * Lists a subtree with concurrent requests and resolves with a map keyed by path, in no particular order. The root must
+ * Lists a subtree with concurrent requests and resolves with a map keyed by path, level by level. The root must
  * exist. Other znodes that are deleted during the walk are skipped.
  */
 export async function walk(
-  client: Pick<ShellClient, "children">,
+  client: ChildLister,
   root: string,
   options: WalkOptions = {},
 ): Promise<Map<string, Met>> {
   const met = new Map<string, Met>();
-  let level = [root];
-  for (let depth = 0; level.length > 0; depth++) {
-    const next: string[] = [];
-    await inParallel(level, async (path) => {
+  const traversal = new Traversal(root);
+  for (const paths of traversal.batches()) {
+    await inParallel(paths, async (path) => {
       options.signal?.throwIfAborted();
+      const depth = path === root ? 0 : met.get(parentOf(path)!)!.depth + 1;
       const children = await childrenOf(client, path, depth === 0, options);
       if (children === undefined) return;
       met.set(path, { path, depth, children });
-      if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY))
-        for (const name of children) next.push(childOf(path, name));
+      if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY)) traversal.descend(path, children);
     });
-    level = next;
   }
-  return met;
+  return new Map([...met].sort(([a, x], [b, y]) => x.depth - y.depth || byCodeUnit(a, b)));
 }
 
 async function childrenOf(
-  client: Pick<ShellClient, "children">,
+  client: ChildLister,
   path: string,
   isRoot: boolean,
   { watch, onDenied }: WalkOptions,
@@ -60,22 +96,12 @@ async function childrenOf(
     const { children } = await client.children(path, watch === undefined ? {} : { watch: watch(path) });
     return children.sort(byCodeUnit);
   } catch (error) {
-    if (!(error instanceof KeeperError) || isRoot) throw error;
-    if (error.code === "NONODE") return undefined;
-    if (error.code !== "NOAUTH" || onDenied === undefined) throw error;
+    if (isRoot) throw error;
+    if (isCode(error, "NONODE")) return undefined;
+    if (!isCode(error, "NOAUTH") || onDenied === undefined) throw error;
     onDenied(path);
     return [];
   }
-}
-
-/** Runs `task` on all items, at most {@link IN_FLIGHT_MAX} at a time. Rejects with the first error. */
-export async function inParallel<T>(items: Iterable<T>, task: (item: T) => Promise<void>): Promise<void> {
-  const waiting = items[Symbol.iterator]();
-  const worker = async (): Promise<void> => {
-    for (let entry = waiting.next(); entry.done !== true; entry = waiting.next()) await task(entry.value);
-  };
-  const [first, ...rest] = Array.from({ length: IN_FLIGHT_MAX }, worker);
-  await Promise.all([first, ...rest]);
 }
 
 /** The paths of a walk in the order of `ls -R`: a znode's children all together, then the subtree of each. */

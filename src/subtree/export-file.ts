@@ -1,10 +1,6 @@
-import {
-  EXPORT_FORMAT,
-  parseExport,
-  type SubtreeExport,
-  sortedByPath,
-} from "../../src/subtree/export-format.ts";
-import { utf8Of } from "./bytes.ts";
+// Export files as the dashboard's pages write and read them, so this must not depend on Node.js.
+
+import { EXPORT_FORMAT, parseExport, type SubtreeExport, sortedByPath } from "./export-format.ts";
 
 /** The text of an export, in pieces of one line. */
 export function exportLines({ root, unreadable, znodes }: SubtreeExport): string[] {
@@ -33,5 +29,9 @@ export function readExport(bytes: Uint8Array, name: string): SubtreeExport & { r
 function unicodeOf(bytes: Uint8Array): string | undefined {
   if (bytes[0] === 0xff || bytes[1] === 0) return new TextDecoder("utf-16le").decode(bytes);
   if (bytes[0] === 0xfe || bytes[0] === 0) return new TextDecoder("utf-16be").decode(bytes);
-  return utf8Of(bytes);
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
 }

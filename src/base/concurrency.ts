@@ -1,0 +1,33 @@
+/** Enough requests in flight to hide network latency, but few enough to be fair to other clients. */
+const IN_FLIGHT_DEFAULT = 64;
+
+/**
+ * Runs `task` on all items, at most `limit` at a time, and resolves with the results in order. Rejects with the first
+ * error, and starts no further task after it.
+ */
+export async function inParallel<T, R>(
+  items: Iterable<T>,
+  task: (item: T) => Promise<R>,
+  limit: number = IN_FLIGHT_DEFAULT,
+): Promise<R[]> {
+  const waiting = items[Symbol.iterator]();
+  const results: R[] = [];
+  let started = 0;
+  let isOver = false;
+  const worker = async (): Promise<void> => {
+    try {
+      while (!isOver) {
+        const next = waiting.next();
+        if (next.done === true) return;
+        const index = started++;
+        results[index] = await task(next.value);
+      }
+    } finally {
+      isOver = true;
+    }
+  };
+  const workers: Promise<void>[] = [];
+  while (!isOver && workers.length < limit) workers.push(worker());
+  await Promise.all(workers);
+  return results;
+}

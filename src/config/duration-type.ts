@@ -1,0 +1,26 @@
+import { parseDuration } from "../base/duration.ts";
+import { hoursOrInterval } from "./text-type.ts";
+import { integer, type ValueType } from "./value-type.ts";
+
+/** Extends a type of Apache's by our grammar of durations. The limits and messages remain those of `type`. */
+function withDurations(type: ValueType<number>, bareUnitMs: number, msSuffix: string): ValueType<number> {
+  return {
+    ...type,
+    parse(text, syntax) {
+      const parsed = type.parse(text, syntax);
+      const ms = parsed.ok ? undefined : parseDuration(text, bareUnitMs);
+      return ms === undefined ? parsed : type.parse(`${Math.round(ms)}${msSuffix}`, syntax);
+    },
+  };
+}
+
+/** A duration in which a number without a unit means hours. */
+export function hoursOrDuration(maxMs?: number): ValueType<number> {
+  return withDurations(hoursOrInterval(maxMs), 3_600_000, "ms");
+}
+
+/** A duration of up to 24 days in which a number without a unit means milliseconds. */
+export function millisecondsOrDuration(): ValueType<number> {
+  const type = withDurations(integer("ms", { min: 0 }), 1, "");
+  return { ...type, name: "duration", range: "ms, or with a unit: 30s 1m; at most 24 days" };
+}

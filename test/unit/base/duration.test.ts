@@ -1,0 +1,42 @@
+import { expect, it } from "vitest";
+import { configFromEntries } from "../../../src/config/load.ts";
+import { keepLimits } from "../../../src/config/schema/history-options.ts";
+import { parsePointInTime } from "../../../src/history/point-in-time.ts";
+import { type Duration, durationMs } from "../../../src/testing/duration.ts";
+
+const configWith = (entries: Record<string, string>) =>
+  configFromEntries({ dataDir: "/data", clientPort: "2181", ...entries });
+
+it.each([
+  ["250ms", 250],
+  ["90S", 90_000],
+  ["1m", 60_000],
+  ["30min", 1_800_000],
+  ["1.5h", 5_400_000],
+  ["2 days", 172_800_000],
+  ["1w", 604_800_000],
+])("%s means the same in every option and function", (text, ms) => {
+  const { backup, storage } = configWith({
+    "backup.interval": text,
+    "backup.fullInterval": text,
+    "snapshot.restTime": text,
+  });
+  expect([backup.intervalMs, backup.fullIntervalMs, storage.snapshotRestMs]).toEqual([ms, ms, ms]);
+  expect(keepLimits.parse(text, "property")).toMatchObject({ ok: true, value: { ageMs: ms } });
+  expect(parsePointInTime(`${text} ago`, 1e12)).toEqual({ timeMs: 1e12 - ms });
+  expect(durationMs(text as Duration, "test")).toBe(ms);
+});
+
+it("a number without a unit keeps the unit of its option", () => {
+  const { backup, storage } = configWith({ "backup.interval": "2", "snapshot.restTime": "2" });
+  expect([backup.intervalMs, storage.snapshotRestMs]).toEqual([7_200_000, 2]);
+});
+
+it("history.keep warns that m means minutes", () => {
+  expect(keepLimits.parse("6m,1GiB", "property")).toHaveProperty("correction");
+  expect(keepLimits.parse("6min,1MB", "property")).not.toHaveProperty("correction");
+});
+
+it("Apache's purge interval keeps Apache's grammar", () => {
+  expect(() => configWith({ "autopurge.purgeInterval": "1w" })).toThrow("Illegal time interval suffix");
+});
