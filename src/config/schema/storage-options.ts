@@ -1,3 +1,4 @@
+import { millisecondsOrDuration } from "../duration-type.ts";
 import { ENSEMBLE, named, type Options, passThrough } from "../option.ts";
 import { choice, hoursOrInterval, ratio } from "../text-type.ts";
 import { bool, integer, onUnlessNo } from "../value-type.ts";
@@ -27,7 +28,7 @@ export const storageOptions = {
     key: "snapshot.minInterval",
     aliases: ["snapshot.restTime"],
     properties: ["zookeeper.snapshot.minInterval", "zookeeper.snapshot.restTime"],
-    type: integer("ms", { min: 0 }),
+    type: millisecondsOrDuration(),
     default: 60_000,
     defaultText: "60000, or 0 if snapCount or snapSizeLimitInKb is set",
     importance: "rarely",
