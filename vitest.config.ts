@@ -13,7 +13,7 @@ export default defineConfig({
   test: {
     projects: [
       { extends: true, test: { name: "unit", ...filesOf("unit"), ...SHARED } },
-      { extends: true, test: { name: "formats", ...filesOf("formats"), ...SHARED } },
+      { extends: true, test: { name: "components", ...filesOf("components"), ...SHARED } },
       { extends: true, test: { name: "integration", ...filesOf("integration"), ...ISOLATED } },
       { extends: true, test: { name: "processes", ...filesOf("processes"), ...ISOLATED } },
       // These only compute, and CI runs them beside other suites.

@@ -20,6 +20,8 @@ export interface ScriptedClusterOptions {
   readonly bug?: PlantedBug | undefined;
   /** Replaces the usual checkers. */
   readonly checkers?: readonly Checker[];
+  /** Whether a member that fails or loses power at a write is restarted. The default is true. */
+  readonly restartsMembers?: boolean;
   /** Where a readable trace goes. */
   readonly write?: Write | undefined;
 }
@@ -29,7 +31,7 @@ export class ScriptedCluster {
   readonly clock = new VirtualClock();
   readonly world: World;
   readonly network: VirtualNetwork;
-  /** They are stopped at first. One that fails or loses power at a write is restarted. */
+  /** They are stopped at first. */
   readonly members: readonly VirtualMember[];
   #clients = 0;
 
@@ -55,14 +57,21 @@ export class ScriptedCluster {
     }
   }
 
-  private constructor({ seed, write, checkers = allCheckers() }: ScriptedClusterOptions) {
+  private constructor({
+    seed,
+    write,
+    checkers = allCheckers(),
+    restartsMembers = true,
+  }: ScriptedClusterOptions) {
     const { clock } = this;
     const nowMs = (): number => clock.now().elapsedMs;
     const shape = { ...shapeOf(seed, 3, "plain"), observers: [], operator: "none", snapCount: 1000 } as const;
     const membership = membershipTextOf(shape);
     this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });
     this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world });
-    const ended = (member: VirtualMember): void => void clock.after(RESTART_MS, () => member.start());
+    const ended = (member: VirtualMember): void => {
+      if (restartsMembers) clock.after(RESTART_MS, () => member.start());
+    };
     const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeStranger: false };
     this.members = shape.voters.map(
       (sid) => new VirtualMember({ sid, config: zooCfgOf(sid, membership, shape), ...machine }),

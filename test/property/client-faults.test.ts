@@ -4,7 +4,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import type { Client } from "../../src/client/client.ts";
 import { ZooKeeperError } from "../../src/client/errors.ts";
 import type { GapEvent, WatchEvent } from "../../src/client/types.ts";
-import { VirtualEnsemble } from "../support/core/virtual-ensemble.ts";
+import { SimulatedServer } from "../support/core/simulated-server.ts";
 
 const ROUNDS = 60;
 
@@ -49,10 +49,10 @@ function mirror(zk: Client, watched: Set<string>): (event: WatchEvent | GapEvent
 async function run(seed: number): Promise<{ readonly unknown: number; readonly applied: number }> {
   const rng = createPrng(seed);
   const clock = new VirtualClock();
-  const ensemble = new VirtualEnsemble(clock, rng);
-  await ensemble.start();
+  const server = new SimulatedServer(clock, rng);
+  await server.start();
   const options = { sessionTimeoutMs: 6000, requestDeadlineMs: Number.POSITIVE_INFINITY };
-  const zk = ensemble.client(options);
+  const zk = server.client(options);
   await clock.runUntil(zk.create("/w"));
   await clock.runUntil(zk.create("/p"));
   const watched = new Set<string>();
@@ -66,13 +66,13 @@ async function run(seed: number): Promise<{ readonly unknown: number; readonly a
       protectedCreates.push(zk.create("/p/n-", { mode: "persistent-sequential", protection: "guid" }));
     await clock.advance(rng.below(60));
     const fault = rng.below(12);
-    if (fault === 0) await ensemble.crash();
-    else if (fault < 3) ensemble.cut();
+    if (fault === 0) await server.crash();
+    else if (fault < 3) server.cut();
   }
   await clock.advance(60_000);
   await clock.runUntil(Promise.allSettled(attempts.all.map(({ result }) => result)));
   const made = await clock.runUntil(Promise.all(protectedCreates));
-  const witness = ensemble.client(options);
+  const witness = server.client(options);
   const { children } = await clock.runUntil(witness.children("/w"));
   const { children: guarded } = await clock.runUntil(witness.children("/p"));
   const there = new Set(children);

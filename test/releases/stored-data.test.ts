@@ -13,7 +13,7 @@ import {
   SETTINGS,
   shell,
 } from "../support/release/stored-data.ts";
-import { TestEnsemble } from "../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../support/servers/in-process-ensemble.ts";
 import { RecordedLog, temporaryDirectory } from "../support/servers/test-server.ts";
 
 function newDirectory(): string {
@@ -56,7 +56,7 @@ describe.each(RELEASES)("what $commit stored", (release) => {
   });
 
   it("a killed ensemble in which one member is an epoch behind opens", async () => {
-    const ensemble = await TestEnsemble.create(3, SETTINGS);
+    const ensemble = await InProcessEnsemble.create(3, SETTINGS);
     onTestFinished(() => ensemble.end());
     for (const id of ensemble.ids) dataDirOf(`member-${id}`, ensemble.member(id).dataDir);
     await ensemble.start();

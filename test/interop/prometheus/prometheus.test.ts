@@ -11,14 +11,18 @@ import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
 import { fourLetterWord } from "../../support/servers/apache.ts";
-import { RecordedLog, startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import {
+  RecordedLog,
+  startInProcessServer,
+  stopInProcessServers,
+} from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 import { RULES, startPrometheus } from "./prometheus-process.ts";
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8");
 const fired = new Set<string>();
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 async function startEnsemble() {
   const ports = [await freePort(), await freePort(), await freePort()];
@@ -138,7 +142,7 @@ it("alerts fire for the faults of one server", async () => {
     maxClientCnxns: "1",
     preAllocSize: "1024",
   };
-  const started = await startTestServer(settings, { disk: disk.disk });
+  const started = await startInProcessServer(settings, { disk: disk.disk });
   const zk = await connect(`127.0.0.1:${started.port}`);
   const { fires, scrapes } = await watchAlerts([port]);
   await fires("SlowDisk", async () => {
@@ -165,7 +169,7 @@ it("alerts fire for the faults of one server", async () => {
 
 it("an alert fires for a sequence counter near its end", async () => {
   const dataDir = await dataDirWithCounters({ "/lock": 2_000_000_000 });
-  const { server, port } = await startTestServer({ ...EXPORTER, dataDir });
+  const { server, port } = await startInProcessServer({ ...EXPORTER, dataDir });
   const { fires, scrapes } = await watchAlerts([server.metricsPort!]);
   await scrapes();
   await fires("SequenceCounterNearEnd", async () =>

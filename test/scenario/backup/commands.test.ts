@@ -7,7 +7,7 @@ import { commandsOf } from "../../support/clients/backup-commands.ts";
 import { LoggedHistory } from "../../support/data/logged-history.ts";
 import { newDisk } from "../../support/data/storage.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
@@ -137,7 +137,7 @@ describe("menagerie backup and restore", () => {
   });
 
   test("continue a backup on another member, and find the leader for a restore", async () => {
-    const ensemble = await TestEnsemble.create(3, {
+    const ensemble = await InProcessEnsemble.create(3, {
       "admin.enableServer": "true",
       "admin.serverAddress": "127.0.0.1",
       "admin.serverPort": "0",

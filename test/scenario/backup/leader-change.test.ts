@@ -6,12 +6,12 @@ import { restoreBackup, verifyBackups } from "../../../src/backup/restore-backup
 import { directoryStore } from "../../../src/backup/stores/directory-store.ts";
 import { connect } from "../../../src/client/index.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 test("the next leader continues the scheduled backups, in files that only their owner can read", async () => {
   const location = temporaryDirectory("backups");
-  const ensemble = await TestEnsemble.create(3, { "backup.to": location, "backup.interval": "100ms" });
+  const ensemble = await InProcessEnsemble.create(3, { "backup.to": location, "backup.interval": "100ms" });
   onTestFinished(async () => {
     await ensemble.end();
     rmSync(location, { recursive: true, force: true });

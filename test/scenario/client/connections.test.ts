@@ -15,9 +15,9 @@ import {
 import { TestTime } from "../../../src/testing/test-time.ts";
 import { listenForClients } from "../../../src/transport/client-listener.ts";
 import { frame, OPEN_ACL, requestBytes, WireClient } from "../../support/clients/wire-client.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 const NEW_SESSION = {
   protocolVersion: 0,
@@ -31,7 +31,7 @@ const NEW_SESSION = {
 /** A server for which time passes only when the test says so. */
 async function startUntimed(entries: Readonly<Record<string, string>> = {}) {
   const time = new TestTime({ now: () => ({ elapsedMs: 1_000_000, wallMs: 1_700_000_000_000 }) });
-  return { time, ...(await startTestServer(entries, { clock: time, timer: time })) };
+  return { time, ...(await startInProcessServer(entries, { clock: time, timer: time })) };
 }
 
 const get = (client: WireClient, path: string, watch = false) =>
@@ -41,7 +41,7 @@ const set = (client: WireClient, path: string, data: Uint8Array) =>
 
 describe("handshake", () => {
   it("gives a session, its password and the negotiated timeout", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const client = await WireClient.connect(port, { timeoutMs: 1 });
     expect(client.session).toMatchObject({ timeOut: 4000, readOnly: false });
     expect(client.session.sessionId.hi >>> 24).toBe(1);
@@ -51,7 +51,7 @@ describe("handshake", () => {
   });
 
   it("answers a request without readOnly byte without one", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const client = await WireClient.open(port);
     const length = new Promise<number>((resolve) =>
       client.socket.once("data", (chunk) => resolve(chunk.readInt32BE(0))),
@@ -61,7 +61,7 @@ describe("handshake", () => {
   });
 
   it("continues a session on a new connection, also after a restart of the server", async () => {
-    const first = await startTestServer();
+    const first = await startInProcessServer();
     const client = await WireClient.connect(first.port);
     await client.request(OpCode.create, CreateRequest, {
       path: "/ephemeral",
@@ -80,7 +80,7 @@ describe("handshake", () => {
   });
 
   it("refuses a wrong password and an unknown session alike, and closes", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     const thief = await WireClient.connect(port, {
       sessionId: client.session.sessionId,
@@ -97,14 +97,14 @@ describe("handshake", () => {
   });
 
   it("closes on a client that has seen more than the server has", async () => {
-    const { port, log } = await startTestServer();
+    const { port, log } = await startInProcessServer();
     const client = await WireClient.open(port);
     await expect(client.handshake({ lastZxidSeen: 1000 })).rejects.toThrow("closed");
     expect(log.messages("info").join()).toMatch(/zxid 0x3e8/);
   });
 
   it("takes requests that come in one segment with the ConnectRequest", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const client = await WireClient.open(port);
     client.socket.cork();
     const session = client.handshake();
@@ -119,7 +119,7 @@ describe("handshake", () => {
 
 describe("what is malformed", () => {
   it("closes the connection with one line and leaves the others alone", async () => {
-    const { port, log } = await startTestServer();
+    const { port, log } = await startInProcessServer();
     const good = await WireClient.connect(port);
     const bad = [
       { name: "header too short", bytes: Buffer.from([0, 0, 0, 3, 1, 2, 3]) },
@@ -139,7 +139,7 @@ describe("what is malformed", () => {
   });
 
   it("closes on a first frame that is no ConnectRequest", async () => {
-    const { port, log } = await startTestServer();
+    const { port, log } = await startInProcessServer();
     const client = await WireClient.open(port);
     client.send(Buffer.from([0, 0, 0, 5, 1, 2, 3, 4, 5]));
     await client.closed;
@@ -147,7 +147,7 @@ describe("what is malformed", () => {
   });
 
   it("takes a frame of jute.maxbuffer and refuses one more", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     const request = { path: "/large", data: Buffer.alloc(0), acl: OPEN_ACL, flags: 0 };
     const room = 0xfffff - requestBytes(1, OpCode.create, CreateRequest, request).length;
@@ -157,7 +157,7 @@ describe("what is malformed", () => {
   });
 
   it("lets nobody wait for a client that stops in the middle of a frame", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const [half, whole] = [await WireClient.connect(port), await WireClient.connect(port)];
     half.send(Buffer.from([0, 0, 1, 0, 0, 0, 0, 1]));
     expect((await whole.create("/whole")).err).toBe(0);
@@ -166,7 +166,7 @@ describe("what is malformed", () => {
 
 describe("limits", () => {
   it("resets connections beyond maxClientCnxns", async () => {
-    const { port, server } = await startTestServer({ maxClientCnxns: "2" });
+    const { port, server } = await startInProcessServer({ maxClientCnxns: "2" });
     const clients = [await WireClient.connect(port), await WireClient.connect(port)];
     const refused = await WireClient.open(port).then(
       (client) => client.closed,
@@ -181,7 +181,7 @@ describe("limits", () => {
 
   it("gives up a client that does not read its answers, at a limit with its unit", async () => {
     const outputBytesMax = 8_000_000;
-    const { port, log, server } = await startTestServer(
+    const { port, log, server } = await startInProcessServer(
       {},
       { listen: (options) => listenForClients({ ...options, outputBytesMax }) },
     );
@@ -201,7 +201,7 @@ describe("limits", () => {
 
   it("serves a client that reads slowly, however much it asks for, from little memory", async () => {
     const outputBytesMax = 8_000_000;
-    const { port } = await startTestServer(
+    const { port } = await startInProcessServer(
       {},
       { listen: (options) => listenForClients({ ...options, outputBytesMax }) },
     );
@@ -249,7 +249,7 @@ describe("sessions and watches over real sockets", () => {
   });
 
   it("sends the event before the answer to a later read, with all that came in one turn", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const [watcher, writer] = [await WireClient.connect(port), await WireClient.connect(port)];
     await writer.create("/node", Buffer.from("old"));
     await get(watcher, "/node", true);
@@ -261,7 +261,7 @@ describe("sessions and watches over real sockets", () => {
 
 describe("four-letter words", () => {
   it("are answered by the running server", async () => {
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     await client.create("/node");
     expect(await WireClient.command(port, "ruok")).toBe("imok");
@@ -274,7 +274,7 @@ describe("four-letter words", () => {
   });
 
   it("run only when they are allowed", async () => {
-    const { port } = await startTestServer({ "4lw.commands.whitelist": "ruok" });
+    const { port } = await startInProcessServer({ "4lw.commands.whitelist": "ruok" });
     expect(await WireClient.command(port, "stat")).toBe(
       "stat is not executed because it is not in the whitelist.\n",
     );
@@ -284,7 +284,7 @@ describe("four-letter words", () => {
 
 describe("arbitrary bytes", () => {
   it("end at most their own connection", async () => {
-    const { port, server } = await startTestServer({ maxClientCnxns: "0" });
+    const { port, server } = await startInProcessServer({ maxClientCnxns: "0" });
     const witness = await WireClient.connect(port);
     const greeting = frame(encodeConnectRequest(NEW_SESSION));
     const chunk = fc.uint8Array({ maxLength: 200 });

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
 const rejection = vi.hoisted(() => ({ code: "" }));
 
@@ -14,13 +14,13 @@ vi.mock("node:fs", async (original) => {
   return { ...fs, fsync };
 });
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 it.each(["EINVAL", "EPERM"])(
   "a server that cannot sync directories (%s) warns once and serves",
   async (code) => {
     rejection.code = code;
-    const { port, log } = await startTestServer();
+    const { port, log } = await startInProcessServer();
     await using zk = await connect(`127.0.0.1:${port}`);
     await zk.create("/a");
     const warnings = log.messages("warn").filter((message) => message.includes("cannot sync directories"));
@@ -30,5 +30,5 @@ it.each(["EINVAL", "EPERM"])(
 
 it("a real I/O error while syncing a directory still ends the start", async () => {
   rejection.code = "EIO";
-  await expect(startTestServer()).rejects.toThrow("EIO");
+  await expect(startInProcessServer()).rejects.toThrow("EIO");
 });

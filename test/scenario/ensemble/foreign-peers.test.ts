@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, connect as dial, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/connect.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
 /**
  * Peers with other settings for TLS and SASL between servers than ours, over real sockets (quorum-protocol 1.7, 1.8).
@@ -39,12 +39,12 @@ const HELLOS: readonly (readonly [string, Buffer, RegExp])[] = [
   ["SASL", SASL_HELLO, /it authenticates by SASL \(quorum.auth.learnerRequireSasl=true there\)/],
 ];
 
-let ensemble: TestEnsemble;
+let ensemble: InProcessEnsemble;
 const sockets: Socket[] = [];
 const servers: Server[] = [];
 
 beforeEach(async () => {
-  ensemble = await TestEnsemble.create(3);
+  ensemble = await InProcessEnsemble.create(3);
 });
 
 afterEach(async () => {

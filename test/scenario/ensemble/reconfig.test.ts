@@ -5,16 +5,16 @@ import { type Disk, DiskError } from "../../../src/base/ports.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { freePort } from "../../support/free-port.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
 /** Reconfigs over real sockets and files: what they move, and what a restart makes of the files. */
 
-let ensemble: TestEnsemble;
+let ensemble: InProcessEnsemble;
 let leader: number;
 const clients: Awaited<ReturnType<typeof connect>>[] = [];
 
 beforeEach(async () => {
-  ensemble = await TestEnsemble.create(3, { reconfigEnabled: "true", skipACL: "yes" });
+  ensemble = await InProcessEnsemble.create(3, { reconfigEnabled: "true", skipACL: "yes" });
   await ensemble.start();
   leader = await ensemble.untilServing();
 });

@@ -8,11 +8,11 @@ import { connect } from "../../../src/client/connect.ts";
 import { createNodeNetwork } from "../../../src/transport/node-network.ts";
 import { newDisk } from "../../support/data/storage.ts";
 import { freePort } from "../../support/free-port.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
 /** Members of an ensemble in one process, over real sockets and real directories. */
 
-let ensemble: TestEnsemble;
+let ensemble: InProcessEnsemble;
 const clients: Awaited<ReturnType<typeof connect>>[] = [];
 
 afterEach(async () => {
@@ -36,7 +36,7 @@ function complaints(id: number): string[] {
 
 describe("a member that must not start", () => {
   it("is not one of the servers listed", async () => {
-    ensemble = await TestEnsemble.create(3);
+    ensemble = await InProcessEnsemble.create(3);
     writeFileSync(join(ensemble.member(1).dataDir, "myid"), "9");
     await expect(ensemble.start(1)).rejects.toMatchObject({
       exitCode: 1,
@@ -45,7 +45,7 @@ describe("a member that must not start", () => {
   });
 
   it("has epochs that do not fit its data", async () => {
-    ensemble = await TestEnsemble.create(3);
+    ensemble = await InProcessEnsemble.create(3);
     await ensemble.start();
     await ensemble.untilServing();
     await ensemble.stop(1);
@@ -62,7 +62,7 @@ describe("a member that must not start", () => {
   });
 
   it("finds its election port taken, and ends with exit code 14", async () => {
-    ensemble = await TestEnsemble.create(3);
+    ensemble = await InProcessEnsemble.create(3);
     const electionPort = Number(/:(\d+):participant/.exec(ensemble.member(1).line)![1]);
     const squatter = createServer().listen(electionPort, "127.0.0.1");
     await once(squatter, "listening");
@@ -81,7 +81,7 @@ describe("a member that must not start", () => {
 
 describe("three servers", () => {
   it("elect a leader, replicate, and survive the loss of one", async () => {
-    ensemble = await TestEnsemble.create(3);
+    ensemble = await InProcessEnsemble.create(3);
     await ensemble.start();
     const leader = await ensemble.untilServing();
     const [a, b] = await Promise.all(ensemble.ids.filter((id) => id !== leader).map((id) => client(id)));
@@ -101,7 +101,7 @@ describe("three servers", () => {
   });
 
   it("serve when the first address of each cannot be bound, and name it", async () => {
-    ensemble = await TestEnsemble.create(3);
+    ensemble = await InProcessEnsemble.create(3);
     const missing: number[] = [];
     const entries: Record<string, string> = { "multiAddress.enabled": "true" };
     for (const id of ensemble.ids) {
@@ -128,7 +128,7 @@ describe("three servers", () => {
   });
 
   it("bring a wiped one back with a snapshot, which is on its disk then", async () => {
-    ensemble = await TestEnsemble.create(3, { forceSnapshotSync: "true" });
+    ensemble = await InProcessEnsemble.create(3, { forceSnapshotSync: "true" });
     await ensemble.start();
     await ensemble.untilServing();
     const writer = await client(2);
@@ -155,7 +155,7 @@ describe("three servers", () => {
   });
 
   it("send a snapshot while they write, and it fits what comes behind it", async () => {
-    ensemble = await TestEnsemble.create(3, { forceSnapshotSync: "true" });
+    ensemble = await InProcessEnsemble.create(3, { forceSnapshotSync: "true" });
     await ensemble.start();
     await ensemble.untilServing();
     const writer = await client(2);
@@ -187,7 +187,7 @@ describe("three servers", () => {
   });
 
   it("lose one whose disk breaks: it ends with one line, and the others go on", async () => {
-    ensemble = await TestEnsemble.create(3);
+    ensemble = await InProcessEnsemble.create(3);
     const disk = newDisk();
     await disk.makeDirectory(ensemble.member(1).dataDir);
     await Promise.all([ensemble.startWith(1, { disk }), ensemble.start(2, 3)]);

@@ -13,7 +13,7 @@ import {
 } from "../../../src/recipes/index.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { childCount } from "../../support/servers/recipe-world.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
 const END = 2 ** 31 - 1;
 const MESSAGE = /the sequence counter of \/r\S* has reached its end/;
@@ -21,11 +21,11 @@ const MESSAGE = /the sequence counter of \/r\S* has reached its end/;
 const clients: Client[] = [];
 afterEach(async () => {
   await Promise.all(clients.splice(0).map((client) => client.close()));
-  await stopTestServers();
+  await stopInProcessServers();
 });
 
 async function clientWith(counters: Readonly<Record<string, number>>): Promise<Client> {
-  const { port } = await startTestServer({
+  const { port } = await startInProcessServer({
     dataDir: await dataDirWithCounters(counters),
     preAllocSize: "64",
   });

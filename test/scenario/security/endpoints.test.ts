@@ -13,7 +13,7 @@ import { connectPayload } from "../../support/core/core-harness.ts";
 import { QuorumSecrets } from "../../support/ensemble/quorum-secrets.ts";
 import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
 // Walks the table of docs/entrances.md on an ensemble that has the settings of that page. Server 2 leads and server 1
 // follows. Server 3 is not started, so that a caller can claim its id.
@@ -23,7 +23,7 @@ const PAGE = readDocs("entrances.md");
 const secrets = new QuorumSecrets();
 const trusted = secrets.authority.issue("server");
 const foreign = new TestCa("Other").issue("stranger");
-let ensemble: TestEnsemble;
+let ensemble: InProcessEnsemble;
 let observerMasterPort: number;
 
 /** The page's settings, with this test's files and with free ports on the loopback interface. */
@@ -47,7 +47,7 @@ function closedSettings(): Record<string, string> {
 
 beforeAll(async () => {
   // Long limits keep a busy machine from causing an election, which would change the zxid.
-  ensemble = await TestEnsemble.create(3, { tickTime: "5000" });
+  ensemble = await InProcessEnsemble.create(3, { tickTime: "5000" });
   observerMasterPort = await freePort();
   for (const id of [1, 2]) await ensemble.startWith(id, {}, closedSettings());
   for (const id of [1, 2]) await ensemble.server(id).ready();

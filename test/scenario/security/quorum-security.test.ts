@@ -12,7 +12,7 @@ import {
   TLS_STEPS,
 } from "../../support/ensemble/quorum-secrets.ts";
 import { badKeyStores } from "../../support/security/test-ca.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
 type Settings = Record<string, string>;
 
@@ -25,14 +25,14 @@ const EAGER = { "fastleader.minNotificationInterval": "10", "fastleader.maxNotif
 afterAll(() => secrets.dispose());
 
 /** Starts the first servers of an ensemble of two, which therefore serves only if they accept each other. */
-async function start(...settings: Settings[]): Promise<TestEnsemble> {
-  const ensemble = await TestEnsemble.create(2, EAGER);
+async function start(...settings: Settings[]): Promise<InProcessEnsemble> {
+  const ensemble = await InProcessEnsemble.create(2, EAGER);
   onTestFinished(() => ensemble.end());
   for (const [at, entries] of settings.entries()) await ensemble.startWith(at + 1, {}, entries);
   return ensemble;
 }
 
-function warned(ensemble: TestEnsemble, id: number, words: string): Promise<void> {
+function warned(ensemble: InProcessEnsemble, id: number, words: string): Promise<void> {
   const { log } = ensemble.member(id);
   return ensemble.until(`server ${id} warns: ${words}`, () =>
     log.messages("warn").some((line) => line.includes(words)),

@@ -12,7 +12,7 @@ import { eventStream } from "../../support/clients/event-stream.ts";
 import { ApiCaller } from "../../support/dashboard/api-caller.ts";
 import { runHistoricalCommand } from "../../support/history/run-command.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
-import { TestEnsemble } from "../../support/servers/test-ensemble.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 const SUPER = "super:super-s3cr3t";
@@ -163,7 +163,7 @@ describe("redact", () => {
   );
 
   test("holds on every member, from the logs and after restarts", async () => {
-    const ensemble = await TestEnsemble.create(3, ENTRIES);
+    const ensemble = await InProcessEnsemble.create(3, ENTRIES);
     onTestFinished(() => ensemble.end());
     const restartAll = async () => {
       for (const id of ensemble.ids) await ensemble.stop(id);

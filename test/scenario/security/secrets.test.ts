@@ -7,12 +7,16 @@ import { connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { searchForSecrets, streamSearch, takeLeaks } from "../../support/security/secret-search.ts";
 import { fourLetterWord, Subject } from "../../support/servers/apache.ts";
-import { startTestServer, stopTestServers, temporaryDirectory } from "../../support/servers/test-server.ts";
+import {
+  startInProcessServer,
+  stopInProcessServers,
+  temporaryDirectory,
+} from "../../support/servers/test-server.ts";
 
 // support/secret-watch.ts searches what these tests provoke, as it does for every other test.
 
 const directory = temporaryDirectory("secrets");
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 afterAll(() => rmSync(directory, { recursive: true }));
 
 function file(name: string, text: string): string {
@@ -36,7 +40,7 @@ describe("no secret is shown", () => {
       "ssl.quorum.trustStore.password": "trust-s3cr3t",
       "audit.enable": "true",
     };
-    const { server, port, dataDir } = await startTestServer(entries);
+    const { server, port, dataDir } = await startInProcessServer(entries);
     await server.ready();
     const logIn = (password: string) =>
       connect(`127.0.0.1:${port}`, { sasl: { mechanism: "DIGEST-MD5", username: "bob", password } });
@@ -67,7 +71,7 @@ describe("no secret is shown", () => {
     "user_bob=a;b s3cr3t",
     "user_bob=a s3cr3t=",
   ])("by the error for %s in a JAAS file", async (options) => {
-    await expect(startTestServer(jaas(options))).rejects.toThrow("jaas.conf line 1");
+    await expect(startInProcessServer(jaas(options))).rejects.toThrow("jaas.conf line 1");
     expect(takeLeaks()).toEqual([]);
   });
 
@@ -82,7 +86,7 @@ describe("the search finds a secret that is planted in", () => {
   const expectLeakIn = (where: string): void => expect(takeLeaks().join("\n")).toContain(`${where}: `);
 
   it("a log, a four-letter word and an answer of the AdminServer", async () => {
-    const { server, port } = await startTestServer({ ...ADMIN, "audit.enable": "true" });
+    const { server, port } = await startInProcessServer({ ...ADMIN, "audit.enable": "true" });
     await server.ready();
     const client = await connect(`127.0.0.1:${port}`);
     await client.create("/s3cr3t", { mode: "ephemeral" });

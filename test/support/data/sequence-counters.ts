@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { encodeTxn } from "../../../src/protocol/txn.ts";
-import { startTestServer, temporaryDirectory } from "../servers/test-server.ts";
+import { startInProcessServer, temporaryDirectory } from "../servers/test-server.ts";
 import { logBytes } from "./storage.ts";
 import { createBody, deleteBody, logged } from "./tree.ts";
 
@@ -17,7 +17,7 @@ export async function dataDirWithCounters(counters: Readonly<Record<string, numb
   ]);
   const zxids = bodies.map((_, index) => index + 1);
   // The first start writes the empty snapshot that the log continues.
-  await (await startTestServer({ dataDir })).server.close();
+  await (await startInProcessServer({ dataDir })).server.close();
   writeFileSync(
     join(dataDir, "version-2/log.1"),
     logBytes(zxids, (zxid) => encodeTxn(logged(zxid, bodies[zxid - 1]!))),

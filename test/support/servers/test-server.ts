@@ -47,13 +47,13 @@ export function temporaryDirectory(purpose: string): string {
   return mkdtempSync(join(tmpdir(), `menagerie-${purpose}-`));
 }
 
-export interface TestServer {
+export interface InProcessServer {
   readonly server: RunningServer;
   readonly port: number;
   readonly dataDir: string;
   readonly log: RecordedLog;
   /** Stops it and starts another on the same data; this one is not usable any more. */
-  restart(entries?: Readonly<Record<string, string>>): Promise<TestServer>;
+  restart(entries?: Readonly<Record<string, string>>): Promise<InProcessServer>;
 }
 
 const DEFAULTS = {
@@ -68,11 +68,11 @@ const DEFAULTS = {
 const running = new Set<RunningServer>();
 const directories = new Set<string>();
 
-/** A server in this process on a port of the system's choice; {@link stopTestServers} ends and removes everything. */
-export async function startTestServer(
+/** A server in this process on a port of the system's choice; {@link stopInProcessServers} ends and removes everything. */
+export async function startInProcessServer(
   entries: Readonly<Record<string, string>> = {},
   ports: ServerPorts = {},
-): Promise<TestServer> {
+): Promise<InProcessServer> {
   const dataDir = entries.dataDir ?? temporaryDirectory("server");
   if (entries.dataDir === undefined) directories.add(dataDir);
   const log = new RecordedLog();
@@ -88,15 +88,17 @@ export async function startTestServer(
     log,
     async restart(changed = {}) {
       await server.close();
-      return startTestServer({ ...entries, ...changed, dataDir }, ports);
+      return startInProcessServer({ ...entries, ...changed, dataDir }, ports);
     },
   };
 }
 
 /** For afterEach. */
-export async function stopTestServers(): Promise<void> {
+export async function stopInProcessServers(): Promise<void> {
   await Promise.all([...running].map((server) => server.close()));
   running.clear();
   for (const directory of directories) rmSync(directory, { recursive: true, force: true });
   directories.clear();
 }
+
+export { startInProcessServer as startTestServer, stopInProcessServers as stopTestServers };

@@ -8,10 +8,19 @@ export interface Suite {
   readonly script: string;
 }
 
+/** Modules whose tests need real servers, sockets or child processes. They are too slow for the inner loop. */
+const UNITS_WITH_IO = [
+  "unit/backup",
+  "unit/doctor",
+  "unit/history",
+  "unit/testing",
+  "unit/transport/tls",
+] as const;
+
 /** Every suite. test/README.md describes them, and test/repo/suites.test.ts checks that no file is left out. */
 export const SUITES = {
   unit: { folders: ["unit", "repo"], script: "test" },
-  formats: { folders: ["golden", "property"], script: "test" },
+  components: { folders: ["golden", "property", ...UNITS_WITH_IO], script: "test" },
   integration: { folders: ["scenario", "fault", "docs"], script: "test" },
   processes: { folders: ["scenario/ensemble", "scenario/server", "docs/commands"], script: "test:processes" },
   simulation: { folders: ["simulation"], script: "test:simulation" },

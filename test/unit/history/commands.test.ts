@@ -5,11 +5,15 @@ import { runZkCli } from "../../../src/cli/shell/run-zk-cli.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, connect, op, parseAcl } from "../../../src/client/index.ts";
 import { jsonLines, runHistoricalCommand } from "../../support/history/run-command.ts";
-import { startTestServer, stopTestServers, type TestServer } from "../../support/servers/test-server.ts";
+import {
+  type InProcessServer,
+  startInProcessServer,
+  stopInProcessServers,
+} from "../../support/servers/test-server.ts";
 
 const ALICE = "--auth alice:secret";
 const ONLY_ALICE = parseAcl("auth::cdrwa");
-let server: TestServer;
+let server: InProcessServer;
 let address: string;
 let zk: Client;
 
@@ -20,7 +24,7 @@ beforeAll(async () => {
     "admin.serverPort": "0",
     "admin.serverAddress": "127.0.0.1",
   };
-  server = await startTestServer({ ...entries, preAllocSize: "64", forceSync: "no" });
+  server = await startInProcessServer({ ...entries, preAllocSize: "64", forceSync: "no" });
   await server.server.ready();
   address = `127.0.0.1:${server.port}`;
   zk = await connect(address, { auth: [{ scheme: "digest", auth: "alice:secret" }] });
@@ -30,7 +34,7 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(async () => {
   await zk.close();
-  await stopTestServers();
+  await stopInProcessServers();
 });
 
 const online = (line: string, prompt?: () => Promise<string>) =>

@@ -10,13 +10,17 @@ import { HistoryFixture } from "../../support/history/history-fixture.ts";
 import { txnsIn } from "../../support/history/history-model.ts";
 import { randomWrites } from "../../support/history/random-writes.ts";
 import { runHistoricalCommand } from "../../support/history/run-command.ts";
-import { startTestServer, stopTestServers, type TestServer } from "../../support/servers/test-server.ts";
+import {
+  type InProcessServer,
+  startInProcessServer,
+  stopInProcessServers,
+} from "../../support/servers/test-server.ts";
 
-let server: TestServer;
+let server: InProcessServer;
 let zk: Client;
 
 beforeAll(async () => {
-  server = await startTestServer({
+  server = await startInProcessServer({
     "admin.enableServer": "true",
     "admin.serverPort": "0",
     "admin.serverAddress": "127.0.0.1",
@@ -30,7 +34,7 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(async () => {
   await zk.close();
-  await stopTestServers();
+  await stopInProcessServers();
 });
 
 const run = (line: string) => runHistoricalCommand(`${line} --server 127.0.0.1:${server.port}`);

@@ -3,9 +3,9 @@ import { afterEach, expect, test } from "vitest";
 import type { Timer } from "../../../src/base/ports.ts";
 import { connect } from "../../../src/client/index.ts";
 import { nodeTimer } from "../../../src/server/node-ports.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 /** Shortens the ten seconds between two rounds of the indexer. */
 const timer: Timer = {
@@ -15,7 +15,7 @@ const timer: Timer = {
 
 test("a server indexes its logs by itself, and purges as history.keep says", async () => {
   const entries = { snapCount: "4", preAllocSize: "64", forceSync: "no", "admin.enableServer": "false" };
-  const { dataDir, port, server } = await startTestServer(entries);
+  const { dataDir, port, server } = await startInProcessServer(entries);
   const has = (name: string) => existsSync(`${dataDir}/version-2/${name}`);
   const zk = await connect(`127.0.0.1:${port}`);
   while (readdirSync(`${dataDir}/version-2`).filter((name) => name.startsWith("snapshot.")).length < 7)
@@ -26,7 +26,7 @@ test("a server indexes its logs by itself, and purges as history.keep says", asy
     ["1d", true],
     ["0MB", false],
   ] as const) {
-    const again = await startTestServer({ ...entries, dataDir, "history.keep": keep }, { timer });
+    const again = await startInProcessServer({ ...entries, dataDir, "history.keep": keep }, { timer });
     await expect.poll(() => has("history/index.log.1.16"), { timeout: 30_000, interval: 10 }).toBe(isKept);
     await again.server.close();
     expect(has("log.1")).toBe(isKept);

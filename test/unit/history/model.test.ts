@@ -6,14 +6,14 @@ import type { LoggedTxn } from "../../../src/protocol/txn.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
 import { HistoryModel, linesOf, txnsIn } from "../../support/history/history-model.ts";
 import { randomWrites } from "../../support/history/random-writes.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
 const WRITES = Number(process.env.HISTORY_WRITES ?? 200);
 let txns: LoggedTxn[];
 let model: HistoryModel;
 
 beforeAll(async () => {
-  const { port, dataDir } = await startTestServer({
+  const { port, dataDir } = await startInProcessServer({
     extendedTypesEnabled: "true",
     preAllocSize: "64",
     forceSync: "no",
@@ -23,7 +23,7 @@ beforeAll(async () => {
   txns = txnsIn(`${dataDir}/version-2`);
   model = new HistoryModel(txns);
 }, 120_000);
-afterAll(stopTestServers);
+afterAll(stopInProcessServers);
 
 /** As ZooKeeper 3.5 logs a txn: without a digest, and without the ephemerals of a closed session. */
 function inOldFormat({ header, body }: LoggedTxn): LoggedTxn {

@@ -9,10 +9,14 @@ import { markerOf, REDACTIONS_PATH } from "../../../src/core/access/redactions.t
 import { COUNTER_MAX, counterMarker, counterOf } from "../../../src/protocol/counter-marker.ts";
 import { Queue } from "../../../src/recipes/index.ts";
 import { runHistoricalCommand } from "../../support/history/run-command.ts";
-import { startTestServer, stopTestServers, type TestServer } from "../../support/servers/test-server.ts";
+import {
+  type InProcessServer,
+  startInProcessServer,
+  stopInProcessServers,
+} from "../../support/servers/test-server.ts";
 
 const OPEN = parseAcl("world:anyone:cdrwa");
-let server: TestServer;
+let server: InProcessServer;
 /** Has the identities of both ann and bob. */
 let zk: Client;
 let readers: Record<"ann" | "bob" | "anyone", Client>;
@@ -20,7 +24,7 @@ let acls: Record<"ann" | "bob" | "anyone" | "annReadOnly", readonly ACL[]>;
 let paths = 0;
 
 beforeAll(async () => {
-  server = await startTestServer({ preAllocSize: "64", forceSync: "no" });
+  server = await startInProcessServer({ preAllocSize: "64", forceSync: "no" });
   await server.server.ready();
   const open = (...users: string[]) =>
     connect(`127.0.0.1:${server.port}`, {
@@ -36,7 +40,7 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(async () => {
   for (const client of [zk, ...Object.values(readers)]) await client.close();
-  await stopTestServers();
+  await stopInProcessServers();
 });
 
 const newPath = () => `/case${paths++}`;

@@ -9,12 +9,16 @@ import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { fourLetterWord } from "../../support/servers/apache.ts";
-import { startTestServer, stopTestServers, temporaryDirectory } from "../../support/servers/test-server.ts";
+import {
+  startInProcessServer,
+  stopInProcessServers,
+  temporaryDirectory,
+} from "../../support/servers/test-server.ts";
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 async function usedServer(path: string, settings = {}) {
-  const started = await startTestServer({ ...EXPORTER, ...settings });
+  const started = await startInProcessServer({ ...EXPORTER, ...settings });
   const zk = await connect(`127.0.0.1:${started.port}`);
   await zk.create(path, { data: "x" });
   await zk.get(path);
@@ -63,7 +67,7 @@ it("times the stages of requests, and escapes the names of znodes", async () => 
 
 it("shows the highest sequence counter, also after a snapshot, until its znode is deleted", async () => {
   const dataDir = await dataDirWithCounters({ "/a": 999_999_999, "/b": 2_000_000_000, "/c": 2_100_000_000 });
-  const { server, port } = await (await startTestServer({ ...EXPORTER, dataDir })).restart();
+  const { server, port } = await (await startInProcessServer({ ...EXPORTER, dataDir })).restart();
   await using zk = await connect(`127.0.0.1:${port}`);
   const highest = async () =>
     (await scrape(server.metricsPort)).values.get("menagerie_high_sequence_counter");
@@ -77,17 +81,17 @@ it("shows the highest sequence counter, also after a snapshot, until its znode i
 });
 
 it("serves only GET /metrics, and gives its port back", async () => {
-  const { server } = await startTestServer({ ...EXPORTER, "metricsProvider.exportJvmInfo": "false" });
+  const { server } = await startInProcessServer({ ...EXPORTER, "metricsProvider.exportJvmInfo": "false" });
   const url = `http://127.0.0.1:${server.metricsPort}`;
   expect((await scrape(server.metricsPort)).text).not.toMatch(/^(process_|jvm_memory)/m);
   expect((await fetch(url)).status).toBe(404);
   expect((await fetch(`${url}/metrics`, { method: "DELETE" })).status).toBe(405);
   const samePort = { ...EXPORTER, "metricsProvider.httpPort": String(server.metricsPort) };
-  await expect(startTestServer(samePort)).rejects.toThrow(
+  await expect(startInProcessServer(samePort)).rejects.toThrow(
     /EADDRINUSE.*Choose another metricsProvider.httpPort/,
   );
   await server.close();
-  expect((await startTestServer(samePort)).server.metricsPort).toBe(server.metricsPort);
+  expect((await startInProcessServer(samePort)).server.metricsPort).toBe(server.metricsPort);
 });
 
 it("has port 7000 by default, and no port without the provider", () => {
@@ -110,8 +114,8 @@ it("serves HTTPS to scrapers with a trusted certificate only", async () => {
     "metricsProvider.httpsPort": "0",
     "metricsProvider.ssl.keyStore.location": join(folder, "key.pem"),
   };
-  await expect(startTestServer(secure)).rejects.toThrow("set metricsProvider.ssl.trustStore.location");
-  const { server } = await startTestServer({
+  await expect(startInProcessServer(secure)).rejects.toThrow("set metricsProvider.ssl.trustStore.location");
+  const { server } = await startInProcessServer({
     ...secure,
     "metricsProvider.ssl.trustStore.location": join(folder, "ca.pem"),
   });

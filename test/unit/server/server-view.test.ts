@@ -10,9 +10,9 @@ import {
   SetDataRequest,
 } from "../../../src/protocol/records/proto.ts";
 import { OPEN_ACL, WireClient } from "../../support/clients/wire-client.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 const ALL = 31;
 
@@ -22,7 +22,7 @@ async function createEphemeral(client: WireClient, path: string): Promise<void> 
 
 describe("ServerView", () => {
   it("lists connections, sessions, ephemerals and watches with what belongs to them", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     const [a, b] = [await WireClient.connect(port), await WireClient.connect(port)];
     const silent = await WireClient.open(port);
     await createEphemeral(a, "/of-a");
@@ -73,7 +73,7 @@ describe("ServerView", () => {
   });
 
   it("shows no element of an expiry listing twice that moves while it is read", async () => {
-    const { server, port } = await startTestServer({ tickTime: "10000" });
+    const { server, port } = await startInProcessServer({ tickTime: "10000" });
     const client = await WireClient.connect(port, { timeoutMs: 20_000 });
     const other = await WireClient.connect(port, { timeoutMs: 200_000 });
     const { global } = server.view.sessions();
@@ -89,7 +89,7 @@ describe("ServerView", () => {
   });
 
   it("counts, and starts again at zero when asked", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     await client.create("/a");
     await WireClient.command(port, "ruok");
@@ -110,7 +110,7 @@ describe("ServerView", () => {
   });
 
   it("tells of its settings, its files and its tree", async () => {
-    const { server, port, dataDir } = await startTestServer({ preAllocSize: "64" });
+    const { server, port, dataDir } = await startInProcessServer({ preAllocSize: "64" });
     const client = await WireClient.connect(port);
     await client.create("/a", Buffer.alloc(1000));
     const { view } = server;
@@ -133,7 +133,7 @@ describe("ServerView", () => {
   });
 
   it("lets in whom the ACL of the path lets in", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     const { view } = server;
     const caller = (scheme: string, credential: string | null) => ({
       scheme,
@@ -157,7 +157,7 @@ describe("ServerView", () => {
   });
 
   it("closes about as many connections as asked, whose sessions live on", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     const clients = await Promise.all(Array.from({ length: 6 }, () => WireClient.connect(port)));
     expect(server.view.shedConnections(0)).toBe(0);
     expect(server.view.shedConnections(100)).toBe(6);
@@ -168,7 +168,7 @@ describe("ServerView", () => {
   });
 
   it("has gauges of quotas by namespace", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     await client.create("/app");
     await client.create("/zookeeper/quota/app");

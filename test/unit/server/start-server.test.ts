@@ -8,13 +8,17 @@ import { startServer } from "../../../src/server/start-server.ts";
 import { ExitCode, ServerFailure } from "../../../src/server/startup/exit-code.ts";
 import { startFailure } from "../../../src/server/startup/start-failure.ts";
 import { WireClient } from "../../support/clients/wire-client.ts";
-import { RecordedLog, startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import {
+  RecordedLog,
+  startInProcessServer,
+  stopInProcessServers,
+} from "../../support/servers/test-server.ts";
 
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 /** A server whose data is in memory, with small log files. */
 function startInMemory(disk: VirtualDisk, entries: Readonly<Record<string, string>> = {}) {
-  return startTestServer({ dataDir: "/data", preAllocSize: "64", ...entries }, { disk });
+  return startInProcessServer({ dataDir: "/data", preAllocSize: "64", ...entries }, { disk });
 }
 
 const memory = () => new VirtualDisk({ rng: createPrng(1) });
@@ -32,7 +36,7 @@ describe("startServer", () => {
   });
 
   it("answers what was accepted before it closes, and closes every connection", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     const clients = await Promise.all(Array.from({ length: 5 }, () => WireClient.connect(port)));
     const replies = clients.flatMap((client, i) =>
       Array.from({ length: 20 }, (_, j) => client.create(`/${i}-${j}`)),
@@ -58,13 +62,13 @@ describe("startServer", () => {
   });
 
   it("can be closed twice, and gives its directory back", async () => {
-    const { server, dataDir } = await startTestServer();
+    const { server, dataDir } = await startInProcessServer();
     await Promise.all([server.close(), server.close()]);
-    await (await startTestServer({ dataDir })).server.close();
+    await (await startInProcessServer({ dataDir })).server.close();
   });
 
   it("feeds every metric that it says it has", async () => {
-    const { server, port } = await startTestServer();
+    const { server, port } = await startInProcessServer();
     await WireClient.connect(port);
     const values = new Map([...server.view.monitorValues()].map(({ name, value }) => [name, value]));
     expect(values.get("num_alive_connections")).toBe(1);
@@ -77,7 +81,7 @@ describe("startServer", () => {
   });
 
   it("starts the AdminServer behind the client port, over the same view", async () => {
-    const { server, port } = await startTestServer({
+    const { server, port } = await startInProcessServer({
       "admin.enableServer": "true",
       "admin.serverPort": "0",
       "admin.serverAddress": "127.0.0.1",
@@ -139,8 +143,8 @@ describe("a server that cannot go on", () => {
   });
 
   it("ends with code 4 when the AdminServer's port is in use", async () => {
-    const other = await startTestServer();
-    const { server } = await startTestServer({
+    const other = await startInProcessServer();
+    const { server } = await startInProcessServer({
       "admin.enableServer": "true",
       "admin.serverPort": String(other.port),
       "admin.serverAddress": "127.0.0.1",
@@ -158,7 +162,7 @@ describe("a start that is refused", () => {
 
   it("tells what is wrong and gives the directory back", async () => {
     const disk = memory();
-    const { port } = await startTestServer();
+    const { port } = await startInProcessServer();
     const inUse = { clientPort: String(port), clientPortAddress: "127.0.0.1" };
     await expect(start(inUse, disk)).rejects.toMatchObject({ exitCode: ExitCode.unexpected });
     const server = await start({}, disk);

@@ -16,7 +16,7 @@ const DELAY_MS_MAX = 20;
  * One server on a virtual disk, clients of the production kind, and a network between them that delays, cuts and loses
  * what was under way. Everything random comes from the seed.
  */
-export class VirtualEnsemble {
+export class SimulatedServer {
   readonly clock: VirtualClock;
   readonly #rng: Rng;
   readonly #links = new Set<VirtualSocket>();

@@ -28,7 +28,7 @@ const DEFAULTS = {
 };
 
 /** Members of an ensemble in this process, over real sockets and directories. Ids are 1 to `size`. */
-export class TestEnsemble {
+export class InProcessEnsemble {
   readonly #entries: Readonly<Record<string, string>>;
   readonly #root = temporaryDirectory("ensemble");
   readonly #members = new Map<number, Member>();
@@ -40,8 +40,11 @@ export class TestEnsemble {
   }
 
   /** Chooses ports and directories; nobody is started. */
-  static async create(size: number, entries: Readonly<Record<string, string>> = {}): Promise<TestEnsemble> {
-    const ensemble = new TestEnsemble(entries);
+  static async create(
+    size: number,
+    entries: Readonly<Record<string, string>> = {},
+  ): Promise<InProcessEnsemble> {
+    const ensemble = new InProcessEnsemble(entries);
     for (let id = 1; id <= size; id++) {
       const dataDir = join(ensemble.#root, String(id));
       mkdirSync(dataDir);
