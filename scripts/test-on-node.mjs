@@ -29,6 +29,14 @@ function succeeds(...nodeArgs) {
 
 const results = [
   succeeds("scripts/smoke-test.mjs"),
-  succeeds("node_modules/vitest/vitest.mjs", "run", "--project", "unit", ...vitestArgs),
+  succeeds(
+    "node_modules/vitest/vitest.mjs",
+    "run",
+    "--project",
+    "unit",
+    "--project",
+    "components",
+    ...vitestArgs,
+  ),
 ];
 if (results.includes(false)) process.exitCode = 1;

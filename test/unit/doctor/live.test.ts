@@ -15,7 +15,7 @@ import { examineServers, observeServers } from "../../../src/tools/doctor/live/e
 import { WireClient } from "../../support/clients/wire-client.ts";
 import { range } from "../../support/data/storage.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
-import { startTestServer, stopTestServers } from "../../support/servers/test-server.ts";
+import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 import { directories, expectedBy, idsOf, untested } from "./stage.ts";
 
@@ -78,7 +78,7 @@ beforeAll(async () => {
   );
 });
 afterAll(() => Promise.all([healthy, weakened, lost, readOnly].map((ensemble) => ensemble?.close())));
-afterEach(stopTestServers);
+afterEach(stopInProcessServers);
 
 function sidsOf(ensemble: TestEnsemble, role: string): number[] {
   return ensemble.sids.filter((sid) => ensemble.server(sid).role === role);
@@ -106,7 +106,7 @@ async function single(settings: Settings = {}) {
 }
 
 async function withAdmin(settings: Settings = {}): Promise<Member> {
-  const { server, port } = await startTestServer({
+  const { server, port } = await startInProcessServer({
     "admin.enableServer": "true",
     "admin.serverPort": "0",
     "admin.serverAddress": "127.0.0.1",
@@ -195,7 +195,7 @@ const REAL: Faults = {
     const store = join(newDirectory(), "key.pem");
     const authority = new TestCa();
     writeFileSync(store, authority.issue("server"));
-    const { server, port } = await startTestServer({
+    const { server, port } = await startInProcessServer({
       secureClientPort: "0",
       secureClientPortAddress: "127.0.0.1",
       "ssl.keyStore.location": store,
