@@ -1,5 +1,6 @@
 import { structuredPatch } from "diff";
 import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } from "../../protocol/history.ts";
+import { printableData } from "../../tools/printable.ts";
 import { dataFromJson } from "../shell/output/data-text.ts";
 import { hexDump } from "../shell/output/hex-dump.ts";
 import type { Painter } from "../shell/output/painter.ts";
@@ -65,7 +66,7 @@ function heading({ time, zxid, kind, path, cause }: ChangeLine, paint: Painter):
 function author({ session, users = [], addresses = [] }: ChangeLine): string {
   if (session === "0x0") return "the server";
   const user = users.length > 0 ? `, user ${users.join(" or ")}` : "";
-  return printable(
+  return printableData(
     `session ${session}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,
   );
 }
@@ -107,7 +108,7 @@ function fieldChange(
   usual: string,
 ): string[] {
   const values = [before, after].flatMap((znode) => (znode === null ? [] : [read(znode)]));
-  return values[0] === (values[1] ?? usual) ? [] : [printable(`  ${name}: ${values.join(" -> ")}`)];
+  return values[0] === (values[1] ?? usual) ? [] : [printableData(`  ${name}: ${values.join(" -> ")}`)];
 }
 
 function dataChange({ before, after }: BeforeAndAfter, paint: Painter): string[] {
@@ -123,7 +124,7 @@ function dataChange({ before, after }: BeforeAndAfter, paint: Painter): string[]
   const shown = skipCommonStarts(lines.slice(0, DIFF_LINES_MAX)).map((line) => {
     const colour = line[0] === "-" ? paint.red : line[0] === "+" ? paint.green : paint.dim;
     const more = line.length > LINE_CHARS_MAX ? ` (and ${line.length - LINE_CHARS_MAX} more characters)` : "";
-    return colour(`  ${line[0]} ${printable(line.slice(1, LINE_CHARS_MAX))}${more}`);
+    return colour(`  ${line[0]} ${printableData(line.slice(1, LINE_CHARS_MAX))}${more}`);
   });
   return lines.length > shown.length
     ? [...shown, `  (and ${lines.length - shown.length} more lines; --json has all data)`]
@@ -160,12 +161,4 @@ function dataLines(znode: HistoricalZnodeJson | null, other: HistoricalZnodeJson
       .filter((line) => /^\|[\da-f]{8}/.test(line));
   if (znode.data) return znode.data.split("\n");
   return other === null ? [] : [znode.data === null ? "(null)" : "(empty)"];
-}
-
-/** Escapes control characters, with which a writer could otherwise erase or forge lines on the reader's terminal. */
-function printable(text: string): string {
-  return text.replace(
-    /(?!\t)\p{Cc}/gu,
-    (control) => `\\x${control.charCodeAt(0).toString(16).padStart(2, "0")}`,
-  );
 }
