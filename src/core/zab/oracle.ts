@@ -16,6 +16,8 @@ export interface OracleMember {
 
 /** The moment at which the host was asked to read the oracle's file. */
 interface Query {
+  /** Counts from 1. */
+  readonly number: number;
   readonly askedAtMs: number;
   /** How far this server's log was on disk at that moment. */
   readonly durable: Zxid;
@@ -35,6 +37,7 @@ export class Oracle {
   /** The last question, if its answer was a grant. */
   #granted: Query | undefined;
   #askAtMs = 0;
+  #queries = 0;
   /** The followers that receive this leader's proposals. A reconfig can make any of them the partner. */
   readonly #followers = new Set<number>();
   /** From this time on a partner that does not follow counts as absent. */
@@ -124,6 +127,19 @@ export class Oracle {
     return false;
   }
 
+  /** How often the host has been asked to read the file. */
+  get queries(): number {
+    return this.#queries;
+  }
+
+  /** Like {@link completes}, but the grant must have been read after the first `queries`. If needed, it is read again. */
+  confirmsAfter(queries: number, sids: ReadonlySet<number>): boolean {
+    if (!this.completes(sids)) return false;
+    if (this.#granted!.number > queries) return true;
+    this.#ask();
+    return false;
+  }
+
   /**
    * The first epoch from `epoch` on that this server may lead: the lower id takes the odd epochs, the higher id the
    * even ones. Two servers that each lead alone would otherwise give the same zxid to different txns, and no later
@@ -150,7 +166,7 @@ export class Oracle {
     const { nowMs, tickMs, durable, out } = this.#member;
     this.#askAtMs = nowMs + tickMs / QUERIES_PER_TICK;
     if (this.partner === undefined) return;
-    this.#unanswered = { askedAtMs: nowMs, durable };
+    this.#unanswered = { number: ++this.#queries, askedAtMs: nowMs, durable };
     out.askOracle();
   }
 }

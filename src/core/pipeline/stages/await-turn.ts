@@ -33,7 +33,10 @@ export class AwaitTurn implements Stage {
   take(request: Request): void {
     if (!request.isPending) this.#next.take(request);
     else if (request.entry !== null) this.#proposed.push(request);
-    else if (request.operation.kind !== "write") this.#syncs.push(request);
+    else if (request.operation.kind !== "write") {
+      this.#syncs.push(request);
+      this.#context.given.confirmSync?.(() => this.syncAnswered());
+    }
   }
 
   /** Releases this server's proposals up to the committed zxid. Call it whenever that zxid may have advanced. */

@@ -1,5 +1,5 @@
 // Input: requests that have passed the session checks. From here on they count as accepted.
-// Output: writes (and syncs, on a learner) join their session's queue and go to the next stage. Other requests go
+// Output: writes (and syncs, in an ensemble) join their session's queue and go to the next stage. Other requests go
 // straight on if nothing is ahead of them. Otherwise they stay queued until `await-turn.ts` releases them.
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
@@ -12,13 +12,13 @@ import type { Stage } from "../stage.ts";
 export class Enqueue implements Stage {
   readonly #context: Context;
   readonly #next: Stage;
-  /** True on a learner, where a sync must go to the leader. Other servers handle a sync like a read. */
+  /** True in an ensemble, where the leader must confirm a sync. A standalone server handles it like a read. */
   readonly #leaderSyncs: boolean;
 
   constructor(context: Context, next: Stage) {
     this.#context = context;
     this.#next = next;
-    this.#leaderSyncs = context.given.leader !== undefined;
+    this.#leaderSyncs = context.given.leader !== undefined || context.given.confirmSync !== undefined;
   }
 
   take(request: Request): void {

@@ -18,6 +18,7 @@ import { LearnerRequests } from "./learner-requests.ts";
 import { type Activation, Proposals } from "./proposals.ts";
 import { QuorumContact } from "./quorum-contact.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
+import { SyncRounds } from "./sync-rounds.ts";
 
 /**
  * The leader's side of Zab 1.0 (quorum-protocol 3.2, 3.4, 3.9 to 3.14). It dispatches the learners' packets, starts
@@ -33,6 +34,7 @@ export class Leader implements Role {
   readonly #epochChoice: EpochChoice;
   readonly #admission: LearnerAdmission;
   readonly #contact: QuorumContact;
+  readonly #syncs: SyncRounds;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
   readonly #startedMs: number;
@@ -70,7 +72,8 @@ export class Leader implements Role {
       epochAgreed: (learner) => this.#admission.start(learner),
     });
     this.#contact = new QuorumContact(context, learners, () => learners.ping(this.lastProposed));
-    this.#requests = new LearnerRequests(context, leadership, learners, this.#contact);
+    this.#syncs = new SyncRounds(context, leadership, learners);
+    this.#requests = new LearnerRequests(context, leadership, learners, this.#contact, this.#syncs);
     this.#reconfiguration = new Reconfiguration(context, learners);
     context.out.listen({ quorum: true, observerMaster: false });
     this.#epochChoice.begin();
@@ -98,9 +101,9 @@ export class Leader implements Role {
     return this.#servingSinceMs;
   }
 
-  /** Syncs of learners that wait for a commit. */
+  /** Syncs of learners that wait for a commit or for the confirmation of a quorum. */
   get pendingSyncs(): number {
-    return this.#leadership.proposals?.pendingSyncs ?? 0;
+    return this.#syncs.forwardedCount;
   }
 
   get epoch(): number {
@@ -210,6 +213,7 @@ export class Leader implements Role {
         break;
       case PacketType.PING:
         this.#requests.touched(data);
+        this.#syncs.pingAnswered(learner, zxid);
         break;
       case PacketType.REQUEST:
         if (isServing) this.#requests.request(learner, requireData(data), authinfo);
@@ -251,6 +255,7 @@ export class Leader implements Role {
 
   #advanced(): void {
     this.#roll.advance();
+    if (this.#syncs.advance()) this.#context.server?.commitsAdvanced();
     const activation = this.#leadership.proposals?.takeActivation();
     if (activation !== undefined) this.#reconfigured(activation);
   }
@@ -312,9 +317,10 @@ export class Leader implements Role {
     }
     const { epoch } = this.#leadership;
     const epochZxid = makeZxid(epoch, 0);
-    const proposals = new Proposals(context, epochZxid, this.#learners, (proposal, later) =>
-      this.#reconfiguration.designate(proposal, later),
-    );
+    const proposals = new Proposals(context, epochZxid, this.#learners, {
+      designate: (proposal, later) => this.#reconfiguration.designate(proposal, later),
+      willCommit: (zxid) => this.#syncs.willCommit(zxid),
+    });
     this.#leadership.startBroadcast(proposals);
     this.#servingSinceMs = context.nowMs;
     this.#roll.begin(proposals);
@@ -322,6 +328,7 @@ export class Leader implements Role {
       broadcast: proposals,
       epochs: this.#roll,
       quorum: this.#contact,
+      confirmSync: (confirmed) => this.#syncs.request(confirmed),
       completeBeforeEpoch: epoch,
       reconfigHandler: this.#reconfiguration,
     });
@@ -373,7 +380,8 @@ export class Leader implements Role {
 
   #releaseWaiters(): void {
     // A resumed session may have buffered requests, which the server runs when it is next called.
-    if (this.#contact.release()) this.#context.server?.commitsAdvanced();
+    const hasSynced = this.#syncs.advance();
+    if (this.#contact.release() || hasSynced) this.#context.server?.commitsAdvanced();
   }
 
   /** A voter is looking for a leader. Steps down if no epoch was agreed within `leader.maxTimeToWaitForEpoch`. */
@@ -390,6 +398,7 @@ export class Leader implements Role {
 
   stop(): readonly LogEntry[] {
     this.#context.oracle?.leadershipEnded();
+    this.#syncs.stop();
     this.#learners.closeAll();
     this.#context.out.listen({ quorum: false, observerMaster: false });
     return this.#leadership.proposals?.entries() ?? [];

@@ -5,12 +5,13 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { RESUME_CONTACT } from "../../pipeline/connections/session-leases.ts";
 import type { QuorumAccess } from "../../pipeline/machine-options.ts";
-import { encodeWithData, PacketType, SYNC_PACKET } from "../packets.ts";
+import { encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import { encodeProbeAnswer } from "../session-probe.ts";
 import type { Leadership } from "./leadership.ts";
+import type { SyncRounds } from "./sync-rounds.ts";
 
 /** Handles the requests that learners forward for their clients (quorum-protocol 3.12, 3.15). */
 export class LearnerRequests {
@@ -18,8 +19,16 @@ export class LearnerRequests {
   readonly #leadership: Leadership;
   readonly #learners: ServedLearners;
   readonly #quorum: QuorumAccess;
+  readonly #syncs: SyncRounds;
 
-  constructor(context: PeerContext, leadership: Leadership, learners: ServedLearners, quorum: QuorumAccess) {
+  constructor(
+    context: PeerContext,
+    leadership: Leadership,
+    learners: ServedLearners,
+    quorum: QuorumAccess,
+    syncs: SyncRounds,
+  ) {
+    this.#syncs = syncs;
     this.#learners = learners;
     this.#quorum = quorum;
     this.#context = context;
@@ -37,11 +46,11 @@ export class LearnerRequests {
     }
   }
 
-  /** Handles a write or a sync. A sync is answered after all earlier proposals are committed. */
+  /** Handles a write or a sync. */
   request(learner: ServedLearner, data: Uint8Array, authinfo: QuorumPacket["authinfo"]): void {
     learner.requests++;
     const kind = this.#context.server?.learnerClients.request(learner.link, data, authinfo);
-    if (kind === "sync") this.#leadership.proposals?.answer(learner, SYNC_PACKET);
+    if (kind === "sync") this.#syncs.request(learner);
   }
 
   /**

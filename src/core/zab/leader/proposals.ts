@@ -12,7 +12,6 @@ import {
   encodeInform,
   encodeInformAndActivate,
   encodeProposal,
-  SYNC_PACKET,
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Packet } from "../peer-io.ts";
@@ -37,8 +36,13 @@ interface Answer {
   readonly packet: Packet;
 }
 
-/** Chooses the leader for the time after a reconfig. If that is another server, this one steps down. */
-export type DesignateLeader = (proposal: Outstanding, laterZxids: readonly Zxid[]) => number;
+/** The other parts of the leader that take part in a commit. */
+export interface CommitHooks {
+  /** Chooses the leader for the time after a reconfig. If that is another server, this one steps down. */
+  designate(proposal: Outstanding, laterZxids: readonly Zxid[]): number;
+  /** Called when a txn has its quorums, before its COMMIT is sent. */
+  willCommit(zxid: Zxid): void;
+}
 
 /** A reconfig that has been committed, and who leads from here on. */
 export interface Activation {
@@ -53,7 +57,7 @@ export interface Activation {
 export class Proposals implements Broadcast {
   readonly #context: PeerContext;
   readonly #learners: Iterable<ServedLearner>;
-  readonly #designate: DesignateLeader;
+  readonly #hooks: CommitHooks;
   readonly #outstanding = new Fifo<Outstanding>();
   /** Answers that wait for the commit of a proposal. */
   readonly #answers = new Map<Zxid, Answer[]>();
@@ -64,15 +68,10 @@ export class Proposals implements Broadcast {
   #isEnded = false;
   #activation: Activation | undefined;
 
-  constructor(
-    context: PeerContext,
-    epochZxid: Zxid,
-    learners: Iterable<ServedLearner>,
-    designate: DesignateLeader,
-  ) {
+  constructor(context: PeerContext, epochZxid: Zxid, learners: Iterable<ServedLearner>, hooks: CommitHooks) {
     this.#context = context;
     this.#learners = learners;
-    this.#designate = designate;
+    this.#hooks = hooks;
     this.#proposed = epochZxid;
     this.#committed = epochZxid;
   }
@@ -83,14 +82,6 @@ export class Proposals implements Broadcast {
 
   get proposed(): Zxid {
     return this.#proposed;
-  }
-
-  /** Syncs that wait for a commit. */
-  get pendingSyncs(): number {
-    let count = 0;
-    for (const waiting of this.#answers.values())
-      for (const { packet } of waiting) if (packet === SYNC_PACKET) count++;
-    return count;
   }
 
   /** Oldest first. */
@@ -179,7 +170,8 @@ export class Proposals implements Broadcast {
   #commit(next: Outstanding): void {
     const { entry, reconfig } = next;
     const { zxid } = entry;
-    const leader = reconfig === undefined ? undefined : this.#designate(next, this.#entriesBehind());
+    this.#hooks.willCommit(zxid);
+    const leader = reconfig === undefined ? undefined : this.#hooks.designate(next, this.#entriesBehind());
     this.#outstanding.shift();
     this.#committed = zxid;
     const { counters, summaries } = this.#context.peerStats;

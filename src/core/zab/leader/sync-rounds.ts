@@ -1,0 +1,128 @@
+import { Fifo } from "../../../base/fifo.ts";
+import { COUNTER_MAX, makeZxid, type Zxid } from "../../../protocol/zxid.ts";
+import { containsAllQuorums } from "../../quorum/quorum-view.ts";
+import { encodeBare, PacketType, SYNC_PACKET } from "../packets.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import type { ServedLearners } from "../serving-learners/served-learners.ts";
+import type { Leadership } from "./leadership.ts";
+
+interface WaitingSync {
+  /** The first round that begins after the sync has arrived. */
+  readonly round: number;
+  /** The last proposal before the sync. */
+  readonly proposed: Zxid;
+  /** The learner that forwarded the sync, or the callback for a client of this server. */
+  readonly origin: ServedLearner | (() => void);
+}
+
+/** One request to all followers to confirm that they still follow. */
+interface Round {
+  /** The zxid of its PINGs. A serving leader's other PINGs never have epoch 0. */
+  readonly token: Zxid;
+  /** How often the oracle had been queried before the round. */
+  readonly oracleQueries: number;
+  readonly pinged: Set<ServedLearner>;
+  readonly confirmed: Set<number>;
+}
+
+/**
+ * Answers a sync only after a quorum has confirmed this leader since the sync arrived (decision 46). Every follower,
+ * Apache's too, copies the zxid of a PING into its reply, so a reply with a round's token was sent after that round
+ * began. One round is open at a time, and all syncs that arrive meanwhile share the next.
+ */
+export class SyncRounds {
+  readonly #context: PeerContext;
+  readonly #leadership: Leadership;
+  readonly #learners: ServedLearners;
+  readonly #waiting = new Fifo<WaitingSync>();
+  #open: Round | undefined;
+  #begun = 0;
+  #completed = 0;
+
+  constructor(context: PeerContext, leadership: Leadership, learners: ServedLearners) {
+    this.#context = context;
+    this.#leadership = leadership;
+    this.#learners = learners;
+  }
+
+  /** The number of unanswered syncs from connected learners. */
+  get forwardedCount(): number {
+    let count = 0;
+    for (let at = 0; at < this.#waiting.length; at++) {
+      const { origin } = this.#waiting.at(at)!;
+      if (typeof origin !== "function" && this.#isConnected(origin)) count++;
+    }
+    return count;
+  }
+
+  /** Takes a sync. Syncs are answered in the order of the calls, possibly at once. */
+  request(origin: WaitingSync["origin"]): void {
+    this.#waiting.push({ round: this.#begun + 1, proposed: this.#leadership.lastProposed, origin });
+    this.advance();
+  }
+
+  /** Handles a learner's reply to the PING with this zxid. */
+  pingAnswered(learner: ServedLearner, zxid: Zxid): void {
+    const round = this.#open;
+    if (round?.token === zxid && round.pinged.has(learner)) round.confirmed.add(learner.sid);
+  }
+
+  /**
+   * Called before `zxid` is committed. Its acknowledgements confirm every sync that arrived before it was proposed.
+   * Those must be answered now, because a learner expects its answers in the order of its requests.
+   */
+  willCommit(zxid: Zxid): void {
+    while (this.#waiting.length > 0 && this.#waiting.peek()!.proposed < zxid) this.#answerOldest();
+  }
+
+  /** Completes and begins rounds, and answers the syncs that are due. Returns whether there were any. */
+  advance(): boolean {
+    const before = this.#waiting.length;
+    if (before === 0) return false;
+    const needed = this.#waiting.at(before - 1)!.round;
+    while (this.#completed < needed && this.#isConfirmed((this.#open ??= this.#begin()))) {
+      this.#open = undefined;
+      this.#completed = this.#begun;
+    }
+    const { committed } = this.#leadership.proposals!;
+    for (let next = this.#waiting.peek(); next !== undefined; next = this.#waiting.peek()) {
+      if (next.round > this.#completed || next.proposed > committed) break;
+      this.#answerOldest();
+    }
+    return this.#waiting.length < before;
+  }
+
+  /** The leadership has ended, so no waiting sync may be answered any more. */
+  stop(): void {
+    this.#waiting.truncate(0);
+  }
+
+  #begin(): Round {
+    const { oracle, sid } = this.#context;
+    const token = makeZxid(0, (this.#begun++ % COUNTER_MAX) + 1);
+    return { token, oracleQueries: oracle?.queries ?? 0, pinged: new Set(), confirmed: new Set([sid]) };
+  }
+
+  /** Also pings the followers that the round has not reached yet, such as those that have joined since it began. */
+  #isConfirmed({ token, oracleQueries, pinged, confirmed }: Round): boolean {
+    const { oracle, out, view } = this.#context;
+    if (containsAllQuorums(view, confirmed) || oracle?.confirmsAfter(oracleQueries, confirmed)) return true;
+    for (const learner of this.#learners) {
+      if (learner.phase !== "serving" || learner.isObserver || pinged.has(learner)) continue;
+      pinged.add(learner);
+      out.send(learner.link, encodeBare(PacketType.PING, token));
+    }
+    return false;
+  }
+
+  #answerOldest(): void {
+    const { origin } = this.#waiting.shift()!;
+    if (typeof origin === "function") origin();
+    else if (this.#isConnected(origin)) this.#context.out.send(origin.link, SYNC_PACKET);
+  }
+
+  #isConnected(learner: ServedLearner): boolean {
+    return this.#learners.get(learner.link) === learner;
+  }
+}
