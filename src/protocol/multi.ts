@@ -8,7 +8,7 @@ import { create, create2, createContainer, createTTL } from "./operations/create
 import { delete as deleteOperation } from "./operations/delete.ts";
 import { getChildren } from "./operations/get-children.ts";
 import { getData } from "./operations/get-data.ts";
-import { NoOperation } from "./operations/operation.ts";
+import { NoOperation, type Operation } from "./operations/operation.ts";
 import { setData } from "./operations/set-data.ts";
 import { buffer, type Codec, readWithType, ustring, type ValueOf, vector } from "./record.ts";
 import { Stat } from "./records/data.ts";
@@ -48,11 +48,19 @@ export interface MultiRequest {
   readonly ops: readonly MultiOp[];
 }
 
-const OPS = new Map<number, { readonly kind: MultiKind; readonly codec: Codec<object> }>(
-  [create, create2, createContainer, createTTL, deleteOperation, setData, check, getData, getChildren].map(
-    ({ opcode, kind, request }) => [opcode, { kind, codec: request as Codec<object> }],
-  ),
-);
+/** The operations that a list may contain, by opcode. */
+export type PartTable = ReadonlyMap<number, { readonly kind: MultiKind; readonly codec: Codec<object> }>;
+
+export function partsOf(kind: MultiKind, operations: readonly Operation[]): PartTable {
+  return new Map(
+    operations.map(({ opcode, request }) => [opcode, { kind, codec: request as Codec<object> }]),
+  );
+}
+
+export const APACHE_PARTS: PartTable = new Map([
+  ...partsOf("write", [create, create2, createContainer, createTTL, deleteOperation, setData, check]),
+  ...partsOf("read", [getData, getChildren]),
+]);
 
 /** The size of a MultiHeader: `int type, boolean done, int err`. */
 export const MULTI_HEADER_BYTES = 9;
@@ -69,25 +77,40 @@ function writeHeader(writer: JuteWriter, type: number, isDone: boolean, err: num
  * is missing
  */
 export function readMultiRequest(reader: JuteReader): MultiRequest {
-  const ops: MultiOp[] = [];
+  return readParts<MultiOp>(reader, APACHE_PARTS);
+}
+
+export function readParts<Op>(
+  reader: JuteReader,
+  table: PartTable,
+): { kind: MultiKind | undefined; ops: Op[] } {
+  const ops: Op[] = [];
   let kind: MultiKind | undefined;
   for (;;) {
     const type = reader.readInt();
     const isDone = reader.readBoolean();
     reader.readInt();
     if (isDone) return { kind, ops };
-    const op = OPS.get(type);
+    const op = table.get(type);
     if (op === undefined) throw new JuteError(`operation type ${type} in a multi`);
     if (kind !== undefined && kind !== op.kind) throw new JuteError("reads and writes in one multi");
     kind = op.kind;
-    ops.push(readWithType(op.codec, reader, type) as MultiOp);
+    ops.push(readWithType(op.codec, reader, type) as Op);
   }
 }
 
 export function writeMultiRequest(writer: JuteWriter, ops: readonly MultiOp[]): void {
+  writeParts(writer, ops, APACHE_PARTS);
+}
+
+export function writeParts(
+  writer: JuteWriter,
+  ops: readonly { readonly type: number }[],
+  table: PartTable,
+): void {
   for (const op of ops) {
     writeHeader(writer, op.type, false, -1);
-    (OPS.get(op.type)!.codec as Codec<object>).write(writer, op);
+    table.get(op.type)!.codec.write(writer, op);
   }
   writeHeader(writer, -1, true, -1);
 }

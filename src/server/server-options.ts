@@ -12,6 +12,8 @@ export function serverOptionsOf(config: Config): ServerOptions {
     timeoutMinMs: sessions.timeoutMinMs,
     timeoutMaxMs: sessions.timeoutMaxMs,
     serverId: STANDALONE_SESSION_SERVER_ID,
+    frameBytesMax: requests.juteMaxBufferBytes,
+    hasKeeperDiscovery: requests.hasKeeperDiscovery,
     fieldBytesMax: requests.juteMaxBufferBytes + requests.juteExtraBytes,
     sessionlessCnxnTimeoutMs: clients.sessionlessCnxnTimeoutMs,
     hasExtendedTypes: tree.hasExtendedTypes,

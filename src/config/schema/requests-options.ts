@@ -154,4 +154,12 @@ export const requestsOptions = {
     since: "3.4",
     effect: ENSEMBLE,
   }),
+  /** Announces ClickHouse Keeper's operations at `/keeper/feature_flags`, so that ClickHouse uses them. */
+  hasKeeperDiscovery: passThrough({
+    key: "keeperDiscovery.enabled",
+    type: bool(),
+    default: false,
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
 } satisfies Options;

@@ -42,6 +42,11 @@ export function recordDelete(context: PrepareContext, parent: ChangeRecord, node
   parent.numChildren--;
   if (context.zxid > parent.pzxid) parent.pzxid = context.zxid;
   changes.changed(parent);
+  recordGone(context, node);
+}
+
+/** Records that `node` will not exist. This is enough if the same txn deletes its parent too. */
+export function recordGone({ changes }: PrepareContext, node: ChangeRecord): void {
   changes.change(node);
   node.exists = false;
   node.data = null;

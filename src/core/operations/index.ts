@@ -2,6 +2,11 @@ import type { OpName } from "../../protocol/opcode.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import { addWatch } from "./add-watch.ts";
 import { auth } from "./auth.ts";
+import { checkNotExists, checkStat } from "./bulk/checks.ts";
+import { getChildrenPaginated } from "./bulk/children-page.ts";
+import { createIfNotExists, tryRemove } from "./bulk/conditional-writes.ts";
+import { filteredList, listRecursive, listWithData } from "./bulk/lists.ts";
+import { removeRecursive } from "./bulk/remove-recursive.ts";
 import { checkWatches } from "./check-watches.ts";
 import { closeSession } from "./close-session.ts";
 import { create, create2, createContainer, createTTL } from "./create.ts";
@@ -60,6 +65,15 @@ export const SERVED_OPERATIONS: Readonly<Record<Exclude<OpName, NotForClients>, 
   setWatches2,
   addWatch,
   whoAmI,
+  getChildrenPaginated,
+  filteredList,
+  checkNotExists,
+  createIfNotExists,
+  removeRecursive,
+  checkStat,
+  tryRemove,
+  listWithData,
+  listRecursive,
   closeSession,
 };
 

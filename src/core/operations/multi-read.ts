@@ -1,55 +1,68 @@
+import { type BulkMultiOp, readBulkMulti } from "../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { JuteError } from "../../protocol/jute-reader.ts";
-import { type MultiOp, readMultiRequest, writeMultiEnd } from "../../protocol/multi.ts";
+import { readMultiRequest, writeMultiEnd, writePartHeader } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
-import { Perms } from "../auth/perms.ts";
+import { BULK_REPLY_BYTES_MAX } from "./bulk/dialect.ts";
+import { readable, writeDescendants, writeList } from "./bulk/lists.ts";
+import { ReplyLimit } from "./bulk/reply-limit.ts";
 import { readOperation } from "./define.ts";
 import type { ReadContext } from "./operation.ts";
 
 /**
- * The result size above which a multiRead is rejected. A 1 MB request could ask for a 1 MB znode thirty thousand times,
- * and no client accepts a packet of even a fraction of that size.
+ * The result size above which a multiRead is rejected. A 1 MB request could ask for a 1 MB znode thirty thousand times.
  */
-export const MULTI_READ_BYTES_MAX: number = 64 * 1024 * 1024;
+export const MULTI_READ_BYTES_MAX: number = BULK_REPLY_BYTES_MAX;
 
 /**
- * Runs several getData and getChildren operations in one request. Each succeeds or fails independently, and none sets a
- * watch (client-protocol 3.3).
+ * Runs several reads in one request. Each succeeds or fails independently. Apache's form has only getData and
+ * getChildren, and sets no watch (client-protocol 3.3). Keeper's form has more reads, sets their watches, and reports a
+ * failure differently.
  */
 export const multiRead = readOperation("multiRead", (context, reader) => {
-  const { kind, ops } = readMultiRequest(reader);
+  const { body } = context;
+  const isKeeper = context.dialect.kind === "keeper";
+  const { kind, ops } = isKeeper ? readBulkMulti(reader) : readMultiRequest(reader);
   if (kind === "write") {
     // This is the only error reply that has a body: an empty list of results.
-    writeMultiEnd(context.body);
+    writeMultiEnd(body);
     return ErrorCode.MARSHALLINGERROR;
   }
-  const start = context.body.length;
+  const limit = new ReplyLimit(context);
+  const watching: BulkMultiOp[] = [];
   for (const op of ops) {
-    readPart(context, op);
-    if (context.body.length - start > MULTI_READ_BYTES_MAX) {
-      throw new JuteError(`a multiRead of more than ${MULTI_READ_BYTES_MAX} bytes`);
+    const start = body.length;
+    const type = op.type === OpCode.filteredList ? OpCode.getChildren2 : op.type;
+    writePartHeader(body, type, ErrorCode.OK);
+    const err = readPart(context, op, limit);
+    if (err !== ErrorCode.OK) {
+      body.reset(start);
+      writePartHeader(body, isKeeper ? type : OpCode.error, err);
+      if (!isKeeper) body.writeInt(err);
     }
+    limit.require();
+    const isWatchable = err === ErrorCode.OK || (err === ErrorCode.NONODE && op.type === OpCode.exists);
+    if (isKeeper && isWatchable && "watch" in op && op.watch) watching.push(op);
   }
-  writeMultiEnd(context.body);
+  writeMultiEnd(body);
+  // The watches are set last, so that a request whose reply is too large has no effect.
+  for (const { type, path } of watching) {
+    if (type === OpCode.exists || type === OpCode.getData)
+      context.watches.addDataWatch(context.connection, path!);
+    else context.watches.addChildWatch(context.connection, path!);
+  }
   return ErrorCode.OK;
 });
 
-function readPart(context: ReadContext, op: MultiOp): void {
+function readPart(context: ReadContext, op: BulkMultiOp, limit: ReplyLimit): ErrorCode {
+  const { type } = op;
+  if (type === OpCode.filteredList || type === OpCode.listWithData) return writeList(context, op, limit);
+  if (type === OpCode.listRecursive) return writeDescendants(context, op, limit);
+  if (type === OpCode.exists && op.path?.includes("\0")) return ErrorCode.BADARGUMENTS;
   const { body, tree } = context;
-  const node = op.path === null ? -1 : tree.lookup(op.path);
-  let err: ErrorCode = ErrorCode.OK;
-  if (op.path === null) err = ErrorCode.MARSHALLINGERROR;
-  else if (node < 0) err = ErrorCode.NONODE;
-  else if (!context.allows(node, Perms.READ)) err = ErrorCode.NOAUTH;
-  body.writeInt(err === ErrorCode.OK ? op.type : OpCode.error);
-  body.writeBoolean(false);
-  body.writeInt(err);
-  if (err !== ErrorCode.OK) {
-    body.writeInt(err);
-  } else if (op.type === OpCode.getData) {
-    tree.writeData(node, body);
-    tree.writeStat(node, body);
-  } else {
-    tree.writeChildNames(node, body);
-  }
+  const node = readable(context, op.path);
+  if (node < 0) return node as ErrorCode;
+  if (type === OpCode.getData) tree.writeData(node, body);
+  else if (type !== OpCode.exists) tree.writeChildNames(node, body);
+  if (type !== OpCode.getChildren) tree.writeStat(node, body);
+  return ErrorCode.OK;
 }

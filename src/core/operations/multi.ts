@@ -1,11 +1,14 @@
-import { unreachable } from "../../base/invariant.ts";
+import { type BulkMultiOp, isBulkWriteOp, readBulkMulti } from "../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
-import { type MultiOp, readMultiRequest, writeMultiEnd, writePartHeader } from "../../protocol/multi.ts";
+import { type MultiOp, writeMultiEnd, writePartHeader } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import type { TxnResult } from "../tree/tree-types.ts";
+import { noEffect, prepareBulkCheck } from "./bulk/checks.ts";
+import { prepareCreateIfNotExists, prepareTryRemove } from "./bulk/conditional-writes.ts";
+import { prepareRemoveRecursive } from "./bulk/remove-recursive.ts";
 import { prepareCheck } from "./check.ts";
 import { type CreateArguments, prepareCreate } from "./create.ts";
 import { areKnownFlags, CreateFlags, isTtlFlags } from "./create-flags.ts";
@@ -36,10 +39,10 @@ function createArguments(op: CreateOp): CreateArguments {
   return { type, path, data, acl, flags, ttl: undefined };
 }
 
-type Part = CreateArguments | Exclude<MultiOp, CreateOp>;
+type Part = CreateArguments | Exclude<BulkMultiOp, CreateOp>;
 
 /** Normalizes one operation of a multi. @throws JuteError for a null path, which fails the whole multi as in Apache */
-function toPart(op: MultiOp): Part {
+function toPart(op: BulkMultiOp): Part {
   if (op.path === null) throw new JuteError("a part without path in a multi");
   switch (op.type) {
     case OpCode.create:
@@ -65,11 +68,17 @@ function preparePart(context: PrepareContext, part: Part): TxnBody | ErrorCode {
       return prepareSetData(context, part.path, part.data, part.version);
     case OpCode.check:
       return prepareCheck(context, part.path, part.version);
-    case OpCode.getData:
-    case OpCode.getChildren:
-      throw new JuteError(`operation type ${part.type} in a multi`);
+    case OpCode.checkNotExists:
+    case OpCode.checkStat:
+      return prepareBulkCheck(context, part);
+    case OpCode.createIfNotExists:
+      return prepareCreateIfNotExists(context, part);
+    case OpCode.tryRemove:
+      return prepareTryRemove(context, part);
+    case OpCode.removeRecursive:
+      return prepareRemoveRecursive(context, part);
     default:
-      return unreachable(part, "part of a multi");
+      throw new JuteError(`operation type ${part.type} in a multi`);
   }
 }
 
@@ -83,7 +92,7 @@ function errorPart(err: ErrorCode): TxnBody {
  */
 export const multi = writeOperation("multi", {
   prepare(context, reader) {
-    const request = readMultiRequest(reader);
+    const request = readBulkMulti(reader);
     if (request.kind === "read") throw new JuteError("reads in a multi");
     const parts = request.ops.map(toPart);
     const txns: TxnBody[] = [];
@@ -104,18 +113,21 @@ export const multi = writeOperation("multi", {
       }
     }
     if (!hasFailed) context.changes.commit();
-    return { type: OpCode.multi, txns };
+    if (!txns.some(({ type }) => type === OpCode.multi)) return { type: OpCode.multi, txns };
+    // A multi cannot be nested, so the deletes of a removeRecursive take its place. A failed multi keeps one txn for
+    // each operation, because its results are matched by position.
+    const flat = txns.flatMap((txn, at) => {
+      if (txn.type !== OpCode.multi) return txn;
+      return hasFailed ? noEffect(parts[at]!.path) : txn.txns;
+    });
+    return { type: OpCode.multi, txns: flat };
   },
   respond(result, body, _txn, request) {
     const parts = result.parts ?? [];
-    // Only a create needs the request again, to see whether it was a create2 (see `asLogged`).
-    const hasCreate = parts.some(({ type }) => type === OpCode.create);
-    const asked = hasCreate ? readMultiRequest(new JuteReader(request, request.length)).ops : [];
-    for (let at = 0; at < parts.length; at++) {
-      const part = parts[at]!;
-      if (result.err !== ErrorCode.OK) writeErrorPart(body, part.err);
-      else writePart(body, part, asked[at]?.type === OpCode.create2 ? OpCode.create2 : part.type);
-    }
+    if (result.err !== ErrorCode.OK) for (const { err } of parts) writeErrorPart(body, err);
+    else if (parts.every(({ type }) => type === OpCode.setData))
+      for (const part of parts) writePart(body, part, part.type);
+    else writeParts(body, parts, readBulkMulti(new JuteReader(request, request.length)).ops);
     writeMultiEnd(body);
   },
 });
@@ -126,6 +138,22 @@ export const multi = writeOperation("multi", {
  */
 function asLogged(txn: TxnBody): TxnBody {
   return txn.type === OpCode.create2 ? { ...txn, type: OpCode.create } : txn;
+}
+
+/** Writes the results of a successful multi. Several operations are logged as the same txn, so it needs the request. */
+function writeParts(body: JuteWriter, parts: readonly TxnResult[], ops: readonly BulkMultiOp[]): void {
+  for (let at = 0, index = 0; at < parts.length; at++, index++) {
+    const op = ops[index];
+    const part = parts[at]!;
+    if (op === undefined || !isBulkWriteOp(op)) {
+      writePart(body, part, part.type === OpCode.create && op?.type === OpCode.create2 ? op.type : part.type);
+      continue;
+    }
+    writePartHeader(body, op.type, ErrorCode.OK);
+    if (op.type === OpCode.createIfNotExists) body.writeString(op.path);
+    // The txns of a removeRecursive end with the one for its own path.
+    if (op.type === OpCode.removeRecursive) while (at < parts.length && parts[at]!.path !== op.path) at++;
+  }
 }
 
 function writeErrorPart(body: JuteWriter, err: number): void {

@@ -9,6 +9,7 @@ import type { AclAuthority } from "../auth/acl.ts";
 import type { AuthId, AuthPeer } from "../auth/auth-scheme.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { ServerCounterName } from "../pipeline/accounting/server-stats.ts";
+import type { ServerOptions } from "../pipeline/server-options.ts";
 import type { OutstandingChanges } from "../pipeline/txns/outstanding-changes.ts";
 import type { TxnBudget } from "../pipeline/txns/txn-budget.ts";
 import type { LoginAnswer } from "../sasl/sasl-manager.ts";
@@ -16,6 +17,7 @@ import type { DataTree } from "../tree/data-tree.ts";
 import type { NodeRef, TxnResult } from "../tree/tree-types.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
 import type { WatchEventType } from "../watch/watch-types.ts";
+import type { Dialect } from "./bulk/dialect.ts";
 
 /** The fields that all operations share. */
 interface OperationBase {
@@ -68,6 +70,11 @@ export interface ReadContext {
   readonly session: SessionId;
   /** Identities at the arrival of the request. */
   readonly ids: readonly AuthId[];
+  readonly options: ServerOptions;
+  /** Whether the current leader knows the bulk writes. */
+  readonly offersBulkWrites: boolean;
+  /** That of the connection. The reads of `bulk/discovery.ts` change it. */
+  dialect: Dialect;
   /** Where the body of the reply goes. */
   readonly body: JuteWriter;
   /** Whether the client has one of `perms` on the znode. */

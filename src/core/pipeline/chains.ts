@@ -4,6 +4,7 @@ import { Answer } from "./stages/answer.ts";
 import { Apply } from "./stages/apply.ts";
 import { AwaitEpoch } from "./stages/await-epoch.ts";
 import { AwaitTurn } from "./stages/await-turn.ts";
+import { CheckLeader } from "./stages/check-leader.ts";
 import { CheckSession } from "./stages/check-session.ts";
 import { Enqueue } from "./stages/enqueue.ts";
 import { Forward } from "./stages/forward.ts";
@@ -23,6 +24,7 @@ import { UpgradeSession } from "./stages/upgrade-session.ts";
 const LEARNER: readonly StageClass[] = [
   Throttle, //       waits while too much is in process
   CheckSession, //   keeps the session alive; drops the request if the session has ended
+  CheckLeader, //    a bulk write is rejected unless the leader knows it
   UpgradeSession, // a local session that wants an ephemeral becomes a global one
   Enqueue, //        takes its place in its session's queue
   Forward, //        a write or a sync goes to the leader

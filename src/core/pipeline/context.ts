@@ -27,6 +27,8 @@ export class Context {
   readonly role: ServerRole;
   /** Whether this server creates txns. If so, it assigns zxids and times, and expires global sessions. */
   readonly makesTxns: boolean;
+  /** Whether the leader knows the bulk writes. A learner assumes that it does not until it is told. */
+  offersBulkWrites: boolean;
   readonly options: ServerOptions;
   /** The machine's constructor options. In an ensemble they include the access to the other servers. */
   readonly given: MachineOptions;
@@ -61,6 +63,7 @@ export class Context {
     const { role = "standalone", server, database, startedAt } = given;
     this.role = role;
     this.makesTxns = role === "standalone" || role === "leader";
+    this.offersBulkWrites = this.makesTxns;
     this.options = server;
     this.given = given;
     this.turn.set(startedAt);

@@ -144,6 +144,15 @@ export class ServerMachine {
     this.#context.turn.set(now);
   }
 
+  /** Whether the leader knows the bulk writes. A learner's host sets this before it admits clients. */
+  get offersBulkWrites(): boolean {
+    return this.#context.offersBulkWrites;
+  }
+
+  set offersBulkWrites(isOffered: boolean) {
+    this.#context.offersBulkWrites = isOffered;
+  }
+
   /** On a leader: applies the proposals that have been committed since the last call. */
   commitsAdvanced(): void {
     this.#turns.commitsAdvanced();

@@ -14,6 +14,10 @@ export interface ServerOptions {
   readonly timeoutMaxMs: number;
   /** The top byte of this server's session ids: `myid`, or 1 for a standalone server (client-protocol 2.3). */
   readonly serverId: number;
+  /** `jute.maxbuffer`: the largest request, and the largest page of children. */
+  readonly frameBytesMax: number;
+  /** `keeperDiscovery.enabled`: announces the bulk operations to ClickHouse, at the paths below `/keeper`. */
+  readonly hasKeeperDiscovery: boolean;
   /** `jute.maxbuffer` + `jute.maxbuffer.extrasize`: limit of one string or buffer inside a frame, in bytes. */
   readonly fieldBytesMax: number;
   /**

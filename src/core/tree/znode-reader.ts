@@ -159,6 +159,30 @@ export class ZnodeReader {
     }
   }
 
+  /** The first of the children, in the order of {@link childNames}, or NO_NODE. */
+  firstChild(n: NodeRef): NodeRef {
+    return this.store.firstChild(n);
+  }
+
+  nextSibling(n: NodeRef): NodeRef {
+    return this.store.nextSibling(n);
+  }
+
+  /** Calls `visit` for each child whose czxid is at least `czxidMin`, oldest first, until it returns false. */
+  visitChildrenByAge(n: NodeRef, czxidMin: number, visit: (child: NodeRef) => boolean): void {
+    this.store.order.visit(n, czxidMin, visit);
+  }
+
+  /** The length of the name in bytes. */
+  nameLength(n: NodeRef): number {
+    return this.store.nameLength(n);
+  }
+
+  /** Writes the name as a jute string. */
+  writeName(n: NodeRef, writer: JuteWriter): void {
+    writer.writeBuffer(this.store.nameView(n));
+  }
+
   /** Counts the descendants of `n`, for getAllChildrenNumber. It walks the whole subtree unless `n` is the root. */
   countDescendants(n: NodeRef): number {
     if (n === this.store.root) return this.nodeCount - 1;

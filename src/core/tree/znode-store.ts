@@ -1,5 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import { ChildIndex } from "./child-index.ts";
+import { ChildOrder } from "./child-order.ts";
 import { decodeName, nameBytes, writeName } from "./node-name.ts";
 import { DoubleField, IntField, NodeRows, type RowStat } from "./node-rows.ts";
 import { PayloadArena } from "./payload-arena.ts";
@@ -28,6 +29,7 @@ export class ZnodeStore {
   /** The highest czxid that any znode ever had. */
   czxidMax = 0;
   readonly index: ChildIndex;
+  readonly order: ChildOrder = new ChildOrder(this.rows);
   readonly #highCounterRows = new Set<NodeRef>();
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
   readonly #observers = new Set<WeakRef<RemovalObserver>>();
@@ -47,12 +49,18 @@ export class ZnodeStore {
 
   setCzxid(row: NodeRef, czxid: number): void {
     this.rows.setDouble(row, DoubleField.czxid, czxid);
+    this.#trackCzxid(row, czxid);
+  }
+
+  #trackCzxid(row: NodeRef, czxid: number): void {
+    // A fuzzy snapshot can hold a path twice, so a row that is not the last of its siblings can get a new czxid.
+    if (czxid < this.czxidMax || this.nextSibling(row) !== NO_NODE) this.order.backdated(row, czxid);
     if (czxid > this.czxidMax) this.czxidMax = czxid;
   }
 
   setStat(row: NodeRef, stat: RowStat): void {
     this.rows.setStat(row, stat);
-    if (stat.czxid > this.czxidMax) this.czxidMax = stat.czxid;
+    this.#trackCzxid(row, stat.czxid);
     this.#trackCounter(row, stat.cversion);
   }
 
@@ -285,7 +293,9 @@ export class ZnodeStore {
       rows.setFixed(row, IntField.prevSibling, last);
       rows.setFixed(first, IntField.prevSibling, row);
     }
-    rows.setInt(parent, IntField.numChildren, rows.int(parent, IntField.numChildren) + 1);
+    const count = rows.int(parent, IntField.numChildren) + 1;
+    rows.setInt(parent, IntField.numChildren, count);
+    this.order.linked(parent, row, count);
   }
 
   #unlink(row: NodeRef): void {
@@ -299,7 +309,9 @@ export class ZnodeStore {
     // The first child's prevSibling is the last child: it changes when the row was first or last.
     if (next !== NO_NODE) rows.setFixed(next, IntField.prevSibling, previous);
     else if (first !== row) rows.setFixed(first, IntField.prevSibling, previous);
-    rows.setInt(parent, IntField.numChildren, rows.int(parent, IntField.numChildren) - 1);
+    const count = rows.int(parent, IntField.numChildren) - 1;
+    rows.setInt(parent, IntField.numChildren, count);
+    this.order.unlinked(parent, row, count);
   }
 }
 

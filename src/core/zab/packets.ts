@@ -160,6 +160,21 @@ export function encodeBare(type: number, zxid: Zxid): Packet {
 export const UPTODATE_PACKET: Packet = encodeBare(PacketType.UPTODATE, ZXID_NONE);
 export const SYNC_PACKET: Packet = encodeBare(PacketType.SYNC, ZXID_ZERO);
 
+/** The data of UPTODATE is an int of flags. Apache sends none, and earlier versions neither send nor read it. */
+const KNOWS_BULK_WRITES = 1;
+
+/** The UPTODATE that tells a Menagerie learner that it may forward bulk writes. */
+export const UPTODATE_BULK_PACKET: Packet = encode(
+  PacketType.UPTODATE,
+  ZXID_NONE,
+  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES),
+);
+
+/** Whether the data of an UPTODATE says that the leader knows the bulk writes. */
+export function announcesBulkWrites(data: Uint8Array | null): boolean {
+  return ((data?.[3] ?? 0) & KNOWS_BULK_WRITES) !== 0;
+}
+
 /** Encodes a NEWLEADER. @param membership the configuration as text, or null for a learner older than Zab 1.0 */
 export function encodeNewLeader(epoch: number, membership: string | null): Packet {
   const data = membership === null ? null : new TextEncoder().encode(membership);

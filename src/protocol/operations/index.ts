@@ -1,5 +1,14 @@
 import { addWatch } from "./add-watch.ts";
 import { auth } from "./auth.ts";
+import {
+  checkNotExists,
+  checkStat,
+  filteredList,
+  getChildrenPaginated,
+  listRecursive,
+  listWithData,
+} from "./bulk/reads.ts";
+import { createIfNotExists, removeRecursive, tryRemove } from "./bulk/writes.ts";
 import { check } from "./check.ts";
 import { checkWatches } from "./check-watches.ts";
 import { closeSession } from "./close-session.ts";
@@ -25,7 +34,7 @@ import { setWatches, setWatches2 } from "./set-watches.ts";
 import { sync } from "./sync.ts";
 import { whoAmI } from "./who-am-i.ts";
 
-/** All operations, keyed by their ZooKeeper names. */
+/** All operations, keyed by their ZooKeeper names. Those in `bulk/` are extensions that Apache does not have. */
 export const OPERATIONS = {
   create,
   delete: deleteOperation,
@@ -56,6 +65,15 @@ export const OPERATIONS = {
   setWatches2,
   addWatch,
   whoAmI,
+  getChildrenPaginated,
+  filteredList,
+  checkNotExists,
+  createIfNotExists,
+  removeRecursive,
+  checkStat,
+  tryRemove,
+  listWithData,
+  listRecursive,
   createSession,
   closeSession,
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -1,6 +1,6 @@
+import { readBulkMulti } from "../../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
-import { readMultiRequest } from "../../../protocol/multi.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { byOpcode } from "../../../protocol/operations/by-opcode.ts";
 import { CreateRequest, SetACLRequest } from "../../../protocol/records/proto.ts";
@@ -39,10 +39,10 @@ export class AuditTrail {
 
   /** A line for each part. Checks change nothing, and ACLs cannot be set in a multi. */
   #multi(request: Request, txns: readonly TxnBody[], results: readonly TxnResult[]): void {
-    const types = requestedTypes(request);
+    const types = request.operation.type === OpCode.multi ? requestedTypes(request) : undefined;
     for (const [at, { type }] of txns.entries()) {
       const path = results[at]?.path ?? undefined;
-      if (type !== OpCode.check) this.#write(request, type, true, path, { znodeType: types.get(path) });
+      if (type !== OpCode.check) this.#write(request, type, true, path, { znodeType: types?.get(path) });
     }
   }
 
@@ -118,7 +118,7 @@ function askedOf(request: Request): Asked {
 function requestedTypes(request: Request): ReadonlyMap<string | undefined, string> {
   return decoded(request, new Map(), (reader) => {
     const types = new Map<string | undefined, string>();
-    for (const op of readMultiRequest(reader).ops) {
+    for (const op of readBulkMulti(reader).ops) {
       if ("flags" in op && op.type !== OpCode.createTTL)
         types.set(op.path ?? undefined, znodeTypeName(op.type, op.flags));
     }

@@ -6,6 +6,7 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import type { AclAuthority } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
+import type { Dialect } from "../../operations/bulk/dialect.ts";
 import type { PendingWatchEvent, ReadContext, ReadOperation } from "../../operations/operation.ts";
 import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
@@ -13,6 +14,7 @@ import type { NodeRef } from "../../tree/tree-types.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import { type Connection, REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import type { ServerOptions } from "../server-options.ts";
 
 /**
  * Runs read requests against the tree and writes their replies. All reads reuse this object as their context and share
@@ -22,6 +24,7 @@ export class Reads implements ReadContext {
   readonly tree: DataTree;
   readonly watches: WatchManager;
   readonly authority: AclAuthority;
+  readonly options: ServerOptions;
   readonly #context: Context;
   readonly #reader: JuteReader;
   #request!: Request;
@@ -33,6 +36,7 @@ export class Reads implements ReadContext {
     this.tree = context.database.tree;
     this.watches = context.watchEvents.watches;
     this.authority = context.authority;
+    this.options = context.options;
     this.#context = context;
     this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
   }
@@ -47,6 +51,18 @@ export class Reads implements ReadContext {
 
   get ids(): readonly AuthId[] {
     return this.#request.ids;
+  }
+
+  get offersBulkWrites(): boolean {
+    return this.#context.offersBulkWrites;
+  }
+
+  get dialect(): Dialect {
+    return this.#connection.dialect;
+  }
+
+  set dialect(dialect: Dialect) {
+    this.#connection.dialect = dialect;
   }
 
   get body(): JuteWriter {

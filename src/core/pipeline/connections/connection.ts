@@ -10,6 +10,7 @@ import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { type AuthId, type AuthPeer, NO_IDS } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
+import { APACHE_DIALECT, type Dialect } from "../../operations/bulk/dialect.ts";
 import type { QueuedOperation } from "../../operations/operation.ts";
 import type { ConnectionOpened, LogEntry } from "../../ready.ts";
 import type { SaslPlace } from "../../sasl/sasl-manager.ts";
@@ -40,6 +41,7 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   phase: ConnectionPhase = "handshake";
   /** Whether its ConnectRequest had the readOnly byte, so that the answer has it too. */
   hasReadOnlyByte = true;
+  dialect: Dialect = APACHE_DIALECT;
   session: TrackedSession | null = null;
   /** Requests of its session that wait or are proposed, in order of arrival. */
   queue = new Fifo<Request>();

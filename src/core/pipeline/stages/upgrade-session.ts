@@ -1,9 +1,10 @@
 // Input: requests from `CheckSession`, on an ensemble member.
 // Output: every request goes to `Enqueue`. If a local session creates an ephemeral znode, a createSession request that
 // makes the session global is inserted first.
+
+import { readBulkMulti } from "../../../protocol/bulk-multi.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
-import { readMultiRequest } from "../../../protocol/multi.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { CreateRequest } from "../../../protocol/records/proto.ts";
 import { isEphemeralFlags } from "../../operations/create-flags.ts";
@@ -55,9 +56,10 @@ export class UpgradeSession implements Stage {
       switch (request.operation.type) {
         case OpCode.create:
         case OpCode.create2:
+        case OpCode.createIfNotExists:
           return isEphemeralFlags(CreateRequest.read(reader).flags);
         case OpCode.multi:
-          return readMultiRequest(reader).ops.some((op) => "flags" in op && isEphemeralFlags(op.flags));
+          return readBulkMulti(reader).ops.some((op) => "flags" in op && isEphemeralFlags(op.flags));
         default:
           return false;
       }

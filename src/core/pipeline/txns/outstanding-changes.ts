@@ -5,6 +5,7 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { DigestSum, nodeDigest } from "../../tree/digest.ts";
+import { parentOf } from "../../tree/path.ts";
 import { type TextKey, textKeyOf } from "../../tree/text-key.ts";
 import type { NodeRef } from "../../tree/tree-types.ts";
 
@@ -216,6 +217,20 @@ export class OutstandingChanges {
       }
     }
     return [...paths.values()];
+  }
+
+  /** The znodes below `top` that will exist but are not in the tree yet, by the path of their parent. */
+  additionsBelow(top: string): ReadonlyMap<TextKey, readonly ChangeRecord[]> {
+    const prefix = `${top}/`;
+    const byParent = new Map<TextKey, ChangeRecord[]>();
+    for (const record of this.#records.values()) {
+      if (!record.exists || !record.path.startsWith(prefix) || this.#tree.lookup(record.path) >= 0) continue;
+      const key = textKeyOf(parentOf(record.path)!);
+      const siblings = byParent.get(key);
+      if (siblings === undefined) byParent.set(key, [record]);
+      else siblings.push(record);
+    }
+    return byParent;
   }
 
   #digestOf(record: ChangeRecord): number {

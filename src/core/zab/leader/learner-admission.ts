@@ -1,6 +1,6 @@
 import { makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
-import { encodeLineagePing, encodeNewLeader, UPTODATE_PACKET } from "../packets.ts";
+import { encodeLineagePing, encodeNewLeader, UPTODATE_BULK_PACKET, UPTODATE_PACKET } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkId, LogInspected } from "../peer-io.ts";
 import { LearnerSync } from "../serving-learners/learner-sync.ts";
@@ -147,7 +147,7 @@ export class LearnerAdmission {
     const { nowMs, out } = this.#context;
     learner.phase = "serving";
     learner.restartAckClock(nowMs);
-    out.send(learner.link, UPTODATE_PACKET);
+    out.send(learner.link, learner.isOurs ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
     for (const commit of learner.heldCommits ?? []) out.send(learner.link, commit);
     learner.heldCommits = null;
     this.#shareLineage(learner);

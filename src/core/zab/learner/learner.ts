@@ -7,7 +7,7 @@ import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { MembershipError } from "../../quorum/membership.ts";
 import type { LogEntry } from "../../ready.ts";
 import { readLineage } from "../lineage/lineage-codec.ts";
-import { encodeAck, encodeLearnerInfo, PacketType, requireData } from "../packets.ts";
+import { announcesBulkWrites, encodeAck, encodeLearnerInfo, PacketType, requireData } from "../packets.ts";
 import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-io.ts";
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
@@ -225,7 +225,7 @@ export class Learner implements Role {
         this.#catchUp.complete(zxid, data);
         break;
       case PacketType.UPTODATE:
-        this.#upToDate();
+        this.#upToDate(data);
         break;
       case PacketType.PING:
         if (data !== null && this.#link.hasLineage) this.#lineageChanged(data);
@@ -282,7 +282,7 @@ export class Learner implements Role {
     this.#startDialing();
   }
 
-  #upToDate(): void {
+  #upToDate(data: Uint8Array | null): void {
     const { zxid, membership } = this.#catchUp.newLeader;
     if (this.#link.phase === "syncing" || zxid === ZXID_ZERO)
       throw new JuteError("UPTODATE before NEWLEADER");
@@ -290,21 +290,22 @@ export class Learner implements Role {
     const isCommitted = membership !== null && !this.#proposals.isPending(membership.version);
     if (isCommitted && !this.#end.reconfigured(membership, undefined)) return;
     const wasServing = this.isServing;
-    if (!wasServing) this.#serve();
+    if (!wasServing) this.#serve(announcesBulkWrites(data));
     this.#end.established(this.#epochs.epoch);
     this.#relay.feedObservers(this.#epochs.epoch);
     if (!wasServing) this.#link.sendDurable(encodeAck(zxid));
   }
 
-  #serve(): void {
+  #serve(offersBulkWrites: boolean): void {
     const context = this.#context;
     const { isObserver, openedAtMs } = this.#link;
     this.#link.phase = "serving";
     context.showConfiguration();
-    context.startServer(isObserver ? "observer" : "follower", {
+    const server = context.startServer(isObserver ? "observer" : "follower", {
       leader: this.#relay,
       completeBeforeEpoch: this.#epochs.epoch,
     });
+    server.offersBulkWrites = offersBulkWrites;
     const { observer_sync_time, follower_sync_time } = context.peerStats.summaries;
     (isObserver ? observer_sync_time : follower_sync_time).add(context.nowMs - openedAtMs);
     context.event({ kind: "serving", state: this.state, epoch: this.#epochs.epoch });

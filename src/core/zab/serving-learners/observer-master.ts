@@ -16,6 +16,7 @@ import {
   PacketType,
   PROTOCOL_VERSION,
   SYNC_PACKET,
+  UPTODATE_BULK_PACKET,
   UPTODATE_PACKET,
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -221,7 +222,8 @@ export class ObserverMaster {
     if (!isJoining && this.#changing.get(learner) !== "accepted") return;
     this.#changing.delete(learner);
     learner.followedEpoch = this.#epoch;
-    this.#context.out.send(learner.link, UPTODATE_PACKET);
+    const offersBulkWrites = learner.isOurs && this.#context.server?.offersBulkWrites === true;
+    this.#context.out.send(learner.link, offersBulkWrites ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
     if (!isJoining) return;
     learner.phase = "serving";
     this.#context.notice("info", `${learner.name} is in sync (${learner.syncMode})`);

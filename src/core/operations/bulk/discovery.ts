@@ -1,0 +1,87 @@
+// The paths at which clients read which operations this server offers. They are answered without being in the tree. As
+// znodes they would be replicated, and an Apache member would announce operations that it does not have.
+import { BULK_READS, BULK_WRITES, encodeOffer, OFFER_PATH_PREFIX } from "../../../protocol/bulk-discovery.ts";
+import { Stat } from "../../../protocol/records/data.ts";
+import type { ReadContext } from "../operation.ts";
+import { BULK_REPLY_BYTES_MAX, KEEPER_DIALECT } from "./dialect.ts";
+
+/** Keeper's feature flags, by their bit numbers. */
+const Flag = {
+  filteredList: 0,
+  multiRead: 1,
+  checkNotExists: 2,
+  createIfNotExists: 3,
+  removeRecursive: 4,
+  multiWatches: 5,
+  checkStat: 6,
+  persistentWatches: 7,
+  createWithStats: 8,
+  tryRemove: 9,
+  listWithData: 10,
+  listRecursive: 11,
+  createTtl: 12,
+  createContainer: 13,
+  maxRequestSize: 14,
+} as const;
+
+/** The checks are here too, because they can be part of a multi. */
+const NEED_LEADER: readonly number[] = [
+  Flag.checkNotExists,
+  Flag.createIfNotExists,
+  Flag.removeRecursive,
+  Flag.checkStat,
+  Flag.tryRemove,
+];
+
+/** Filtered lists and multiRead. Clients read this only if they do not know the flags. */
+const API_VERSION = 2;
+const REPLY_BYTES_MIN = 1024;
+const EMPTY_STAT = new Uint8Array(Stat.bytesMin);
+const DATA_LENGTH_AT = 52;
+
+/** Answers a getData of one of Keeper's discovery paths. Returns false, and writes nothing, for any other path. */
+export function answerKeeperDiscovery(context: ReadContext, path: string): boolean {
+  const text = (value: number): Uint8Array => new TextEncoder().encode(String(value));
+  switch (path) {
+    case "/keeper/feature_flags":
+      context.dialect = KEEPER_DIALECT;
+      return answer(context, featureFlags(context));
+    case "/keeper/api_version":
+      context.dialect = KEEPER_DIALECT;
+      return answer(context, text(API_VERSION));
+    case "/keeper/max_request_size":
+      return answer(context, text(context.options.frameBytesMax));
+    default:
+      return false;
+  }
+}
+
+/** Answers the getData with which our own client asks. Returns false, and writes nothing, for any other path. */
+export function answerOffer(context: ReadContext, path: string): boolean {
+  if (!path.startsWith(OFFER_PATH_PREFIX)) return false;
+  const accepted = Number(path.slice(OFFER_PATH_PREFIX.length));
+  if (!Number.isInteger(accepted) || accepted < REPLY_BYTES_MIN) return false;
+  context.dialect = { kind: context.dialect.kind, replyBytesMax: Math.min(accepted, BULK_REPLY_BYTES_MAX) };
+  return answer(
+    context,
+    encodeOffer(context.offersBulkWrites ? [...BULK_READS, ...BULK_WRITES] : BULK_READS),
+  );
+}
+
+function featureFlags({ offersBulkWrites, options }: ReadContext): Uint8Array {
+  const bits = new Uint8Array(2);
+  for (const flag of Object.values(Flag)) {
+    if (NEED_LEADER.includes(flag) && !offersBulkWrites) continue;
+    if (flag === Flag.createTtl && !options.hasExtendedTypes) continue;
+    bits[flag >> 3]! |= 0x80 >> (flag & 7);
+  }
+  return bits;
+}
+
+function answer({ body }: ReadContext, data: Uint8Array): true {
+  body.writeBuffer(data);
+  const statAt = body.length;
+  body.writeRaw(EMPTY_STAT);
+  body.setInt(statAt + DATA_LENGTH_AT, data.length);
+  return true;
+}

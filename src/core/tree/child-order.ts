@@ -1,0 +1,148 @@
+import { DoubleField, IntField, type NodeRows } from "./node-rows.ts";
+import { NO_NODE, type NodeRef } from "./tree-types.ts";
+
+/** One row in 2^LANDMARK_BITS is a landmark, so a search walks over about that many siblings. */
+const LANDMARK_BITS = 10;
+/** The first children of a znode are never landmarks, so small znodes take no memory here. */
+const CHILDREN_MIN = 256;
+
+/** The children that a znode had at one time, by czxid. Entries of deleted children are skipped when they are met. */
+interface SortedChildren {
+  readonly rows: Int32Array;
+  readonly czxids: Float64Array;
+}
+
+/**
+ * Visits a znode's children in the order of their czxids, from any czxid on, without walking over the earlier ones.
+ *
+ * Siblings are linked in the order in which they were added, which normally is that of their czxids. A sample of them,
+ * the landmarks, is kept in an array for binary search. A snapshot written by Apache lists children in hash order. Such
+ * siblings get a sorted index at their first visit. They are not relinked, because a snapshot may be walking over them.
+ */
+export class ChildOrder {
+  readonly #rows: NodeRows;
+  readonly #landmarks = new Map<NodeRef, NodeRef[]>();
+  /** The znodes whose children are out of order, with their index if it has been built. */
+  readonly #unsorted = new Map<NodeRef, SortedChildren | null>();
+  #lastMarked: NodeRef = NO_NODE;
+
+  constructor(rows: NodeRows) {
+    this.#rows = rows;
+  }
+
+  /** Called after `row` was appended to the children of `parent`, which now has `count` of them. */
+  linked(parent: NodeRef, row: NodeRef, count: number): void {
+    if (count < CHILDREN_MIN || !isLandmark(row)) return;
+    const landmarks = this.#landmarks.get(parent);
+    if (landmarks === undefined) this.#landmarks.set(parent, [row]);
+    else landmarks.push(row);
+  }
+
+  /** Called after `row` was removed from the children of `parent`, which now has `count` of them. */
+  unlinked(parent: NodeRef, row: NodeRef, count: number): void {
+    if (count === 0 && this.#unsorted.size > 0) {
+      this.#unsorted.delete(parent);
+      this.#lastMarked = NO_NODE;
+    }
+    const landmarks = isLandmark(row) ? this.#landmarks.get(parent) : undefined;
+    const at = landmarks?.indexOf(row) ?? -1;
+    if (at < 0) return;
+    landmarks!.splice(at, 1);
+    if (landmarks!.length === 0) this.#landmarks.delete(parent);
+  }
+
+  /** Called when a row gets a czxid that may be out of order. This happens only during a load or replay. */
+  backdated(row: NodeRef, czxid: number): void {
+    const rows = this.#rows;
+    const parent = rows.fixed(row, IntField.parent);
+    if (parent === NO_NODE || parent === this.#lastMarked) return;
+    const isAppendedInOrder =
+      rows.fixed(row, IntField.nextSibling) === NO_NODE &&
+      this.#czxid(rows.fixed(row, IntField.prevSibling)) <= czxid;
+    if (isAppendedInOrder && (this.#unsorted.size === 0 || !this.#unsorted.has(parent))) return;
+    this.#unsorted.set(parent, null);
+    this.#lastMarked = parent;
+  }
+
+  /** Calls `visit` for each child whose czxid is at least `czxidMin`, oldest first, until it returns false. */
+  visit(parent: NodeRef, czxidMin: number, visit: (row: NodeRef) => boolean): void {
+    let linkedFrom = czxidMin;
+    if (this.#unsorted.has(parent)) {
+      const { rows, czxids } = this.#sorted(parent);
+      for (let at = firstAtLeast(rows.length, (i) => czxids[i]!, czxidMin); at < rows.length; at++) {
+        if (this.#isStillChild(parent, rows[at]!, czxids[at]!) && !visit(rows[at]!)) return;
+      }
+      // The children that were created after the index are in order, at the end of the list.
+      linkedFrom = Math.max(czxidMin, czxids.at(-1)! + 1);
+    }
+    const landmarks = this.#landmarks.get(parent) ?? [];
+    const after = firstAtLeast(landmarks.length, (i) => this.#czxid(landmarks[i]!), linkedFrom);
+    let row = after > 0 ? landmarks[after - 1]! : this.#rows.int(parent, IntField.firstChild);
+    for (; row !== NO_NODE; row = this.#rows.fixed(row, IntField.nextSibling)) {
+      if (this.#czxid(row) >= linkedFrom && !visit(row)) return;
+    }
+  }
+
+  #sorted(parent: NodeRef): SortedChildren {
+    const count = this.#rows.int(parent, IntField.numChildren);
+    let sorted = this.#unsorted.get(parent) ?? this.#sort(parent, count);
+    if (sorted.rows.length > 2 * count) {
+      const { rows, czxids } = sorted;
+      // The last entry stays even if it is stale, because it marks where the children in order begin.
+      const isKept = (_: number, at: number): boolean =>
+        at === rows.length - 1 || this.#isStillChild(parent, rows[at]!, czxids[at]!);
+      sorted = { rows: rows.filter(isKept), czxids: czxids.filter(isKept) };
+    }
+    this.#unsorted.set(parent, sorted);
+    this.#lastMarked = NO_NODE;
+    return sorted;
+  }
+
+  #sort(parent: NodeRef, count: number): SortedChildren {
+    const linked = new Int32Array(count);
+    const czxids = new Float64Array(count);
+    let row = this.#rows.int(parent, IntField.firstChild);
+    for (let at = 0; at < count; at++, row = this.#rows.fixed(row, IntField.nextSibling)) {
+      linked[at] = row;
+      czxids[at] = this.#czxid(row);
+    }
+    // Sorting plain numbers and then placing each row is several times faster than sorting with a comparator.
+    czxids.sort();
+    const rows = new Int32Array(count);
+    const placed = new Int32Array(count);
+    const czxidAt = (at: number): number => czxids[at]!;
+    for (const child of linked) {
+      const first = firstAtLeast(count, czxidAt, this.#czxid(child));
+      rows[first + placed[first]!++] = child;
+    }
+    return { rows, czxids };
+  }
+
+  #isStillChild(parent: NodeRef, row: NodeRef, czxid: number): boolean {
+    return (
+      this.#rows.isInUse(row) &&
+      this.#rows.fixed(row, IntField.parent) === parent &&
+      this.#czxid(row) === czxid
+    );
+  }
+
+  #czxid(row: NodeRef): number {
+    return this.#rows.double(row, DoubleField.czxid);
+  }
+}
+
+/** The row number is hashed, because parents that are filled in turns get rows in a regular pattern. */
+function isLandmark(row: NodeRef): boolean {
+  return Math.imul(row, 0x9e3779b1) >>> (32 - LANDMARK_BITS) === 0;
+}
+
+/** The first index whose key is at least `min`, or `length`. All smaller keys must come before it. */
+function firstAtLeast(length: number, keyAt: (index: number) => number, min: number): number {
+  let low = 0;
+  for (let high = length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (keyAt(middle) < min) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
