@@ -18,3 +18,9 @@ export function parseDuration(text: string, bareUnitMs?: number): number | undef
   const unitMs = unit === "" ? bareUnitMs : UNITS.find(([names]) => names.test(unit))?.[1];
   return amount === undefined || unitMs === undefined ? undefined : Number(amount) * unitMs;
 }
+
+/** Parses a duration for a flag that counts in whole units, such as seconds. Returns the number of those units. */
+export function parseWholeUnits(text: string, unitMs: number): number | undefined {
+  const units = Math.round(parseDuration(text, unitMs) ?? Number.NaN) / unitMs;
+  return Number.isInteger(units) ? units : undefined;
+}

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { parseWholeUnits } from "../base/duration.ts";
 import type { DoctorOptions } from "./commands/doctor.ts";
 import type { PlanOptions, RunFlags } from "./commands/migrate.ts";
 import type { TopOptions } from "./commands/top.ts";
@@ -26,7 +27,12 @@ function defineDoctor(command: Command, exit: Exit): void {
   withAccess(command)
     .description("find what is wrong with a zoo.cfg, a data directory or running servers; changes nothing")
     .argument("[target]", `a zoo.cfg, a data directory, or ${SERVERS}`)
-    .option("--seconds <seconds>", "running servers: the time between the two readings", between(1, 3600), 3)
+    .option(
+      "--seconds <seconds>",
+      "running servers: the time between the two readings",
+      secondsBetween(1, 3600),
+      3,
+    )
     .option("--data-log-dir <directory>", "a data directory: its dataLogDir, if that is another one")
     .option("--no-data", "a zoo.cfg: do not read the data directories")
     .option("--advice", "also show suggestions, which do not affect the exit code")
@@ -87,8 +93,13 @@ function defineRun(command: Command, exit: Exit): void {
     .argument("<directory>", "the directory that migrate plan --out has written")
     .option("--back", "return the servers to Apache ZooKeeper")
     .option("--steps <count>", "replace only so many servers; 0 only runs the checks", between(0, 255))
-    .option("--timeout <seconds>", "how long each command and each check may take", between(1, 86_400), 300)
-    .option("--settle <seconds>", "the pause after each server", between(0, 86_400), 10)
+    .option(
+      "--timeout <seconds>",
+      "how long each command and each check may take",
+      secondsBetween(1, 86_400),
+      300,
+    )
+    .option("--settle <seconds>", "the pause after each server", secondsBetween(0, 86_400), 10)
     .action(async (directory: string, flags: RunFlags) => {
       const { migrateRun } = await import("./commands/migrate.ts");
       exit(await migrateRun(directory, flags, process.env, processOutput));
@@ -99,7 +110,7 @@ function defineTop(command: Command, exit: Exit): void {
   withAccess(command)
     .description("watch running Menagerie or Apache ZooKeeper servers and their clients in the terminal")
     .argument("<servers>", SERVERS)
-    .option("--interval <seconds>", "the time between updates", between(1, 3600), 2)
+    .option("--interval <seconds>", "the time between updates", secondsBetween(1, 3600), 2)
     .addOption(
       new Option("--sort <order>", "the order of the clients")
         .choices(["rate", "queued", "received", "newest"])
@@ -122,5 +133,15 @@ function between(lowest: number, highest: number): (text: string) => number {
   return (text) => {
     if (/^\d+$/.test(text) && Number(text) >= lowest && Number(text) <= highest) return Number(text);
     throw new InvalidArgumentError(`Write a whole number from ${lowest} to ${highest}.`);
+  };
+}
+
+function secondsBetween(lowest: number, highest: number): (text: string) => number {
+  return (text) => {
+    const seconds = parseWholeUnits(text, 1000);
+    if (seconds !== undefined && seconds >= lowest && seconds <= highest) return seconds;
+    throw new InvalidArgumentError(
+      `Write a whole number from ${lowest} to ${highest}. A unit may follow, as in 5m.`,
+    );
   };
 }

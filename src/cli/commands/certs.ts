@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { parseWholeUnits } from "../../base/duration.ts";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { AUTHORITY, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
@@ -185,6 +186,7 @@ function isDue({ certificate: { validFrom, validTo } }: Certified, nowMs: number
 
 function daysIn(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= DAYS_MAX) return Number(text);
+  const days = parseWholeUnits(text, 86_400_000);
+  if (days !== undefined && days >= 1 && days <= DAYS_MAX) return days;
   throw new CertsError(`--days is "${text}": it must be 1 to ${DAYS_MAX}`);
 }

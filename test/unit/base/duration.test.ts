@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { parseWholeUnits } from "../../../src/base/duration.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { keepLimits } from "../../../src/config/schema/history-options.ts";
 import { parsePointInTime } from "../../../src/history/point-in-time.ts";
@@ -39,4 +40,13 @@ it("history.keep warns that m means minutes", () => {
 
 it("Apache's purge interval keeps Apache's grammar", () => {
   expect(() => configWith({ "autopurge.purgeInterval": "1w" })).toThrow("Illegal time interval suffix");
+});
+
+it("a flag in seconds takes any duration of whole seconds", () => {
+  expect(["90", "1.5m", "500ms", "soon"].map((text) => parseWholeUnits(text, 1000))).toEqual([
+    90,
+    90,
+    undefined,
+    undefined,
+  ]);
 });
