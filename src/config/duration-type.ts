@@ -22,5 +22,5 @@ export function hoursOrDuration(maxMs?: number): ValueType<number> {
 /** A duration of up to 24 days in which a number without a unit means milliseconds. */
 export function millisecondsOrDuration(): ValueType<number> {
   const type = withDurations(integer("ms", { min: 0 }), 1, "");
-  return { ...type, name: "duration", range: "ms, or with a unit: 30s 1m; at most 24 days" };
+  return { ...type, name: "interval", range: "ms, or with a unit: 30s 1m; at most 24 days" };
 }
