@@ -20,11 +20,18 @@ export abstract class ZooKeeperError extends Error {
   readonly retryable: boolean;
   /** Whether the operation may have taken effect despite this error. */
   readonly outcome: Outcome;
+  readonly #reason: string;
 
   constructor(message: string, traits: ErrorTraits) {
     super(shortened(message), traits.cause === undefined ? undefined : { cause: traits.cause });
     this.retryable = traits.retryable;
     this.outcome = traits.outcome;
+    this.#reason = message;
+  }
+
+  /** @internal Begins the message with the application's call, in place of any call that it named before. */
+  nameCall(method: string, path: string | undefined): void {
+    this.message = shortened(`${path === undefined ? method : `${method} ${path}`}: ${this.#reason}`);
   }
 
   /** @internal Overrides the outcome, for a call of several requests whose overall outcome differs from this one's. */
@@ -40,4 +47,7 @@ export class MisuseError extends ZooKeeperError {
   constructor(message: string) {
     super(message, { retryable: false, outcome: "not-applied" });
   }
+
+  /** @internal The message names the call already. */
+  override nameCall(): void {}
 }

@@ -1,4 +1,12 @@
-import { integer, type Schema, string } from "../base/arguments/index.ts";
+import {
+  integer,
+  nonEmptyString,
+  type OptionsOf,
+  oneOf,
+  options,
+  type Schema,
+  string,
+} from "../base/arguments/index.ts";
 import { aclEntries } from "../protocol/argument-schemas.ts";
 import type { ACL } from "../protocol/records/data.ts";
 import { MisuseError } from "./errors.ts";
@@ -73,4 +81,38 @@ export function parseAcl(text: string): ACL[] {
 export function formatAcl(acl: readonly ACL[]): string {
   aclEntries.check(acl, "formatAcl", "acl");
   return acl.map(({ perms, id }) => `${id.scheme}:${id.id}:${formatPerms(perms)}`).join(",");
+}
+
+const DIGEST_ACL = options({
+  /** The permissions, as letters of `cdrwa` or as bits of {@link Perms}. Default: all. */
+  perms: string.or(integer({ from: 0, to: Perms.all })).default(Perms.all),
+  /** The servers' `DigestAuthenticationProvider.digestAlg`. Default: "SHA1". */
+  algorithm: oneOf("SHA1", "SHA-256", "SHA-384", "SHA-512", "SHA3-256", "SHA3-384", "SHA3-512").default(
+    "SHA1",
+  ),
+});
+/** Options for {@link digestAcl}. */
+export interface DigestAclOptions extends OptionsOf<typeof DIGEST_ACL> {}
+
+const secret: Schema<string> = string.secret();
+
+/**
+ * Returns an ACL for the clients that authenticate with `addAuth("digest", "user:password")`. It holds a hash, not the
+ * password.
+ * @example
+ * ```ts
+ * await zk.create("/db", { acl: [...digestAcl("alice", password), ...READ_ACL] });
+ * ```
+ * @throws {@link MisuseError} if `user` is empty or contains a colon
+ */
+export function digestAcl(user: string, password: string, options?: DigestAclOptions): ACL[] {
+  nonEmptyString.check(user, "digestAcl", "user");
+  secret.check(password, "digestAcl", "password");
+  if (user.includes(":")) throw new MisuseError("digestAcl: user must not contain a colon");
+  const { perms, algorithm } = DIGEST_ACL.read(options, "digestAcl");
+  const hash = process
+    .getBuiltinModule("node:crypto")
+    .createHash(algorithm.replace("SHA-", "SHA").toLowerCase());
+  const id = `${user}:${hash.update(`${user}:${password}`).digest("base64")}`;
+  return [{ perms: typeof perms === "string" ? parsePerms(perms) : perms, id: { scheme: "digest", id } }];
 }

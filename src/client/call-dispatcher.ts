@@ -38,6 +38,7 @@ export class CallDispatcher {
     number = 0,
     data: Uint8Array | null = null,
     acl: readonly ACL[] | null = null,
+    convert: Call["convert"] = null,
   ): Promise<T> {
     // Fast path: almost every path is valid, so `znodePath` is consulted only to build the error message.
     if (typeof path !== "string" || validatePath(path) !== undefined)
@@ -54,6 +55,8 @@ export class CallDispatcher {
     call.number = number;
     call.data = data;
     call.acl = acl;
+    call.method = what.call;
+    call.convert = convert;
     if (what.table !== null && given?.watch !== undefined) call.watch(given.watch as Watcher, what.table);
     return this.submit<T>(call, given);
   }

@@ -35,6 +35,7 @@ import {
   type WatchableOptions,
   type WatchOptions,
 } from "./call-options.ts";
+import { asCall, attributeError } from "./call-site.ts";
 import { CallTracing } from "./call-tracing.ts";
 import { dataBytes, ownBytes, withChroot } from "./client-paths.ts";
 import type { ClientPorts } from "./client-ports.ts";
@@ -73,6 +74,9 @@ import type {
   WatchCallback,
   WatchKind,
 } from "./types.ts";
+import { encodeJson } from "./values/codecs.ts";
+import { type Updater, ValueCalls, type ValueResult } from "./values/value-calls.ts";
+import type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
 import type { Watch } from "./watch.ts";
 import { WATCH_KINDS, watchKind } from "./watch-kinds.ts";
 
@@ -97,6 +101,7 @@ export class Client implements AsyncDisposable {
   readonly #sessions: SessionNotifier;
   readonly #watches: PersistentWatches;
   readonly #feeds: ClientFeeds;
+  readonly #values: ValueCalls;
 
   /** @internal Applications use `connect` or `connectLazily`. */
   constructor(where: ConnectString, options: ResolvedOptions, ports: ClientPorts) {
@@ -105,12 +110,13 @@ export class Client implements AsyncDisposable {
     this.#machine = new ClientMachine(machineOptionsOf(where, options, ports));
     this.#states = new StateTracker(ports.timer, () => this.#machine.endError);
     this.#sessions = new SessionNotifier(this.#machine);
-    this.#host = new Host(this.#machine, ports, {
+    this.#host = new Host(this.#machine, ports, where.chroot, {
       state: (state) => this.#stateChanged(state),
       session: () => this.#sessions.changed(),
     });
     const tracing = new CallTracing(() => this.#machine.session?.id);
     this.#dispatcher = new CallDispatcher(this.#host, where.chroot, options.requestDeadlineMs, tracing);
+    this.#values = new ValueCalls(this, this.#dispatcher, ports, options.requestDeadlineMs);
     this.#watches = new PersistentWatches(
       this.#dispatcher,
       this.#host,
@@ -190,13 +196,33 @@ export class Client implements AsyncDisposable {
    * Creates a znode and resolves with its final path, Stat and zxid. The parent must exist; {@link createAll} also
    * creates missing parents.
    * @throws KeeperError NONODE (no parent), NODEEXISTS, NOAUTH, NOCHILDRENFOREPHEMERALS, INVALIDACL, QUOTAEXCEEDED
+   * @example
+   * ```ts
+   * const { path } = await zk.create("/workers/w-", { data: "ready", mode: "ephemeral-sequential" });
+   * ```
    */
   create(path: string, options?: CreateOptions): Promise<CreateResult> {
+    return this.#create("create", path, options);
+  }
+
+  /** Like {@link create}, with `value` as the data, written as JSON. */
+  createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
     try {
-      const given = creationOptions(path, options, "create");
+      const given = creationOptions(path, options, "createJson");
+      return this.#create("createJson", path, { ...given, data: encodeJson(value, "createJson") });
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #create(method: string, path: string, options: CreateOptions | undefined): Promise<CreateResult> {
+    try {
+      const given = creationOptions(path, options, method);
       if (given.protection !== undefined)
         return createProtected(this, randomGuid(this.#ports.rng), path, withOwnData(given));
-      return this.#dispatcher.submit(createCall(withChroot(this.chroot, path), given), given);
+      const call = createCall(withChroot(this.chroot, path), given);
+      call.method = method;
+      return this.#dispatcher.submit(call, given);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -204,7 +230,8 @@ export class Client implements AsyncDisposable {
 
   /** Like {@link create}, but also creates missing ancestors, as empty persistent znodes with the same ACL. */
   async createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
-    return createAll(this, path, withOwnData(creationOptions(path, options, "createAll")));
+    const given = withOwnData(creationOptions(path, options, "createAll"));
+    return asCall("createAll", path, createAll(this, path, given));
   }
 
   /** Creates the znode and its ancestors if they do not exist. `ensurePath("/")` creates the chroot itself. */
@@ -212,9 +239,9 @@ export class Client implements AsyncDisposable {
     znodePath.check(path, "ensurePath", "path");
     const given = ENSURE.given(options, "ensurePath");
     const fields = { data: dataBytes(undefined), acl: given.acl ?? OPEN_ACL };
-    await ensureServerPath(withChroot(this.chroot, path), (at) =>
-      this.#dispatcher.submit(new Call(OpCode.create2, at, fields), given),
-    );
+    const create = (at: string): Promise<unknown> =>
+      this.#dispatcher.submit(new Call(OpCode.create2, at, fields), given);
+    await asCall("ensurePath", path, ensureServerPath(withChroot(this.chroot, path), create));
   }
 
   /** Deletes a znode without children. @throws KeeperError NONODE, NOTEMPTY, BADVERSION, NOAUTH */
@@ -231,7 +258,7 @@ export class Client implements AsyncDisposable {
     znodePath.check(path, "deleteAll", "path");
     CALL.given(options, "deleteAll");
     // Passed on whole: a `version` in them limits every delete, and dropping it would delete more than 0.1.0 did.
-    return deleteAll(this, path, options ?? {}, this.#options.pendingCallsMax);
+    return asCall("deleteAll", path, deleteAll(this, path, options ?? {}, this.#options.pendingCallsMax));
   }
 
   /**
@@ -249,6 +276,63 @@ export class Client implements AsyncDisposable {
    */
   get(path: string, options?: WatchableOptions): Promise<GetResult> {
     return this.#dispatcher.request(requests.GET, path, options);
+  }
+
+  /**
+   * Reads a znode as UTF-8 text. A znode without data gives "".
+   * @example
+   * ```ts
+   * const { value, stat } = await zk.getText("/config/db");
+   * ```
+   * @throws KeeperError NONODE, NOAUTH
+   * @throws {@link InvalidDataError} if the data is not UTF-8
+   */
+  getText(path: string, options?: WatchableOptions): Promise<ValueResult<string>> {
+    return this.#values.getText(path, options);
+  }
+
+  /**
+   * Reads a znode as JSON, and validates it if there is a `schema`.
+   * @example
+   * ```ts
+   * const { value } = await zk.getJson("/config/db", { schema: z.object({ pool: z.number() }) });
+   * ```
+   * @throws KeeperError NONODE, NOAUTH
+   * @throws {@link InvalidDataError} if the data is not JSON or does not match the schema
+   */
+  getJson<T = unknown>(path: string, options?: GetJsonOptions<T>): Promise<ValueResult<T>> {
+    return this.#values.getJson(path, options);
+  }
+
+  /** Like {@link set}, with `value` as the data, written as JSON. */
+  setJson(path: string, value: unknown, options?: VersionOptions): Promise<Stat> {
+    return this.#values.setJson(path, value, options);
+  }
+
+  /**
+   * Compare-and-set: reads the text, writes what `update` returns if the znode has not changed in between, and
+   * otherwise starts again. Resolves with the text that was written. A write whose reply is lost is not repeated: the
+   * call rejects with `outcome: "unknown"`.
+   * @throws KeeperError NONODE (without `initial`), NOAUTH, BADVERSION (after `attemptsMax` conflicts)
+   */
+  updateText(
+    path: string,
+    update: Updater<string>,
+    options?: UpdateOptions<string>,
+  ): Promise<ValueResult<string>> {
+    return this.#values.updateText(path, update, options);
+  }
+
+  /**
+   * Like {@link updateText}, for JSON. Integers beyond 2^53 lose precision, as with `JSON.parse`.
+   * @example
+   * ```ts
+   * await zk.updateJson<number>("/visits", (count) => count + 1, { initial: 0 });
+   * ```
+   * @throws {@link InvalidDataError} if the old or the new value does not match the schema
+   */
+  updateJson<T>(path: string, update: Updater<T>, options?: UpdateJsonOptions<T>): Promise<ValueResult<T>> {
+    return this.#values.updateJson(path, update, options);
   }
 
   /**
@@ -299,6 +383,10 @@ export class Client implements AsyncDisposable {
   /**
    * Executes the operations atomically: either all succeed or none does. Resolves with one result per operation.
    * @throws KeeperError with the `index` of the operation that failed
+   * @example
+   * ```ts
+   * await zk.multi([op.check("/config", { version: 3 }), op.set("/config/db", "postgres://new")]);
+   * ```
    */
   async multi<const T extends readonly WriteOp[]>(
     operations: T,
@@ -309,7 +397,12 @@ export class Client implements AsyncDisposable {
     const extra = operations.map((operation) => wireOp(operation, this.chroot));
     const call = new Call(OpCode.multi, null, { extra });
     const results = await this.#dispatcher.submit<readonly MultiResult[]>(call, given);
-    return writeResults(operations, results, this.chroot, call.zxid) as WriteResults<T>;
+    try {
+      return writeResults(operations, results, this.chroot, call.zxid) as WriteResults<T>;
+    } catch (error) {
+      attributeError(error, "multi", undefined);
+      throw error;
+    }
   }
 
   /**
@@ -344,6 +437,10 @@ export class Client implements AsyncDisposable {
   /**
    * Adds a persistent watch on a znode or, in recursive mode, on its whole subtree. Resolves with a {@link Watch} that
    * delivers events until it is closed. Requires ZooKeeper 3.6 or later.
+   * @example
+   * ```ts
+   * for await (const event of await zk.watch("/config", { mode: "persistent-recursive" })) console.log(event);
+   * ```
    */
   async watch(path: string, options: WatchOptions): Promise<Watch> {
     return this.#watches.add(path, options);
@@ -453,6 +550,7 @@ export class Client implements AsyncDisposable {
   async config(options?: WatchableOptions): Promise<EnsembleConfig> {
     const given = WATCHABLE.given(options, "config");
     const call = new Call(OpCode.getData, CONFIG_PATH);
+    call.method = "config";
     if (given.watch !== undefined) {
       call.watch(given.watch as Watcher, "data");
     }

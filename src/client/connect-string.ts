@@ -28,6 +28,8 @@ export const serverAddresses: Schema<readonly ServerAddress[]> = listOf(address,
 /** ZooKeeper's client port. */
 const PORT_DEFAULT = 2181;
 
+const SRV_SCHEME = /^dns-srv:\/\//i;
+
 /** Formats an address as `host:port`, with brackets around an IPv6 address. */
 export function formatAddress(server: ServerAddress): string {
   address.check(server, "formatAddress", "server");
@@ -42,19 +44,16 @@ export function formatAddress(server: ServerAddress): string {
  */
 export function parseConnectString(text: string): ConnectString {
   string.check(text, "parseConnectString", "text");
+  if (SRV_SCHEME.test(text))
+    throw new MisuseError(
+      `"${text}" names a DNS SRV record, but this needs addresses: write host:port,host:port`,
+    );
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0];
   if (scheme !== undefined)
     throw new MisuseError(
       `the connect string "${text}" begins with ${scheme}: write host:port,host:port/chroot`,
     );
-  const slash = text.indexOf("/");
-  const hosts = slash < 0 ? text : text.slice(0, slash);
-  const chroot = slash < 0 ? "" : text.slice(slash);
-  if (chroot !== "" && chroot !== "/") {
-    const reason = validatePath(chroot);
-    if (reason !== undefined)
-      throw new MisuseError(`the chroot "${chroot}" of the connect string is not a path: ${reason}`);
-  }
+  const { hosts, chroot } = splitChroot(text);
   const servers = hosts
     .split(",")
     .map((part) => part.trim())
@@ -63,14 +62,38 @@ export function parseConnectString(text: string): ConnectString {
   if (servers.length === 0) {
     throw new MisuseError(`the connect string "${text}" names no server: write host:port,host:port/chroot`);
   }
-  return { servers, chroot: chroot === "/" ? "" : chroot };
+  return { servers, chroot };
+}
+
+/** What a client connects to. For a DNS SRV record, `servers` is empty. */
+export interface ConnectTarget extends ConnectString {
+  readonly srvName?: string;
+}
+
+/** Like {@link parseConnectString}, but also accepts `dns-srv://name[/chroot]` (ZOOKEEPER-4956). */
+export function parseConnectTarget(text: string): ConnectTarget {
+  if (!SRV_SCHEME.test(text)) return parseConnectString(text);
+  const { hosts: srvName, chroot } = splitChroot(text.replace(SRV_SCHEME, ""));
+  if (!/^[\w-]+(\.[\w-]+)*\.?$/.test(srvName))
+    throw new MisuseError(`"${text}" must name one SRV record, without a port: write dns-srv://name/chroot`);
+  return { servers: [], chroot, srvName };
+}
+
+function splitChroot(text: string): { hosts: string; chroot: string } {
+  const slash = text.indexOf("/");
+  if (slash < 0) return { hosts: text, chroot: "" };
+  const chroot = text.slice(slash);
+  const reason = validatePath(chroot);
+  if (reason !== undefined)
+    throw new MisuseError(`the chroot "${chroot}" of the connect string is not a path: ${reason}`);
+  return { hosts: text.slice(0, slash), chroot: chroot === "/" ? "" : chroot };
 }
 
 function parseServer(part: string, text: string): ServerAddress {
   const bracketed = /^\[([^\]]+)\](?::(.*))?$/.exec(part);
   if (bracketed !== null) return { host: bracketed[1]!, port: parsePort(bracketed[2], part) };
   if (isIPv6(part)) return { host: part, port: PORT_DEFAULT };
-  const reason = warningIn(part);
+  const reason = mistakeIn(part);
   if (reason !== undefined)
     throw new MisuseError(`"${part}" in the connect string "${text}" is not host:port: ${reason}`);
   const [host = "", port] = part.split(":");
@@ -88,7 +111,7 @@ function isIPv6(part: string): boolean {
 }
 
 /** Describes a common typing mistake in one `host:port` entry, or returns undefined if it finds none. */
-function warningIn(part: string): string | undefined {
+function mistakeIn(part: string): string | undefined {
   if (/[\s;|]/.test(part)) return "commas separate the servers";
   if (part.startsWith(":")) return "the host is missing";
   if (part.split(":").length > 2) return "it has several ports; write IPv6 addresses in brackets";

@@ -3,9 +3,10 @@ import type { Clock, Rng, Timer } from "../base/ports.ts";
 import { nextTick, TIMEOUT_MS_MAX } from "../base/real-time.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import { dial } from "../transport/dialer.ts";
+import { lookupSrv } from "../transport/srv-lookup.ts";
 import { Client } from "./client.ts";
 import type { ClientPorts } from "./client-ports.ts";
-import { chrootWarning, parseConnectString } from "./connect-string.ts";
+import { chrootWarning, parseConnectTarget } from "./connect-string.ts";
 import { followEnsemble } from "./ensemble-follower.ts";
 import { KerberosLogin } from "./kerberos-login.ts";
 import { openClient } from "./open-client.ts";
@@ -16,6 +17,7 @@ import {
   resolveOptions,
   type TlsOptions,
 } from "./options.ts";
+import { SrvFollower } from "./srv-follower.ts";
 
 const RESOLVED = Promise.resolve();
 const SILENT: ClientLog = { debug() {}, info() {}, warn() {} };
@@ -71,15 +73,18 @@ export function dialOptions(tls: TlsOptions): TlsConnectionOptions {
 /**
  * Connects to an ensemble and resolves when the session is there.
  *
- * ```ts await using zk = await connect("zk1:2181,zk2:2181,zk3:2181/app"); ```
- *
- * @param servers `host[:port][,host[:port]…][/chroot]`; port 2181 by default, IPv6 in brackets
+ * @example
+ * ```ts
+ * await using zk = await connect("zk1:2181,zk2:2181,zk3:2181/app");
+ * ```
+ * @param servers `host[:port][,host[:port]…][/chroot]`, with port 2181 by default and IPv6 in brackets, or
+ *   `dns-srv://name[/chroot]`
  * @throws MisuseError for a wrong connect string or option; ConnectionError with the reason for each server when none
  * could be reached within `connectDeadlineMs`; AuthFailedError; SessionExpiredError for a `session` that is over, when
  * `afterExpiry` is "end"; AbortedError
  */
 export async function connect(servers: string, options?: ConnectOptions): Promise<Client> {
-  return connectBy(PROGRAM_TIME, servers, options);
+  return await connectBy(PROGRAM_TIME, servers, options);
 }
 
 /** Like {@link connect}, with a given clock and timer. @internal */
@@ -89,7 +94,8 @@ export async function connectBy(
   options?: ConnectOptions,
 ): Promise<Client> {
   const resolved = resolveOptions(options, "connect");
-  return openClient(open(time, servers, resolved, "connect"), resolved, time.timer);
+  const { client, srv } = open(time, servers, resolved, "connect");
+  return await openClient(client, resolved, time.timer, () => srv?.failure);
 }
 
 /**
@@ -98,16 +104,25 @@ export async function connectBy(
  * @throws MisuseError for a wrong connect string or option
  */
 export function connectLazily(servers: string, options?: ConnectOptions): Client {
-  return open(PROGRAM_TIME, servers, resolveOptions(options, "connectLazily"), "connectLazily");
+  return open(PROGRAM_TIME, servers, resolveOptions(options, "connectLazily"), "connectLazily").client;
 }
 
-function open(time: ClientTime, servers: string, resolved: ResolvedOptions, call: string): Client {
+function open(
+  time: ClientTime,
+  servers: string,
+  resolved: ResolvedOptions,
+  call: string,
+): { client: Client; srv?: SrvFollower } {
   string.check(servers, call, "servers");
-  const where = parseConnectString(servers);
+  const where = parseConnectTarget(servers);
   const warning = chrootWarning(where.chroot);
   if (warning !== undefined) resolved.log?.warn({}, warning);
   const client = new Client(where, resolved, nodePorts(resolved, time));
-  if (resolved.serverList === "followsEnsemble")
-    followEnsemble(client, resolved.log ?? SILENT, resolved.tls !== undefined);
-  return client;
+  const log = resolved.log ?? SILENT;
+  if (resolved.serverList === "followsEnsemble") followEnsemble(client, log, resolved.tls !== undefined);
+  if (where.srvName === undefined) return { client };
+  const { srvRefreshMs: refreshMs, afterExpiry } = resolved;
+  const finalStates = ["closed", "authFailed", ...(afterExpiry === "end" ? ["expired"] : [])];
+  const options = { name: where.srvName, refreshMs, timer: time.timer, log, lookup: lookupSrv };
+  return { client, srv: new SrvFollower(client, options, () => finalStates.includes(client.state)) };
 }

@@ -1,4 +1,5 @@
 import { MisuseError, type Outcome, ZooKeeperError } from "../base/misuse-error.ts";
+import { shortened } from "../base/shortened.ts";
 import type { ErrorName } from "../protocol/error-code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
@@ -26,9 +27,11 @@ export function leavesOutcomeOpen(code: string): boolean {
   return FAILURE_CODES.has(code) || code.startsWith("CODE");
 }
 
+const PARENT_MISSING = "the parent does not exist: use createAll";
+
 const HINTS: Partial<Record<string, string>> = {
-  NONODE: "the znode, or for a create its parent, does not exist",
-  NODEEXISTS: "the znode exists already",
+  NONODE: "the znode does not exist",
+  NODEEXISTS: "the znode already exists",
   BADVERSION: "the znode has a different version: read it again",
   NOTEMPTY: "the znode has children: delete them first, or use deleteAll",
   NOAUTH: "the ACL does not permit it: use addAuth with an identity that has the permission",
@@ -64,6 +67,7 @@ export class KeeperError extends ZooKeeperError {
   readonly zxid: Zxid;
   /** For a multi: which operation failed, counted from 0. */
   readonly index: number | undefined;
+  readonly #details: string;
 
   constructor(fields: {
     readonly code: ErrorName | `CODE${number}`;
@@ -80,9 +84,10 @@ export class KeeperError extends ZooKeeperError {
     const { code, codeNumber, path, op, zxid, index } = fields;
     const where = path === undefined ? "" : ` ${path}`;
     const place = index === undefined ? "" : ` (operation ${index} of the multi)`;
-    const text = fields.hint ?? HINTS[code];
-    const hint = text === undefined ? "" : `: ${text}`;
-    super(`${code} (${codeNumber}) from ${op}${where}${place}${hint}`, {
+    const isParentMissing = code === "NONODE" && op.startsWith("create");
+    const text = fields.hint ?? (isParentMissing ? PARENT_MISSING : HINTS[code]);
+    const details = `${where}${place}${text === undefined ? "" : `: ${text}`}`;
+    super(`${code} (${codeNumber}) from ${op}${details}`, {
       retryable: RETRYABLE_CODES.has(code),
       outcome: fields.outcome ?? "not-applied",
     });
@@ -92,6 +97,12 @@ export class KeeperError extends ZooKeeperError {
     this.op = op;
     this.zxid = zxid;
     this.index = index;
+    this.#details = details;
+  }
+
+  /** @internal The path stays that of the request, which can differ in a call of several requests. */
+  override nameCall(method: string): void {
+    this.message = shortened(`${this.code} (${this.codeNumber}) from ${method}${this.#details}`);
   }
 }
 

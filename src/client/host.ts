@@ -1,7 +1,6 @@
-import { queueMicrotask } from "../base/real-time.ts";
 import type { ClientLink, ClientPorts } from "./client-ports.ts";
 import type { ServerAddress } from "./connect-string.ts";
-import type { Call } from "./machine/call.ts";
+import { Deliverer } from "./deliverer.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
 import type { Delivery, Input, LoginStep } from "./machine/ready.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
@@ -23,6 +22,7 @@ export class Host {
   readonly #machine: ClientMachine;
   readonly #ports: ClientPorts;
   readonly #observer: HostObserver;
+  readonly #deliverer: Deliverer;
   readonly #turn = (): void => this.#endTurn();
   #link: ClientLink | undefined;
   #linkNumber = 0;
@@ -35,7 +35,8 @@ export class Host {
   /** Cancels the running probe. */
   #endProbe: (() => void) | undefined;
 
-  constructor(machine: ClientMachine, ports: ClientPorts, observer: HostObserver) {
+  constructor(machine: ClientMachine, ports: ClientPorts, chroot: string, observer: HostObserver) {
+    this.#deliverer = new Deliverer(chroot);
     this.#machine = machine;
     this.#ports = ports;
     this.#observer = observer;
@@ -84,7 +85,7 @@ export class Host {
     this.#isSequential = deliveries.length === 1;
     for (let i = 0; i < deliveries.length; i++) this.#deliver(deliveries[i]!);
     if (ready.dial !== null) this.#dial(ready.dial.link, ready.dial.server);
-    if (ready.probe !== null) this.#ask(ready.probe);
+    if (ready.probe !== null) this.#probe(ready.probe);
     this.#armTick();
     if (ready.login !== null) this.#logIn(ready.login.link, ready.login.step);
   }
@@ -100,11 +101,11 @@ export class Host {
   #deliver(delivery: Delivery): void {
     switch (delivery.kind) {
       case "call":
-        settle(delivery);
+        this.#deliverer.settle(delivery);
         break;
       case "event":
         for (const watcher of delivery.watchers)
-          tell(watcher as (event: WatchEvent | GapEvent) => void, delivery.event);
+          this.#deliverer.notify(watcher as (event: WatchEvent | GapEvent) => void, delivery.event);
         break;
       case "state":
         if (this.#machine.endError !== undefined) this.#ports.login?.close();
@@ -130,7 +131,7 @@ export class Host {
   }
 
   /** Sends `isro` on a separate connection. The server answers `rw`, `ro`, `null` or nothing. */
-  #ask(server: ServerAddress): void {
+  #probe(server: ServerAddress): void {
     this.#endProbe?.();
     let answer = "";
     const end = (): void => {
@@ -172,20 +173,6 @@ export class Host {
       this.#arrived({ kind: "tick" });
     });
   }
-}
-
-function settle(call: Call): void {
-  call.release?.();
-  if (call.error === null) call.resolve(call.value as never);
-  else call.reject(call.error);
-}
-
-/**
- * Calls a watcher in its own microtask, which keeps events in order with the continuations of answered calls. If the
- * watcher throws, the application gets an uncaught exception, as with an event emitter, and the client continues.
- */
-function tell(watcher: (event: WatchEvent | GapEvent) => void, event: WatchEvent | GapEvent): void {
-  queueMicrotask(() => watcher(event));
 }
 
 /** The four-letter word, in ASCII. */

@@ -8,6 +8,8 @@ export type { ACL, Stat } from "../protocol/records/data.ts";
 export { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 export {
   CREATOR_ACL,
+  type DigestAclOptions,
+  digestAcl,
   formatAcl,
   formatPerms,
   OPEN_ACL,
@@ -91,4 +93,8 @@ export type {
   WatchEventType,
   WatchKind,
 } from "./types.ts";
+export { InvalidDataError } from "./values/invalid-data-error.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "./values/standard-schema.ts";
+export type { Updater, ValueResult } from "./values/value-calls.ts";
+export type { GetJsonOptions, UpdateJsonOptions, UpdateOptions } from "./values/value-options.ts";
 export { Watch } from "./watch.ts";

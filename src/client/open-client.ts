@@ -4,7 +4,12 @@ import { AbortedError, ConnectionError } from "./errors.ts";
 import type { ResolvedOptions } from "./options.ts";
 
 /** Waits until the client is connected; closes it when that fails. */
-export async function openClient(client: Client, options: ResolvedOptions, timer: Timer): Promise<Client> {
+export async function openClient(
+  client: Client,
+  options: ResolvedOptions,
+  timer: Timer,
+  lookupFailure: () => ConnectionError | undefined = () => undefined,
+): Promise<Client> {
   const deadline = new AbortController();
   const { signal, connectDeadlineMs } = options;
   const cancel =
@@ -18,7 +23,7 @@ export async function openClient(client: Client, options: ResolvedOptions, timer
     await client.when(CONNECTED, { signal: deadline.signal });
     return client;
   } catch (error) {
-    const failures = client.connectionFailures;
+    const failures = [...client.connectionFailures, lookupFailure() ?? []].flat();
     await client.close();
     if (signal?.aborted === true)
       throw new AbortedError("connecting was aborted", "not-applied", signal.reason);

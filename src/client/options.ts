@@ -23,8 +23,8 @@ const INT_MAX = 0x7fff_ffff;
 const pem = string.or(bytes).secret();
 
 export const TLS = options({
-  /** Certificates to trust (PEM), one or several. Default: the system's authorities. */
-  ca: pem.or(listOf(pem, "certificates")).secret().defaultText("the system's authorities"),
+  /** Certificates to trust (PEM), one or several. Default: the system's CAs. */
+  ca: pem.or(listOf(pem, "certificates")).secret().defaultText("the system's CAs"),
   /** The client's certificate chain (PEM), for servers that ask for one. */
   cert: pem,
   /** The client's private key (PEM). */
@@ -45,12 +45,12 @@ export const TLS = options({
   /** Name that the server's certificate must be for. Default: the host of the connect string. */
   servername: string.defaultText("the host of the connect string"),
   /**
-   * How the server's certificate is checked. "verified": its authority and its name. "nameOrAddress": it may instead
-   * have the server's address, or a name that resolves to it. "anyName": its authority only. "unverified": not at all,
+   * How the server's certificate is checked. "verified": its CA and its name. "nameOrAddress": it may instead
+   * have the server's address, or a name that resolves to it. "anyName": its CA only. "unverified": not at all,
    * for tests. Default: "verified".
    */
   server: oneOf("verified", "nameOrAddress", "anyName", "unverified").default("verified"),
-  /** Revocation lists (PEM or DER), one for each authority. A server whose certificate is listed is refused. */
+  /** Revocation lists (PEM or DER), one for each CA. A server whose certificate is listed is rejected. */
   crl: pem,
   /** The oldest protocol version to accept. Default: "TLSv1.2". */
   minVersion: oneOf("TLSv1.2", "TLSv1.3").default("TLSv1.2"),
@@ -148,6 +148,8 @@ export const CONNECT = options({
   serverOrder: oneOf("shuffled", "asListed").default("shuffled"),
   /** "followsEnsemble" takes client addresses from /zookeeper/config whenever it changes. Default: "fixed". */
   serverList: oneOf("fixed", "followsEnsemble").default("fixed"),
+  /** For `dns-srv://`: how often a connected client looks up the record again. Default: 60000. */
+  srvRefreshMs: integer({ from: 1, to: INT_MAX, unit: "ms" }).default(60_000),
   /** Pause after all servers were tried, doubling, with jitter. Default: `{ initialMs: 100, maxMs: 5000 }`. */
   backoff: BACKOFF.defaultText("`{ initialMs: 100, maxMs: 5000 }`"),
   /** A logger: pino, `console`, or any object whose `debug`, `info` and `warn` take fields and a message. */

@@ -76,4 +76,14 @@ export class Int64 {
   toString(): string {
     return `0x${this.key}`;
   }
+
+  /** The JSON form. `hex` is {@link toString}; `hi` and `lo` are there for programs that store and restore them. */
+  toJSON(): { hex: string; hi: number; lo: number } {
+    return { hex: this.toString(), hi: this.hi, lo: this.lo };
+  }
+
+  /** @internal Makes `console.log` print {@link toString}. */
+  [Symbol.for("nodejs.util.inspect.custom")](): string {
+    return this.toString();
+  }
 }

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { Socket } from "node:net";
 import { CLOSES } from "./close-queue.ts";
-import { writeDirectly } from "./socket-descriptor.ts";
+import { IS_NODE, writeDirectly } from "./socket-descriptor.ts";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
@@ -26,7 +26,7 @@ export class SharedReader {
   adopt(accepted: Socket, onBytes: OnBytes): Socket {
     const owner = accepted as Socket & { _handle?: object | null };
     const handle = owner._handle;
-    if (handle === null || handle === undefined || "encrypted" in accepted)
+    if (!IS_NODE || handle === null || handle === undefined || "encrypted" in accepted)
       return listenForData(accepted, onBytes);
     // A unified port has read the first bytes already. The next tick comes before the next read.
     if (accepted.readableLength > 0) process.nextTick(onBytes, accepted.read());
@@ -85,7 +85,7 @@ class SharingSocket extends Socket {
   }
 }
 
-/** The fallback for encrypted sockets, and for runtimes that imitate Node and have no handles. */
+/** The fallback for encrypted sockets, and for runtimes that imitate Node: their handles cannot be moved. */
 function listenForData(socket: Socket, onBytes: OnBytes): Socket {
   return socket.on("data", onBytes).resume();
 }

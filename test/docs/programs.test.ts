@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 const ROOT = new URL("../../", import.meta.url);
 
-// Those in JavaScript are run with the packed package (test/package/programs.test.ts), generated ones from their
+// Those marked js or ts are run with the packed package (test/package/programs.test.ts), generated ones from their
 // source.
 it("no program stands in the README or the manual that nobody runs", () => {
   const manual = readdirSync(new URL("docs/", ROOT), { recursive: true }) as string[];
@@ -14,7 +14,7 @@ it("no program stands in the README or the manual that nobody runs", () => {
       /<!-- begin (.+?) -->.*?<!-- end \1 -->/gs,
       "",
     );
-    return [...byHand.matchAll(/^```(?:ts|typescript|javascript|mjs|cjs)\n.*$/gm)].map(
+    return [...byHand.matchAll(/^```(?:typescript|javascript|mjs|cjs)\n.*$/gm)].map(
       ([start]) => `${page}: ${start}`,
     );
   });

@@ -1,6 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { build, transform } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { startTestServer, type TestServer } from "../../src/testing/index.ts";
 import { EXAMPLES } from "../support/repository/examples.ts";
@@ -19,14 +19,17 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([project.remove(), server.close()]));
 
-/** The programs in JavaScript that stand in the README and the manual, by page and number. */
-async function programs(): Promise<Map<string, string>> {
+/** The hand-written programs of the README and the manual in one language, by page and number. */
+async function programs(language: "js" | "ts"): Promise<Map<string, string>> {
   const manual = (await readdir(join(ROOT, "docs"), { recursive: true })).map((name) => join("docs", name));
   const found = new Map<string, string>();
   for (const page of ["README.md", ...manual.filter((name) => name.endsWith(".md"))].sort()) {
     const text = await readFile(join(ROOT, page), "utf8");
-    for (const [i, [, program]] of [...text.matchAll(/^```js\n(.*?)^```$/gms)].entries()) {
-      found.set(`${page.replaceAll(/[\\/]/g, "-")}-${i + 1}.mjs`, program!);
+    // Generated sections show files that other tests run.
+    const source = language === "ts" ? text.replaceAll(/<!-- begin (.+?) -->.*?<!-- end \1 -->/gs, "") : text;
+    const blocks = source.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms"));
+    for (const [i, [, program]] of [...blocks].entries()) {
+      found.set(`${page.replaceAll(/[\\/]/g, "-")}-${language}-${i + 1}.m${language}`, program!);
     }
   }
   return found;
@@ -50,9 +53,25 @@ for (const name of process.argv.slice(2)) {
 console.log("all have run");
 `;
 
+test("the TypeScript programs of the README and the manual compile with the defaults of tsc --init", async () => {
+  const pages = await programs("ts");
+  expect(pages.size).toBeGreaterThan(2);
+  for (const [name, program] of pages) await project.write(`typed/${name}`, program);
+  const tsc = (...args: string[]) =>
+    run(process.execPath, [join(ROOT, "node_modules/typescript/bin/tsc"), ...args], {
+      cwd: join(project.directory, "typed"),
+    });
+  await tsc("--init");
+  expect(await tsc("--noEmit", "--strict")).toBe("");
+});
+
 describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, node) => {
   test("every program of the README and the manual runs", async () => {
-    const pages = await programs();
+    const pages = await programs("js");
+    for (const [name, program] of await programs("ts")) {
+      const { code } = await transform(program, { loader: "ts", target: "node20.19" });
+      pages.set(name.replace(/ts$/, "js"), code);
+    }
     expect(pages.size).toBeGreaterThan(20);
     for (const [name, program] of pages) {
       await project.write(`pages/${name}`, program.replaceAll("127.0.0.1:2181", server.connectString));

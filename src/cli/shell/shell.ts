@@ -1,5 +1,5 @@
 import type { WatchMode } from "../../client/call-options.ts";
-import { parseConnectString } from "../../client/connect-string.ts";
+import { parseConnectTarget } from "../../client/connect-string.ts";
 import type { WatchKind } from "../../client/types.ts";
 import type { HistoricalContext, QueryHistory } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
@@ -190,7 +190,7 @@ export class Shell implements ShellControl {
     const client = this.#connection?.client;
     const exists = async (path: string): Promise<boolean> => (await client?.exists(path)) !== null;
     try {
-      const { chroot } = parseConnectString(this.#server);
+      const { chroot } = parseConnectTarget(this.#server);
       if (error.code === "NONODE" && chroot !== "" && !(await exists("/"))) {
         // If the chroot is missing, every path fails with NONODE.
         console.err(`The chroot ${chroot} does not exist: connect without it, and create it first`);
@@ -242,7 +242,7 @@ export class Shell implements ShellControl {
 
   async connect(connectString: string | undefined): Promise<void> {
     // Validate first, so that an invalid connect string does not close the current session.
-    if (connectString !== undefined) parseConnectString(connectString);
+    if (connectString !== undefined) parseConnectTarget(connectString);
     if (this.#connection?.isAlive === true) await this.close();
     this.#open(connectString ?? this.#server);
   }

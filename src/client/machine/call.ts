@@ -49,6 +49,10 @@ export class Call implements Asked {
   zxid: Zxid = ZXID_ZERO;
   value: unknown = undefined;
   error: ZooKeeperError | null = null;
+  /** The application's call, for error messages, or null if the operation determines it. */
+  method: string | null = null;
+  /** Turns the reply into the application's result. If it throws, the call fails. */
+  convert: ((value: never) => unknown) | null = null;
   /** `resolve` and `reject` settle the promise that was returned to the caller. */
   resolve: (value: never) => void;
   reject: (error: Error) => void;

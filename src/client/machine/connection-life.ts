@@ -96,7 +96,8 @@ export class ConnectionLife {
   get deadline(): number {
     switch (this.#phase) {
       case "waiting":
-        return this.#dialAtMs;
+        // The list of a DNS SRV record is empty until the first lookup has succeeded.
+        return this.#attempts.list.size === 0 ? Number.POSITIVE_INFINITY : this.#dialAtMs;
       case "dialing":
       case "handshaking":
       case "authenticating":
@@ -119,7 +120,7 @@ export class ConnectionLife {
   tick(nowMs: number): void {
     switch (this.#phase) {
       case "waiting":
-        if (nowMs >= this.#dialAtMs) this.#dialNext(nowMs);
+        if (nowMs >= this.deadline) this.#dialNext(nowMs);
         break;
       case "dialing":
       case "handshaking":

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { parseConnectString } from "../../../client/connect-string.ts";
+import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import type { ProgramArguments } from "../parsing/program-arguments.ts";
@@ -33,7 +33,8 @@ export async function clientSettings(
   const { sasl, ...withoutSasl } = all;
   if (sasl?.mechanism !== "GSSAPI" || onMissingLogin === undefined) return { options: all, timeoutMs };
   const { missingForKerberos } = await import("./kerberos-check.ts");
-  const missing = await missingForKerberos(sasl, parseConnectString(args.server).servers[0]!.host);
+  const { servers, srvName } = parseConnectTarget(args.server);
+  const missing = await missingForKerberos(sasl, srvName ?? servers[0]!.host);
   if (missing !== undefined) onMissingLogin(missing);
   return { options: missing === undefined ? all : withoutSasl, timeoutMs };
 }

@@ -1,6 +1,6 @@
 import type { Log } from "../../../base/ports.ts";
 import type { WatchMode } from "../../../client/call-options.ts";
-import { parseConnectString } from "../../../client/connect-string.ts";
+import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ClientState, WatchCallback, WatchKind } from "../../../client/types.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { inTheShell, interrupted, keeperErrorCode } from "../output/error-text.ts";
@@ -38,7 +38,7 @@ export class Connection {
   constructor(connectString: string, open: OpenClient, print: (event: ShellEvent) => void) {
     this.connectString = connectString;
     this.#print = print;
-    this.#serverCount = parseConnectString(connectString).servers.length;
+    this.#serverCount = Math.max(1, parseConnectTarget(connectString).servers.length);
     this.#client = open(connectString, this.#log());
     this.#client.on("state", (state) => this.#stateChanged(state));
   }

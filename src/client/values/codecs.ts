@@ -1,0 +1,60 @@
+import { Buffer, isUtf8 } from "node:buffer";
+import { describeValue } from "../../base/arguments/wording.ts";
+import { MisuseError } from "../errors.ts";
+import { InvalidDataError } from "./invalid-data-error.ts";
+import type { SchemaIssue, SchemaResult, StandardSchema } from "./standard-schema.ts";
+
+/** How many of a schema's issues a message quotes. */
+const ISSUES_SHOWN = 3;
+
+/** Rejects invalid UTF-8, because replacement characters would corrupt the data when it is written back. */
+export function decodeText(path: string, data: Uint8Array | null): string {
+  if (data === null) return "";
+  if (!isUtf8(data)) throw new InvalidDataError("the data is not UTF-8 text: read it with get", path);
+  return Buffer.from(data.buffer, data.byteOffset, data.length).toString("utf8");
+}
+
+export function decodeJson(path: string, data: Uint8Array | null): unknown {
+  // Editors on Windows write a byte order mark.
+  const text = decodeText(path, data).replace(/^\uFEFF/, "");
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    // The parser's message quotes the data, which may be a secret.
+    const position = /position \d+/.exec((error as Error).message)?.[0];
+    const problem = text === "" ? "the znode is empty" : "the data is not JSON";
+    throw new InvalidDataError(position === undefined ? problem : `${problem} (at ${position})`, path);
+  }
+}
+
+export function encodeJson(value: unknown, method: string): string {
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(value);
+  } catch (error) {
+    throw new MisuseError(`${method}: the value cannot be written as JSON: ${(error as Error).message}`);
+  }
+  if (text === undefined) throw new MisuseError(`${method}: ${describeValue(value)} has no JSON form`);
+  return text;
+}
+
+/** Returns the schema's output for `value`, synchronously unless the schema is asynchronous. */
+export function validate<T>(
+  path: string,
+  value: unknown,
+  schema: StandardSchema<T> | undefined,
+): T | Promise<T> {
+  if (schema === undefined) return value as T;
+  const outputOf = (result: SchemaResult<T>): T => {
+    if (result.issues === undefined) return result.value;
+    const shown = Array.from(result.issues.slice(0, ISSUES_SHOWN), issueText).join("; ");
+    throw new InvalidDataError(`the value does not match the schema: ${shown}`, path, result.issues);
+  };
+  const result = schema["~standard"].validate(value);
+  return "then" in result ? result.then(outputOf) : outputOf(result);
+}
+
+function issueText({ message, path = [] }: SchemaIssue): string {
+  const keys = Array.from(path, (segment) => String(typeof segment === "object" ? segment.key : segment));
+  return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
+}
