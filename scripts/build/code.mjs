@@ -33,6 +33,9 @@ export const LIBRARIES = {
 const OWN_URL = `process.getBuiltinModule("node:url")
   .pathToFileURL(typeof __filename === "string" ? __filename : process.argv[1]).href`;
 
+/** The code that runs inside applications, whose developers read it in stack traces and debuggers. */
+const READABLE = /[\\/]src[\\/](client|recipes|testing)[\\/]/;
+
 const VENDOR_MARK = "vendored:";
 
 /** Keeps vendored packages out of the bundle. {@link finish} replaces each marker with the file's path. */
@@ -90,8 +93,11 @@ async function bundle(root, define) {
   }
 }
 
-async function writeChunk(out, { fileName, name, code, isEntry, exports }) {
-  const text = await finish(code);
+async function writeChunk(out, { fileName, name, code, isEntry, exports, moduleIds }) {
+  const text = await finish(
+    code,
+    moduleIds.some((id) => READABLE.test(id)),
+  );
   if (isEntry && name in PROGRAMS) return write(join(out, fileName), `#!/usr/bin/env node\n${text}`, 0o755);
   await write(join(out, fileName), text);
   if (!isEntry) return;
@@ -99,8 +105,8 @@ async function writeChunk(out, { fileName, name, code, isEntry, exports }) {
   await write(join(out, `${name}.js`), `export {\n${exports.join(",\n")}\n} from "./${fileName}";\n`);
 }
 
-/** Minifies a chunk. No name is shortened, because stack traces and profiles show them. */
-async function finish(code) {
+/** Links a chunk, and minifies it unless it is readable. No name is shortened, because stack traces show them. */
+async function finish(code, isReadable) {
   // A `require` of one of Node's modules would fail if a user bundles the package into an ES module.
   const linked = code.replace(/\brequire\("([\w:/-]+)"\)/g, (call, id) => {
     if (id.startsWith(VENDOR_MARK)) return `require("../vendor/${id.slice(VENDOR_MARK.length)}.cjs")`;
@@ -112,7 +118,7 @@ async function finish(code) {
     // The minifier would rename the second `A` of `const A = class A`, and users see that name.
     .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
     .replace(/^var(?= [\w$]+ = class\b)/gm, "const");
-  return (await transform(withConstants, { ...SMALL, target: NODE_BUNDLE.target })).code;
+  return (await transform(withConstants, { ...(isReadable ? {} : SMALL), target: NODE_BUNDLE.target })).code;
 }
 
 async function write(path, text, mode = 0o644) {

@@ -29,6 +29,11 @@ export abstract class ZooKeeperError extends Error {
     this.#reason = message;
   }
 
+  /** @internal The message without the client's call, for programs that report their own command. */
+  get messageWithoutCall(): string {
+    return shortened(this.#reason);
+  }
+
   /** @internal Begins the message with the application's call, in place of any call that it named before. */
   nameCall(method: string, path: string | undefined): void {
     this.message = shortened(`${path === undefined ? method : `${method} ${path}`}: ${this.#reason}`);

@@ -32,9 +32,10 @@ export function encodeJson(value: unknown, method: string): string {
   try {
     text = JSON.stringify(value);
   } catch (error) {
-    throw new MisuseError(`${method}: the value cannot be written as JSON: ${(error as Error).message}`);
+    throw new MisuseError(`${method}: value must be writable as JSON: ${(error as Error).message}`);
   }
-  if (text === undefined) throw new MisuseError(`${method}: ${describeValue(value)} has no JSON form`);
+  if (text === undefined)
+    throw new MisuseError(`${method}: value must be writable as JSON, not ${describeValue(value)}`);
   return text;
 }
 

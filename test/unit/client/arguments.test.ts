@@ -80,6 +80,13 @@ function optionsOf(fields: Argument["fields"] = CALL, right: unknown = {}): Argu
 
 const WATCHABLE = optionsOf({ ...CALL, watch: ["undefined", "function"] });
 const VERSIONED = optionsOf({ ...CALL, version: VERSION });
+const UPDATE = argument("update", () => "", "function");
+const NOT_JSON = ["undefined", "bigint", "symbol", "function"];
+const JSON_VALUE = argument(
+  "value",
+  1,
+  ...(Object.keys(VALUES) as Sample[]).filter((name) => !NOT_JSON.includes(name)),
+);
 const LIST = ["undefined", "text", "empty", "array"] as const;
 
 const CALLS: Readonly<Record<string, readonly Argument[]>> = {
@@ -94,6 +101,16 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
   get: [PATH, WATCHABLE],
   set: [PATH, argument("data", "", "undefined", "null", "text", "empty", "bytes"), VERSIONED],
   children: [PATH, WATCHABLE],
+  getText: [PATH, WATCHABLE],
+  getJson: [PATH, optionsOf({ ...WATCHABLE.fields, schema: ["undefined"] })],
+  setJson: [PATH, JSON_VALUE, VERSIONED],
+  createJson: [PATH, JSON_VALUE, optionsOf({ ...CREATE, ttlMs: ["undefined"] })],
+  updateText: [
+    PATH,
+    UPDATE,
+    optionsOf({ ...CALL, attemptsMax: VERSION, initial: ["undefined", "text", "empty"] }),
+  ],
+  updateJson: [PATH, UPDATE, optionsOf({ ...CALL, attemptsMax: VERSION, schema: ["undefined"] })],
   getAcl: [PATH, optionsOf()],
   setAcl: [PATH, argument("acl", OPEN_ACL), optionsOf({ ...CALL, aversion: VERSION })],
   sync: [{ ...PATH, takes: ["undefined"] }, optionsOf()],

@@ -123,8 +123,8 @@ export function commandError(error: unknown, path?: string | null): CommandError
   if (code !== undefined) {
     const own = error instanceof KeeperError ? error.path : undefined;
     const text = errorText(code, path === undefined ? own : path);
-    const reason = error instanceof AuthFailedError ? `\n${inTheShell(error.message)}` : "";
+    const reason = error instanceof AuthFailedError ? `\n${inTheShell(error.messageWithoutCall)}` : "";
     return new CommandError(text + reason, ShellExit.failed, code);
   }
-  return error instanceof ZooKeeperError ? new CommandError(inTheShell(error.message)) : undefined;
+  return error instanceof ZooKeeperError ? new CommandError(inTheShell(error.messageWithoutCall)) : undefined;
 }
