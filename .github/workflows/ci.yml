@@ -51,9 +51,10 @@ jobs:
       - run: npm ci
       - run: node scripts/smoke-test.mjs
       - run: npm test
+      - run: npm run test:processes
 
   full:
-    name: Every check, with the package and real peers
+    name: Every check, with the simulator, the package and real peers
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # The interop tests install their peers from Debian, as root.

@@ -33,6 +33,8 @@ const NODE_NAMES: ReadonlyMap<string, string> = new Map(
 export function nodeDigestName(javaName: string): string | undefined {
   const known = NODE_NAMES.get(javaName.toUpperCase().replace(/^OID\./, ""));
   const name = known ?? javaName.toLowerCase();
+  // Newer versions of Node.js accept a name with trailing spaces. Java does not.
+  if (/\s/.test(name)) return undefined;
   try {
     createHash(name).digest();
     return name;

@@ -33,10 +33,19 @@ export function keyWeakness({ publicKey }: X509Certificate): Weakness | undefine
 
 /** The smallest key that OpenSSL takes depends on the version of Node.js. */
 export function isKeyTooSmall(certificate: X509Certificate): boolean {
+  return /key too small/.test(loadError(certificate));
+}
+
+/** Whether a server cannot even load this certificate as its own. Node.js 20 rejects SHA-1 there, later ones do not. */
+export function isTooWeakToLoad(certificate: X509Certificate): boolean {
+  return /too (weak|small)/.test(loadError(certificate));
+}
+
+function loadError(certificate: X509Certificate): string {
   try {
     createSecureContext({ cert: certificate.toString() });
-    return false;
+    return "";
   } catch (error) {
-    return /key too small/.test((error as Error).message);
+    return (error as Error).message;
   }
 }

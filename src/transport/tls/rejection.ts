@@ -46,7 +46,10 @@ const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/unsupported protocol|protocol version/, "there is no TLS version in common; compare enabledProtocols"],
   [/no shared cipher/, "there is no cipher suite in common that fits our key; compare ciphersuites"],
   [/alert handshake failure/, "it has no cipher suite in common with us, or it requires a certificate"],
-  [/bad signature|:rsa routines:/, "it did not prove that it has the private key of its certificate"],
+  [
+    /bad signature|provider signature failure|:rsa routines:/,
+    "it did not prove that it has the private key of its certificate",
+  ],
   [/(key|md) too (small|weak)/, "it uses a key or a signature that is too weak"],
   [/no suitable signature algorithm/, "it accepts no signature algorithm that fits our key"],
   [/wrong version number|packet length too long/, "it does not speak TLS on this port"],

@@ -13,6 +13,7 @@ import {
   EXPIRED,
   EXTENSIONS,
 } from "../../support/security/certificate-builder.ts";
+import { LOADS_SHA1_CERTIFICATE } from "../../support/security/sha1-certificates.ts";
 import { TestCa, validDays } from "../../support/security/test-ca.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.ts";
 
@@ -143,7 +144,7 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
   "certificate-untrusted": (site) => site.tls({}, new TestCa("Other")),
   "certificate-wrong-host": (site) => site.tls({ hosts: ["zk2"] }),
   "certificate-wrong-usage": (site) => site.tls({ use: "client" }),
-  "certificate-weak config-refused": (site) => {
+  [LOADS_SHA1_CERTIFICATE ? "certificate-weak" : "certificate-weak config-refused"]: (site) => {
     const issuer = buildCa("Root");
     return site.tlsWith(build("zk1", { issuer, host: "zk1", hash: "sha1" }), issuer);
   },

@@ -17,6 +17,7 @@ import {
   EXPIRED,
   EXTENSIONS,
 } from "../../support/security/certificate-builder.ts";
+import { LOADS_SHA1_CERTIFICATE } from "../../support/security/sha1-certificates.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories, keptOutput } from "./stage.ts";
@@ -93,7 +94,7 @@ const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = 
   ["directional-stores", "breaks", { cfg: "ssl.quorum.client.keyStore.location=DIR/client.p12" }],
   ["certificate-without-name", "breaks", quorumTls(["192.0.2.1"])],
   ["constrained-authority", "breaks", issued({ days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] })],
-  ["weak-certificate", "refused", issued({}, { hash: "sha1" })],
+  ["weak-certificate", LOADS_SHA1_CERTIFICATE ? "breaks" : "refused", issued({}, { hash: "sha1" })],
   ["metrics-port-shared", "breaks", { cfg: "metricsProvider.httpPort=7000\nmetricsProvider.httpsPort=7000" }],
   ["auth-to-local", "refused", flags("-Dzookeeper.security.auth_to_local=RULE:[1:\\$1](\\\\X)s/a/b/")],
   ["invalid-value", "refused", flags("-Dzookeeper.snapCount=many")],

@@ -1,18 +1,24 @@
 import { certificateHosts, certificateMatchesHost, isAddressText } from "../../../base/certificate-hosts.ts";
+import { isTooWeakToLoad } from "../../../transport/tls/certificate-strength.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
 import { constrainedAuthorities, weakCertificates } from "../../doctor/config/certificate-problems.ts";
-import { detector, matching } from "../difference.ts";
+import { type Detector, detector, matching } from "../difference.ts";
 import type { Setup } from "../setup.ts";
 
-/** The server does not start with such a certificate of its own. Those of clients are not visible. */
-export const weakCertificate = detector("weak-certificate", "refused", ({ stores }) =>
-  stores.flatMap((each) =>
-    weakCertificates(each).map(
-      (text) =>
-        `${each.name}: ${text} Issue a new certificate, or set ${each.prefix}allowWeakCertificates=true.`,
+/**
+ * The server does not start with such a certificate of its own, or its peers reject it. That depends on the version of
+ * Node.js. The certificates of clients are not visible.
+ */
+export const weakCertificate: Detector = {
+  id: "weak-certificate",
+  find: ({ stores }) =>
+    stores.flatMap((each) =>
+      weakCertificates(each).map((text) => ({
+        impact: !each.allowsWeakCertificates && each.chain.some(isTooWeakToLoad) ? "refused" : "breaks",
+        text: `${each.name}: ${text} Issue a new certificate, or set ${each.prefix}allowWeakCertificates=true.`,
+      })),
     ),
-  ),
-);
+};
 
 /** The server starts with such an authority, but rejects its peers. */
 export const constrainedAuthority = detector("constrained-authority", "breaks", ({ stores }) =>

@@ -98,7 +98,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     id: "certificate-weak",
     level: "error",
     when: "A certificate in a key store is signed with SHA-1 or MD5, or its key is too small.",
-    meaning: "The server does not start with it, although Apache may.",
+    meaning: "The server does not start with it, or peers reject it. Apache may accept it.",
     remedy: "Issue a new certificate. Until then, allowWeakCertificates=true accepts what Java accepts.",
     find: weakCertificates,
   },
