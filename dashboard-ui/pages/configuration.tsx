@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { MemberSettings, Setting } from "../../src/monitor/types.ts";
+import type { MemberSettings, ReportedSetting } from "../../src/monitor/types.ts";
 import { Check, Choice, Filter } from "../components/controls.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Card, Page, Table } from "../components/layout.tsx";
@@ -20,7 +20,7 @@ export function ConfigurationPage() {
     members.find(({ settings }) => settings.length > 0) ??
     members[0];
   const wanted = filter.value.trim().toLowerCase();
-  const isShown = ({ key, value, origin, remarks }: Setting): boolean =>
+  const isShown = ({ key, value, origin, remarks }: ReportedSetting): boolean =>
     wanted
       ? `${key} ${value ?? ""}`.toLowerCase().includes(wanted)
       : showsDefaults.value || origin !== null || remarks.length > 0;
@@ -48,7 +48,13 @@ export function ConfigurationPage() {
   );
 }
 
-function Settings({ member, isShown }: { member: MemberSettings; isShown(setting: Setting): boolean }) {
+function Settings({
+  member,
+  isShown,
+}: {
+  member: MemberSettings;
+  isShown(setting: ReportedSetting): boolean;
+}) {
   if (member.settings.length === 0)
     return (
       <div class="card">
@@ -90,7 +96,7 @@ function Settings({ member, isShown }: { member: MemberSettings; isShown(setting
   );
 }
 
-function Row({ setting }: { setting: Setting }) {
+function Row({ setting }: { setting: ReportedSetting }) {
   const { key, value, origin, remarks } = setting;
   return (
     <tr>

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { Change } from "../../src/dashboard/shared/api.ts";
+import type { ZnodeChange } from "../../src/dashboard/shared/api.ts";
 import { Choice, CopyButton, Filter } from "../components/controls.tsx";
 import { Badge, Card, Page, Table, type Tone } from "../components/layout.tsx";
 import { PathLink, SessionLink } from "../components/links.tsx";
@@ -14,14 +14,14 @@ import { visible } from "../values/visible.ts";
 
 const KEPT_MAX = 5000;
 const SHOWN_MAX = 200;
-const KINDS: Record<Change["kind"], readonly [label: string, tone: Tone]> = {
+const KINDS: Record<ZnodeChange["kind"], readonly [label: string, tone: Tone]> = {
   created: ["Created", "good"],
   dataChanged: ["Changed", "info"],
   deleted: ["Deleted", "bad"],
   aclChanged: ["ACL", "warn"],
 };
 
-type Entry = Change & { readonly number: number };
+type Entry = ZnodeChange & { readonly number: number };
 
 interface Feed {
   /** Newest first. */
@@ -34,7 +34,7 @@ interface Feed {
 /**
  * Adds the news to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
  */
-async function extended(feed: Feed, matches: (change: Change) => boolean): Promise<Feed> {
+async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): Promise<Feed> {
   const { changes, cursor, hasGap } = await call("changes", { after: feed.cursor });
   const news = changes.map((change, index) => ({ ...change, number: feed.total + index })).reverse();
   const entries = [...news, ...feed.entries].filter((entry, index) => index < KEPT_MAX / 2 || matches(entry));
@@ -50,7 +50,7 @@ export function LivePage() {
   const polled = usePoll<Feed>((feed) => extended(feed ?? { entries: [], total: 0 }, matches), 500);
   const entries = (paused.value ?? polled.value)?.entries ?? [];
   const addresses = useAddresses(entries.map(({ session }) => session));
-  const matches = (change: Change): boolean =>
+  const matches = (change: ZnodeChange): boolean =>
     change.path.toLowerCase().includes(path.value.trim().toLowerCase()) &&
     `${change.session} ${addresses[change.session ?? ""] ?? ""}`.includes(client.value.trim()) &&
     ["All", KINDS[change.kind][0]].includes(kind.value);
@@ -149,6 +149,6 @@ function Entries({
   );
 }
 
-function lineOf({ time, kind, path, session, zxid }: Change): string {
+function lineOf({ time, kind, path, session, zxid }: ZnodeChange): string {
   return `${[new Date(time).toISOString(), kind, visible(path), session, zxid].join("\t")}\n`;
 }

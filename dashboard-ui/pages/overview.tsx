@@ -1,4 +1,4 @@
-import type { HealthFinding, MemberStatus, Overview, Role } from "../../src/monitor/types.ts";
+import type { HealthFinding, MemberRole, MemberStatus, Overview } from "../../src/monitor/types.ts";
 import { Icon } from "../components/icon.tsx";
 import { Badge, Card, Facts, Page, type Tone } from "../components/layout.tsx";
 import { Empty, Loaded, Loading } from "../components/states.tsx";
@@ -7,7 +7,7 @@ import { usePoll } from "../state/use-poll.ts";
 import { bytes, count, DASH, duration, millis, plural, product, timeOfDay } from "../values/format.ts";
 import { Timeline } from "./timeline.tsx";
 
-const ROLES: Record<Role, readonly [label: string, tone: Tone]> = {
+const ROLES: Record<MemberRole, readonly [label: string, tone: Tone]> = {
   leader: ["Leader", "info"],
   follower: ["Follower", "good"],
   observer: ["Observer", "good"],

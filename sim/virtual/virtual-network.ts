@@ -1,9 +1,9 @@
 import type {
-  DialOptions,
   NetLink,
   NetLinkHandler,
   NetListener,
   Network,
+  PeerDialOptions,
   Rng,
 } from "../../src/base/ports.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
@@ -142,7 +142,7 @@ export class VirtualNetwork {
   #dial(
     host: string,
     process: VirtualProcess,
-    { to, timeoutMs }: DialOptions,
+    { to, timeoutMs }: PeerDialOptions,
     opened: (link: NetLink) => NetLinkHandler,
     failed: (reason: string) => void,
   ): () => void {

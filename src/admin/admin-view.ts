@@ -4,7 +4,7 @@ import type { Int64 } from "../protocol/int64.ts";
 import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { BufferSizes } from "./buffer-sizes.ts";
-import type { QuorumView } from "./quorum-view.ts";
+import type { QuorumStatus } from "./quorum-view.ts";
 
 /** The role of a server, as `srvr`, `mntr` and the admin commands print it. */
 export type ServerState = "standalone" | "leader" | "follower" | "observer" | "read-only";
@@ -254,5 +254,5 @@ export interface AdminView {
   shedConnections(percentage: number): number;
 
   /** Null on a standalone server. */
-  quorum(): QuorumView | null;
+  quorum(): QuorumStatus | null;
 }

@@ -39,7 +39,7 @@ export type ZabState = "election" | "discovery" | "synchronization" | "broadcast
 export type UnservingState = "leaderelection" | "leading" | "following" | "observing";
 
 /** The information that only a member of an ensemble has. */
-export interface QuorumView {
+export interface QuorumStatus {
   readonly isLeader: boolean;
   /** Id of the leader it follows, or its own. */
   readonly leaderId: number;

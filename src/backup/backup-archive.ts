@@ -3,7 +3,7 @@ import type { Chunks } from "./format/byte-stream.ts";
 import type { BackupPassword } from "./format/frame-seal.ts";
 import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
 import { counted, type Progress } from "./progress.ts";
-import type { Store, StoredPart } from "./stores/store.ts";
+import type { BackupStore, StoredPart } from "./stores/store.ts";
 
 /** The preamble and the header of a part end within this many bytes. */
 const HEADER_BYTES_MAX = 4096;
@@ -36,11 +36,11 @@ export function isDamage(error: unknown): error is BackupRejectedError {
 
 /** The backups in one location. It has no shared index that a crash could damage: each part describes itself. */
 export class BackupArchive {
-  readonly store: Store;
+  readonly store: BackupStore;
   readonly progress: Progress;
   readonly #password: BackupPassword | undefined;
 
-  constructor(store: Store, password?: BackupPassword, progress: Progress = () => {}) {
+  constructor(store: BackupStore, password?: BackupPassword, progress: Progress = () => {}) {
     this.store = store;
     this.progress = progress;
     this.#password = password;

@@ -9,7 +9,7 @@ import { isPartName } from "./format/part-name.ts";
 import type { Progress } from "./progress.ts";
 import { directoryStore } from "./stores/directory-store.ts";
 import { FileStore } from "./stores/file-store.ts";
-import type { Store } from "./stores/store.ts";
+import type { BackupStore } from "./stores/store.ts";
 
 /** A backup location as an operator names it. */
 export interface ArchiveSettings {
@@ -53,7 +53,10 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
   return new BackupPassword(new Secret(password));
 }
 
-async function openStore({ location, s3Endpoint }: ArchiveSettings, { disk, rng }: Ports): Promise<Store> {
+async function openStore(
+  { location, s3Endpoint }: ArchiveSettings,
+  { disk, rng }: Ports,
+): Promise<BackupStore> {
   if (/^s3:\/\//i.test(location)) {
     const { S3Store } = await import("./stores/s3-store.ts");
     return new S3Store(location, s3Endpoint ?? undefined);

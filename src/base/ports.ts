@@ -151,7 +151,7 @@ export interface NetListener {
   close(): Promise<void>;
 }
 
-export interface DialOptions {
+export interface PeerDialOptions {
   /** A host name is resolved again for every dial. */
   readonly to: Endpoint;
   readonly timeoutMs: number;
@@ -167,7 +167,7 @@ export interface Network {
   ): Promise<NetListener>;
   /** Calls either `opened` or `failed`, once and asynchronously. The returned function cancels the attempt. */
   dial(
-    options: DialOptions,
+    options: PeerDialOptions,
     opened: (link: NetLink) => NetLinkHandler,
     failed: (reason: string) => void,
   ): () => void;

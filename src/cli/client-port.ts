@@ -6,7 +6,7 @@ import { MembershipError, type ServerSpec } from "../core/quorum/membership.ts";
 import { parseServerLine } from "../core/quorum/server-line.ts";
 
 /** Where a server listens for clients, as far as its configuration tells. */
-export interface ClientPort {
+export interface ClientPortAddress {
   readonly host: string;
   readonly port: string;
   readonly isSecure: boolean;
@@ -15,7 +15,7 @@ export interface ClientPort {
 /** The port, and what `zkServer.sh status` prints on the way to it. */
 export interface Located {
   readonly lines: readonly string[];
-  readonly found: ClientPort | undefined;
+  readonly found: ClientPortAddress | undefined;
 }
 
 /**
@@ -40,7 +40,7 @@ export function locateClientPort(configFile: string): Located {
   return { lines, found: undefined };
 }
 
-function fromServerLine(settings: FileSettings, lines: string[]): ClientPort | undefined {
+function fromServerLine(settings: FileSettings, lines: string[]): ClientPortAddress | undefined {
   const myid = readMyid(settings.get("dataDir")?.value ?? "");
   if (myid === undefined) {
     lines.push("myid could not be determined, will not able to locate clientPort in the server configs.");
@@ -61,7 +61,7 @@ function readMyid(dataDir: string): string | undefined {
   return /^[0-9]+$/.test(text) ? text : undefined;
 }
 
-function clientPartOf(settings: FileSettings, myid: string): ClientPort | undefined {
+function clientPartOf(settings: FileSettings, myid: string): ClientPortAddress | undefined {
   const line = settings.get(`server.${myid}`)?.value;
   const server = line === undefined ? null : serverOf(Number(myid), line);
   const client = server?.client ?? server?.secureClient ?? null;

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from "commander";
-import type { RecoverOptions } from "../tools/recover/run-recover.ts";
+import type { RecoverCommandOptions } from "../tools/recover/run-recover.ts";
 
 /** Adds `menagerie recover`. */
 export function addRecover(program: Command, exit: (code: number) => never): void {
@@ -25,7 +25,7 @@ export function addRecover(program: Command, exit: (code: number) => never): voi
     .option("--dry-run", "show the plan, and change nothing")
     .option("--yes", "do not ask for confirmation")
     .addHelpText("after", "\nOld files are renamed, never deleted. docs/recovery.md has the procedures.")
-    .action(async (sources: string[], options: RecoverOptions) => {
+    .action(async (sources: string[], options: RecoverCommandOptions) => {
       const { recover } = await import("./commands/recover.ts");
       exit(await recover(sources, options, process.env));
     });

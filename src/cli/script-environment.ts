@@ -29,7 +29,7 @@ export interface ScriptEnvironment {
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** A parsed script invocation: `[--config DIR] VERB [cfgfile]`. */
-export interface Call {
+export interface ScriptInvocation {
   readonly configDir: string | undefined;
   readonly verb: string | undefined;
   /** The optional second word: a configuration file. */
@@ -37,7 +37,7 @@ export interface Call {
 }
 
 /** Parses a script's arguments. As in `zkEnv.sh`, `--config` is recognised only if it comes first and has a value. */
-export function parseCall(args: readonly string[]): Call {
+export function parseCall(args: readonly string[]): ScriptInvocation {
   const hasConfig = args.length > 1 && args[0] === "--config";
   const rest = hasConfig ? args.slice(2) : args;
   return { configDir: hasConfig ? args[1] : undefined, verb: rest[0], configName: rest[1] };
@@ -49,7 +49,7 @@ function packageBinDirectory(): string {
 }
 
 /** Resolves the settings from a script's arguments and environment variables. */
-export function scriptEnvironment(call: Call, variables: Variables): ScriptEnvironment {
+export function scriptEnvironment(call: ScriptInvocation, variables: Variables): ScriptEnvironment {
   const binDir = variables.ZOOBINDIR || packageBinDirectory();
   const configDir = call.configDir || variables.ZOOCFGDIR || defaultConfigDir(binDir);
   const user = variables.USER || userName();

@@ -5,7 +5,7 @@ import type { multiAddressOptions, quorumSaslOptions } from "./schema/ensemble-f
 import type { ensembleOptions } from "./schema/ensemble-options.ts";
 
 /** The settings of an ensemble. A standalone server has them too, with `membership` null. */
-export interface EnsembleConfig extends ValuesOf<typeof ensembleOptions> {
+export interface EnsembleSettings extends ValuesOf<typeof ensembleOptions> {
   /** The ensemble lines of the static or the dynamic file; null when there are none. */
   readonly membership: Membership | null;
   /** The proposed, not yet committed membership of `<configFile>.dynamic.next`; null when there is none. */

@@ -1,5 +1,5 @@
 import type { Secret } from "../base/secret.ts";
-import type { KerberosLogin } from "./login-section.ts";
+import type { KerberosLoginOptions } from "./login-section.ts";
 import type { ValuesOf } from "./option.ts";
 import type { authOptions } from "./schema/auth-options.ts";
 import type { certificateIdentityOptions } from "./schema/certificate-identity-options.ts";
@@ -11,7 +11,7 @@ export interface AuthConfig extends ValuesOf<typeof authOptions> {
    * The schemes that clients may use, in the order of registration: the built-in ones and those of `authProvider.*`.
    * `ip` and `world` are always present, and so is `digest` unless it is disabled.
    */
-  readonly schemes: readonly AuthScheme[];
+  readonly schemes: readonly AuthSchemeName[];
   /** `superUser` and `superUser.<suffix>`: SASL principals. */
   readonly saslSuperUsers: readonly string[];
   /**
@@ -28,13 +28,13 @@ export interface SaslLoginConfig {
   /** DIGEST-MD5: each user's MD5 of `user:realm:password` in hexadecimal. The hash alone is enough to log in. */
   readonly digestUsers: ReadonlyMap<string, Secret>;
   /** GSSAPI: the server's principal and keytab. It is absent without a `Krb5LoginModule`. */
-  readonly kerberos?: KerberosLogin;
+  readonly kerberos?: KerberosLoginOptions;
   /** The Kerberos realm to which the rule `DEFAULT` of `security.auth_to_local` applies. */
   readonly defaultRealm?: string | undefined;
 }
 
 /** A scheme with a built-in provider. */
-export type AuthScheme = "world" | "ip" | "digest" | "x509" | "sasl" | "ensemble" | "key";
+export type AuthSchemeName = "world" | "ip" | "digest" | "x509" | "sasl" | "ensemble" | "key";
 
 /** TLS for clients (`ssl.*`) and between servers (`ssl.quorum.*`, also the admin server). */
 export interface TlsConfig extends ValuesOf<typeof tlsOptions> {

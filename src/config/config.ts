@@ -1,4 +1,4 @@
-import type { EnsembleConfig } from "./config-ensemble.ts";
+import type { EnsembleSettings } from "./config-ensemble.ts";
 import type { AdminConfig, AuditConfig, LogConfig, MetricsConfig } from "./config-operator.ts";
 import type { AuthConfig, TlsConfig } from "./config-security.ts";
 import type { ValuesOf } from "./option.ts";
@@ -28,7 +28,7 @@ export interface Config {
   readonly metrics: MetricsConfig;
   readonly audit: AuditConfig;
   readonly log: LogConfig;
-  readonly ensemble: EnsembleConfig;
+  readonly ensemble: EnsembleSettings;
   /**
    * What Apache would hold as Java system properties: `-D` words, then every pass-through key of the file as
    * `zookeeper.<key>`, values as written. Passwords and digests are replaced by `***`. Shown by the admin command

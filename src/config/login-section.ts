@@ -7,13 +7,13 @@ export interface LoginSection {
   readonly users: ReadonlyMap<string, Secret>;
   /** DIGEST-MD5: the credentials of this process, from `username` and `password`. */
   readonly own: { readonly username: string; readonly password: Secret } | undefined;
-  readonly kerberos: KerberosLogin | undefined;
+  readonly kerberos: KerberosLoginOptions | undefined;
   /** The class names of modules other than `DigestLoginModule` and `Krb5LoginModule`. */
   readonly foreignModules: readonly string[];
 }
 
 /** The options of a `Krb5LoginModule` that matter outside of Java. */
-export interface KerberosLogin {
+export interface KerberosLoginOptions {
   /** The file with the keys of `principal`. Undefined if the module names none or does not set `useKeyTab`. */
   readonly keyTab: string | undefined;
   readonly principal: string | undefined;
@@ -29,7 +29,7 @@ const USER = "user_";
 export function readLoginSection(modules: readonly JaasModule[]): LoginSection {
   const users = new Map<string, Secret>();
   let own: LoginSection["own"];
-  let kerberos: KerberosLogin | undefined;
+  let kerberos: KerberosLoginOptions | undefined;
   const foreignModules: string[] = [];
   for (const { module, options } of modules) {
     for (const [key, value] of options)
@@ -45,12 +45,12 @@ export function readLoginSection(modules: readonly JaasModule[]): LoginSection {
 }
 
 /** The credentials with which a Kerberos module logs in to a server. A keytab is preferred, as it does not expire. */
-export function userIdentityOf(login: KerberosLogin): Omit<KerberosLogin, "usesTicketCache"> {
+export function userIdentityOf(login: KerberosLoginOptions): Omit<KerberosLoginOptions, "usesTicketCache"> {
   const { principal, keyTab, usesTicketCache, ticketCache } = login;
   return { principal, keyTab, ticketCache: usesTicketCache ? ticketCache : undefined };
 }
 
-function readKerberos(options: JaasModule["options"]): KerberosLogin {
+function readKerberos(options: JaasModule["options"]): KerberosLoginOptions {
   const isOn = (key: string): boolean => options.get(key)?.toLowerCase() === "true";
   return {
     keyTab: isOn("useKeyTab") ? filePath(options.get("keyTab")) : undefined,

@@ -1,5 +1,5 @@
 import { ConfigError } from "./config-error.ts";
-import type { AuthConfig, AuthScheme, SaslLoginConfig } from "./config-security.ts";
+import type { AuthConfig, AuthSchemeName, SaslLoginConfig } from "./config-security.ts";
 import { jaasFilePath } from "./java-properties.ts";
 import type { OptionReader } from "./option-reader.ts";
 import { type LoginOptions, type ReadFile, resolveLogin } from "./resolve-login.ts";
@@ -7,7 +7,7 @@ import { AUTH_PROVIDER_PREFIX } from "./schema/auth-options.ts";
 import { schema } from "./schema.ts";
 import type { FileSettings } from "./settings.ts";
 
-const APACHE_PROVIDERS: Readonly<Record<string, AuthScheme>> = {
+const APACHE_PROVIDERS: Readonly<Record<string, AuthSchemeName>> = {
   IPAuthenticationProvider: "ip",
   DigestAuthenticationProvider: "digest",
   X509AuthenticationProvider: "x509",
@@ -27,7 +27,7 @@ export function resolveAuth(
   reader: OptionReader,
 ): AuthConfig {
   const switches = reader.section(schema.authSwitches);
-  const schemes = new Set<AuthScheme>(["world", "ip"]);
+  const schemes = new Set<AuthSchemeName>(["world", "ip"]);
   if (switches.digestEnabled) schemes.add("digest");
   for (const [key, provider] of family(AUTH_PROVIDER_PREFIX, settings, properties, reader)) {
     const scheme = schemeOf(provider);
@@ -55,7 +55,7 @@ export function resolveAuth(
 
 function loginOf(
   options: LoginOptions,
-  schemes: ReadonlySet<AuthScheme>,
+  schemes: ReadonlySet<AuthSchemeName>,
   properties: ReadonlyMap<string, string>,
   readFile: ReadFile,
   reader: OptionReader,
@@ -78,7 +78,7 @@ function loginOf(
   return login;
 }
 
-function schemeOf(provider: string): AuthScheme | undefined {
+function schemeOf(provider: string): AuthSchemeName | undefined {
   const name = provider.startsWith(APACHE_PACKAGE) ? provider.slice(APACHE_PACKAGE.length) : provider;
   return Object.hasOwn(APACHE_PROVIDERS, name) ? APACHE_PROVIDERS[name] : undefined;
 }

@@ -2,7 +2,7 @@ import type { MembershipRules } from "../core/quorum/build-membership.ts";
 import { type Membership, type PeerType, parseVersion, type ServerSpec } from "../core/quorum/membership.ts";
 import { sharedAddress } from "../core/quorum/shared-address.ts";
 import { ZXID_ZERO } from "../protocol/zxid.ts";
-import type { EnsembleConfig } from "./config-ensemble.ts";
+import type { EnsembleSettings } from "./config-ensemble.ts";
 import { showHidden } from "./config-error.ts";
 import { fullPath } from "./full-path.ts";
 import { noticesAboutDuplicates } from "./key-notices.ts";
@@ -30,7 +30,7 @@ export interface EnsembleSources {
 }
 
 /** Reads the ensemble's options and lines, with the checks of configuration 1.5. Mistakes go to `reader`. */
-export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader): EnsembleConfig {
+export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader): EnsembleSettings {
   const options = reader.section(schema.ensemble);
   const multiAddress = reader.section(schema.multiAddress);
   const sasl = reader.section(schema.quorumSasl);

@@ -15,7 +15,7 @@ import { exportSubtree, importBatch } from "./tree/transfer.ts";
 import { aclOf, bytesOf, checkUnchanged, deleteZnodes } from "./tree/writes.ts";
 
 /** One call of a page. */
-export interface Call extends Services {
+export interface PageCall extends Services {
   readonly caller: Caller;
   readonly token: string;
   readonly operator: Operator | null;
@@ -51,7 +51,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
 ]);
 
 /** The calls with one answer. */
-export const CALLS: { readonly [Name in keyof Answers]: (call: Call) => Promise<Answers[Name]> } = {
+export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Promise<Answers[Name]> } = {
   async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator }) {
     return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, operator };
   },
@@ -134,7 +134,7 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: Call) => Promise<
 
 /** The calls whose answer is sent in pieces. */
 export const STREAMS: {
-  readonly [Name in keyof Pieces]: (call: Call, client: Client) => AsyncIterable<Pieces[Name]>;
+  readonly [Name in keyof Pieces]: (call: PageCall, client: Client) => AsyncIterable<Pieces[Name]>;
 } = {
   children: ({ given }, client) => readChildren(client, given(ARGUMENTS.path).path),
   search({ given, limitWalks }, client) {

@@ -4,7 +4,7 @@ import { isLocal, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
 import type { Client } from "../client/index.ts";
 import { guardCall } from "./access/request-guard.ts";
 import { connected } from "./access/visitors.ts";
-import { CALLS, type Call, OPEN_CALLS, STREAMS } from "./calls.ts";
+import { CALLS, OPEN_CALLS, type PageCall, STREAMS } from "./calls.ts";
 import { CallRejectedError, failureOf } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import { addPageRoutes } from "./page-routes.ts";
@@ -66,7 +66,7 @@ function signInFirst(): CallRejectedError {
   return new CallRejectedError("SIGNEDOUT", "Sign in to make changes.", 403);
 }
 
-function callOf(name: string, request: FastifyRequest, services: Services): Call {
+function callOf(name: string, request: FastifyRequest, services: Services): PageCall {
   const { site, visitors } = services;
   const caller = site.callerOf(request.raw);
   const token = String(request.headers[TOKEN_HEADER]);
@@ -91,8 +91,8 @@ function callOf(name: string, request: FastifyRequest, services: Services): Call
 }
 
 async function* linesOf(
-  call: Call,
-  run: (call: Call, client: Client) => AsyncIterable<unknown>,
+  call: PageCall,
+  run: (call: PageCall, client: Client) => AsyncIterable<unknown>,
 ): AsyncIterable<string> {
   try {
     for await (const value of run(call, await call.client())) {

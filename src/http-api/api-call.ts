@@ -5,14 +5,14 @@ import { oneOf } from "../base/arguments/index.ts";
 import type { Client } from "../client/index.ts";
 import { badRequest } from "./api-error.ts";
 import type { Leases } from "./leases.ts";
-import type { Caller } from "./sessions.ts";
+import type { ApiCaller } from "./sessions.ts";
 
 /** A request that has passed the checks of its origin and of its right to write. */
 export interface ApiCall {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly host: ApiHost;
-  readonly caller: Caller;
+  readonly caller: ApiCaller;
   readonly leases: Leases;
   /** Runs `work` as the caller, in the session of the lease if one is given. */
   withClient<T>(work: (client: Client) => Promise<T>, lease?: string): Promise<T>;

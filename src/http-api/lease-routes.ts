@@ -1,17 +1,17 @@
 import { integer, strictOptions } from "../base/arguments/index.ts";
 import type { ApiCall } from "./api-call.ts";
-import { type Lease, leaseOf } from "./leases.ts";
+import { type ApiLease, leaseOf } from "./leases.ts";
 
 const GRANT = strictOptions({ ttlMs: integer({ from: 1, to: 0x7fff_ffff, unit: "ms" }).default(30_000) });
 
 /** `POST /v1/leases` */
-export function grantLease({ request, reply, leases, caller }: ApiCall): Promise<Lease> {
+export function grantLease({ request, reply, leases, caller }: ApiCall): Promise<ApiLease> {
   reply.code(201);
   return leases.grant(caller, GRANT.read(request.body, "The body").ttlMs);
 }
 
 /** `PUT /v1/leases/{lease}` */
-export function renewLease(call: ApiCall): Promise<Lease> {
+export function renewLease(call: ApiCall): Promise<ApiLease> {
   strictOptions({}).given(call.request.body, "The body");
   return call.withClient(async (client) => leaseOf(client), nameOf(call));
 }

@@ -2,17 +2,17 @@ import { Buffer } from "node:buffer";
 import type { ApiHost } from "../admin/api-host.ts";
 import { type Client, type ConnectOptions, Int64, SessionExpiredError } from "../client/index.ts";
 import { ApiError, badRequest } from "./api-error.ts";
-import { type Caller, logIn } from "./sessions.ts";
+import { type ApiCaller, logIn } from "./sessions.ts";
 
 /** A lease as callers see it. */
-export interface Lease {
+export interface ApiLease {
   readonly lease: string;
   readonly session: string;
   readonly ttlMs: number;
 }
 
 /** Describes the session of a client as a lease. */
-export function leaseOf(client: Client): Lease {
+export function leaseOf(client: Client): ApiLease {
   const { id, password, timeoutMs } = client.session!;
   const lease = `${id}-${Buffer.from(password).toString("hex")}-${timeoutMs}`;
   return { lease, session: String(id), ttlMs: timeoutMs };
@@ -31,12 +31,12 @@ export class Leases {
     this.#host = host;
   }
 
-  grant(caller: Caller, ttlMs: number): Promise<Lease> {
+  grant(caller: ApiCaller, ttlMs: number): Promise<ApiLease> {
     return this.#visit(caller, { sessionTimeoutMs: ttlMs }, async (client) => leaseOf(client));
   }
 
   /** Runs `work` in the lease's session, with the caller's identities. This also renews the lease. */
-  async use<T>(caller: Caller, lease: string, work: (client: Client) => Promise<T>): Promise<T> {
+  async use<T>(caller: ApiCaller, lease: string, work: (client: Client) => Promise<T>): Promise<T> {
     const options = optionsOf(lease);
     const visit = () => this.#visit(caller, options, work);
     const use = this.#lastUses.get(lease)?.then(visit, visit) ?? visit();
@@ -56,7 +56,7 @@ export class Leases {
   }
 
   /** Ends a lease. A client's `close` does not say whether the server has heard it, so the lease is tried again. */
-  async revoke(caller: Caller, lease: string): Promise<void> {
+  async revoke(caller: ApiCaller, lease: string): Promise<void> {
     const close = () => this.use(caller, lease, (client) => client.close());
     await close();
     const error = await close().catch((thrown: unknown) => thrown);
@@ -64,7 +64,11 @@ export class Leases {
     throw new ApiError(504, "UNKNOWN", "The answer was lost, so the lease may still exist. Revoke it again.");
   }
 
-  async #visit<T>(caller: Caller, options: ConnectOptions, work: (client: Client) => Promise<T>): Promise<T> {
+  async #visit<T>(
+    caller: ApiCaller,
+    options: ConnectOptions,
+    work: (client: Client) => Promise<T>,
+  ): Promise<T> {
     const { client } = await logIn(this.#host, caller, { ...options, afterExpiry: "end" });
     try {
       return await work(client);

@@ -10,7 +10,7 @@ import { history } from "./history-route.ts";
 import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { Leases } from "./leases.ts";
 import { OPEN_API } from "./open-api.ts";
-import { type Caller, SharedSessions } from "./sessions.ts";
+import { type ApiCaller, SharedSessions } from "./sessions.ts";
 import { watch } from "./watch-route.ts";
 import { createZnode, deleteZnode, getZnode, multi, putZnode } from "./znode-routes.ts";
 
@@ -67,7 +67,7 @@ export const apiPlugin: ApiPlugin = async (app, { host }) => {
   }
 };
 
-function senderOf({ raw, headers }: FastifyRequest, host: ApiHost): Caller {
+function senderOf({ raw, headers }: FastifyRequest, host: ApiHost): ApiCaller {
   return { ...callerOf(raw, host.trustsForwardedFor), authorization: headers.authorization };
 }
 

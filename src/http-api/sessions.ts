@@ -13,7 +13,7 @@ const IDLE_MS = 30_000;
 const REQUEST_DEADLINE_MS = 20_000;
 
 /** The sender of a request, with its `Authorization` header. */
-export interface Caller extends HttpCaller {
+export interface ApiCaller extends HttpCaller {
   readonly authorization: string | undefined;
 }
 
@@ -27,7 +27,7 @@ export interface Login {
  * Connects to this server as the caller. The server checks credentials, ACLs and quotas, and writes the audit log, as
  * it does for any other client.
  */
-export async function logIn(host: ApiHost, caller: Caller, options: ConnectOptions = {}): Promise<Login> {
+export async function logIn(host: ApiHost, caller: ApiCaller, options: ConnectOptions = {}): Promise<Login> {
   const refused = new AbortController();
   const open = () => {
     try {
@@ -91,7 +91,7 @@ export class SharedSessions {
   }
 
   /** Runs `work` with the caller's session. */
-  async use<T>(caller: Caller, work: (login: Login) => Promise<T>): Promise<T> {
+  async use<T>(caller: ApiCaller, work: (login: Login) => Promise<T>): Promise<T> {
     const { address, encryption, authorization } = caller;
     const key = JSON.stringify([address, encryption !== undefined, encryption?.certificate, authorization]);
     const shared = this.#sessions.get(key) ?? this.#add(key, caller);
@@ -112,7 +112,7 @@ export class SharedSessions {
     await Promise.all([...this.#sessions.values()].map((shared) => this.#end(shared)));
   }
 
-  #add(key: string, caller: Caller): Shared {
+  #add(key: string, caller: ApiCaller): Shared {
     const idle = [...this.#sessions.values()].filter(({ users }) => users === 0);
     const ofAddress = idle.filter(({ address }) => address === caller.address);
     for (const old of [

@@ -1,7 +1,7 @@
 import type { Series } from "./metric-family.ts";
 
 /** A number that only grows. */
-export class Counter {
+export class MetricCounter {
   value = 0;
 
   add(amount: number): void {

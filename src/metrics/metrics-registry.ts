@@ -1,5 +1,5 @@
 import { Summary } from "../base/summary.ts";
-import { Counter, ResettableCounters } from "./counter.ts";
+import { MetricCounter, ResettableCounters } from "./counter.ts";
 import { COUNTER_SETS, COUNTERS, type CounterName } from "./counter-table.ts";
 import { GAUGE_SETS, GAUGES, type GaugeName, type GaugeSetName, SERVER_GAUGES } from "./gauge-table.ts";
 import type { MetricFamily, Series } from "./metric-family.ts";
@@ -33,7 +33,7 @@ export class MetricsRegistry {
   readonly #counters = new Map<string, ResettableCounters>();
   readonly #summaries = new Map<string, () => Series<Summary>>();
   /** The counters and summaries that were handed out, so that a second caller gets the same object. */
-  readonly #handedOut = new Map<string, Counter | Summary>();
+  readonly #handedOut = new Map<string, MetricCounter | Summary>();
 
   /** Makes gauges readable. The returned function removes them again, for when a role ends. */
   registerGauges(sources: Readonly<Partial<Record<GaugeName, GaugeSource>>>): () => void {
@@ -49,8 +49,8 @@ export class MetricsRegistry {
   }
 
   /** Returns the counter that the caller should increment. Throws if the name is bound to another source. */
-  counter(name: CounterName): Counter {
-    return this.#handOut(name, Counter, (counter) => this.bindCounter(name, () => counter.value));
+  counter(name: CounterName): MetricCounter {
+    return this.#handOut(name, MetricCounter, (counter) => this.bindCounter(name, () => counter.value));
   }
 
   /** Returns the summary that the caller should add to. Throws if the name is bound to another source. */
@@ -149,7 +149,7 @@ export class MetricsRegistry {
     return this.#counters.has(name) || this.#summaries.has(name);
   }
 
-  #handOut<M extends Counter | Summary>(name: string, Kind: new () => M, bind: (metric: M) => void): M {
+  #handOut<M extends MetricCounter | Summary>(name: string, Kind: new () => M, bind: (metric: M) => void): M {
     const known = this.#handedOut.get(name);
     if (known instanceof Kind) return known;
     if (this.#isBound(name))

@@ -2,7 +2,7 @@ import type { Insights, SettingInfo } from "../admin/insights.ts";
 import { askCommand, askWord, ignoreFailure, isNotServing, pairsOf } from "./commands.ts";
 import type { Member } from "./member.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
-import type { MemberSettings, Setting } from "./types.ts";
+import type { MemberSettings, ReportedSetting } from "./types.ts";
 
 type Told = Omit<MemberSettings, "name">;
 
@@ -94,11 +94,11 @@ async function fromWord(member: Member): Promise<Told> {
 }
 
 /** These options can only be set in the file, so a value other than the default has come from there. */
-function namedSetting(key: string, value: string): Setting {
+function namedSetting(key: string, value: string): ReportedSetting {
   return settingOf(key, value, (APACHE_DEFAULTS.get(key) ?? value) === value ? "not told" : "file");
 }
 
-function settingOf(key: string, value: string, origin: string | null): Setting {
+function settingOf(key: string, value: string, origin: string | null): ReportedSetting {
   return {
     key,
     value: SECRET.test(key) ? "***" : value,

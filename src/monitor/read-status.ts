@@ -8,7 +8,7 @@ import {
   pairsOf,
 } from "./commands.ts";
 import type { Member } from "./member.ts";
-import type { MemberStatus, Role } from "./types.ts";
+import type { MemberRole, MemberStatus } from "./types.ts";
 
 /** What a member says about itself. */
 export type Reading = Omit<MemberStatus, "name" | "address">;
@@ -28,7 +28,7 @@ const USED = new RegExp(
     "(cnt|sum|avg|max)_(fsynctime|snapshottime|jvm_pause_time_ms))$",
 );
 
-const SERVING_ROLES: readonly Role[] = ["leader", "follower", "observer", "standalone", "read-only"];
+const SERVING_ROLES: readonly MemberRole[] = ["leader", "follower", "observer", "standalone", "read-only"];
 
 /** Reads a member through its AdminServer. Rejects if that cannot be asked. */
 export async function readByCommands(member: Member): Promise<Reading> {
@@ -93,7 +93,7 @@ function unlessNotServing(error: Error): undefined {
   return undefined;
 }
 
-function roleOf(state: string | undefined): Role {
+function roleOf(state: string | undefined): MemberRole {
   return SERVING_ROLES.find((role) => role === state) ?? "looking";
 }
 

@@ -7,12 +7,12 @@ import { MemberMonitor } from "./member-monitor.ts";
 import type { MemberStatus } from "./types.ts";
 
 /** The status of a server. Unlike in the dashboard, `numbers` has all values of `mntr`. */
-export interface ServerState extends MemberStatus {
+export interface ServerReport extends MemberStatus {
   readonly membership: Membership | undefined;
 }
 
 /** Reads the role, the counters and the membership of a server. One that does not answer is `unreachable`. */
-export function readState(member: Member): Promise<ServerState> {
+export function readState(member: Member): Promise<ServerReport> {
   return stateOf(new MemberMonitor(withCachedResponses(member)));
 }
 
@@ -40,7 +40,7 @@ export function membershipIn(text: string): Membership | undefined {
 }
 
 /** Refreshes a monitor, and adds all metrics and the membership to its status. */
-export async function stateOf(monitor: MemberMonitor): Promise<ServerState> {
+export async function stateOf(monitor: MemberMonitor): Promise<ServerReport> {
   await monitor.refresh();
   const { status, member } = monitor;
   const numbers = { ...status.numbers };

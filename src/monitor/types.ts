@@ -2,7 +2,7 @@
 import type { HistorySample } from "../admin/insights.ts";
 
 /** `looking` answers but does not serve. `unknown` has not answered yet, or refuses to tell. */
-export type Role =
+export type MemberRole =
   | "leader"
   | "follower"
   | "observer"
@@ -16,7 +16,7 @@ export type Role =
 export interface MemberStatus {
   readonly name: string;
   readonly address: string;
-  readonly role: Role;
+  readonly role: MemberRole;
   /** Why the server could not be asked. */
   readonly problem?: string | undefined;
   readonly serverId?: number | undefined;
@@ -72,7 +72,7 @@ export interface MemberHistory {
 }
 
 /** One option of one server. */
-export interface Setting {
+export interface ReportedSetting {
   readonly key: string;
   readonly value: string | null;
   /** Undefined if the default is not known. */
@@ -86,12 +86,12 @@ export interface Setting {
 /** The configuration of one server. */
 export interface MemberSettings {
   readonly name: string;
-  readonly settings: readonly Setting[];
+  readonly settings: readonly ReportedSetting[];
   readonly notes: readonly string[];
 }
 
 /** A client's connection to a server. */
-export interface Connection {
+export interface ConnectionSummary {
   readonly address: string;
   readonly member: string;
   readonly connectedMs: number;
@@ -105,7 +105,7 @@ export interface Connection {
 /** A session. A count is null if the servers do not tell it. */
 export interface SessionSummary {
   readonly id: string;
-  readonly connection: Connection | null;
+  readonly connection: ConnectionSummary | null;
   readonly isDashboard: boolean;
   readonly ephemerals: number | null;
   readonly watches: number | null;

@@ -1,4 +1,4 @@
-import type { MemberSettings, Setting } from "./types.ts";
+import type { MemberSettings, ReportedSetting } from "./types.ts";
 
 /** Values that are allowed but often regretted. */
 const RISKS: readonly (readonly [key: string, value: RegExp, remark: string])[] = [
@@ -29,13 +29,13 @@ export function withRemarks(members: readonly MemberSettings[]): MemberSettings[
   }));
 }
 
-function risks({ key, value }: Setting): string[] {
+function risks({ key, value }: ReportedSetting): string[] {
   return RISKS.filter(([name, pattern]) => name === key && pattern.test(value ?? "")).map(
     ([, , remark]) => remark,
   );
 }
 
-function differences({ key, value }: Setting, members: readonly MemberSettings[]): string[] {
+function differences({ key, value }: ReportedSetting, members: readonly MemberSettings[]): string[] {
   if (!COMMON.test(key) || value === null) return [];
   const plain = (text: string): string => text.replace(/^yes$/, "true").replace(/^no$/, "false");
   return members.flatMap(({ name, settings }) => {

@@ -2,7 +2,6 @@ import { unreachable } from "../base/invariant.ts";
 import { ErrorCode } from "./error-code.ts";
 import { JuteError, type JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
-import type { OpCode } from "./opcode.ts";
 import { check } from "./operations/check.ts";
 import { create, create2, createContainer, createTTL } from "./operations/create.ts";
 import { delete as deleteOperation } from "./operations/delete.ts";
@@ -28,17 +27,17 @@ import { readStat } from "./stat-reader.ts";
  * follows a MultiHeader (`int type, boolean done, int err`), and a header with done = true ends the list.
  */
 
-type CreateOpCode = typeof OpCode.create | typeof OpCode.create2 | typeof OpCode.createContainer;
+type CreateOpCode = typeof create.opcode | typeof create2.opcode | typeof createContainer.opcode;
 
 /** One operation of a multi or multiRead. A read has a watch flag on the wire, but the server ignores it. */
 export type MultiOp =
   | ({ readonly type: CreateOpCode } & ValueOf<typeof CreateRequest>)
-  | ({ readonly type: typeof OpCode.createTTL } & ValueOf<typeof CreateTTLRequest>)
-  | ({ readonly type: typeof OpCode.delete } & ValueOf<typeof DeleteRequest>)
-  | ({ readonly type: typeof OpCode.setData } & ValueOf<typeof SetDataRequest>)
-  | ({ readonly type: typeof OpCode.check } & ValueOf<typeof CheckVersionRequest>)
-  | ({ readonly type: typeof OpCode.getData } & ValueOf<typeof GetDataRequest>)
-  | ({ readonly type: typeof OpCode.getChildren } & ValueOf<typeof GetChildrenRequest>);
+  | ({ readonly type: typeof createTTL.opcode } & ValueOf<typeof CreateTTLRequest>)
+  | ({ readonly type: typeof deleteOperation.opcode } & ValueOf<typeof DeleteRequest>)
+  | ({ readonly type: typeof setData.opcode } & ValueOf<typeof SetDataRequest>)
+  | ({ readonly type: typeof check.opcode } & ValueOf<typeof CheckVersionRequest>)
+  | ({ readonly type: typeof getData.opcode } & ValueOf<typeof GetDataRequest>)
+  | ({ readonly type: typeof getChildren.opcode } & ValueOf<typeof GetChildrenRequest>);
 
 export type MultiKind = "write" | "read";
 
@@ -120,13 +119,13 @@ export function writeParts(
  * 0 before the failed operation, its own error code, and RUNTIMEINCONSISTENCY after it.
  */
 export type MultiResult =
-  | { readonly type: typeof OpCode.create; readonly path: string | null }
-  | { readonly type: typeof OpCode.create2; readonly path: string | null; readonly stat: Stat }
-  | { readonly type: typeof OpCode.delete | typeof OpCode.check }
-  | { readonly type: typeof OpCode.setData; readonly stat: Stat }
-  | { readonly type: typeof OpCode.getData; readonly data: Uint8Array | null; readonly stat: Stat }
-  | { readonly type: typeof OpCode.getChildren; readonly children: readonly (string | null)[] | null }
-  | { readonly type: typeof OpCode.error; readonly err: number };
+  | { readonly type: typeof create.opcode; readonly path: string | null }
+  | { readonly type: typeof create2.opcode; readonly path: string | null; readonly stat: Stat }
+  | { readonly type: typeof deleteOperation.opcode | typeof check.opcode }
+  | { readonly type: typeof setData.opcode; readonly stat: Stat }
+  | { readonly type: typeof getData.opcode; readonly data: Uint8Array | null; readonly stat: Stat }
+  | { readonly type: typeof getChildren.opcode; readonly children: readonly (string | null)[] | null }
+  | { readonly type: typeof NoOperation.error; readonly err: number };
 
 const children = vector(ustring);
 

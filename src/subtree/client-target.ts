@@ -2,7 +2,7 @@ import { type ACL, type Client, KeeperError, MisuseError, OPEN_ACL, op } from ".
 import { QUOTA_PATH } from "../protocol/path.ts";
 import { isMasked } from "./acl-entry.ts";
 import type { ExportedZnode } from "./export-format.ts";
-import type { Existing, ImportTarget, ImportWrite, Rejection } from "./import-target.ts";
+import type { Existing, ImportTarget, ImportWrite, RejectedWrite } from "./import-target.ts";
 import { type CounterClient, raiseCounter } from "./sequence-counter.ts";
 import { aclFromEntries, aclToEntries, dataOf, isSameData } from "./znode-values.ts";
 
@@ -77,7 +77,7 @@ function decode(write: ImportWrite): DecodedWrite {
 }
 
 /** Only the server knows its schemes, super users and quotas, so it is asked with a multi that cannot succeed. */
-async function trial(client: ImportClient, writes: readonly ImportWrite[]): Promise<Rejection | null> {
+async function trial(client: ImportClient, writes: readonly ImportWrite[]): Promise<RejectedWrite | null> {
   const operations = withRoomForTrial(writes.map(decode)).map(({ path, data, acl, version }) =>
     version === undefined ? op.create(path, { data, acl }) : op.set(path, data, { version }),
   );

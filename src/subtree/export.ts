@@ -23,7 +23,7 @@ export function isExported(root: string, path: string, stat?: Stat): boolean {
 }
 
 /** Called after each znode has been processed. */
-export type Progress = (done: number, total: number) => void;
+export type ZnodeProgress = (done: number, total: number) => void;
 
 /**
  * Reads a subtree for an export. It skips ephemeral znodes, which belong to their sessions, and znodes deleted during
@@ -33,7 +33,7 @@ export type Progress = (done: number, total: number) => void;
 export async function readSubtree(
   client: ExportSource,
   root: string,
-  progress: Progress,
+  progress: ZnodeProgress,
   signal: AbortSignal,
 ): Promise<SubtreeExport> {
   const met = await walk(client, root, { signal });

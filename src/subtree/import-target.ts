@@ -21,7 +21,7 @@ export type Existing =
     };
 
 /** The first write of a trial that the server would reject. */
-export interface Rejection {
+export interface RejectedWrite {
   readonly index: number;
   readonly code: string;
 }
@@ -33,7 +33,7 @@ export const IMPORT_BATCH_MAX = 200;
 export interface ImportTarget {
   inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
   /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */
-  trial(writes: readonly ImportWrite[]): Promise<Rejection | null>;
+  trial(writes: readonly ImportWrite[]): Promise<RejectedWrite | null>;
   /** Applies writes that do not depend on each other. Resolves with the paths whose counter stays too low. */
   write(writes: readonly ImportWrite[], signal?: AbortSignal): Promise<readonly string[]>;
 }

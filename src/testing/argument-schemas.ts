@@ -46,12 +46,12 @@ export const settings: Schema<Settings> = new Schema(SETTINGS, (value) => {
 });
 
 /** A session id: `client.session.id` of a Menagerie client, a bigint, or 8 bytes in network order. */
-export type SessionId = Int64 | bigint | Uint8Array;
+export type SessionIdLike = Int64 | bigint | Uint8Array;
 
 const SESSION_ID = "client.session.id, a bigint or 8 bytes";
 
 /** Recognises an Int64 by its fields, because a program may load both the ESM and the CommonJS build of the class. */
-export const sessionId: Schema<SessionId> = new Schema(SESSION_ID, (value) => {
+export const sessionId: Schema<SessionIdLike> = new Schema(SESSION_ID, (value) => {
   const isOurs = typeof (value as Partial<Int64> | null | undefined)?.hi === "number";
   if (isOurs || typeof value === "bigint") return undefined;
   if (!isBytes(value)) return mustBe(SESSION_ID, value);

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { DialOptions, NetLink, NetLinkHandler, NetListener, Network, Timer } from "../base/ports.ts";
+import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions, Timer } from "../base/ports.ts";
 
 type Accept = (link: NetLink) => NetLinkHandler;
 
@@ -69,7 +69,7 @@ export class MemoryNetwork {
 
   #dial(
     from: string,
-    { to, timeoutMs }: DialOptions,
+    { to, timeoutMs }: PeerDialOptions,
     opened: (link: NetLink) => NetLinkHandler,
     failed: (reason: string) => void,
   ): () => void {

@@ -3,7 +3,7 @@ import { MisuseError } from "../base/misuse-error.ts";
 import { sleep } from "../base/real-time.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import { nodeClock } from "../server/node-ports.ts";
-import type { SessionId } from "./argument-schemas.ts";
+import type { SessionIdLike } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";
 import { freePorts } from "./free-ports.ts";
@@ -185,7 +185,7 @@ export class TestEnsemble implements AsyncDisposable {
    * @param id `client.session.id`, or another client library's session id as a bigint or 8 bytes
    * @throws Error if there is no such session
    */
-  async expireSession(id: SessionId): Promise<void> {
+  async expireSession(id: SessionIdLike): Promise<void> {
     this.#life.check("expireSession");
     const leader = this.server(await this.leader());
     await endSession(HOST, leader.port, sessionIdOf(id, "expireSession"));

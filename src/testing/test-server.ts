@@ -4,7 +4,7 @@ import type { RunningServer } from "../server/running-server.ts";
 import { startServer } from "../server/start-server.ts";
 import { WAIT_MS_MAX } from "../storage/log/group-commit.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
-import { type SessionId, withAllLevels } from "./argument-schemas.ts";
+import { type SessionIdLike, withAllLevels } from "./argument-schemas.ts";
 import { ClientSide } from "./client-side.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { endSession } from "./end-session.ts";
@@ -93,7 +93,7 @@ export class TestServer implements AsyncDisposable {
    * @param id `client.session.id`, or another client library's session id as a bigint or 8 bytes
    * @throws Error if the server has no such session
    */
-  async expireSession(id: SessionId): Promise<void> {
+  async expireSession(id: SessionIdLike): Promise<void> {
     this.#life.check("expireSession");
     await endSession(HOST, this.#port, sessionIdOf(id, "expireSession"));
   }

@@ -56,7 +56,7 @@ export interface ClientHandler {
 }
 
 /** What a connection shares with the others of its listener. */
-export interface ConnectionContext {
+export interface ListenerContext {
   readonly handler: ClientHandler;
   readonly reader: SharedReader;
   readonly timer: Timer;
@@ -97,7 +97,7 @@ export class ClientConnection implements BacklogHolder {
   readonly peerPort: number;
   /** Undefined for a plain connection. */
   readonly encryption: Encryption | undefined;
-  readonly #context: ConnectionContext;
+  readonly #context: ListenerContext;
   readonly #frames: FrameReader;
   readonly #socket: ClientSocket;
   /** Set while an encrypted connection needs a TLS record for each frame. */
@@ -113,7 +113,7 @@ export class ClientConnection implements BacklogHolder {
     id: number,
     accepted: Socket | LeanSocket,
     peerAddress: string,
-    context: ConnectionContext,
+    context: ListenerContext,
     encryption?: Encryption,
   ) {
     this.id = id;

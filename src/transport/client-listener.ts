@@ -3,8 +3,8 @@ import { AcceptBurst } from "./accept-burst.ts";
 import { SharedReader } from "./accepted-socket.ts";
 import {
   ClientConnection,
-  type ConnectionContext,
   type Encryption,
+  type ListenerContext,
   OUTPUT_BYTES_MAX,
 } from "./client-connection.ts";
 import { type ClientPortTls, shakeHands } from "./client-handshakes.ts";
@@ -16,7 +16,7 @@ import { acceptHandles, type TcpHandle } from "./tcp-handle.ts";
 
 export interface ClientListenerOptions
   extends ConnectionLimits,
-    Omit<ConnectionContext, "reader" | "outputBytesMax"> {
+    Omit<ListenerContext, "reader" | "outputBytesMax"> {
   /** Name or address to listen on, at all addresses of the name; null means all of this machine, IPv4 and IPv6. */
   readonly host: string | null;
   /** 0 lets the system choose. */
@@ -95,7 +95,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   };
 }
 
-function contextOf(options: ClientListenerOptions, counts: ConnectionCounts): ConnectionContext {
+function contextOf(options: ClientListenerOptions, counts: ConnectionCounts): ListenerContext {
   const { handler } = options;
   return {
     handler: {
@@ -121,7 +121,7 @@ function accept(
   socket: Socket | LeanSocket,
   options: ClientListenerOptions,
   counts: ConnectionCounts,
-  context: ConnectionContext,
+  context: ListenerContext,
   burst?: AcceptBurst<ClientConnection>,
 ): void {
   const { remoteAddress } = socket;

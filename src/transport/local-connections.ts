@@ -3,8 +3,8 @@ import { Duplex } from "node:stream";
 import { SharedReader } from "./accepted-socket.ts";
 import {
   ClientConnection,
-  type ConnectionContext,
   type Encryption,
+  type ListenerContext,
   OUTPUT_BYTES_MAX,
 } from "./client-connection.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
@@ -13,13 +13,13 @@ import { peerAddressText } from "./peer-address.ts";
 /** The same options as a client port has. */
 export interface LocalConnectionsOptions
   extends ConnectionLimits,
-    Omit<ConnectionContext, "reader" | "outputBytesMax"> {
+    Omit<ListenerContext, "reader" | "outputBytesMax"> {
   readonly nextConnectionId: () => number;
 }
 
 /** Client connections that stay inside the process. They have the limits of a client port. */
 export class LocalConnections {
-  readonly #context: ConnectionContext & LocalConnectionsOptions;
+  readonly #context: ListenerContext & LocalConnectionsOptions;
   readonly #counts: ConnectionCounts;
   readonly #ids = new Set<number>();
 
@@ -62,11 +62,11 @@ export class LocalConnections {
 class PipeEnd extends Duplex {
   readonly remotePort: number;
   readonly #other: () => PipeEnd;
-  readonly #timer: ConnectionContext["timer"];
+  readonly #timer: ListenerContext["timer"];
   /** Completes the other end's write, once this end has room again. */
   #whenRead: (() => void) | undefined;
 
-  constructor(remotePort: number, other: () => PipeEnd, timer: ConnectionContext["timer"]) {
+  constructor(remotePort: number, other: () => PipeEnd, timer: ListenerContext["timer"]) {
     super();
     this.remotePort = remotePort;
     this.#other = other;

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { connect as connectTcp, createServer, type OnReadOpts, type Socket } from "node:net";
-import type { DialOptions, NetLink, NetLinkHandler, NetListener, Network } from "../base/ports.ts";
+import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions } from "../base/ports.ts";
 import { clearTimeout, setTimeout } from "../base/real-time.ts";
 import { SharedReader } from "./accepted-socket.ts";
 import { endpointText } from "./endpoint-text.ts";
@@ -58,7 +58,7 @@ class NodeNetwork implements Network {
     };
   }
 
-  dial(options: DialOptions, opened: Serve, failed: (reason: string) => void): () => void {
+  dial(options: PeerDialOptions, opened: Serve, failed: (reason: string) => void): () => void {
     const { host, port } = options.to;
     const remote = endpointText(host, port);
     const encryption = this.#encryption;
@@ -71,7 +71,7 @@ class NodeNetwork implements Network {
   }
 
   #dialPlain(
-    options: DialOptions,
+    options: PeerDialOptions,
     remote: string,
     opened: Serve,
     failed: (reason: string) => void,
@@ -109,7 +109,7 @@ class NodeNetwork implements Network {
 
 /** Opens a TCP connection. Returns a function that gives the attempt up, unless it has succeeded already. */
 function connectWithin(
-  { to: { host, port }, timeoutMs, hasTcpKeepAlive = false }: DialOptions,
+  { to: { host, port }, timeoutMs, hasTcpKeepAlive = false }: PeerDialOptions,
   reading: { readonly onread?: OnReadOpts },
   connected: (socket: Socket) => void,
   failed: (reason: string) => void,

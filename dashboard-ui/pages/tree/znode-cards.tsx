@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { Change, Quota, ZnodeStat } from "../../../src/dashboard/shared/api.ts";
+import type { Quota, ZnodeChange, ZnodeStat } from "../../../src/dashboard/shared/api.ts";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { PathLink, SessionLink, Text } from "../../components/links.tsx";
 import { call } from "../../state/api.ts";
@@ -12,7 +12,7 @@ import { bytes, count, dateAndTime, plural } from "../../values/format.ts";
 /** The session that wrote the present data, if the server recorded that change. */
 function useAuthor(path: string, mzxid: string): string | null | undefined {
   const isRecorded = about.value?.isEmbedded;
-  const load = async (known?: { cursor?: number; changes: readonly Change[] }) => {
+  const load = async (known?: { cursor?: number; changes: readonly ZnodeChange[] }) => {
     if (!isRecorded) return { changes: [] };
     const { cursor, changes } = await call("changes", { path, after: known?.cursor });
     return { cursor, changes: [...(known?.changes ?? []), ...changes].slice(-1000) };

@@ -1,9 +1,9 @@
 import type { AdminView, DirectorySizes, ServerConfiguration } from "../admin-view.ts";
-import type { MemberAddresses, QuorumView } from "../quorum-view.ts";
-import type { Answer } from "./word.ts";
+import type { MemberAddresses, QuorumStatus } from "../quorum-view.ts";
+import type { WordReply } from "./word.ts";
 
 /** `conf`: the settings in force; a quorum member adds its part and the membership, whose last line has no newline. */
-export async function conf(view: AdminView): Promise<Answer> {
+export async function conf(view: AdminView): Promise<WordReply> {
   const sizes = await view.directorySizes();
   const quorum = view.quorum();
   return [...serverLines(view.configuration(), sizes), ...(quorum === null ? [] : quorumLines(quorum))];
@@ -26,7 +26,7 @@ function serverLines(config: ServerConfiguration, sizes: DirectorySizes): string
   ];
 }
 
-function quorumLines(quorum: QuorumView): string[] {
+function quorumLines(quorum: QuorumStatus): string[] {
   return [
     `initLimit=${quorum.initLimitTicks}\n`,
     `syncLimit=${quorum.syncLimitTicks}\n`,

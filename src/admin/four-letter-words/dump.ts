@@ -1,10 +1,10 @@
 import type { AdminView, ExpiryListing, SessionListing } from "../admin-view.ts";
 import { javaDate } from "../java-date.ts";
 import { slashedAddress } from "../socket-address.ts";
-import type { Answer } from "./word.ts";
+import type { WordReply } from "./word.ts";
 
 /** `dump`: sessions by expiry, ephemeral znodes by session, connections by expiry. */
-export function* dump(view: AdminView): Answer {
+export function* dump(view: AdminView): WordReply {
   const { elapsedMs, wallMs } = view.now();
   const dateOf = (expiresAtElapsedMs: number) => javaDate(expiresAtElapsedMs - elapsedMs + wallMs);
   yield "SessionTracker dump:\n";
@@ -18,7 +18,7 @@ export function* dump(view: AdminView): Answer {
   });
 }
 
-function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number) => string): Answer {
+function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number) => string): WordReply {
   if (local !== null) {
     yield "Local Session ";
     yield* expirySets(local, dateOf, String);
@@ -32,7 +32,7 @@ function* sessions({ local, global }: SessionListing, dateOf: (elapsedMs: number
   }
 }
 
-function* ephemerals(view: AdminView): Answer {
+function* ephemerals(view: AdminView): WordReply {
   const listing = view.ephemerals();
   yield `Sessions with Ephemerals (${listing.sessionCount}):\n`;
   for (const { sessionId, paths } of listing.sessions) {
@@ -45,7 +45,7 @@ function* expirySets<E>(
   listing: ExpiryListing<E>,
   dateOf: (elapsedMs: number) => string,
   textOf: (element: E) => string,
-): Answer {
+): WordReply {
   yield `Sets (${listing.bucketCount})/(${listing.elementCount}):\n`;
   for (const bucket of listing.buckets) {
     yield `${bucket.size} expire at ${dateOf(bucket.expiresAtElapsedMs)}:\n`;

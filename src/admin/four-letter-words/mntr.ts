@@ -1,9 +1,9 @@
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble } from "../java-number.ts";
-import type { Answer } from "./word.ts";
+import type { WordReply } from "./word.ts";
 
 /** `mntr`: `zk_<name>TAB<value>`; tools want the version and the state first. */
-export function* mntr(view: AdminView): Answer {
+export function* mntr(view: AdminView): WordReply {
   yield `zk_version\t${view.version()}\n`;
   yield `zk_server_state\t${view.serverState()}\n`;
   const quorum = view.quorum();

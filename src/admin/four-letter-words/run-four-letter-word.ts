@@ -1,7 +1,7 @@
 import type { AdminView } from "../admin-view.ts";
 import { NOT_SERVING } from "../not-serving.ts";
 import { rejectionOf } from "./whitelist.ts";
-import type { Answer, FourLetterWord } from "./word.ts";
+import type { FourLetterWord, WordReply } from "./word.ts";
 import { FOUR_LETTER_WORDS, type WordName } from "./word-table.ts";
 
 /**
@@ -58,7 +58,7 @@ function notServing(entry: FourLetterWord): string {
 }
 
 async function writeInChunks(
-  answer: Answer,
+  answer: WordReply,
   nextTurn: () => Promise<void>,
   write: WriteChunk,
 ): Promise<void> {

@@ -2,16 +2,16 @@ import { zxidToHex } from "../../protocol/zxid.ts";
 import type { AdminView } from "../admin-view.ts";
 import { javaDouble, roundToFourDigits } from "../java-number.ts";
 import { shortConnectionLine } from "./connection-line.ts";
-import type { Answer } from "./word.ts";
+import type { WordReply } from "./word.ts";
 
 /** `srvr`: tools match the beginning of its first line, and `zkServer.sh status` the line `Mode:`. */
-export function* srvr(view: AdminView): Answer {
+export function* srvr(view: AdminView): WordReply {
   yield* head(view);
   yield* numbers(view);
 }
 
 /** `stat`: the same as `srvr`, with the list of clients after the first line. */
-export function* stat(view: AdminView): Answer {
+export function* stat(view: AdminView): WordReply {
   yield* head(view);
   yield "Clients:\n";
   for (const connection of view.connections()) yield `${shortConnectionLine(connection)}\n`;
@@ -19,12 +19,12 @@ export function* stat(view: AdminView): Answer {
   yield* numbers(view);
 }
 
-function* head(view: AdminView): Answer {
+function* head(view: AdminView): WordReply {
   yield `Zookeeper version: ${view.version()}\n`;
   if (view.serverState() === "read-only") yield "READ-ONLY mode; serving only read-only clients\n";
 }
 
-function* numbers(view: AdminView): Answer {
+function* numbers(view: AdminView): WordReply {
   const statistics = view.statistics();
   const average = javaDouble(roundToFourDigits(statistics.avgLatencyMs));
   yield `Latency min/avg/max: ${statistics.minLatencyMs}/${average}/${statistics.maxLatencyMs}\n`;

@@ -1,8 +1,8 @@
 import type { AdminView } from "../admin-view.ts";
-import type { Answer } from "./word.ts";
+import type { WordReply } from "./word.ts";
 
 /** `wchs`: the counts. */
-export function wchs(view: AdminView): Answer {
+export function wchs(view: AdminView): WordReply {
   const summary = view.watchSummary();
   return [
     `${summary.connectionCount} connections watching ${summary.pathCount} paths\n`,
@@ -11,7 +11,7 @@ export function wchs(view: AdminView): Answer {
 }
 
 /** `wchc`: the watched paths of every session, then an empty line. */
-export function* wchc(view: AdminView): Answer {
+export function* wchc(view: AdminView): WordReply {
   for (const { sessionId, paths } of view.watchesBySession()) {
     yield `${sessionId}\n`;
     for (const path of paths) yield `\t${path}\n`;
@@ -20,7 +20,7 @@ export function* wchc(view: AdminView): Answer {
 }
 
 /** `wchp`: the sessions that watch every path, then an empty line. */
-export function* wchp(view: AdminView): Answer {
+export function* wchp(view: AdminView): WordReply {
   for (const { path, sessionIds } of view.watchesByPath()) {
     yield `${path}\n`;
     for (const sessionId of sessionIds) yield `\t${sessionId}\n`;

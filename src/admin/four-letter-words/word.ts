@@ -1,7 +1,7 @@
 import type { AdminView } from "../admin-view.ts";
 
 /** Pieces of an answer, in order; newlines are part of them. Long answers come from a generator, piece by piece. */
-export type Answer = Iterable<string>;
+export type WordReply = Iterable<string>;
 
 /** One four-letter word. */
 export interface FourLetterWord {
@@ -13,5 +13,5 @@ export interface FourLetterWord {
   /** Bytes that belong to the word and follow it (only `stmk`: 8). */
   readonly argumentBytes?: number;
   /** Makes the answer. `argument` has exactly {@link argumentBytes} bytes. */
-  answer(view: AdminView, argument: Uint8Array): Answer | Promise<Answer>;
+  answer(view: AdminView, argument: Uint8Array): WordReply | Promise<WordReply>;
 }

@@ -11,10 +11,10 @@ import {
   removeLeftovers,
   writeChunks,
 } from "./disk-streams.ts";
-import type { Store } from "./store.ts";
+import type { BackupStore } from "./store.ts";
 
 /** Keeps each part as a file in a directory. */
-export function directoryStore(disk: Disk, directory: string): Store {
+export function directoryStore(disk: Disk, directory: string): BackupStore {
   const where = (name: string) => pathIn(directory, name);
   return {
     location: directory,

@@ -13,7 +13,7 @@ import {
   removeLeftovers,
   writeChunks,
 } from "./disk-streams.ts";
-import type { Store, StoredPart } from "./store.ts";
+import type { BackupStore, StoredPart } from "./store.ts";
 
 const MAGIC = Buffer.from("ZKBKFILE");
 /** The length of the index, its checksum and the magic. */
@@ -28,7 +28,7 @@ interface IndexRow extends StoredPart {
 type NamedChunks = readonly [name: string, chunks: Chunks];
 
 /** Keeps all parts in one file, followed by an index. Each change writes a new file, which then replaces the old. */
-export class FileStore implements Store {
+export class FileStore implements BackupStore {
   readonly location: string;
   readonly #disk: Disk;
   readonly #rng: Rng;

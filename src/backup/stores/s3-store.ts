@@ -5,7 +5,7 @@ import { isPartName } from "../format/part-name.ts";
 import { createS3Client, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";
 import { download } from "./s3-download.ts";
 import { s3Failure } from "./s3-errors.ts";
-import type { Store, StoredPart } from "./store.ts";
+import type { BackupStore, StoredPart } from "./store.ts";
 
 /** S3 takes 10,000 pieces for one object, so a part can have 78 GiB. */
 const PIECE_BYTES = 8 * 1024 * 1024;
@@ -13,7 +13,7 @@ const PIECE_BYTES = 8 * 1024 * 1024;
 type CallInput = { readonly Key?: string; readonly [field: string]: unknown };
 
 /** Keeps each part as an object. S3 shows an object only when its upload is complete. */
-export class S3Store implements Store {
+export class S3Store implements BackupStore {
   readonly location: string;
   readonly #bucket: string;
   readonly #prefix: string;

@@ -7,7 +7,7 @@ export interface StoredPart {
 }
 
 /** A place that holds the parts of backups. A part never changes after it has been written. */
-export interface Store {
+export interface BackupStore {
   /** The path or URL, for messages. */
   readonly location: string;
   /** Names a part in a message. */

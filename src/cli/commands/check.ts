@@ -13,7 +13,7 @@ import {
 } from "../../tools/differences/find-differences.ts";
 import { printable } from "../../tools/printable.ts";
 import type { Output } from "../output.ts";
-import { type Call, scriptEnvironment, type Variables } from "../script-environment.ts";
+import { type ScriptInvocation, scriptEnvironment, type Variables } from "../script-environment.ts";
 
 /**
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
@@ -21,7 +21,7 @@ import { type Call, scriptEnvironment, type Variables } from "../script-environm
  * reports the differences from Apache that affect the set-up, and fails if one of them would break it.
  */
 export async function check(
-  call: Pick<Call, "configDir" | "configName"> & { readonly accept?: readonly string[] },
+  call: Pick<ScriptInvocation, "configDir" | "configName"> & { readonly accept?: readonly string[] },
   variables: Variables,
   output: Output,
 ): Promise<number> {

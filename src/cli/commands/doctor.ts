@@ -13,7 +13,7 @@ import { BadInputError, type Examination, runChecks } from "../../tools/doctor/c
 import { examineConfig } from "../../tools/doctor/config/examine-config.ts";
 import { examineData } from "../../tools/doctor/data/examine-data.ts";
 import { examineServers, observeServers } from "../../tools/doctor/live/examine-servers.ts";
-import { type Machine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
+import { type HostMachine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
 import type { Output } from "../output.ts";
@@ -58,7 +58,7 @@ async function examine(
   target: string,
   options: DoctorOptions,
   variables: Variables,
-  machine: Machine,
+  machine: HostMachine,
 ): Promise<Examination> {
   // The port is required, so that a mistyped file name is never looked up as a host.
   const isServers = /^[^/\\]+:\d+(\/.*)?$/.test(target) && machine.stat(target) === undefined;

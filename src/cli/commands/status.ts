@@ -1,7 +1,7 @@
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { askFourLetterWord, askOverTls } from "../../transport/four-letter-client.ts";
-import { type ClientPort, locateClientPort } from "../client-port.ts";
+import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";
 import type { ScriptEnvironment } from "../script-environment.ts";
@@ -39,7 +39,10 @@ export const status: ServerVerb = async ({ environment, output }) => {
 };
 
 /** The server's answer to `srvr`. Rejects when there is none. */
-async function ask({ host, port, isSecure }: ClientPort, environment: ScriptEnvironment): Promise<string> {
+async function ask(
+  { host, port, isSecure }: ClientPortAddress,
+  environment: ScriptEnvironment,
+): Promise<string> {
   if (!isSecure) return askFourLetterWord(host, Number(port), "srvr", TIMEOUT_MS);
   const { statusTls } = await import("../status-tls.ts");
   return askOverTls({ host, port: Number(port), tls: statusTls(environment) }, "srvr", TIMEOUT_MS);
@@ -48,7 +51,7 @@ async function ask({ host, port, isSecure }: ClientPort, environment: ScriptEnvi
 /** Says why there is no mode to report. Apache's script always says that the server is probably not running. */
 async function explain(
   answer: string | undefined,
-  { host, port, isSecure }: ClientPort,
+  { host, port, isSecure }: ClientPortAddress,
   environment: ScriptEnvironment,
 ): Promise<string> {
   if (answer?.startsWith(NOT_SERVING)) {

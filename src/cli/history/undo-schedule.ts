@@ -27,7 +27,7 @@ export interface Write {
 }
 
 /** A setACL, which no multi can hold. It has no step if the ACL is temporary. */
-export interface AclChange {
+export interface UndoAclStep {
   readonly path: string;
   readonly acl: readonly ACL[];
   readonly step?: StepLine;
@@ -39,11 +39,11 @@ export interface AclChange {
 export interface Schedule {
   /** Removes what the old ACLs must not reveal, and restores what the present ones protect well enough. */
   readonly early: Write[];
-  readonly acls: AclChange[];
+  readonly acls: UndoAclStep[];
   /** Restores the data and the names that only the old ACLs protect. */
   readonly late: Write[];
   /** Replaces temporary ACLs. */
-  readonly finalAcls: AclChange[];
+  readonly finalAcls: UndoAclStep[];
 }
 
 /**

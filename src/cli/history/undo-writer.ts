@@ -5,7 +5,7 @@ import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 import { ADVANCE_MAX, advanceCounter, isDenied } from "../../subtree/sequence-counter.ts";
 import type { ShellClient } from "../shell/session/shell-client.ts";
-import { type AclChange, opens, type Raise, type Schedule, type Write } from "./undo-schedule.ts";
+import { opens, type Raise, type Schedule, type UndoAclStep, type Write } from "./undo-schedule.ts";
 
 /** The most operations in one batch of a phase that does not fit into one multi. */
 const BATCH_OPERATIONS = 1000;
@@ -167,7 +167,7 @@ export class UndoWriter {
     if (counterOf(stat) < raise.counter) this.failedRaises.push(raise);
   }
 
-  async #setAcl({ path, acl, step, opens }: AclChange): Promise<void> {
+  async #setAcl({ path, acl, step, opens }: UndoAclStep): Promise<void> {
     this.#signal.throwIfAborted();
     const expected = this.#expected.get(path)!;
     if (opens) {

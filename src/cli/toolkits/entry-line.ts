@@ -8,10 +8,10 @@ export interface ListingOptions extends FilterOptions {
 }
 
 /** The fields of one line of a listing. Undefined ones are left out. */
-export type Fields = Readonly<Record<string, unknown>>;
+export type ListingFields = Readonly<Record<string, unknown>>;
 
 /** Formats a line as JSON, or for people: the values of `columns`, and then `details` as `name=value`. */
-export function entryLine(columns: Fields, details: Fields, { json }: ListingOptions): string {
+export function entryLine(columns: ListingFields, details: ListingFields, { json }: ListingOptions): string {
   if (json) return `${JSON.stringify({ ...columns, ...details })}\n`;
   const args = [];
   for (const value of Object.values(columns)) if (value !== undefined) args.push(arg(value));

@@ -8,7 +8,7 @@ import { decodeRecord, RawLog } from "../../tools/toolkits/raw-log.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
 import { dataJson } from "../shell/output/data-text.ts";
-import { aclWords, entryLine, type Fields, isoTime, type ListingOptions } from "./entry-line.ts";
+import { aclWords, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** `menagerie log`: prints one line for each operation in txn logs. Returns 1 if any of them is damaged. */
 export function listLog(places: readonly string[], options: ListingOptions, output: Output): number {
@@ -67,7 +67,7 @@ function txnLines({ header, body }: LoggedTxn, filter: EntryFilter, options: Lis
   return lines;
 }
 
-function detailsOf(operation: TxnBody): Fields {
+function detailsOf(operation: TxnBody): ListingFields {
   return {
     ...("data" in operation && dataJson(operation.data)),
     ...("acl" in operation && { acl: aclWords(operation.acl) }),

@@ -7,7 +7,7 @@ import { readSnapshotFile } from "../../tools/toolkits/snapshot-file.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
 import { dataJson } from "../shell/output/data-text.ts";
-import { aclWords, entryLine, type Fields, isoTime, type ListingOptions } from "./entry-line.ts";
+import { aclWords, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** The options of `menagerie snapshot`. */
 export interface SnapshotListingOptions extends ListingOptions {
@@ -54,6 +54,6 @@ export async function listSnapshot(
   return 0;
 }
 
-function restOfStat({ ctime, czxid, pzxid, cversion, aversion }: StatPersisted): Fields {
+function restOfStat({ ctime, czxid, pzxid, cversion, aversion }: StatPersisted): ListingFields {
   return { ctime: isoTime(ctime), czxid: zxidText(czxid), pzxid: zxidText(pzxid), cversion, aversion };
 }

@@ -1,6 +1,6 @@
 import type { Vote } from "./vote.ts";
 
-export interface Answer {
+export interface ElectionReply {
   readonly to: number;
   readonly query: Vote;
   readonly vote: Vote;
@@ -21,7 +21,7 @@ export class AnswerLimit {
     this.#intervalMs = intervalMs;
   }
 
-  allows({ to, query, vote }: Answer, nowMs: number): boolean {
+  allows({ to, query, vote }: ElectionReply, nowMs: number): boolean {
     const key = `${keyOf(query)} ${keyOf(vote)}`;
     const last = this.#last.get(to);
     if (last?.key === key && nowMs - last.atMs < this.#intervalMs) return false;

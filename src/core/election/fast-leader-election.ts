@@ -5,7 +5,7 @@ import type { MembershipRules } from "../quorum/build-membership.ts";
 import { type Membership, MembershipError, sameMembers } from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
 import { type QuorumView, votersOf } from "../quorum/quorum-view.ts";
-import { type Answer, AnswerLimit } from "./answer-limit.ts";
+import { AnswerLimit, type ElectionReply } from "./answer-limit.ts";
 import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
 import { describeSearch } from "./search-report.ts";
@@ -392,7 +392,7 @@ export class FastLeaderElection {
   }
 
   #answer(to: number, query: Notification, vote: Vote, nowMs: number): void {
-    const answer: Answer = { to, query, vote };
+    const answer: ElectionReply = { to, query, vote };
     if (!this.#answers.allows(answer, nowMs)) return;
     this.#send.push({ to, payload: encodeNotification(vote, this.#config) });
   }

@@ -19,7 +19,7 @@ import { getData } from "./get-data.ts";
 import { getEphemerals } from "./get-ephemerals.ts";
 import { multi } from "./multi.ts";
 import { multiRead } from "./multi-read.ts";
-import type { Operation } from "./operation.ts";
+import type { ServerOperation } from "./operation.ts";
 import { ping } from "./ping.ts";
 import { reconfig } from "./reconfig.ts";
 import { removeWatches } from "./remove-watches.ts";
@@ -37,7 +37,7 @@ import { whoAmI } from "./who-am-i.ts";
 export type NotForClients = "notification" | "error" | "check" | "createSession" | "deleteContainer";
 
 /** Every operation that a client may request. The compiler requires each opcode here or in `NotForClients`. */
-export const SERVED_OPERATIONS: Readonly<Record<Exclude<OpName, NotForClients>, Operation>> = {
+export const SERVED_OPERATIONS: Readonly<Record<Exclude<OpName, NotForClients>, ServerOperation>> = {
   create,
   delete: deleteOperation,
   exists,
@@ -77,9 +77,11 @@ export const SERVED_OPERATIONS: Readonly<Record<Exclude<OpName, NotForClients>, 
   closeSession,
 };
 
-const served = new Map<number, Operation>(Object.values(SERVED_OPERATIONS).map((each) => [each.type, each]));
+const served = new Map<number, ServerOperation>(
+  Object.values(SERVED_OPERATIONS).map((each) => [each.type, each]),
+);
 
 /** The operation of an opcode; undefined when clients may not send it. */
-export const operationOf: (opcode: number) => Operation | undefined = byOpcode(({ opcode }) =>
+export const operationOf: (opcode: number) => ServerOperation | undefined = byOpcode(({ opcode }) =>
   served.get(opcode),
 );

@@ -8,7 +8,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclAuthority } from "../auth/acl.ts";
 import type { AuthId, AuthPeer } from "../auth/auth-scheme.ts";
 import type { ConnectionId } from "../connection-id.ts";
-import type { ServerCounterName } from "../pipeline/accounting/server-stats.ts";
+import type { ServerCounterName } from "../pipeline/accounting/server-counters.ts";
 import type { ServerOptions } from "../pipeline/server-options.ts";
 import type { OutstandingChanges } from "../pipeline/txns/outstanding-changes.ts";
 import type { TxnBudget } from "../pipeline/txns/txn-budget.ts";
@@ -59,7 +59,7 @@ export interface ConnectionOperation extends OperationBase {
 }
 
 export type QueuedOperation = ReadOperation | WriteOperation;
-export type Operation = QueuedOperation | ConnectionOperation;
+export type ServerOperation = QueuedOperation | ConnectionOperation;
 
 /** What a read may see and do. */
 export interface ReadContext {

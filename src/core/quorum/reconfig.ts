@@ -9,7 +9,7 @@ import { parseServerLine } from "./server-line.ts";
 import { sharedAddress } from "./shared-address.ts";
 
 /** What a client asks for (op 16, quorum-protocol 5.3). */
-export interface ReconfigRequest {
+export interface ReconfigChange {
   /** Comma-separated `server.N=…` entries to add or change. */
   readonly joining: string | null;
   /** Comma-separated ids to remove. */
@@ -35,7 +35,7 @@ export type ReconfigDecision =
  * are in sync. The version is added later, from the txn's zxid.
  */
 export function decideReconfig(
-  request: ReconfigRequest,
+  request: ReconfigChange,
   view: QuorumView,
   rules: ReconfigRules,
   connected: ReadonlySet<number>,
@@ -66,7 +66,7 @@ export function decideReconfig(
 }
 
 function newMembersOf(
-  { newMembers, joining, leaving }: ReconfigRequest,
+  { newMembers, joining, leaving }: ReconfigChange,
   current: Members,
   rules: ReconfigRules,
 ) {

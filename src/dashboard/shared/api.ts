@@ -13,7 +13,7 @@ import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
 
 import type { ExportedZnode } from "../../subtree/export-format.ts";
 import type { ImportCounts } from "../../subtree/import-plan.ts";
-import type { Existing, Rejection } from "../../subtree/import-target.ts";
+import type { Existing, RejectedWrite } from "../../subtree/import-target.ts";
 
 /** Every call carries this header, which a page of another site cannot send. Its value is the sign-in token or `-`. */
 export const TOKEN_HEADER = "x-menagerie-dashboard";
@@ -93,7 +93,7 @@ export interface Quota {
 }
 
 /** A committed change of one znode. */
-export interface Change {
+export interface ZnodeChange {
   readonly zxid: string | null;
   readonly time: number;
   readonly kind: "created" | "deleted" | "dataChanged" | "aclChanged";
@@ -103,7 +103,7 @@ export interface Change {
 
 /** The changes since a cursor, oldest first. */
 export interface Changes {
-  readonly changes: readonly Change[];
+  readonly changes: readonly ZnodeChange[];
   readonly cursor: number;
   readonly hasGap: boolean;
 }
@@ -144,7 +144,7 @@ export interface Answers {
   setQuota: null;
   import: ImportCounts;
   importInspect: readonly Existing[];
-  importTrial: Rejection | null;
+  importTrial: RejectedWrite | null;
   importWrite: readonly string[];
 }
 

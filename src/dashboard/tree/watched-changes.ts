@@ -2,14 +2,14 @@ import { setTimeout, wallMs } from "../../base/real-time.ts";
 import type { Client, GapEvent, WatchEvent } from "../../client/index.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { LIMITS } from "../limits.ts";
-import type { Change, Changes } from "../shared/api.ts";
+import type { Changes, ZnodeChange } from "../shared/api.ts";
 
 /** A watch on the whole tree costs the server one event for each write, so it ends soon after the last look. */
 const IDLE_MS = 10_000;
 
 interface Recording {
   /** Null marks a place at which changes may be missing. */
-  readonly entries: (Change | null)[];
+  readonly entries: (ZnodeChange | null)[];
   /** The cursor behind the last entry. */
   end: number;
   readonly idleTimer: NodeJS.Timeout;

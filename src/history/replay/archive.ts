@@ -23,7 +23,7 @@ interface Mark {
 }
 
 /** A part of the log in which no txn is missing. */
-export interface Span {
+export interface LogSpan {
   readonly segments: readonly Segment[];
   readonly end: Zxid;
 }
@@ -95,7 +95,7 @@ export class Archive {
   }
 
   /** Follows the log from a mark until `through` or the first gap. */
-  async span(from: Mark, through: Zxid): Promise<Span> {
+  async span(from: Mark, through: Zxid): Promise<LogSpan> {
     const segments: Segment[] = [];
     let end = from.zxid;
     // A new epoch can only be joined to a zxid that a file vouches for. Any other may have had successors.
@@ -119,7 +119,7 @@ export class Archive {
 
   /** Yields each record of a span above `after` once. With `keys`, txns that have none of them are skipped. */
   async *records(
-    { segments, end }: Span,
+    { segments, end }: LogSpan,
     after: Zxid,
     keys?: readonly number[],
   ): AsyncGenerator<LogRecord[]> {

@@ -17,7 +17,7 @@ import { type Held, PartialTree } from "./partial-tree.ts";
 export const EMPTY_SNAPSHOT: SnapshotName = { name: "", zxid: ZXID_ZERO, compression: "" };
 
 /** A part of a snapshot. */
-export interface LoadedSnapshot {
+export interface LoadedSubtree {
   readonly tree: PartialTree;
   /** The highest zxid that the file mentions. A snapshot is fuzzy: it may show effects of the txns up to this one. */
   readonly zxidMax: Zxid;
@@ -32,7 +32,7 @@ export async function loadSnapshot(
   { disk, directory, copyBytesMax }: HistoryFiles,
   file: SnapshotName,
   held: Held,
-): Promise<LoadedSnapshot | undefined> {
+): Promise<LoadedSubtree | undefined> {
   const tree = new PartialTree(held, copyBytesMax);
   if (file === EMPTY_SNAPSHOT) {
     plantSystemZnodes(tree);

@@ -2,7 +2,7 @@ import { counterOf, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.t
 import type { LogRecord } from "../../storage/log/log-format.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
 import { timeOf } from "../index/read-records.ts";
-import type { Archive, Span } from "./archive.ts";
+import type { Archive, LogSpan } from "./archive.ts";
 import type { Held } from "./partial-tree.ts";
 import { Replay } from "./replay.ts";
 
@@ -17,7 +17,7 @@ export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through
 }
 
 /** The log above `after` up to `through`. @throws HistoryUnavailableError if a txn is missing */
-export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<Span> {
+export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<LogSpan> {
   refuseFuture(archive, Math.max(after, through) as Zxid);
   const span = await archive.span({ zxid: after }, through);
   if (span.end < through) throw gapAfter(span.end);

@@ -6,8 +6,8 @@ import { HistoryUnavailableError } from "../history-errors.ts";
 import { type HistoricalChange, isInScope, type Scope } from "../history-types.ts";
 import { keysOfScope } from "../index/keys.ts";
 import { RECORD_BYTES_MAX } from "../index/read-records.ts";
-import type { Archive, Span } from "./archive.ts";
-import { type LoadedSnapshot, loadSnapshot } from "./load-snapshot.ts";
+import type { Archive, LogSpan } from "./archive.ts";
+import { type LoadedSubtree, loadSnapshot } from "./load-snapshot.ts";
 import type { Held, PartialTree } from "./partial-tree.ts";
 
 /** The znodes that must be replayed to know the data of those in the scope, and with `hasStat` their whole Stat. */
@@ -33,9 +33,9 @@ export class Replay {
   /** The zxid up to which txns have been applied. */
   position: Zxid;
   readonly #archive: Archive;
-  readonly #span: Span;
+  readonly #span: LogSpan;
 
-  private constructor(archive: Archive, tree: PartialTree, span: Span, position: Zxid, exactFrom: Zxid) {
+  private constructor(archive: Archive, tree: PartialTree, span: LogSpan, position: Zxid, exactFrom: Zxid) {
     this.#archive = archive;
     this.tree = tree;
     this.#span = span;
@@ -75,7 +75,7 @@ export class Replay {
   static async #findEndOfFuzziness(
     archive: Archive,
     file: SnapshotName,
-    loaded: LoadedSnapshot,
+    loaded: LoadedSubtree,
   ): Promise<Zxid> {
     const limit = archive.snapshots.findLast(({ zxid }) => zxid > loaded.zxidMax)?.zxid ?? archive.present;
     const span = await archive.span({ zxid: file.zxid, digest: loaded.digest }, limit);

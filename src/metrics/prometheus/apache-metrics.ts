@@ -1,6 +1,6 @@
 import type { Summary } from "../../base/summary.ts";
 import type { MetricFamily } from "../metric-family.ts";
-import type { ExportedMetric, Labels, Sample } from "./text-format.ts";
+import type { ExportedMetric, Labels, PrometheusSample } from "./text-format.ts";
 
 const MEDIAN = [0.5];
 /** Apache exports 0.9 up to release 3.9, and 0.95 from 3.10 on. With both, the boards for either release work. */
@@ -22,7 +22,7 @@ function labelsOf(key: string | number | null): Labels {
   return key === null ? {} : { key };
 }
 
-function summarySamples(summary: Summary, labels: Labels, shares: readonly number[]): Sample[] {
+function summarySamples(summary: Summary, labels: Labels, shares: readonly number[]): PrometheusSample[] {
   return [
     ...summary
       .recentQuantiles(shares)

@@ -1,5 +1,5 @@
 import type { Summary } from "../../base/summary.ts";
-import type { ExportedMetric, Labels, Sample } from "./text-format.ts";
+import type { ExportedMetric, Labels, PrometheusSample } from "./text-format.ts";
 
 /** The upper limits of a histogram's buckets, and how many of their unit make one exported unit. */
 interface Buckets {
@@ -75,7 +75,11 @@ function histogram(
   return { name: `menagerie_${name}`, help, type: "histogram", samples };
 }
 
-function* histogramSamples(summary: Summary, labels: Labels, { limits, perUnit }: Buckets): Iterable<Sample> {
+function* histogramSamples(
+  summary: Summary,
+  labels: Labels,
+  { limits, perUnit }: Buckets,
+): Iterable<PrometheusSample> {
   for (const limit of limits)
     yield {
       suffix: "_bucket",

@@ -5,7 +5,7 @@ export const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8
 export type Labels = Readonly<Record<string, string | number>>;
 
 /** One line of a scrape. */
-export interface Sample {
+export interface PrometheusSample {
   readonly value: number;
   readonly labels?: Labels;
   readonly suffix?: "_count" | "_sum" | "_bucket";
@@ -16,7 +16,7 @@ export interface ExportedMetric {
   readonly name: string;
   readonly help: string;
   readonly type: "gauge" | "counter" | "summary" | "histogram";
-  readonly samples: readonly Sample[];
+  readonly samples: readonly PrometheusSample[];
 }
 
 /** Writes metrics in the text format of Prometheus. */

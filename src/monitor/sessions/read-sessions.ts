@@ -17,7 +17,7 @@ export interface ConnectionRow {
 }
 
 /** Paths by session id. */
-export type SessionPaths = Map<string, string[]>;
+export type PathsBySession = Map<string, string[]>;
 
 /** The connections that have a session. */
 export function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[] | undefined> {
@@ -41,12 +41,12 @@ export function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[]
 }
 
 /** The ephemerals of all sessions of the ensemble. */
-export function readEphemerals(monitor: MemberMonitor): Promise<SessionPaths | undefined> {
+export function readEphemerals(monitor: MemberMonitor): Promise<PathsBySession | undefined> {
   return readPaths(monitor, "dump", "session_id_to_ephemeral_paths");
 }
 
 /** The data watches of the member's own clients. ZooKeeper does not list child watches. */
-export function readWatches(monitor: MemberMonitor): Promise<SessionPaths | undefined> {
+export function readWatches(monitor: MemberMonitor): Promise<PathsBySession | undefined> {
   return readPaths(monitor, "wchc", "session_id_to_watched_paths");
 }
 
@@ -62,8 +62,8 @@ function rowOf(address: string, fields: ReadonlyMap<string, string>): Connection
   };
 }
 
-function readPaths(monitor: MemberMonitor, word: string, field: string): Promise<SessionPaths | undefined> {
-  const paths: SessionPaths = new Map();
+function readPaths(monitor: MemberMonitor, word: string, field: string): Promise<PathsBySession | undefined> {
+  const paths: PathsBySession = new Map();
   return monitor.either(
     async () => {
       const answer = await askCommand<Record<string, Record<string, string[]>>>(monitor.member, word);

@@ -5,17 +5,17 @@ import { hexOf } from "../commands.ts";
 import type { EnsembleMonitor } from "../ensemble-monitor.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
-import type { Connection, SessionDetail, SessionList, SessionSummary, Wait } from "../types.ts";
-import { readConnections, readEphemerals, readWatches, type SessionPaths } from "./read-sessions.ts";
-import { type Queue, type Waits, waitsOf } from "./waits.ts";
+import type { ConnectionSummary, SessionDetail, SessionList, SessionSummary, Wait } from "../types.ts";
+import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
+import { type WaitQueue, type Waits, waitsOf } from "./waits.ts";
 
 const FRESH_MS = 2000;
 
 /** What the members have told about all sessions. */
 interface SessionInventory extends Waits {
-  readonly connections: ReadonlyMap<string, Connection>;
-  readonly ephemerals: SessionPaths | undefined;
-  readonly watchesByMember: ReadonlyMap<string, SessionPaths | undefined>;
+  readonly connections: ReadonlyMap<string, ConnectionSummary>;
+  readonly ephemerals: PathsBySession | undefined;
+  readonly watchesByMember: ReadonlyMap<string, PathsBySession | undefined>;
   readonly ownIds: ReadonlySet<string>;
   readonly notes: readonly string[];
 }
@@ -90,11 +90,11 @@ export class SessionDirectory {
     );
   }
 
-  async #readConnections(): Promise<{ connections: Map<string, Connection>; notes: string[] }> {
+  async #readConnections(): Promise<{ connections: Map<string, ConnectionSummary>; notes: string[] }> {
     const monitors = await this.#ensemble.monitors();
     const lists = await Promise.all(monitors.map(readConnections));
     const [now, before] = [wallMs(), this.#activity];
-    const connections = new Map<string, Connection>();
+    const connections = new Map<string, ConnectionSummary>();
     this.#activity = new Map();
     for (const [index, rows] of lists.entries()) {
       await forEachPaced(rows ?? [], (row) => {
@@ -141,7 +141,7 @@ export class SessionDirectory {
         );
       return small;
     };
-    let ephemerals: SessionPaths | undefined;
+    let ephemerals: PathsBySession | undefined;
     const sources = smallEnough("ephemerals", "ephemerals_count");
     for (const monitor of sources) ephemerals ??= await readEphemerals(monitor);
     if (ephemerals === undefined) notes.push(...missing("ephemerals", "dump", sources));
@@ -181,7 +181,7 @@ function watchesOf(inventory: SessionInventory, id: string): readonly string[] |
 
 function othersIn(
   inventory: SessionInventory,
-  queues: readonly Queue[] | undefined,
+  queues: readonly WaitQueue[] | undefined,
   side: "holders" | "waiters",
 ): Wait[] {
   return (queues ?? []).flatMap((queue) =>

@@ -1,10 +1,10 @@
 import { forEachPaced } from "../../base/pacing.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import { type Contender, contenderOf, splitQueue } from "./contenders.ts";
-import type { SessionPaths } from "./read-sessions.ts";
+import type { PathsBySession } from "./read-sessions.ts";
 
 /** A lock or election at which somebody waits, with the ids of the sessions. */
-export interface Queue {
+export interface WaitQueue {
   readonly path: string;
   readonly holders: readonly string[];
   readonly waiters: readonly string[];
@@ -12,12 +12,12 @@ export interface Queue {
 
 /** The queues in which each session holds, and those in which it waits. */
 export interface Waits {
-  readonly holding: Map<string, Queue[]>;
-  readonly waiting: Map<string, Queue[]>;
+  readonly holding: Map<string, WaitQueue[]>;
+  readonly waiting: Map<string, WaitQueue[]>;
 }
 
 /** Works out who waits for whom from the names of the ephemeral znodes. */
-export async function waitsOf(ephemerals: SessionPaths): Promise<Waits> {
+export async function waitsOf(ephemerals: PathsBySession): Promise<Waits> {
   const byParent = new Map<string, (Contender & { readonly session: string })[]>();
   await forEachPaced(flatten(ephemerals), ([session, path]) => {
     const contender = contenderOf(nameOf(path));
@@ -36,7 +36,7 @@ export async function waitsOf(ephemerals: SessionPaths): Promise<Waits> {
   return waits;
 }
 
-function* flatten(ephemerals: SessionPaths): Iterable<readonly [string, string]> {
+function* flatten(ephemerals: PathsBySession): Iterable<readonly [string, string]> {
   for (const [session, paths] of ephemerals) for (const path of paths) yield [session, path];
 }
 

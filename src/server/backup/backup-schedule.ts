@@ -1,5 +1,5 @@
 import { openArchive } from "../../backup/open-archive.ts";
-import type { Store } from "../../backup/stores/store.ts";
+import type { BackupStore } from "../../backup/stores/store.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
@@ -28,7 +28,7 @@ class BackupSchedule {
   readonly #stopped = new AbortController();
   #running: Promise<void>;
   #cancelTimer = (): void => {};
-  #store: Store | undefined;
+  #store: BackupStore | undefined;
   #lastSuccessMs = 0;
   #failures = 0;
 

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import type { Rng } from "../../base/ports.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import { type KerberosLogin, type LoginSection, userIdentityOf } from "../../config/login-section.ts";
+import { type KerberosLoginOptions, type LoginSection, userIdentityOf } from "../../config/login-section.ts";
 import { digestSecret } from "../../protocol/sasl/digest-md5.ts";
 import { DigestMd5Acceptor } from "../../protocol/sasl/digest-md5-acceptor.ts";
 import { createDigestMd5Initiator } from "../../protocol/sasl/digest-md5-initiator.ts";
@@ -110,7 +110,7 @@ function asAsync(exchange: SaslInitiator, username: string): AsyncSaslInitiator 
 
 /** Loads the Kerberos code, which other servers do without. @throws {@link ConfigError} without a principal */
 export async function kerberosServiceOf(
-  { principal, keyTab }: KerberosLogin,
+  { principal, keyTab }: KerberosLoginOptions,
   configFile: string | null,
 ): Promise<KerberosService> {
   if (principal === undefined)

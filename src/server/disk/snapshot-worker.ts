@@ -20,14 +20,14 @@ export interface SnapshotWorkerOptions {
   /** `snapshot.minInterval`. */
   readonly minIntervalMs: number;
   /** The newest snapshot on disk when the server starts; undefined if there is none. */
-  readonly newest: LastSnapshot | undefined;
+  readonly newest: NewestSnapshot | undefined;
   /** A snapshot could not be written. */
   readonly failed: (error: unknown) => void;
   /** Called after each snapshot with its duration in ms. */
   readonly observe: (elapsedMs: number, file: SnapshotFile) => void;
 }
 
-export interface LastSnapshot {
+export interface NewestSnapshot {
   readonly zxid: Zxid;
   readonly timestampS: number;
 }
@@ -40,7 +40,7 @@ export class SnapshotWorker {
   readonly #options: SnapshotWorkerOptions;
   readonly #rest: SnapshotInterval;
   #running: Promise<void> | undefined;
-  #last: LastSnapshot | undefined;
+  #last: NewestSnapshot | undefined;
 
   constructor(options: SnapshotWorkerOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class SnapshotWorker {
   }
 
   /** The newest snapshot that is known to be good. */
-  get last(): LastSnapshot | undefined {
+  get last(): NewestSnapshot | undefined {
     return this.#last;
   }
 

@@ -3,7 +3,7 @@ import type {
   MemberAddresses,
   MemberInfo,
   ObserverInfo,
-  QuorumView,
+  QuorumStatus,
   UnservingState,
   ZabState,
 } from "../../admin/quorum-view.ts";
@@ -30,7 +30,7 @@ export interface MemberViewDeps {
 }
 
 /** The ensemble's state, as four-letter words and the AdminServer show it. */
-export class MemberView implements QuorumView {
+export class MemberView implements QuorumStatus {
   readonly electionAlg = 3;
   readonly #deps: MemberViewDeps;
   /** The packet counts of the observers' links at the last `orst`. */

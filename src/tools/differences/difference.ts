@@ -7,7 +7,7 @@ import type { Setup } from "./setup.ts";
 export type Impact = "refused" | "breaks" | "note";
 
 /** The evidence that a difference affects a set-up. */
-export interface Effect {
+export interface DifferenceEvidence {
   readonly impact: Impact;
   /** Names the setting or file. Unless the impact is `note`, it also says what to do. It never contains a secret. */
   readonly text: string;
@@ -17,7 +17,7 @@ export interface Effect {
 export interface Detector {
   /** `--accept` takes this name, so it never changes. */
   readonly id: string;
-  find(setup: Setup): readonly Effect[];
+  find(setup: Setup): readonly DifferenceEvidence[];
 }
 
 /** The reasons why no set-up can reveal a difference. */

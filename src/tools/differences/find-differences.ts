@@ -1,11 +1,11 @@
 import { ConfigError } from "../../config/config-error.ts";
-import type { Difference, Effect } from "./difference.ts";
+import type { Difference, DifferenceEvidence } from "./difference.ts";
 import { readSetup, type SetupSources } from "./read-setup.ts";
 import type { Setup } from "./setup.ts";
 import { DIFFERENCES } from "./table.ts";
 
 /** A difference that affects a set-up. */
-export interface FoundDifference extends Effect {
+export interface FoundDifference extends DifferenceEvidence {
   readonly id: string;
 }
 

@@ -18,7 +18,7 @@ import { readStores, StoreError } from "../../transport/tls/stores/read-store.ts
 import { readTlsFiles } from "../../transport/tls/tls-material.ts";
 import { matching } from "./difference.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./environment-file.ts";
-import { type Setup, type Stores, setupOf } from "./setup.ts";
+import { type Setup, type StoresInUse, setupOf } from "./setup.ts";
 
 /** The surroundings of a zoo.cfg. */
 export interface SetupSources {
@@ -104,8 +104,8 @@ async function readAllStores(
   reader: OptionReader,
   nowMs: number,
   gaps: string[],
-): Promise<Stores[]> {
-  const found: Stores[] = [];
+): Promise<StoresInUse[]> {
+  const found: StoresInUse[] = [];
   const families = [
     ["ssl.", schema.clientTls],
     ["ssl.quorum.", schema.quorumTls],

@@ -12,7 +12,7 @@ import type { CertificateFacts } from "../doctor/config/read-certificates.ts";
 import type { Variables } from "./environment-file.ts";
 
 /** A key store and its trust store that are in use. */
-export interface Stores extends CertificateFacts {
+export interface StoresInUse extends CertificateFacts {
   /** The start of their keys: `ssl.` or `ssl.quorum.`. */
   readonly prefix: string;
   readonly settings: TlsStoresConfig;
@@ -36,7 +36,7 @@ export interface Setup {
   readonly variables: Variables;
   /** The JAAS sections that are in use, by name. */
   readonly logins: ReadonlyMap<string, LoginSection>;
-  readonly stores: readonly Stores[];
+  readonly stores: readonly StoresInUse[];
   /** The bytes of zoo.cfg and of the JAAS file, each as one character. */
   readonly configText: string;
   readonly jaasText: string;

@@ -3,7 +3,7 @@ import { type Stats, type StatsFs, statfsSync, statSync } from "node:fs";
 import { wallMs } from "../../base/real-time.ts";
 
 /** What the doctor asks of the machine besides the contents of files. Tests use it to stage a full disk. */
-export interface Machine {
+export interface HostMachine {
   nowMs(): number;
   /** Undefined if the path cannot be reached. */
   stat(path: string): Stats | undefined;
@@ -14,7 +14,7 @@ export interface Machine {
 }
 
 /** The machine on which this process runs. */
-export const THIS_MACHINE: Machine = {
+export const THIS_MACHINE: HostMachine = {
   nowMs: wallMs,
   stat: (path) => unlessFailing(() => statSync(path)),
   volume: (path) => unlessFailing(() => statfsSync(path)),

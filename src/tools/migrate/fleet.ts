@@ -2,13 +2,13 @@ import { type Client, type ConnectOptions, connect } from "../../client/index.ts
 import type { Membership } from "../../core/quorum/membership.ts";
 import { isServing } from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
-import { membershipIn, readState, type ServerState } from "../../monitor/server-state.ts";
+import { membershipIn, readState, type ServerReport } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 
 /** The running servers, as a migration sees them. */
 export interface Fleet {
   /** The states of all servers, in the order of the plan. */
-  read(): Promise<ServerState[]>;
+  read(): Promise<ServerReport[]>;
   /** Opens and closes a session on one server. For a global session, these are two writes through the leader. */
   probe(address: string): Promise<void>;
 }
@@ -17,7 +17,7 @@ const DEADLINES = { connectDeadlineMs: 10_000, requestDeadlineMs: 10_000 };
 
 /** The fleet of these members. */
 export function fleetOf(members: readonly Member[], options: ConnectOptions): Fleet {
-  const read = async (member: Member): Promise<ServerState> => {
+  const read = async (member: Member): Promise<ServerReport> => {
     const state = await readState(member);
     if (state.membership !== undefined || !isServing(state)) return state;
     // The word conf is refused by default, and the AdminServer tells neither observers nor weights.

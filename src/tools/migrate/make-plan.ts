@@ -1,5 +1,5 @@
 import { parseConnectString } from "../../client/index.ts";
-import { isApache, type ServerState } from "../../monitor/server-state.ts";
+import { isApache, type ServerReport } from "../../monitor/server-state.ts";
 import { serverSetup } from "../differences/server-setup.ts";
 import { type Setup, setupOf } from "../differences/setup.ts";
 import { BadInputError, type Level } from "../doctor/check.ts";
@@ -12,7 +12,7 @@ import { unreadiness } from "./readiness.ts";
 
 /** What a plan is made from. */
 export interface PlanSources {
-  readonly states: readonly ServerState[];
+  readonly states: readonly ServerReport[];
   /** The doctor's readings of the same servers. */
   readonly observed: readonly ServerFacts[];
   /** Copies of their zoo.cfg files, with the files around them. */

@@ -1,5 +1,5 @@
 import { hasReached, isServing } from "../../monitor/health-rules.ts";
-import type { ServerState } from "../../monitor/server-state.ts";
+import type { ServerReport } from "../../monitor/server-state.ts";
 import type { Fleet } from "./fleet.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
 import { programOf, remaining, unreadiness } from "./readiness.ts";
@@ -29,7 +29,7 @@ export interface RunOptions {
 /** A check or a command has failed. At most the server of the open step is out of service because of the run. */
 export class MigrationStoppedError extends Error {}
 
-type States = readonly ServerState[];
+type States = readonly ServerReport[];
 
 const POLL_MS = 500;
 /** How long the ensemble may be without a leader before a stop is undone. */
@@ -105,7 +105,7 @@ export class Migration {
   }
 
   /** The state of a server without the faults that only concern itself: wrong data, or words that it refuses. */
-  #excused(own: ServerState, { id }: PlannedServer, all: States): ServerState {
+  #excused(own: ServerReport, { id }: PlannedServer, all: States): ServerReport {
     const { membership } = all.find((other) => other !== own) ?? own;
     const numbers = { watch_count: 0, ...own.numbers, digest_mismatches_count: 0 };
     return { ...own, serverId: own.serverId ?? id, membership, numbers };
@@ -188,7 +188,7 @@ export class Migration {
     ]);
   }
 
-  #probe({ address }: ServerState): Promise<string[]> {
+  #probe({ address }: ServerReport): Promise<string[]> {
     return this.#ports.probe(address).then(
       () => [],
       (error: Error) => [`${address} accepts no session: ${error.message}`],
@@ -225,12 +225,12 @@ export class Migration {
     return server;
   }
 
-  #stateOf(server: PlannedServer, all: States): ServerState {
+  #stateOf(server: PlannedServer, all: States): ServerReport {
     return all[this.#plan.servers.indexOf(server)]!;
   }
 }
 
 /** A timeout does not count, because a process that hangs may still write to its files later. */
-function isDown({ role, problem = "" }: ServerState): boolean {
+function isDown({ role, problem = "" }: ServerReport): boolean {
   return role === "unreachable" && !/no answer|ETIMEDOUT/.test(problem);
 }

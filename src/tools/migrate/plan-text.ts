@@ -1,5 +1,5 @@
 import { isServing } from "../../monitor/health-rules.ts";
-import { releaseOf, type ServerState } from "../../monitor/server-state.ts";
+import { releaseOf, type ServerReport } from "../../monitor/server-state.ts";
 import type { Assessment } from "./make-plan.ts";
 import type { PlannedServer } from "./plan.ts";
 import { remaining } from "./readiness.ts";
@@ -11,7 +11,7 @@ const HEALTHY = [
 ];
 
 /** The plan as lines that an operator can review, or follow by hand. */
-export function planLines({ plan, blockers, notes }: Assessment, states: readonly ServerState[]): string[] {
+export function planLines({ plan, blockers, notes }: Assessment, states: readonly ServerReport[]): string[] {
   const head = [...section("Servers", states.map(serverText)), ...section("Notes", notes)];
   if (blockers.length > 0) return [...head, ...section("The ensemble cannot be migrated yet", blockers)];
   const steps = remaining(states, "Menagerie").flatMap((state, at) =>
@@ -24,13 +24,13 @@ export function planLines({ plan, blockers, notes }: Assessment, states: readonl
   return [...head, ...section("Checks before and after each step", HEALTHY), ...steps];
 }
 
-function serverText(state: ServerState): string {
+function serverText(state: ServerReport): string {
   const { name, role, numbers } = state;
   if (!isServing(state)) return `${name}: ${role}`;
   return `${name}: ${role}, ${releaseOf(state)}, ${numbers.znode_count} znodes, zxid ${state.zxid}`;
 }
 
-function stepLines({ address, commands }: PlannedServer, { role }: ServerState): string[] {
+function stepLines({ address, commands }: PlannedServer, { role }: ServerReport): string[] {
   const by = (command: string): string => (command === "" ? "." : `: ${command}`);
   return [
     `Check its configuration: ${commands.check || "run menagerie check there yourself, or give --check."}`,

@@ -1,19 +1,19 @@
 /** The pure decisions of a migration: whether a server may be stopped, and which one is next. */
 
 import { hasDigestMismatch, isServing } from "../../monitor/health-rules.ts";
-import { isApache, type ServerState } from "../../monitor/server-state.ts";
+import { isApache, type ServerReport } from "../../monitor/server-state.ts";
 import { hasQuorumWithout, voterCount, votingText } from "../doctor/config/membership-checks.ts";
 import type { Plan, Program } from "./plan.ts";
 
 const ORDER = ["observer", "follower", "leader"];
 
 /** The program of a server that is serving. */
-export function programOf(state: ServerState): Program {
+export function programOf(state: ServerReport): Program {
   return isApache(state) ? "Apache" : "Menagerie";
 }
 
 /** The servers that do not run `target` yet. The leader comes last, so that there is only one election. */
-export function remaining(states: readonly ServerState[], target: Program): ServerState[] {
+export function remaining(states: readonly ServerReport[], target: Program): ServerReport[] {
   return states
     .filter((state) => programOf(state) !== target)
     .sort((a, b) => ORDER.indexOf(a.role) - ORDER.indexOf(b.role));
@@ -23,7 +23,7 @@ export function remaining(states: readonly ServerState[], target: Program): Serv
  * The reasons why no server may be stopped now. Whatever a server does not tell counts as a reason.
  * @param absentId a server that is known to be out of service. All others must be healthy without it.
  */
-export function unreadiness(plan: Plan, all: readonly ServerState[], absentId?: number): string[] {
+export function unreadiness(plan: Plan, all: readonly ServerReport[], absentId?: number): string[] {
   const problems = plan.servers.flatMap(({ id }, at) =>
     id === absentId ? [] : (serverProblem(plan, id, all[at]!) ?? []),
   );
@@ -52,7 +52,7 @@ export function unreadiness(plan: Plan, all: readonly ServerState[], absentId?: 
   return problems;
 }
 
-function serverProblem(plan: Plan, id: number, state: ServerState): string | undefined {
+function serverProblem(plan: Plan, id: number, state: ServerReport): string | undefined {
   const { name, role, problem, serverId, membership, numbers } = state;
   if (!isServing(state)) return `${name} is not serving (${problem ?? role}).`;
   if (role === "standalone")

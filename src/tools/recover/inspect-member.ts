@@ -25,7 +25,7 @@ import { readTree } from "./readable-tree.ts";
 import { TxnRanges } from "./txn-ranges.ts";
 
 /** A member whose files are on this machine. */
-export interface LocalMember {
+export interface InspectedMember {
   readonly id: number;
   readonly location: string;
   readonly directory: DataDirectory;
@@ -42,7 +42,7 @@ export interface Inspection {
 /** Reads a member's files without changing them. Its server may be running. */
 export async function inspectMember(
   disk: Disk,
-  member: LocalMember,
+  member: InspectedMember,
   isRunning: boolean,
 ): Promise<Inspection> {
   const { id, location, directory, config } = member;

@@ -2,7 +2,7 @@ import { quorumSystemOf } from "../../core/quorum/quorum-system.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { epochOf, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ToolkitError } from "../toolkits/toolkit.ts";
-import type { LocalMember } from "./inspect-member.ts";
+import type { InspectedMember } from "./inspect-member.ts";
 import { isLoss, lossOf } from "./losses.ts";
 import type { MemberReport } from "./member-report.ts";
 import { lossLines, missingIds } from "./report-text.ts";
@@ -11,20 +11,20 @@ import { ownVoterLine } from "./single-voter.ts";
 
 /** The members that a choice concerns. */
 export interface Situation {
-  readonly local: readonly LocalMember[];
+  readonly local: readonly InspectedMember[];
   /** The reports of all members, including the local ones. */
   readonly members: readonly MemberReport[];
 }
 
 /** A validated choice. */
-export interface Plan {
+export interface RecoveryPlan {
   /** What the operator confirms. */
   readonly lines: readonly string[];
   /** The tree, and the members that get it. The kept one is first. */
-  readonly seed?: { readonly database: Database; readonly members: readonly LocalMember[] };
-  readonly discarded: readonly LocalMember[];
+  readonly seed?: { readonly database: Database; readonly members: readonly InspectedMember[] };
+  readonly discarded: readonly InspectedMember[];
   /** The member that becomes the only voter. */
-  readonly singleVoter?: LocalMember | undefined;
+  readonly singleVoter?: InspectedMember | undefined;
 }
 
 /** The options that go with `--keep`. */
@@ -36,7 +36,11 @@ export interface KeepOptions {
 }
 
 /** Plans to continue with one member's tree. `database` is that tree, and becomes the seed. @throws ToolkitError */
-export function planKeep(situation: Situation, database: Database | undefined, options: KeepOptions): Plan {
+export function planKeep(
+  situation: Situation,
+  database: Database | undefined,
+  options: KeepOptions,
+): RecoveryPlan {
   const { local, members } = situation;
   const { keep, without = [], forceNewCluster = false } = options;
   const kept = localMember(situation, keep, "--keep");
@@ -106,7 +110,7 @@ export function planKeep(situation: Situation, database: Database | undefined, o
 }
 
 /** Plans to give the local members the tree that was kept on another machine. @throws ToolkitError */
-export function planSeed(situation: Situation, database: Database): Plan {
+export function planSeed(situation: Situation, database: Database): RecoveryPlan {
   const { local } = situation;
   if (local.length === 0) throw new ToolkitError("--seed needs the zoo.cfg or data directory of a member.");
   const reports = local.map((member) => reportOf(situation, member));
@@ -127,7 +131,7 @@ export function planSeed(situation: Situation, database: Database): Plan {
 }
 
 /** Plans to empty members, which then get the leader's data. @throws ToolkitError */
-export function planDiscard(situation: Situation, ids: readonly number[]): Plan {
+export function planDiscard(situation: Situation, ids: readonly number[]): RecoveryPlan {
   const discarded = [...new Set(ids)].map((id) => localMember(situation, id, "--discard"));
   requireStopped(discarded.map((member) => reportOf(situation, member)));
   const remaining = situation.members.filter(({ id }) => !ids.includes(id));
@@ -154,17 +158,17 @@ export function planDiscard(situation: Situation, ids: readonly number[]): Plan 
 }
 
 /** Whether a server needs epoch files. Without a configuration, its `myid` shows that. */
-export function isMember({ id, config }: LocalMember): boolean {
+export function isMember({ id, config }: InspectedMember): boolean {
   return config?.ensemble.isDistributed ?? id !== 0;
 }
 
-function hasOtherVoters(member: LocalMember): boolean {
+function hasOtherVoters(member: InspectedMember): boolean {
   const membership = member.config?.ensemble.membership ?? null;
   if (membership === null) return isMember(member);
   return [...quorumSystemOf(membership).voters].some((id) => id !== member.id);
 }
 
-function localMember({ local, members }: Situation, id: number, flag: string): LocalMember {
+function localMember({ local, members }: Situation, id: number, flag: string): InspectedMember {
   const member = local.find((each) => each.id === id);
   if (member !== undefined) return member;
   throw new ToolkitError(
@@ -174,7 +178,7 @@ function localMember({ local, members }: Situation, id: number, flag: string): L
   );
 }
 
-function reportOf({ members }: Situation, { id }: LocalMember): MemberReport {
+function reportOf({ members }: Situation, { id }: InspectedMember): MemberReport {
   return members.find((member) => member.id === id)!;
 }
 
@@ -193,7 +197,7 @@ export function servers(ids: readonly number[]): string {
 }
 
 /** Whether the member's configuration is known and makes it an observer. */
-export function isObserver({ id, config }: LocalMember): boolean {
+export function isObserver({ id, config }: InspectedMember): boolean {
   const servers = config?.ensemble.membership?.servers ?? [];
   return servers.some((server) => server.id === id && server.peerType === "observer");
 }

@@ -13,17 +13,17 @@ import { createNodeDisk } from "../../storage/node-disk.ts";
 import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { type Terminal, ToolkitError } from "../toolkits/toolkit.ts";
-import { inspectMember, type LocalMember } from "./inspect-member.ts";
+import { type InspectedMember, inspectMember } from "./inspect-member.ts";
 import { MemberFiles, replacedPrefix } from "./member-files.ts";
 import { formatReports, type MemberReport } from "./member-report.ts";
 import {
   isMember,
   isObserver,
   type KeepOptions,
-  type Plan,
   planDiscard,
   planKeep,
   planSeed,
+  type RecoveryPlan,
   type Situation,
   servers,
 } from "./plan.ts";
@@ -33,7 +33,7 @@ import { makeSingleVoter } from "./single-voter.ts";
 import { resolveSources } from "./sources.ts";
 
 /** The options of `menagerie recover`. */
-export interface RecoverOptions extends Partial<KeepOptions> {
+export interface RecoverCommandOptions extends Partial<KeepOptions> {
   readonly seed?: string;
   readonly discard?: readonly number[];
   readonly json?: boolean;
@@ -49,7 +49,7 @@ export interface RecoverOptions extends Partial<KeepOptions> {
  */
 export async function runRecover(
   paths: readonly string[],
-  options: RecoverOptions,
+  options: RecoverCommandOptions,
   flags: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
@@ -92,7 +92,7 @@ function validate({
   json,
   yes,
   dryRun,
-}: RecoverOptions): boolean {
+}: RecoverCommandOptions): boolean {
   const choices = [keep, seed, discard].filter((choice) => choice !== undefined).length;
   if (choices > 1) throw new ToolkitError("Use only one of --keep, --seed and --discard.");
   if (keep === undefined && (without !== undefined || forceNewCluster))
@@ -104,7 +104,7 @@ function validate({
   return choices === 1;
 }
 
-async function lock(disk: Disk, { id, directory }: LocalMember): Promise<DataDirectory> {
+async function lock(disk: Disk, { id, directory }: InspectedMember): Promise<DataDirectory> {
   const owner = statSync(directory.dataDir, { throwIfNoEntry: false })?.uid ?? 0;
   if (process.getuid?.() === 0 && owner !== 0)
     throw new ToolkitError(
@@ -116,7 +116,7 @@ async function lock(disk: Disk, { id, directory }: LocalMember): Promise<DataDir
   });
 }
 
-async function isInUse(disk: Disk, { directory: { dataDir } }: LocalMember): Promise<boolean> {
+async function isInUse(disk: Disk, { directory: { dataDir } }: InspectedMember): Promise<boolean> {
   return (
     (await disk.size(dataDir)) !== undefined &&
     (await holderOf(createNodeLockSystem(), dataDir)) !== undefined
@@ -143,12 +143,12 @@ async function choose(
   disk: Disk,
   situation: Situation,
   kept: Database | undefined,
-  options: RecoverOptions,
+  options: RecoverCommandOptions,
   terminal: Terminal,
 ): Promise<number> {
   const { keep, seed, discard = [] } = options;
   terminal.out(situation.members.map((member) => `${memberLines(member).join("\n")}\n\n`).join(""));
-  let plan: Plan;
+  let plan: RecoveryPlan;
   if (keep !== undefined) plan = planKeep(situation, kept, { ...options, keep });
   else if (seed !== undefined) plan = planSeed(situation, await loadSeed(disk, seed));
   else plan = planDiscard(situation, discard);
@@ -169,9 +169,14 @@ async function choose(
   return 0;
 }
 
-async function carryOut(disk: Disk, plan: Plan, { members }: Situation, terminal: Terminal): Promise<void> {
+async function carryOut(
+  disk: Disk,
+  plan: RecoveryPlan,
+  { members }: Situation,
+  terminal: Terminal,
+): Promise<void> {
   const prefix = replacedPrefix(Date.now());
-  const filesOf = ({ directory }: LocalMember): MemberFiles => new MemberFiles(disk, directory, prefix);
+  const filesOf = ({ directory }: InspectedMember): MemberFiles => new MemberFiles(disk, directory, prefix);
   for (const member of plan.seed?.members ?? []) {
     const path = await filesOf(member).install(plan.seed!.database, isMember(member));
     terminal.out(`Server ${member.id} starts from ${path}\n`);

@@ -5,12 +5,12 @@ import { decodeText } from "../../base/decode-text.ts";
 import type { Config } from "../../config/config.ts";
 import { loadConfig } from "../../config/load.ts";
 import { ToolkitError } from "../toolkits/toolkit.ts";
-import type { LocalMember } from "./inspect-member.ts";
+import type { InspectedMember } from "./inspect-member.ts";
 import { type MemberReport, parseReports } from "./member-report.ts";
 
 /** The members that a command line names. */
 export interface Sources {
-  readonly local: readonly LocalMember[];
+  readonly local: readonly InspectedMember[];
   /** The members on other machines. */
   readonly remote: readonly MemberReport[];
 }
@@ -27,7 +27,7 @@ export function resolveSources(
   dataLogDir: string | undefined,
   flags: readonly string[],
 ): Sources {
-  const local: LocalMember[] = [];
+  const local: InspectedMember[] = [];
   const remote: MemberReport[] = [];
   for (const path of paths) {
     const stats = statSync(path, { throwIfNoEntry: false });
@@ -58,7 +58,7 @@ export function resolveSources(
   return { local, remote: others };
 }
 
-function fromDirectory(dataDir: string, dataLogDir: string): LocalMember {
+function fromDirectory(dataDir: string, dataLogDir: string): InspectedMember {
   const file = join(dataDir, "myid");
   if (!existsSync(file) && !existsSync(join(dataDir, "version-2")))
     throw new ToolkitError(
@@ -75,7 +75,7 @@ function localMember(
   dataDir: string,
   dataLogDir: string,
   config: Config | undefined,
-): LocalMember {
+): InspectedMember {
   const [snapDir, logDir] = [`${dataDir}/version-2`, `${dataLogDir}/version-2`];
   const directory = { dataDir, dataLogDir, snapDir, logDir, release: async () => {} };
   return { id, location: `${dataDir} on ${hostname()}`, directory, config };

@@ -13,7 +13,7 @@ const TIMEOUT: Rejection = {
 };
 
 /** Owns a socket until its handshake is over, and makes sure that there is exactly one outcome. */
-export class Handshake {
+export class TlsHandshake {
   /** What it means if the connection ends now. */
   whenClosed: Rejection = CLOSED;
   readonly #observer: HandshakeObserver;

@@ -1,6 +1,6 @@
 import type { Clock, Log, Timer } from "../../base/ports.ts";
 import { readTlsFiles, type TlsFiles, type TlsMaterial, tlsMaterialOf } from "./tls-material.ts";
-import type { ReadFile, TlsSettings } from "./tls-settings.ts";
+import type { ReadTlsFile, TlsSettings } from "./tls-settings.ts";
 
 /**
  * How often the files are compared with those in use. Comparing contents also works where file events do not: on
@@ -13,7 +13,7 @@ export interface TlsContextOptions {
   readonly settings: TlsSettings;
   /** The start of the keys in messages, such as `ssl.quorum.`. */
   readonly prefix: string;
-  readonly readFile: ReadFile;
+  readonly readFile: ReadTlsFile;
   readonly clock: Clock;
   readonly timer: Timer;
   readonly log: Log;

@@ -2,7 +2,7 @@ import { isIP, type Socket } from "node:net";
 import { connect, TLSSocket } from "node:tls";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
 import { holdFirstBytes } from "./first-bytes.ts";
-import { HANDSHAKE_MS, Handshake } from "./handshake.ts";
+import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 import type { ResolveHost } from "./host-verification.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
@@ -47,7 +47,7 @@ export class TlsEndpoint implements TlsAcceptor {
   readonly #context: TlsContext;
   readonly #options: TlsEndpointOptions;
   readonly #queue: HandshakeQueue;
-  readonly #unfinished = new Set<Handshake>();
+  readonly #unfinished = new Set<TlsHandshake>();
 
   constructor(context: TlsContext, options: TlsEndpointOptions) {
     this.#context = context;
@@ -116,14 +116,14 @@ export class TlsEndpoint implements TlsAcceptor {
     for (const handshake of this.#unfinished) handshake.cancel();
   }
 
-  #begin(socket: Socket, observer: HandshakeObserver): Handshake {
-    const handshake = new Handshake(socket, observer, this.#options.timer);
+  #begin(socket: Socket, observer: HandshakeObserver): TlsHandshake {
+    const handshake = new TlsHandshake(socket, observer, this.#options.timer);
     this.#unfinished.add(handshake);
     handshake.atEnd(() => this.#unfinished.delete(handshake));
     return handshake;
   }
 
-  #answer(socket: Socket, handshake: Handshake, observer: AcceptObserver): void {
+  #answer(socket: Socket, handshake: TlsHandshake, observer: AcceptObserver): void {
     const { clientAuth, verifiesServerName, verifiesClientName } = this.#options.settings;
     const needsCertificate = clientAuth === "need";
     const expected =
@@ -144,7 +144,7 @@ export class TlsEndpoint implements TlsAcceptor {
 
   #complete(
     secure: TLSSocket,
-    handshake: Handshake,
+    handshake: TlsHandshake,
     observer: AcceptObserver,
     rules: Omit<PeerRules, "nowMs">,
   ): void {

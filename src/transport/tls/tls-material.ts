@@ -22,7 +22,7 @@ import {
   type Stores,
   withIssuers,
 } from "./stores/read-store.ts";
-import type { ReadFile, TlsSettings } from "./tls-settings.ts";
+import type { ReadTlsFile, TlsSettings } from "./tls-settings.ts";
 
 /** The files that the settings name, read but not yet decoded. */
 export interface TlsFiles extends Stores {
@@ -53,7 +53,7 @@ const CONTEXT_OPTIONS: SecureContextOptions = {
  * Reads the files that the settings name.
  * @throws StoreError that names the file
  */
-export async function readTlsFiles(settings: TlsSettings, readFile: ReadFile): Promise<TlsFiles> {
+export async function readTlsFiles(settings: TlsSettings, readFile: ReadTlsFile): Promise<TlsFiles> {
   const hash = createHash("sha256");
   const read = async (what: string, path: string): Promise<Uint8Array> => {
     try {

@@ -56,4 +56,4 @@ export const DEFAULT_TLS_SETTINGS: TlsSettings = {
 };
 
 /** Returns the contents of a file, or rejects when it cannot be read. */
-export type ReadFile = (path: string) => Promise<Uint8Array>;
+export type ReadTlsFile = (path: string) => Promise<Uint8Array>;

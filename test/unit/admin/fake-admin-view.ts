@@ -7,7 +7,7 @@ import type {
   ServerState,
   ServerStatistics,
 } from "../../../src/admin/admin-view.ts";
-import type { QuorumView } from "../../../src/admin/quorum-view.ts";
+import type { QuorumStatus } from "../../../src/admin/quorum-view.ts";
 import type { Log } from "../../../src/base/ports.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
@@ -93,7 +93,7 @@ export const CONNECTION_RESET: ConnectionInfo = {
 export class FakeAdminView implements AdminView {
   serving = true;
   state: ServerState = "standalone";
-  quorumView: QuorumView | null = null;
+  quorumView: QuorumStatus | null = null;
   clients: readonly ConnectionInfo[] = [CONNECTION_B, CONNECTION_ASKING, CONNECTION_A];
   /** What was done, in order. */
   readonly calls: string[] = [];
@@ -214,7 +214,7 @@ export class FakeAdminView implements AdminView {
 }
 
 /** A leader with one observer, as in Apache's own output (operations 1.5, 2.3). */
-export function quorumView(calls: string[]): QuorumView {
+export function quorumView(calls: string[]): QuorumStatus {
   const quorumAddress = { all: ["127.0.0.1:22241"], reachable: ["127.0.0.1:22241"] };
   return {
     isLeader: true,

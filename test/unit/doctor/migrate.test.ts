@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readSettings } from "../../../src/config/settings.ts";
-import { membershipIn, type ServerState } from "../../../src/monitor/server-state.ts";
+import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
 import { MigrationStoppedError } from "../../../src/tools/migrate/migration.ts";
@@ -74,7 +74,7 @@ describe("migrate run", () => {
       },
     ));
 
-  it.each<[string, number, Partial<ServerState>]>([
+  it.each<[string, number, Partial<ServerReport>]>([
     ["is not serving", 3, { role: "looking" }],
     ["differs from the leader's", 3, { numbers: { watch_count: 0, digest_mismatches_count: 1 } }],
     ["has not reached", 3, { zxid: "0x100000002" }],
@@ -112,7 +112,7 @@ describe("migrate run", () => {
     expect(programsOf(model)).toBe("AAAA");
   });
 
-  it.each<[string, Partial<ServerState>, string]>([
+  it.each<[string, Partial<ServerReport>, string]>([
     ["started standalone", { role: "standalone" }, "AAA-"],
     ["differs from the leader's", { numbers: { watch_count: 0, digest_mismatches_count: 1 } }, "AAAM"],
     ["does not tell its state", { numbers: {}, serverId: undefined, membership: undefined }, "AAAM"],
@@ -150,7 +150,7 @@ describe("migrate run", () => {
 });
 
 describe("migrate plan", () => {
-  it.each<[string, Partial<ServerState>]>([
+  it.each<[string, Partial<ServerReport>]>([
     ["too old", { version: "3.4.14-abc" }],
     ["is standalone", { role: "standalone" }],
     ["epochs up to", { epoch: 3_000_000 }],

@@ -1,4 +1,4 @@
-import { membershipIn, type ServerState } from "../../../src/monitor/server-state.ts";
+import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { Migration, type RunOptions } from "../../../src/tools/migrate/migration.ts";
 import type { OpenStep, Program } from "../../../src/tools/migrate/plan.ts";
@@ -24,7 +24,7 @@ export class ModelEnsemble {
   readonly commands: string[] = [];
   leader = 2;
   /** Changes what a server tells. */
-  distort = (_state: ServerState): Partial<ServerState> | false => false;
+  distort = (_state: ServerReport): Partial<ServerReport> | false => false;
   /** Commands that only pretend to act, with the failure that they report. */
   readonly broken = new Map<string, string | undefined>();
   /** Is called before each action of the migration. */
@@ -39,7 +39,7 @@ export class ModelEnsemble {
     return makePlan({ states, observed: [], files: [], templates });
   }
 
-  states(): ServerState[] {
+  states(): ServerReport[] {
     return IDS.map((id) => this.#stateOf(id)).map((state) => ({ ...state, ...this.distort(state) }));
   }
 
@@ -72,7 +72,7 @@ export class ModelEnsemble {
     return [1, 2, 3].filter((id) => this.#serves(id));
   }
 
-  #stateOf(id: number): ServerState {
+  #stateOf(id: number): ServerReport {
     const names = { name: `zk${id}:2181`, address: `zk${id}:2181` };
     if (!this.#serves(id))
       return { ...names, role: "unreachable", problem: "ECONNREFUSED", numbers: {}, membership: undefined };

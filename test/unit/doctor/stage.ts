@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, type StatsFs } from "node:fs";
 import { join } from "node:path";
 import { afterAll } from "vitest";
 import type { CheckText, Examination } from "../../../src/tools/doctor/check.ts";
-import { type Machine, THIS_MACHINE } from "../../../src/tools/doctor/machine.ts";
+import { type HostMachine, THIS_MACHINE } from "../../../src/tools/doctor/machine.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 /** Returns a function that makes new directories. All are removed after the tests of the calling file. */
@@ -13,7 +13,7 @@ export function directories(): () => string {
 }
 
 /** This machine with a roomy ext4 disk and without DNS, so that no verdict depends on where the tests run. */
-export function machineWith(volume: Partial<StatsFs> = {}): Machine {
+export function machineWith(volume: Partial<StatsFs> = {}): HostMachine {
   const roomy = { type: 0xef53, bsize: 4096, blocks: 1e7, bfree: 5e6, bavail: 5e6, files: 1e6, ffree: 5e5 };
   return {
     ...THIS_MACHINE,

@@ -17,7 +17,7 @@ import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import type { MemberReport } from "../../../src/tools/recover/member-report.ts";
-import { type RecoverOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
+import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
 import { createBody } from "../../support/data/tree.ts";
 import { DataSite } from "../doctor/data-site.ts";
@@ -41,7 +41,7 @@ const cfg = (site: DataSite): string => join(site.dataDir, "zoo.cfg");
 
 function recover(
   sources: readonly (DataSite | string)[],
-  options: RecoverOptions = {},
+  options: RecoverCommandOptions = {},
   input: string[] = [],
 ) {
   const paths = sources.map((source) => (typeof source === "string" ? source : cfg(source)));

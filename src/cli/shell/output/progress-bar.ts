@@ -1,9 +1,9 @@
-import type { Progress } from "../../../subtree/export.ts";
+import type { ZnodeProgress } from "../../../subtree/export.ts";
 import { stepProgress } from "../../step-progress.ts";
 
 /** A progress bar on standard error. */
 export interface ProgressBar {
-  readonly update: Progress;
+  readonly update: ZnodeProgress;
   /** Removes the bar from the screen. */
   end(): void;
 }

@@ -4,7 +4,11 @@ import { KERBEROS, type KerberosOptions } from "../../../client/kerberos-options
 import type { SaslOptions } from "../../../client/options.ts";
 import { type JaasModule, JaasSyntaxError, parseJaas } from "../../../config/jaas.ts";
 import { jaasFilePath, type Properties } from "../../../config/java-properties.ts";
-import { type KerberosLogin, readLoginSection, userIdentityOf } from "../../../config/login-section.ts";
+import {
+  type KerberosLoginOptions,
+  readLoginSection,
+  userIdentityOf,
+} from "../../../config/login-section.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 
 /** The JAAS file, or the section that the operator has named, is not there. */
@@ -48,7 +52,7 @@ export function saslFromJaas(
   throw refused(`${place}: the shell cannot log in with ${found}. Use DigestLoginModule or Krb5LoginModule`);
 }
 
-function kerberosOptions(login: KerberosLogin, given: Properties): KerberosOptions {
+function kerberosOptions(login: KerberosLoginOptions, given: Properties): KerberosOptions {
   const service = given.get("zookeeper.sasl.client.username") ?? "zookeeper";
   const isCanonical = given.get("zookeeper.sasl.client.canonicalize.hostname")?.toLowerCase() !== "false";
   const options: KerberosOptions = {

@@ -1,9 +1,9 @@
 import type {
-  DialOptions,
   NetLink,
   NetLinkHandler,
   NetListener,
   Network,
+  PeerDialOptions,
   Timer,
 } from "../../../base/ports.ts";
 import { HeldLink, LinkEndedError } from "./held-link.ts";
@@ -51,7 +51,7 @@ export class GuardedNetwork implements Network {
     };
   }
 
-  dial(options: DialOptions, opened: Serve, failed: (reason: string) => void): () => void {
+  dial(options: PeerDialOptions, opened: Serve, failed: (reason: string) => void): () => void {
     const { network, introduce } = this.#options;
     let cancel: Cancel | undefined;
     const connected: Serve = (link) => {

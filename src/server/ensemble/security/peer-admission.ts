@@ -1,7 +1,7 @@
 import type { Buffer } from "node:buffer";
 import type { CertificateNames } from "../../../base/certificate-names.ts";
 import type { Timer } from "../../../base/ports.ts";
-import type { EnsembleConfig } from "../../../config/config-ensemble.ts";
+import type { EnsembleSettings } from "../../../config/config-ensemble.ts";
 import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
 import { PacketType } from "../../../core/zab/packets.ts";
 import { decodeInitialMessage } from "../../../protocol/election-wire.ts";
@@ -14,7 +14,7 @@ import { acceptLogin } from "./sasl-dialogue.ts";
 
 /** What decides whether a peer is admitted. */
 export interface PeerAdmissionOptions {
-  readonly ensemble: Pick<EnsembleConfig, "sasl" | "allowsReconfig">;
+  readonly ensemble: Pick<EnsembleSettings, "sasl" | "allowsReconfig">;
   readonly timer: Timer;
   readonly view: () => QuorumView;
   /** Undefined without `quorum.auth.enableSasl`. */

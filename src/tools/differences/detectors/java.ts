@@ -1,4 +1,4 @@
-import { type Detector, detector, type Effect, matching } from "../difference.ts";
+import { type Detector, type DifferenceEvidence, detector, matching } from "../difference.ts";
 import type { Setup } from "../setup.ts";
 
 const USE_PROMETHEUS =
@@ -39,7 +39,7 @@ export const loginModule: Detector = {
   id: "login-module",
   find: ({ logins }) =>
     [...logins].flatMap(([name, { foreignModules, users, own, kerberos }]) =>
-      foreignModules.map((module): Effect => {
+      foreignModules.map((module): DifferenceEvidence => {
         const text = `The JAAS section ${name} names ${module}`;
         return users.size > 0 || own !== undefined || kerberos !== undefined
           ? { impact: "note", text }

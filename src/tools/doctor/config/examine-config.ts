@@ -9,7 +9,7 @@ import { checkStart } from "../../../server/startup/check-start.ts";
 import { ServerFailure } from "../../../server/startup/exit-code.ts";
 import { type Examination, forEachNamed, runChecks } from "../check.ts";
 import { examineData } from "../data/examine-data.ts";
-import type { Machine } from "../machine.ts";
+import type { HostMachine } from "../machine.ts";
 import { CERTIFICATE_CHECKS } from "./certificate-checks.ts";
 import { HOST_CHECKS, type HostFacts } from "./host-checks.ts";
 import { LOAD_CHECKS, type LoadFacts } from "./load-checks.ts";
@@ -30,7 +30,7 @@ export interface ConfigOptions {
 export async function examineConfig(
   file: string,
   options: ConfigOptions,
-  machine: Machine,
+  machine: HostMachine,
 ): Promise<Examination> {
   const { config, ...messages } = await load(fullPath(file), options.flags);
   const findings = runChecks(LOAD_CHECKS, messages);
@@ -69,7 +69,7 @@ async function load(
   return { config, rejections, notices: notices.map(({ message }) => message) };
 }
 
-async function hostFacts(file: string, config: Config, machine: Machine): Promise<HostFacts> {
+async function hostFacts(file: string, config: Config, machine: HostMachine): Promise<HostFacts> {
   const servers = config.ensemble.membership?.servers ?? [];
   const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
   const resolved = await Promise.all(hosts.map((host) => machine.resolves(host)));

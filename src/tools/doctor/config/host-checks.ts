@@ -5,7 +5,7 @@ import { versionOfFileName } from "../../../config/membership.ts";
 import type { FileSettings } from "../../../config/settings.ts";
 import { sameMembers } from "../../../core/quorum/membership.ts";
 import type { Check } from "../check.ts";
-import { everybodyMay, type Machine } from "../machine.ts";
+import { everybodyMay, type HostMachine } from "../machine.ts";
 
 /** A configuration that loads, and its surroundings. */
 export interface HostFacts {
@@ -16,7 +16,7 @@ export interface HostFacts {
   /** The names in the file's directory. */
   readonly siblings: readonly string[];
   readonly unresolvedHosts: readonly string[];
-  readonly machine: Machine;
+  readonly machine: HostMachine;
 }
 
 /** The checks that need the file itself, because a running server does not tell these things. */

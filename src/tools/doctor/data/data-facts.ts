@@ -1,5 +1,5 @@
 import type { Config } from "../../../config/config.ts";
-import type { Machine } from "../machine.ts";
+import type { HostMachine } from "../machine.ts";
 import type { Directories, FileScan } from "./scan-files.ts";
 import type { TrialStart } from "./trial-start.ts";
 
@@ -17,5 +17,5 @@ export interface DataFacts extends DataTarget, Directories, FileScan, TrialStart
   readonly entries: readonly { readonly name: string; readonly path: string }[];
   /** Whether a member has found damage and waits for data from its peers. */
   readonly isUnderRepair: boolean;
-  readonly machine: Machine;
+  readonly machine: HostMachine;
 }

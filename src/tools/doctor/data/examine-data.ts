@@ -4,7 +4,7 @@ import { EpochFiles } from "../../../storage/directory/epoch-files.ts";
 import { installNames, logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
 import { createNodeDisk } from "../../../storage/node-disk.ts";
 import { BadInputError, type Examination, runChecks } from "../check.ts";
-import type { Machine } from "../machine.ts";
+import type { HostMachine } from "../machine.ts";
 import type { DataFacts, DataTarget } from "./data-facts.ts";
 import { DIRECTORY_CHECKS } from "./directory-checks.ts";
 import { RECOVERY_CHECKS } from "./recovery-checks.ts";
@@ -19,7 +19,7 @@ import { trialStart } from "./trial-start.ts";
  */
 export async function examineData(
   target: DataTarget,
-  machine: Machine,
+  machine: HostMachine,
   disk = createNodeDisk(),
 ): Promise<Examination> {
   const facts = await gather(disk, target, machine).catch((error: unknown) => {
@@ -47,7 +47,7 @@ export async function examineData(
   return { findings, gaps };
 }
 
-async function gather(disk: Disk, target: DataTarget, machine: Machine): Promise<DataFacts> {
+async function gather(disk: Disk, target: DataTarget, machine: HostMachine): Promise<DataFacts> {
   const snapDir = await filesDirectory(disk, target.dataDir, target);
   const logDir = await filesDirectory(disk, target.dataLogDir, target);
   const entries: { name: string; path: string }[] = [];

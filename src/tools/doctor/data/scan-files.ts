@@ -3,7 +3,7 @@ import type { Zxid } from "../../../protocol/zxid.ts";
 import { logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
 import { NewerSnapshotError } from "../../../storage/snapshot/snapshot-decoder.ts";
 import { verifySnapshot } from "../../../storage/snapshot/snapshot-reader.ts";
-import type { Machine } from "../machine.ts";
+import type { HostMachine } from "../machine.ts";
 import { MINUTE_MS } from "../units.ts";
 import { type LogScan, RECORD_BYTES_MAX, scanLog, Traffic } from "./scan-log.ts";
 
@@ -42,7 +42,7 @@ export function namesIn(disk: Disk, directory: string): Promise<string[]> {
 export async function scanFiles(
   disk: Disk,
   { snapDir, logDir }: Directories,
-  machine: Machine,
+  machine: HostMachine,
 ): Promise<FileScan> {
   const files: FileScan = {
     snapshots: [],

@@ -6,7 +6,7 @@ import {
   votersInSyncIfFewer,
 } from "../../../monitor/health-rules.ts";
 import { releaseOf } from "../../../monitor/server-state.ts";
-import type { MemberStatus, Role } from "../../../monitor/types.ts";
+import type { MemberRole, MemberStatus } from "../../../monitor/types.ts";
 import type { Check } from "../check.ts";
 import { voterCount, votingText } from "../config/membership-checks.ts";
 import type { OptionValues } from "../config/option-values.ts";
@@ -233,7 +233,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
   },
 ];
 
-function withRole(servers: Servers, ...roles: readonly Role[]): Servers {
+function withRole(servers: Servers, ...roles: readonly MemberRole[]): Servers {
   return servers.filter(({ role }) => roles.includes(role));
 }
 

@@ -7,7 +7,7 @@ import { readSettings } from "../../../monitor/read-settings.ts";
 import {
   isApache,
   readPairs,
-  type ServerState,
+  type ServerReport,
   stateOf,
   withCachedResponses,
 } from "../../../monitor/server-state.ts";
@@ -17,7 +17,7 @@ import { type OptionValues, optionValues } from "../config/option-values.ts";
 const JVM_PROPERTY = /^(com\.sun\.management\.jmxremote\.port$|java\.security\.)/;
 
 /** All that a server tells about itself. What it does not tell is empty or undefined. */
-export interface ServerDetails extends ServerState {
+export interface ServerDetails extends ServerReport {
   readonly settings: FileSettings;
   readonly options: OptionValues;
   readonly environment: ReadonlyMap<string, string>;

@@ -5,7 +5,7 @@ import {
   isShortOfDescriptors,
   STORM_PER_S,
 } from "../../../monitor/health-rules.ts";
-import { isApache, releaseOf, type ServerState } from "../../../monitor/server-state.ts";
+import { isApache, releaseOf, type ServerReport } from "../../../monitor/server-state.ts";
 import { COUNTER_MAX } from "../../../protocol/zxid.ts";
 import type { Check } from "../check.ts";
 import { MAKE_ROOM } from "../data/directory-checks.ts";
@@ -15,7 +15,7 @@ import type { ServerDetails } from "./read-server.ts";
 
 /** Two readings of one server. */
 export interface ServerFacts extends ServerDetails {
-  readonly before: ServerState;
+  readonly before: ServerReport;
   /** The time between the readings. */
   readonly seconds: number;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Membership } from "../../../../src/core/quorum/membership.ts";
 import { memberLines } from "../../../../src/core/quorum/membership-text.ts";
-import { decideReconfig, type ReconfigRequest } from "../../../../src/core/quorum/reconfig.ts";
+import { decideReconfig, type ReconfigChange } from "../../../../src/core/quorum/reconfig.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { membershipOf, PLAIN_RULES } from "../../../support/core/membership.ts";
@@ -16,7 +16,7 @@ interface Circumstances {
   connected?: ReadonlySet<number>;
 }
 
-function decide(asked: Partial<ReconfigRequest>, circumstances: Circumstances = {}): string[] | number {
+function decide(asked: Partial<ReconfigChange>, circumstances: Circumstances = {}): string[] | number {
   const { committed = CURRENT, lastSeen = null, allowsStandalone = true, connected = ALL } = circumstances;
   const request = { joining: null, leaving: null, newMembers: null, curConfigId: -1, ...asked };
   const decision = decideReconfig(
@@ -72,7 +72,7 @@ describe("an incremental reconfiguration", () => {
     ["the address of another that joins", { joining: "server.5=a:1:2;3,server.6=a:2:9;4" }],
     ["all leaving", { leaving: "1,2,3,4" }],
     ["one voter left", { leaving: "1,2" }],
-  ] satisfies [string, Partial<ReconfigRequest>][])("is refused with %s", (_, request) => {
+  ] satisfies [string, Partial<ReconfigChange>][])("is refused with %s", (_, request) => {
     expect(decide(request)).toBe(ErrorCode.BADARGUMENTS);
   });
 
