@@ -1,7 +1,16 @@
 // Installs what only some checks need into .cache/, once: other versions of Node.js, and users' tools.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 
 const CACHE = join(import.meta.dirname, "../.cache/package");
@@ -20,6 +29,7 @@ export function installCached(name, packages) {
   // The directory gets its name only when it is complete.
   const next = mkdtempSync(`${directory}.next-`);
   try {
+    chmodSync(next, 0o755);
     writeFileSync(join(next, "package.json"), manifest);
     const args = ["install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund"];
     execFileSync("npm", args, { cwd: next, stdio: "pipe", shell: process.platform === "win32" });
