@@ -3,10 +3,10 @@ import { BackupArchive, isReadable, type Part } from "../../src/backup/backup-ar
 import { isRejection } from "../../src/backup/backup-rejected-error.ts";
 import { directorySource } from "../../src/backup/directory-source.ts";
 import { seriesOf } from "../../src/backup/format/part-name.ts";
+import { directoryStore } from "../../src/backup/locations/directory-store.ts";
+import { FileStore } from "../../src/backup/locations/file-store.ts";
 import { restoreBackup, verifyBackups } from "../../src/backup/restore-backup.ts";
 import { decodeSnapshot } from "../../src/backup/snapshot-stream.ts";
-import { directoryStore } from "../../src/backup/stores/directory-store.ts";
-import { FileStore } from "../../src/backup/stores/file-store.ts";
 import { takeBackup } from "../../src/backup/take-backup.ts";
 import { writeDataDirectory } from "../../src/backup/write-data-directory.ts";
 import { DiskError, type Rng } from "../../src/base/ports.ts";

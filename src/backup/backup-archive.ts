@@ -2,8 +2,8 @@ import { BackupRejectedError, damaged, isRejection } from "./backup-rejected-err
 import type { Chunks } from "./format/byte-stream.ts";
 import type { BackupPassword } from "./format/frame-seal.ts";
 import { decodeContent, decodeHeader, encodePart, type PartHeader } from "./format/part-codec.ts";
+import type { BackupStore, StoredPart } from "./locations/store.ts";
 import { counted, type Progress } from "./progress.ts";
-import type { BackupStore, StoredPart } from "./stores/store.ts";
 
 /** The preamble and the header of a part end within this many bytes. */
 const HEADER_BYTES_MAX = 4096;

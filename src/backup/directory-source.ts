@@ -5,9 +5,9 @@ import { installNames, logNames, pathIn, snapshotNames } from "../storage/direct
 import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import { loadDirectory, markedDamage } from "./load-directory.ts";
+import { namesIn } from "./locations/disk-streams.ts";
 import { encodeSnapshot } from "./snapshot-stream.ts";
 import { loggedTxns, type Source } from "./source.ts";
-import { namesIn } from "./stores/disk-streams.ts";
 
 /** The header of a part has a size limit, and a finding can list any number of files. */
 const DAMAGE_BYTES_MAX = 2000;

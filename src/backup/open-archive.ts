@@ -6,10 +6,10 @@ import { BackupArchive } from "./backup-archive.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { BackupPassword } from "./format/frame-seal.ts";
 import { isPartName } from "./format/part-name.ts";
+import { directoryStore } from "./locations/directory-store.ts";
+import { FileStore } from "./locations/file-store.ts";
+import type { BackupStore } from "./locations/store.ts";
 import type { Progress } from "./progress.ts";
-import { directoryStore } from "./stores/directory-store.ts";
-import { FileStore } from "./stores/file-store.ts";
-import type { BackupStore } from "./stores/store.ts";
 
 /** A backup location as an operator names it. */
 export interface ArchiveSettings {
@@ -58,7 +58,7 @@ async function openStore(
   { disk, rng }: Ports,
 ): Promise<BackupStore> {
   if (/^s3:\/\//i.test(location)) {
-    const { S3Store } = await import("./stores/s3-store.ts");
+    const { S3Store } = await import("./locations/s3-store.ts");
     return new S3Store(location, s3Endpoint ?? undefined);
   }
   if (location === "" || /^\w{2,}:\//.test(location)) {

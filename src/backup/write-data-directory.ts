@@ -6,10 +6,10 @@ import { openDataDirectory } from "../storage/directory/data-directory.ts";
 import { isSnapshotLeftover, pathIn, snapshotName } from "../storage/directory/file-names.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
 import type { ServerDirectories } from "./directory-source.ts";
+import { makeDurableDirectory, namesIn, writeChunks } from "./locations/disk-streams.ts";
 import { counted, type Progress } from "./progress.ts";
 import type { RestoredData } from "./restore-backup.ts";
 import { encodeSnapshot, snapshotBytesOf } from "./snapshot-stream.ts";
-import { makeDurableDirectory, namesIn, writeChunks } from "./stores/disk-streams.ts";
 
 /** Refuses directories that hold data. What an interrupted restore has left does not count. */
 export async function requireNoData(

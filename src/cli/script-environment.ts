@@ -3,6 +3,7 @@ import { hostname, userInfo } from "node:os";
 import { dirname, join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { splitFlags } from "../config/settings.ts";
+import type { Variables } from "../tools/differences/environment-file.ts";
 
 /** The settings derived from the command line and the environment variables of Apache's scripts (configuration 7). */
 export interface ScriptEnvironment {
@@ -25,8 +26,7 @@ export interface ScriptEnvironment {
   readonly jmxLines: readonly string[];
 }
 
-/** Environment variables, any of which may be unset. */
-export type Variables = Readonly<Record<string, string | undefined>>;
+export type { Variables };
 
 /** A parsed script invocation: `[--config DIR] VERB [cfgfile]`. */
 export interface ScriptInvocation {

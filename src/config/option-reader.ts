@@ -1,7 +1,7 @@
 import type { ConfigNotice } from "./config.ts";
 import { type ConfigProblem, showHidden } from "./config-error.ts";
 import { nearestKey } from "./known-keys.ts";
-import type { Option, Options, ValuesOf } from "./option.ts";
+import type { Option, OptionSection, ValuesOf } from "./option.ts";
 import type { FileSettings, Setting } from "./settings.ts";
 import { commentWarning, hasComment, pathWarning } from "./value-warnings.ts";
 
@@ -22,7 +22,7 @@ export class OptionReader {
   }
 
   /** Reads all options of one section. */
-  section<Rows extends Options>(rows: Rows): ValuesOf<Rows> {
+  section<Rows extends OptionSection>(rows: Rows): ValuesOf<Rows> {
     const values = Object.entries(rows).map(([field, option]) => [field, this.read(option)]);
     return Object.fromEntries(values) as ValuesOf<Rows>;
   }

@@ -81,7 +81,7 @@ function complete<T>(spec: OptionSpec<T>, properties: readonly string[], isNamed
 }
 
 /** The rows of a section, by the field of the configuration that each fills. */
-export type Options = Readonly<Record<string, Option<unknown>>>;
+export type OptionSection = Readonly<Record<string, Option<unknown>>>;
 
 /** The type of a configuration section, derived from its rows. The fields keep the rows' comments. */
 export type ValuesOf<Rows> = {

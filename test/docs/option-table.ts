@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
-import type { Fields, OptionRow, Options } from "../../src/base/arguments/index.ts";
+import type { Fields, OptionDocRow, Options } from "../../src/base/arguments/index.ts";
 import { tableOf } from "./generated-section.ts";
 
 /**
@@ -31,7 +31,7 @@ export function optionTable(file: string, name: string, description: Options<Fie
  */
 export function withoutDefault(
   text: string,
-  { name, fallback }: Pick<OptionRow, "name" | "fallback">,
+  { name, fallback }: Pick<OptionDocRow, "name" | "fallback">,
 ): string {
   const [, meaning, told] = /^(.*?) Default: (.*)\.$/.exec(text) ?? [];
   if (meaning === undefined) return text;

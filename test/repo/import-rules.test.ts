@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { breaches } from "../support/repository/import-rules.ts";
+import { breaches, cycles } from "../support/repository/import-rules.ts";
 import { parseSource, sourceFiles, strip } from "../support/repository/source-tree.ts";
 
 const breachesOf = (path: string, source: string): string[] => breaches([parseSource(path, source)]);
@@ -10,11 +10,15 @@ describe("who may import whom", () => {
     expect(files.length).toBeGreaterThan(20);
     expect(breaches(files)).toEqual([]);
   });
+
+  it("leaves no cycle in the benchmarks and the reliability tools", () => {
+    expect(cycles(sourceFiles("bench", "reliability"))).toEqual([]);
+  });
 });
 
-describe("the rule itself rings", () => {
+describe("the check fails", () => {
   it.each([
-    ["a ring above", "src/core/x.ts", 'import { a } from "../server/a.ts";', /core must not import server/],
+    ["a layer above", "src/core/x.ts", 'import { a } from "../server/a.ts";', /core must not import server/],
     [
       "a sibling",
       "src/storage/x.ts",
@@ -88,12 +92,13 @@ describe("the rule itself rings", () => {
     expect(breachesOf(path, source).join("\n")).toMatch(expected);
   });
 
-  it("on a cycle, but not on one of types only", () => {
+  it.each([
+    ["values", 'import { a } from "./a.ts";'],
+    ["types", 'import type { A } from "./a.ts";'],
+    ["a dynamic import", 'const a = import("./a.ts");'],
+  ])("on a cycle through %s", (_what, source) => {
     const a = parseSource("src/core/a.ts", 'import { b } from "./b.ts";');
-    expect(breaches([a, parseSource("src/core/b.ts", 'import { a } from "./a.ts";')]).join()).toMatch(
-      /import cycle/,
-    );
-    expect(breaches([a, parseSource("src/core/b.ts", 'import type { A } from "./a.ts";')])).toEqual([]);
+    expect(breaches([a, parseSource("src/core/b.ts", source)]).join()).toMatch(/import cycle/);
   });
 
   it("does not take words in comments and strings for code", () => {

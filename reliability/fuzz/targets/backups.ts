@@ -14,9 +14,9 @@ import {
   TAG_BYTES,
 } from "../../../src/backup/format/frame-seal.ts";
 import { decodeContent, decodeHeader } from "../../../src/backup/format/part-codec.ts";
+import { FileStore } from "../../../src/backup/locations/file-store.ts";
 import { openArchive } from "../../../src/backup/open-archive.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
-import { FileStore } from "../../../src/backup/stores/file-store.ts";
 import { firstLine } from "../../../src/base/decode-text.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Secret } from "../../../src/base/secret.ts";

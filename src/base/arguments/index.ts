@@ -3,7 +3,7 @@
 export {
   type Complete,
   type Fields,
-  type OptionRow,
+  type OptionDocRow,
   Options,
   type OptionsOf,
   options,

@@ -23,7 +23,7 @@ export type Complete<F> = {
 };
 
 /** One row of an options table in the manual. The row's description comes from the option's doc comment. */
-export interface OptionRow {
+export interface OptionDocRow {
   readonly name: string;
   readonly expected: string;
   /** The default as text: "" if there is none, or "required" for a required option. */
@@ -106,7 +106,7 @@ export class Options<F extends Fields> extends Schema<Given<F>> {
   }
 
   /** Returns the rows of the options table in the manual. */
-  rows(): OptionRow[] {
+  rows(): OptionDocRow[] {
     return this.#names.map((name) => {
       const { expected, presence, fallback, fallbackText } = this.fields[name]!;
       const isPlain =

@@ -15,7 +15,7 @@ import { synopsis, usageLines } from "./output/usage.ts";
 import { parseOptions } from "./parsing/option-parser.ts";
 import { takeJson } from "./parsing/program-arguments.ts";
 import { tokenize } from "./parsing/tokenize.ts";
-import { Connection, type OpenClient } from "./session/connection.ts";
+import { type OpenClient, ShellConnection } from "./session/connection.ts";
 import { guardedClient } from "./session/guarded-client.ts";
 import type { OtherSession, ShellControl } from "./shell-control.ts";
 import { LineHistory } from "./terminal/line-history.ts";
@@ -37,7 +37,7 @@ export interface ShellOptions {
 export class Shell implements ShellControl {
   readonly #options: ShellOptions;
   readonly #history = new LineHistory();
-  #connection: Connection | undefined;
+  #connection: ShellConnection | undefined;
   #server: string;
   /** True if commands come from the prompt or a script rather than from the program's arguments. */
   #isSession = false;
@@ -56,7 +56,7 @@ export class Shell implements ShellControl {
   }
 
   /** The current connection. The prompt shows its state, together with `server` and `number`. */
-  get connection(): Connection | undefined {
+  get connection(): ShellConnection | undefined {
     return this.#connection;
   }
 
@@ -77,7 +77,7 @@ export class Shell implements ShellControl {
   }
 
   #open(server: string): void {
-    this.#connection = new Connection(server, this.#options.open, (event) => this.#printEvent(event));
+    this.#connection = new ShellConnection(server, this.#options.open, (event) => this.#printEvent(event));
     this.#server = server;
     this.#isUntried = true;
   }
@@ -296,7 +296,7 @@ export class Shell implements ShellControl {
   }
 
   async openOther(connectString: string): Promise<OtherSession> {
-    const other = new Connection(connectString, this.#options.open, () => undefined);
+    const other = new ShellConnection(connectString, this.#options.open, () => undefined);
     try {
       await other.ready(this.#options.timeoutMs, undefined, this.#signal);
     } catch (error) {

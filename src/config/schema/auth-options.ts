@@ -1,4 +1,4 @@
-import { NOW, type Options, passThrough } from "../option.ts";
+import { NOW, type OptionSection, passThrough } from "../option.ts";
 import { digestAlgorithm, list, orNull, principalRules, secret, text } from "../text-type.ts";
 import { bool, offUnlessYes } from "../value-type.ts";
 
@@ -166,7 +166,7 @@ export const authOptions = {
       reason: "Apache does not read it either; tickets are renewed whenever that is needed",
     },
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 /** The keys that `resolve-auth.ts` combines into lists of schemes and super users. */
 export const authSwitches = {
@@ -212,7 +212,7 @@ export const authSwitches = {
     importance: "should",
     since: "3.6",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 /** `authProvider.<any>`: every key with this prefix names a provider class. */
 export const AUTH_PROVIDER_PREFIX = "authProvider.";

@@ -1,5 +1,5 @@
 import { hoursOrDuration } from "../duration-type.ts";
-import { type Options, passThrough } from "../option.ts";
+import { type OptionSection, passThrough } from "../option.ts";
 import { orNull, text } from "../text-type.ts";
 import { integer } from "../value-type.ts";
 
@@ -38,4 +38,4 @@ export const backupOptions = {
   }),
   /** The URL of an S3-compatible store other than Amazon's. */
   s3Endpoint: passThrough({ key: "backup.s3.endpoint", type: orNull(text("URL")), default: null, ...OURS }),
-} satisfies Options;
+} satisfies OptionSection;

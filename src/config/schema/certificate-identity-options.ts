@@ -1,4 +1,4 @@
-import { type Option, type OptionSpec, type Options, passThrough } from "../option.ts";
+import { type Option, type OptionSection, type OptionSpec, passThrough } from "../option.ts";
 import { javaPattern } from "../pattern-type.ts";
 import { choice } from "../text-type.ts";
 import { integer } from "../value-type.ts";
@@ -56,4 +56,4 @@ export const certificateIdentityOptions = {
     default: 0,
     ...ROW,
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,4 +1,4 @@
-import { named, type Options, passThrough } from "../option.ts";
+import { named, type OptionSection, passThrough } from "../option.ts";
 import { bindAddress, ratio } from "../text-type.ts";
 import { bool, integer, port } from "../value-type.ts";
 
@@ -126,7 +126,7 @@ export const clientsOptions = {
     importance: "should",
     since: "3.7.2",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 /** The token bucket in front of new sessions. */
 export const throttleOptions = {
@@ -226,4 +226,4 @@ export const throttleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,4 +1,4 @@
-import { ENSEMBLE, ENSEMBLE_LATER, named, type Options } from "../option.ts";
+import { ENSEMBLE, ENSEMBLE_LATER, named, type OptionSection } from "../option.ts";
 import { text } from "../text-type.ts";
 import { bool, integer } from "../value-type.ts";
 import { quorumNamed, quorumPassThrough } from "./ensemble-options.ts";
@@ -22,7 +22,7 @@ export const observersPersistOptions = {
     importance: "should",
     since: "3.4.6",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 const multiAddress = { importance: "rarely", since: "3.6" } as const;
 
@@ -54,7 +54,7 @@ export const multiAddressOptions = {
     ...multiAddress,
     effect: ENSEMBLE_LATER,
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 const sasl = { importance: "should", since: "3.4.10", effect: ENSEMBLE } as const;
 
@@ -103,4 +103,4 @@ export const quorumSaslOptions = {
     ...sasl,
     importance: "rarely",
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -4,8 +4,8 @@ import {
   ENSEMBLE_LATER,
   named,
   type Option,
+  type OptionSection,
   type OptionSpec,
-  type Options,
   passThrough,
 } from "../option.ts";
 import { choice, orNull, text } from "../text-type.ts";
@@ -313,4 +313,4 @@ export const ensembleOptions = {
     since: "3.6",
     effect: ENSEMBLE_LATER,
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,4 +1,4 @@
-import { named, type Options, passThrough } from "../option.ts";
+import { named, type OptionSection, passThrough } from "../option.ts";
 import { orNull, text } from "../text-type.ts";
 import { bool } from "../value-type.ts";
 
@@ -32,4 +32,4 @@ export const filesOptions = {
     importance: "should",
     since: "3.5",
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,5 +1,5 @@
 import { parseDuration } from "../../base/duration.ts";
-import { type Options, passThrough } from "../option.ts";
+import { type OptionSection, passThrough } from "../option.ts";
 import type { ValueType } from "../value-type.ts";
 
 /** The value of `history.keep`. Null means no limit of that kind. */
@@ -56,4 +56,4 @@ export const historyOptions = {
     importance: "should",
     since: "Menagerie 0.2",
   }),
-} satisfies Options;
+} satisfies OptionSection;

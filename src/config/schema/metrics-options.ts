@@ -1,5 +1,5 @@
 import { Secret } from "../../base/secret.ts";
-import { type Effect, named, type Option, type Options, passThrough } from "../option.ts";
+import { type Effect, named, type Option, type OptionSection, passThrough } from "../option.ts";
 import { className, list, orNull, ratio, secret, text } from "../text-type.ts";
 import { bool, integer, optionalPort, type ValueType } from "../value-type.ts";
 
@@ -133,7 +133,7 @@ export const metricsOptions = {
     importance: "rarely",
     since: "3.10",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 function pathStat<T>(key: string, type: ValueType<T>, value: NoInfer<T>, defaultText?: string): Option<T> {
   return passThrough<T>({
@@ -165,4 +165,4 @@ export const pathStatsOptions = {
   delayMs: pathStat("delay", integer("min", { min: 1, scale: 60_000 }), 300_000, "5"),
   /** Paths per report. */
   topPathsMax: pathStat("topPathMax", integer("paths", { min: 1 }), 20),
-} satisfies Options;
+} satisfies OptionSection;

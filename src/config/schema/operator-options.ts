@@ -1,5 +1,6 @@
+import type { LogLevel } from "../../base/ports.ts";
 import { memberUrls } from "../member-urls.ts";
-import { named, type Option, type Options, passThrough } from "../option.ts";
+import { named, type Option, type OptionSection, passThrough } from "../option.ts";
 import { choice, list, orNull, text } from "../text-type.ts";
 import { bool, integer, port } from "../value-type.ts";
 
@@ -169,7 +170,7 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 export const auditOptions = {
   /** Logs one line for every change and for every refused change. */
@@ -180,7 +181,7 @@ export const auditOptions = {
     importance: "should",
     since: "3.6",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
 /** The options for logging and for the pause monitor. */
 export const logOptions = {
@@ -246,10 +247,9 @@ export const logOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-} satisfies Options;
+} satisfies OptionSection;
 
-/** The severity of a log line. */
-export type LogLevel = "debug" | "info" | "warn" | "error" | "fatal";
+export type { LogLevel };
 
 const LEVELS = {
   trace: "debug",

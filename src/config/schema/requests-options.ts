@@ -1,4 +1,4 @@
-import { ENSEMBLE, ENSEMBLE_LATER, type Options, passThrough } from "../option.ts";
+import { ENSEMBLE, ENSEMBLE_LATER, type OptionSection, passThrough } from "../option.ts";
 import { bool, integer } from "../value-type.ts";
 
 /** Apache's default of `jute.maxbuffer`: one byte less than a mebibyte. */
@@ -162,4 +162,4 @@ export const requestsOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,4 +1,4 @@
-import { ENSEMBLE, named, type Options, passThrough } from "../option.ts";
+import { ENSEMBLE, named, type OptionSection, passThrough } from "../option.ts";
 import { bool, integer, type ValueType } from "../value-type.ts";
 
 /** A positive number of milliseconds. For 0, the message is Apache's "tickTime is not set". */
@@ -67,4 +67,4 @@ export const sessionsOptions = {
     importance: "should",
     since: "3.6",
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,5 +1,5 @@
 import { millisecondsOrDuration } from "../duration-type.ts";
-import { ENSEMBLE, named, type Options, passThrough } from "../option.ts";
+import { ENSEMBLE, named, type OptionSection, passThrough } from "../option.ts";
 import { choice, hoursOrInterval, ratio } from "../text-type.ts";
 import { bool, integer, onUnlessNo } from "../value-type.ts";
 import { historyOptions } from "./history-options.ts";
@@ -162,4 +162,4 @@ export const storageOptions = {
     since: "3.4",
   }),
   ...historyOptions,
-} satisfies Options;
+} satisfies OptionSection;

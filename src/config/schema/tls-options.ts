@@ -1,5 +1,5 @@
 import { Secret } from "../../base/secret.ts";
-import { type Option, type OptionSpec, type Options, passThrough } from "../option.ts";
+import { type Option, type OptionSection, type OptionSpec, passThrough } from "../option.ts";
 import { choice, list, orNull, secret, text } from "../text-type.ts";
 import { bool, integer } from "../value-type.ts";
 
@@ -111,7 +111,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
       importance: "should",
       since: "3.5.5",
     }),
-  } satisfies Options;
+  } satisfies OptionSection;
 }
 
 export const clientTlsOptions = tlsStoresOptions("ssl.", false);
@@ -136,4 +136,4 @@ export const tlsOptions = {
     since: "3.8.2",
     effect: { kind: "none", reason: "Node's own flag --enable-fips decides which algorithms may be used" },
   }),
-} satisfies Options;
+} satisfies OptionSection;

@@ -1,4 +1,4 @@
-import { type Options, passThrough } from "../option.ts";
+import { type OptionSection, passThrough } from "../option.ts";
 import { bool, integer } from "../value-type.ts";
 
 /** The data tree. */
@@ -62,4 +62,4 @@ export const treeOptions = {
     importance: "should",
     since: "3.7",
   }),
-} satisfies Options;
+} satisfies OptionSection;

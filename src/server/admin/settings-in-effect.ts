@@ -1,13 +1,13 @@
 import type { SettingInfo } from "../../admin/insights.ts";
 import type { Config } from "../../config/config.ts";
 import type { GivenSetting } from "../../config/config-operator.ts";
-import type { Option, Options } from "../../config/option.ts";
+import type { Option, OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
 
 /** Lists every option with its value, its source and its default. Secrets are hidden. */
 export function settingsInEffect(config: Config): SettingInfo[] {
   const sections = config as unknown as Record<string, Record<string, unknown> | undefined>;
-  return Object.entries<Options>(schema).flatMap(([section, options]) =>
+  return Object.entries<OptionSection>(schema).flatMap(([section, options]) =>
     Object.entries(options).map(([field, option]) => {
       const given = config.admin.givenSettings?.[option.key];
       return {

@@ -1,5 +1,5 @@
+import type { BackupStore } from "../../backup/locations/store.ts";
 import { openArchive } from "../../backup/open-archive.ts";
-import type { BackupStore } from "../../backup/stores/store.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { ServerBackupContext } from "./backup-context.ts";

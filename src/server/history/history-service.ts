@@ -2,9 +2,9 @@ import { DiskError } from "../../base/ports.ts";
 import { ReadPolicy } from "../../core/access/read-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
-import { answer } from "../../history/answers/answer.ts";
 import { HistoryUnavailableError } from "../../history/history-errors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
+import { answer } from "../../history/queries/answer.ts";
 import {
   type ClosingLine,
   HistoryError,

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { namesIn } from "../../backup/stores/disk-streams.ts";
+import { namesIn } from "../../backup/locations/disk-streams.ts";
 import type { Disk } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { memberLines } from "../../core/quorum/membership-text.ts";

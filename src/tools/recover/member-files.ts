@@ -1,5 +1,5 @@
+import { readRange, writeChunks } from "../../backup/locations/disk-streams.ts";
 import { encodeSnapshot } from "../../backup/snapshot-stream.ts";
-import { readRange, writeChunks } from "../../backup/stores/disk-streams.ts";
 import type { Disk } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { epochOf } from "../../protocol/zxid.ts";

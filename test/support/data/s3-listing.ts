@@ -1,6 +1,6 @@
-import type { S3Answers, S3Client } from "../../../src/backup/stores/s3-client.ts";
-import { S3Store } from "../../../src/backup/stores/s3-store.ts";
-import type { StoredPart } from "../../../src/backup/stores/store.ts";
+import type { S3Answers, S3Client } from "../../../src/backup/locations/s3-client.ts";
+import { S3Store } from "../../../src/backup/locations/s3-store.ts";
+import type { StoredPart } from "../../../src/backup/locations/store.ts";
 
 /** A page of a listing, as the official client decodes it. */
 export type Page = S3Answers["listObjectsV2"];

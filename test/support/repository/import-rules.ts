@@ -200,14 +200,12 @@ function breachOf(
   return out;
 }
 
-/** Cycles among imports that exist at run time (types are erased and may refer to each other). */
-function cycles(files: readonly SourceFile[]): string[] {
+/** Import cycles, one line each. Imports of types and dynamic imports count too. */
+export function cycles(files: readonly SourceFile[]): string[] {
   const edges = new Map(
     files.map((file) => [
       file.path,
-      file.imports
-        .filter((i) => i.target !== undefined && !i.isTypeOnly && !i.isDynamic)
-        .map((i) => i.target!),
+      file.imports.filter((i) => i.target !== undefined).map((i) => i.target!),
     ]),
   );
   const done = new Set<string>();

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
-import { directoryStore } from "../../../src/backup/stores/directory-store.ts";
-import { makeDurableDirectory, writeChunks } from "../../../src/backup/stores/disk-streams.ts";
-import { FileStore } from "../../../src/backup/stores/file-store.ts";
+import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
+import { makeDurableDirectory, writeChunks } from "../../../src/backup/locations/disk-streams.ts";
+import { FileStore } from "../../../src/backup/locations/file-store.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { newDisk, traced } from "../../support/data/storage.ts";
 

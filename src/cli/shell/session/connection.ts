@@ -8,7 +8,7 @@ import { type ShellEvent, stateEvent, watchEvent } from "../output/event-text.ts
 import type { ShellClient, ShellWatch } from "./shell-client.ts";
 import { WatchLedger } from "./watch-ledger.ts";
 
-/** The client methods that {@link Connection} needs in addition to those that commands use. */
+/** The client methods that {@link ShellConnection} needs in addition to those that commands use. */
 export interface HeldClient extends ShellClient {
   on(event: "state", callback: (state: ClientState) => void): () => void;
   removeWatches(path: string, kind: WatchKind): Promise<void>;
@@ -22,7 +22,7 @@ export type OpenClient = (connectString: string, log: Log) => HeldClient;
 const DEAD: ReadonlySet<ClientState> = new Set<ClientState>(["expired", "authFailed", "closed"]);
 
 /** The shell's session with the servers of one connect string. */
-export class Connection {
+export class ShellConnection {
   readonly connectString: string;
   readonly #client: HeldClient;
   readonly #print: (event: ShellEvent) => void;

@@ -1,6 +1,6 @@
 import { AuthFailedError, ConnectionError, DeadlineError } from "../../../client/errors.ts";
 import { commandError } from "../output/error-text.ts";
-import type { Connection } from "./connection.ts";
+import type { ShellConnection } from "./connection.ts";
 import type { ShellClient } from "./shell-client.ts";
 
 /** The methods that need a connection. `addAuth` is not listed, because credentials can wait for the next one. */
@@ -27,7 +27,11 @@ const CALLS = [
  * Wraps the client so that each call first waits for a connection, and fails if no server can be reached. The plain
  * client would queue the call instead. A shell user needs a prompt error, and a failed command must not run later.
  */
-export function guardedClient(connection: Connection, timeoutMs: number, signal: AbortSignal): ShellClient {
+export function guardedClient(
+  connection: ShellConnection,
+  timeoutMs: number,
+  signal: AbortSignal,
+): ShellClient {
   const guarded: Record<string, unknown> = {
     batches: (...args: Parameters<ShellClient["batches"]>) => connection.client.batches(...args),
     addAuth: (scheme: string, auth: string | null) => connection.client.addAuth(scheme, auth),

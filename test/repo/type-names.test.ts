@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { parseSource, type SourceFile, sourceFiles } from "../support/repository/source-tree.ts";
+
+/** Names that two files still export. Rename the internal type and remove its name here; add none. */
+const KNOWN = ["Input", "LogRecord", "MachineOptions", "Ready", "Vote", "WatchEventType", "WatchTable"];
+
+/** The files of each type name that more than one file exports. */
+function sharedNames(files: readonly SourceFile[]): Record<string, string[]> {
+  const paths = new Map<string, Set<string>>();
+  for (const { path, code } of files) {
+    for (const [, name] of code.matchAll(/^export (?:abstract )?(?:class|interface|type) (\w+)/gm))
+      paths.set(name!, (paths.get(name!) ?? new Set<string>()).add(path));
+  }
+  return Object.fromEntries([...paths].filter(([, at]) => at.size > 1).map(([name, at]) => [name, [...at]]));
+}
+
+test("no two files in src/ export types of the same name", () => {
+  const expected = Object.fromEntries(KNOWN.map((name) => [name, [expect.any(String), expect.any(String)]]));
+  expect(sharedNames(sourceFiles("src"))).toEqual(expected);
+});
+
+test("the check finds a second declaration, but not a re-export", () => {
+  const files = [
+    parseSource("src/a.ts", "export class A {}\nexport type B = 1;"),
+    parseSource("src/b.ts", 'export interface A {}\nexport type { B } from "./a.ts";'),
+  ];
+  expect(sharedNames(files)).toEqual({ A: ["src/a.ts", "src/b.ts"] });
+});
