@@ -2,7 +2,15 @@ import { expect, test } from "vitest";
 import { parseSource, type SourceFile, sourceFiles } from "../support/repository/source-tree.ts";
 
 /** Names that two files still export. Rename the internal type and remove its name here; add none. */
-const KNOWN = ["Input", "LogRecord", "MachineOptions", "Ready", "Vote", "WatchEventType", "WatchTable"];
+const KNOWN: readonly string[] = [
+  "Input",
+  "LogRecord",
+  "MachineOptions",
+  "Ready",
+  "Vote",
+  "WatchEventType",
+  "WatchTable",
+];
 
 /** The files of each type name that more than one file exports. */
 function sharedNames(files: readonly SourceFile[]): Record<string, string[]> {

@@ -9,8 +9,6 @@ export interface Import {
   readonly specifier: string;
   /** Repository path of the file it names, for relative imports. */
   readonly target: string | undefined;
-  readonly isTypeOnly: boolean;
-  readonly isDynamic: boolean;
 }
 
 export interface SourceFile {
@@ -117,29 +115,16 @@ function importsOf(path: string, source: string): Import[] {
       : undefined;
   const found: Import[] = [];
   for (const match of withoutComments.matchAll(STATIC)) {
-    const clause = match[3] ?? "";
     if (match[1] === "export" && match[3] === undefined) continue;
-    const names = /\{([\s\S]*)\}/.exec(clause)?.[1];
-    const everyNameIsType =
-      names !== undefined &&
-      /^\s*\{/.test(clause) &&
-      names
-        .split(",")
-        .filter((name) => name.trim() !== "")
-        .every((name) => /^\s*type\s/.test(name));
     found.push({
       specifier: match[4]!,
       target: resolveTarget(match[4]!),
-      isTypeOnly: match[2] !== undefined || everyNameIsType,
-      isDynamic: false,
     });
   }
   for (const match of withoutComments.matchAll(DYNAMIC)) {
     found.push({
       specifier: match[1]!,
       target: resolveTarget(match[1]!),
-      isTypeOnly: false,
-      isDynamic: true,
     });
   }
   return found;
