@@ -1,5 +1,6 @@
 import { isMainThread } from "node:worker_threads";
 import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
+import { updateSeeds } from "./bugs/update-seeds.ts";
 import { runMatrix } from "./damage/matrix-command.ts";
 import { runRecoveryMatrix } from "./recovery/recovery-command.ts";
 import type { EnsembleRun } from "./run/ensemble-run.ts";
@@ -9,6 +10,7 @@ import {
   number,
   recoverySelection,
   run,
+  selectedBugs,
   USAGE,
   values,
 } from "./run/run-options.ts";
@@ -111,6 +113,8 @@ async function main(): Promise<number> {
     console.log(USAGE);
     return 0;
   }
+  if (values["update-seeds"])
+    return (await updateSeeds(selectedBugs(), process.cwd(), console.log)) === 0 ? 0 : 1;
   if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await ringAll();

@@ -1,12 +1,12 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { PLANTED_BUGS } from "../bugs/planted-bugs.ts";
+import { KNOWN_BUGS, type KnownBug, PLANTED_BUGS } from "../bugs/planted-bugs.ts";
 import { MATRIX_CASES } from "../damage/matrix.ts";
 import type { ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
 import { MODE_NAMES, type ModeName } from "../modes/mode.ts";
 import type { Selection } from "../recovery/recovery-command.ts";
 import { SHAPE_NAMES, type ShapeName } from "../shapes/shape.ts";
-import { type EnsembleRun, type PlantedBug, runEnsemble } from "./ensemble-run.ts";
+import { type EnsembleRun, runEnsemble } from "./ensemble-run.ts";
 
 /** What `--help` prints. */
 export const USAGE = `npm run sim -- [options]
@@ -23,6 +23,7 @@ export const USAGE = `npm run sim -- [options]
   --rest         servers put snapshots off, as with snapshot.minInterval
   --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
   --bug all      each of them at its known seed, or else at the first of --seeds seeds at which a checker fails
+  --update-seeds replaces the known seeds that no longer detect their bugs, in the sources; with --bug, only that one
   --outcomes     only checkers of what clients and histories show, not of each step that leads there
   --matrix       all ${MATRIX_CASES} ways to damage four log entries on three servers; --seed varies damage and timing
   --case N       only this case of --matrix, from 0 to ${MATRIX_CASES - 1}, with a readable trace
@@ -77,6 +78,7 @@ export const { values } = parseArgs({
     "log-dir": { type: "boolean", default: false },
     rest: { type: "boolean", default: false },
     outcomes: { type: "boolean", default: false },
+    "update-seeds": { type: "boolean", default: false },
     quiet: { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   },
@@ -96,7 +98,12 @@ function shapeNamed(name: string): ShapeName {
   return shape;
 }
 
-function bugOf(name: string): PlantedBug {
+/** The bug that `--bug` names, or else all. */
+export function selectedBugs(): readonly KnownBug[] {
+  return values.bug === undefined || values.bug === "all" ? KNOWN_BUGS : [bugOf(values.bug)];
+}
+
+function bugOf(name: string): KnownBug {
   const bug = PLANTED_BUGS.get(name);
   if (bug === undefined)
     throw new Error(`no bug is called ${name}; there are ${[...PLANTED_BUGS.keys()].join(", ")}`);

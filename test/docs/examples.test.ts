@@ -51,7 +51,8 @@ it("every example file belongs to a page, and every page to an example", () => {
 
 it("the recipes that the pages name exist", () => {
   for (const name of Object.keys(EXAMPLES)) {
-    const [introduction] = readDocs(`examples/${name}.md`).split("## The program") as [string];
+    const [beforeProgram] = readDocs(`examples/${name}.md`).split("<!-- begin program -->") as [string];
+    const introduction = beforeProgram.slice(0, beforeProgram.lastIndexOf("\n## "));
     const paragraph = introduction.trim().split("\n\n").at(-1)!;
     const recipeNames = [...paragraph.matchAll(/`([A-Z][A-Za-z]+)`/g)].map(([, recipe]) => recipe);
     if (name !== "master-worker") expect(recipeNames, name).not.toEqual([]);

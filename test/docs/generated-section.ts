@@ -42,3 +42,9 @@ export function tableRows(text: string): string[][] {
         .map((cell) => cell.trim()),
     );
 }
+
+/** The rows of the table that has a row starting with the cell `key`. Unlike a heading, a key survives rewording. */
+export function tableWith(text: string, key: string): string[][] {
+  const tables = text.split(/\n(?!\|)/).map(tableRows);
+  return tables.find((rows) => rows.some(([first]) => first === key)) ?? [];
+}

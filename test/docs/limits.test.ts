@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { ADMIN_LIMITS_DEFAULT } from "../../src/admin/http/limits.ts";
 import { WAITING_BYTES_MAX } from "../../src/cli/log-output.ts";
 import { CONNECTION_IDS_MAX } from "../../src/core/auth/auth-scheme.ts";
@@ -13,41 +13,33 @@ import { SAME_LINES_MAX } from "../../src/server/logging/flood-limit.ts";
 import { OUTPUT_BYTES_MAX } from "../../src/transport/client-connection.ts";
 import { readDocs, tableRows } from "./generated-section.ts";
 
-const chapters = readDocs("limits.md").split(/^## /m);
-const rowsOf = (title: string): string[][] =>
-  tableRows(chapters.find((text) => text.startsWith(title)) ?? "");
+const { headerBytesMax, bodyBytesMax, connectionsMax, headerTimeoutMs, requestTimeoutMs } =
+  ADMIN_LIMITS_DEFAULT;
 
-/** The first number in the second cell of the row that begins with `what`. */
-function limitOf(title: string, what: string): number {
-  const row = rowsOf(title).find(([first]) => first!.startsWith(what));
-  return Number(/\d[\d,]*/.exec(row?.[1] ?? "")?.[0].replaceAll(",", ""));
-}
+/** The page marks the row of each limit with `<!-- NAME -->`, and gives timeouts in seconds. */
+const LIMITS = {
+  FRAME_BYTES_MAX,
+  OUTPUT_BYTES_MAX,
+  MULTI_READ_BYTES_MAX,
+  CONNECTION_IDS_MAX,
+  TTL_MS_MAX,
+  EPOCH_MAX,
+  ADDRESS_BYTES_MAX,
+  NOTIFICATION_BYTES_MAX,
+  AUTHINFO_COUNT_MAX,
+  LEARNER_BYTES_MAX,
+  SAME_LINES_MAX,
+  WAITING_BYTES_MAX,
+  headerBytesMax,
+  bodyBytesMax,
+  connectionsMax,
+  headerTimeoutMs: headerTimeoutMs / 1000,
+  requestTimeoutMs: requestTimeoutMs / 1000,
+};
 
-describe("docs/limits.md", () => {
-  it.each([
-    ["Clients", "a request", FRAME_BYTES_MAX],
-    ["Clients", "bytes that wait for a client", OUTPUT_BYTES_MAX],
-    ["Clients", "results of one multiRead", MULTI_READ_BYTES_MAX],
-    ["Clients", "identities of one connection", CONNECTION_IDS_MAX],
-    ["Clients", "a TTL", TTL_MS_MAX],
-    ["Clients", "epochs of an ensemble", EPOCH_MAX],
-    ["Limits between servers", "election port: addresses", ADDRESS_BYTES_MAX],
-    ["Limits between servers", "a notification", NOTIFICATION_BYTES_MAX],
-    ["Limits between servers", "identities of a client", AUTHINFO_COUNT_MAX],
-    ["Limits between servers", "bytes that wait for one learner", LEARNER_BYTES_MAX],
-    ["The log", "warnings", SAME_LINES_MAX],
-    ["The log", "what waits", WAITING_BYTES_MAX],
-  ])("%s: %s", (title, what, limit) => {
-    expect(limitOf(title, what)).toBe(limit);
-  });
+const rows = tableRows(readDocs("limits.md"));
 
-  it("tells those of the AdminServer", () => {
-    expect(rowsOf("AdminServer").map(([, limit]) => limit)).toEqual([
-      `${ADMIN_LIMITS_DEFAULT.headerBytesMax} bytes`,
-      `${ADMIN_LIMITS_DEFAULT.bodyBytesMax} bytes`,
-      String(ADMIN_LIMITS_DEFAULT.connectionsMax),
-      `${ADMIN_LIMITS_DEFAULT.headerTimeoutMs / 1000} s`,
-      `${ADMIN_LIMITS_DEFAULT.requestTimeoutMs / 1000} s`,
-    ]);
-  });
+it.each(Object.entries(LIMITS))("docs/limits.md states the value of %s", (name, limit) => {
+  const row = rows.find(([what]) => what!.includes(`<!-- ${name} -->`));
+  expect(Number(/\d[\d,]*/.exec(row?.[1] ?? "")?.[0].replaceAll(",", ""))).toBe(limit);
 });

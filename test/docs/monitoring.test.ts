@@ -2,19 +2,13 @@ import { describe, expect, it } from "vitest";
 import type { FourLetterWord } from "../../src/admin/four-letter-words/word.ts";
 import { FOUR_LETTER_WORDS } from "../../src/admin/four-letter-words/word-table.ts";
 import { ADMIN_COMMANDS } from "../../src/admin/http/command-table.ts";
-import { readDocs, tableRows } from "./generated-section.ts";
+import { readDocs, tableWith } from "./generated-section.ts";
 
-function chapter(page: string, title: string): string {
-  const chapters = readDocs(page).split(/^## /m);
-  return chapters.find((text) => text.startsWith(title)) ?? "";
-}
+const page = readDocs("monitoring.md");
 
 describe("docs/monitoring.md", () => {
   it("has a row for every four-letter word, and tells what it needs", () => {
-    const rows = tableRows(chapter("monitoring.md", "Four-letter words")).map(([word, needs]) => [
-      word,
-      needs,
-    ]);
+    const rows = tableWith(page, "`wchp`").map(([word, needs]) => [word, needs]);
     const words = Object.entries<FourLetterWord>(FOUR_LETTER_WORDS);
     expect(rows).toEqual(
       words.map(([name, word]) => [
@@ -25,7 +19,7 @@ describe("docs/monitoring.md", () => {
   });
 
   it("has a row for every admin command with its aliases, its method and its needs", () => {
-    const rows = tableRows(chapter("monitoring.md", "AdminServer")).filter((cells) => cells.length === 5);
+    const rows = tableWith(page, "`system_properties`");
     const expected = Object.entries(ADMIN_COMMANDS).map(([name, command]) => [
       `\`${name}\``,
       command.aliases.map((alias) => `\`${alias}\``).join(" "),

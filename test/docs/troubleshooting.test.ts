@@ -19,10 +19,9 @@ function printedTexts(): string {
 }
 
 it("docs/troubleshooting.md quotes only messages that the product prints", () => {
-  const messages = readDocs("troubleshooting.md").split("\n## Messages\n")[1]!;
-  const quoted = tableRows(messages).flatMap(([cell]) =>
-    [...cell!.matchAll(/`([^`]+)`/g)].map(([, text]) => text!),
-  );
+  // Only the tables of messages have three columns: message, cause and advice.
+  const messages = tableRows(readDocs("troubleshooting.md")).filter((cells) => cells.length === 3);
+  const quoted = messages.flatMap(([cell]) => [...cell!.matchAll(/`([^`]+)`/g)].map(([, text]) => text!));
   expect(quoted.length).toBeGreaterThan(40);
   const printed = printedTexts();
   const parts = quoted.flatMap((text) => text.split("…")).map((part) => part.trim());

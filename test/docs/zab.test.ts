@@ -1,7 +1,9 @@
 import { readdirSync } from "node:fs";
 import { expect, it } from "vitest";
-import { readDocs, tableRows } from "./generated-section.ts";
+import { KNOWN_BUGS } from "../../sim/bugs/planted-bugs.ts";
+import { readDocs, tableWith } from "./generated-section.ts";
 
+const citedByBugs = KNOWN_BUGS.flatMap(({ source }) => source.match(/\bS\d+\b/g) ?? []);
 const ROOT = new URL("../../", import.meta.url);
 
 function filesBelow(directory: string): Set<string> {
@@ -10,8 +12,12 @@ function filesBelow(directory: string): Set<string> {
 }
 
 it("docs/zab.md says of every invariant who guards it, and names nothing that is not there", () => {
-  const rows = tableRows(readDocs("zab.md").split("## What must hold")[1]!);
-  expect(rows.map(([id]) => id)).toEqual(Array.from({ length: 27 }, (_, at) => `S${at + 1}`));
+  const rows = tableWith(readDocs("zab.md"), "S1");
+  const specified = tableWith(readDocs("protocol/quorum-protocol.md"), "S1");
+  expect(specified).not.toEqual([]);
+  const ids = rows.map(([id]) => id);
+  expect(ids).toEqual(ids.map((_, at) => `S${at + 1}`));
+  expect(ids).toEqual(expect.arrayContaining([...specified.map(([id]) => id), ...citedByBugs]));
   const known = new Set([...filesBelow("sim"), ...filesBelow("test")]);
   for (const [id, , guards] of rows) {
     const names = [...guards!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!.replace(/\/$/, ""));

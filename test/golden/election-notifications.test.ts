@@ -23,7 +23,7 @@ function payloadsOf(capture: string): Buffer[] {
     });
 }
 
-describe("notifications between Apache servers", () => {
+describe("notifications between Apache servers (C2)", () => {
   for (const capture of ["static-ensemble", "reconfig-ensemble", "multiaddress"]) {
     const payloads = payloadsOf(capture);
     it(`${capture}: ${payloads.length} of them`, () => {

@@ -78,7 +78,7 @@ describe("packets between Apache servers", () => {
     });
   }
 
-  it("saw every type of packet", () => {
+  it("saw every type of packet (C15)", () => {
     expect([...seen].sort()).toEqual(Object.keys(PacketType).sort());
   });
 

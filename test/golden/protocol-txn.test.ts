@@ -79,7 +79,7 @@ describe("log records written by Apache ZooKeeper 3.8.0", () => {
     for (const name of vectorNames(directory).filter((file) => file.startsWith("log."))) {
       const records = facts[name]?.records ?? [];
 
-      it(`${directory}/${name}: ${records.length} records have the known values and encode to the same bytes`, () => {
+      it(`${directory}/${name}: ${records.length} records have the known values and encode to the same bytes (C13)`, () => {
         expect(records.length).toBeGreaterThan(0);
         const log = vectorBytes(`${directory}/${name}`);
         for (const record of records) {

@@ -183,7 +183,7 @@ describe("what is no learner link", () => {
   });
 });
 
-it("a large packet in small portions is put together without looking twice", () => {
+it("a large packet in small portions is put together without looking twice (C15)", () => {
   const data = Buffer.alloc(1_500_000, 7);
   const authinfo = Array.from({ length: 500 }, (_, i) => ({
     scheme: "digest",

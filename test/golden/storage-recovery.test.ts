@@ -44,7 +44,7 @@ describe("directories of Apache 3.8.0", () => {
     ["reconfig/s4", "reconfig/s4-decoded.json", "0", 14],
     ["rollover", "rollover/decoded.json", "0", 7],
   ])(
-    "%s opens with the last zxid and tree digest that its log tells, and is not changed",
+    "%s opens with the last zxid and tree digest that its log tells, and is not changed (C12)",
     async (vector, decoded, snapshot, records) => {
       const disk = vectorDisk(vector);
       const before = contentsOf(disk);

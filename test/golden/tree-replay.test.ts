@@ -236,7 +236,7 @@ describe.each(["s1", "s4"])("reconfig/%s", (server) => {
   });
 });
 
-describe("rollover", () => {
+describe("rollover (C6)", () => {
   it("has Apache's digest after every record, over the end of an epoch", () => {
     const database = newDatabase();
     loadSnapshot("rollover/version-2/snapshot.0", database);

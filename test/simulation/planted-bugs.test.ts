@@ -1,16 +1,42 @@
-import { describe, expect, it } from "vitest";
-import { KNOWN_BUGS } from "../../sim/bugs/planted-bugs.ts";
-import { runEnsemble } from "../../sim/run/ensemble-run.ts";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { KNOWN_BUGS, PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
+import { detectorAt, UPDATE_COMMAND, updateSeeds } from "../../sim/bugs/update-seeds.ts";
 
-describe("the alarms ring", () => {
-  it.each(KNOWN_BUGS)("$name", { timeout: 300_000 }, async (bug) => {
-    // What the seed made of it when it was written down, then every other one: a change elsewhere makes other runs.
-    const seeds = [bug.seed, ...Array.from({ length: 1000 }, (_, i) => i + 1)];
-    for (const seed of seeds) {
-      const { violation } = await runEnsemble({ seed, bug });
-      // What else a bug leads to (servers that do not serve any more) is not what is to be noticed here.
-      if (violation !== undefined && bug.detectedBy.includes(violation.checker)) return;
-    }
-    expect.fail(`${bug.name} was not noticed in 1000 seeds`);
+describe("a checker detects the planted bug at its recorded seed", () => {
+  it.each(KNOWN_BUGS)("$name", async (bug) => {
+    const advice = `seed ${bug.seed} no longer detects ${bug.name}. If a change has altered the runs, run: ${UPDATE_COMMAND}`;
+    expect(await detectorAt(bug, bug.seed), advice).toBeDefined();
   });
+});
+
+it("--update-seeds rewrites a stale seed in the source and the manual, and no other", async () => {
+  const root = mkdtempSync(join(tmpdir(), "menagerie-seeds-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const [source, manual] = [join(root, "sim/bugs/of-messages.ts"), join(root, "docs/simulation.md")];
+  cpSync(new URL("../../sim/bugs/of-messages.ts", import.meta.url), source);
+  cpSync(new URL("../../docs/simulation.md", import.meta.url), manual);
+  const before = [source, manual].map((file) => readFileSync(file, "utf8"));
+  const bug = PLANTED_BUGS.get("ack-before-fsync")!;
+  writeFileSync(source, before[0]!.replace(/("ack-before-fsync",[^}]*?seed: )\d+/, "$1777"));
+  writeFileSync(manual, before[1]!.replace(/^(\| `ack-before-fsync` .*`, )\d+/m, "$1777"));
+  // No checker counts in the first run, as if seed 777 did not trigger the bug.
+  let runs = 0;
+  const stale = {
+    ...bug,
+    seed: 777,
+    get detectedBy() {
+      return runs++ === 0 ? [] : bug.detectedBy;
+    },
+  };
+  const lines: string[] = [];
+
+  expect(await updateSeeds([stale, PLANTED_BUGS.get("stale-vote")!], root, (line) => lines.push(line))).toBe(
+    0,
+  );
+
+  expect(lines).toHaveLength(2);
+  expect([source, manual].map((file) => readFileSync(file, "utf8"))).toEqual(before);
 });

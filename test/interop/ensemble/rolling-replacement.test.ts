@@ -18,7 +18,7 @@ async function replaceAll(ensemble: EnsembleProcesses, workload: Workload, kind:
   }
 }
 
-describe("three servers are replaced one by one under load, and back", () => {
+describe("three servers are replaced one by one under load, and back (C12)", () => {
   it.each(APACHE_KINDS)("from %s and back: no write is lost, no session expires", async (apache) => {
     await using ensemble = await EnsembleProcesses.start({ members: [apache, apache, apache] });
     const servers = ensemble.members.map(({ address }) => address);

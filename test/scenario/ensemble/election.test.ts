@@ -49,7 +49,7 @@ describe("elections", () => {
     expect(machine.round).toBe(world.server(3).machine.round);
   });
 
-  it("F4: votes of a former election that come again lead astray for a while only", () => {
+  it("F4: votes of a former election that come again lead astray for a while only (C3)", () => {
     const world = new ElectionWorld([1, 2, 3]);
     for (const sid of [1, 2, 3]) world.start(sid);
     settled(world);

@@ -21,7 +21,7 @@ function withText(text: string, length = Buffer.byteLength(text)): Buffer {
 }
 
 describe("the initial message", () => {
-  it("of version 1 and 2 is what Apache sends", () => {
+  it("of version 1 and 2 is what Apache sends (C1)", () => {
     const one = { host: "127.0.0.1", port: 22_133 };
     expect(Buffer.from(encodeInitialMessage(3, [one], 1)).toString("hex")).toBe(V1);
     expect(decodeInitialMessage(bytesOf(V1))).toEqual([{ sid: 3, addresses: [one] }, 35]);

@@ -181,14 +181,20 @@ describe("purge schedule", () => {
 
   it("does nothing with interval 0", async () => {
     const clock = new VirtualClock();
+    let count = 0;
     const stop = startPurgeSchedule({
       timer: clock,
       log: new RecordedLog(),
       intervalMs: 0,
-      purge: () => Promise.reject(new Error("must not be called")),
+      async purge() {
+        count++;
+        return { removed: [], damaged: [] };
+      },
     });
-    await clock.advance(100_000);
+    expect(count).toBe(0);
+    await clock.advance(100_000_000);
     await stop();
+    expect(count).toBe(0);
   });
 });
 

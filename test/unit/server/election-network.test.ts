@@ -112,7 +112,7 @@ describe("a notification", () => {
     expect([wires.dials, wires.links.size]).toEqual([["h1:3888"], 2]);
   });
 
-  it("to a larger id makes that one dial back, with no link left over", async () => {
+  it("to a larger id makes that one dial back, with no link left over (C1)", async () => {
     const one = await server(1);
     await server(3);
     one.send(3, text("hello"));
@@ -151,7 +151,7 @@ describe("a notification", () => {
     expect([dialsBack(), arrived.at(-1)]).toEqual([2, "3<1: vote"]);
   });
 
-  it("L6: between all at once leaves one link per pair, and nobody dials again", async () => {
+  it("L6: between all at once leaves one link per pair, and nobody dials again (C3)", async () => {
     const all = [await server(1), await server(2), await server(3)];
     for (const from of [1, 2, 3]) for (const to of [1, 2, 3]) all[from - 1]!.send(to, text(`from ${from}`));
     await ms(50);
@@ -356,7 +356,7 @@ describe("dialing", () => {
     expect(arrived.sort()).toEqual(["1<3: from 3", "3<1: from 1"]);
   });
 
-  it("sends all own addresses where that is allowed", async () => {
+  it("sends all own addresses where that is allowed (C1)", async () => {
     const rules = { ...PLAIN_RULES, allowsSeveralAddresses: true };
     const committed = parseMembershipText("server.1=h1:1:2|x1:1:3\nserver.3=h3:1:2", rules);
     const one = await server(1, committed, { sendsV2: true });

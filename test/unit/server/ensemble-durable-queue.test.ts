@@ -81,7 +81,7 @@ it("an entry waits for the appends of earlier Readys too", () => {
   expect(events).toEqual(["ack 3"]);
 });
 
-it("log, then configurations, then epochs, then packets, then jobs, and nothing overtakes", async () => {
+it("log, then configurations, then epochs, then packets, then jobs, and nothing overtakes (C5)", async () => {
   queue.add({
     ...append(5),
     epochs: { accepted: 2, current: 2 },

@@ -80,7 +80,7 @@ describe("the start", () => {
     expect(sent()[0]).toBe("1: nobody/10/1/1 looking");
   });
 
-  it("attaches the committed configuration, with version 0 while reconfig is off", () => {
+  it("attaches the committed configuration, with version 0 while reconfig is off (C2)", () => {
     const configOf = () => decodeNotification(machine.take().send[0]!.payload).config;
     start(3, { isReconfigEnabled: true });
     expect(configOf()).toBe(formatMembership(FIVE));
@@ -192,7 +192,7 @@ describe("looking for a leader", () => {
     expect(machine.take().decided).toMatchObject({ state: "leading", vote: { electionEpoch: 1 } });
   });
 
-  it("follows a later round, with the better of the newcomer's and its own first proposal", () => {
+  it("follows a later round, with the better of the newcomer's and its own first proposal (C3)", () => {
     start(3);
     receive(5, looking(5));
     sent();
@@ -203,7 +203,7 @@ describe("looking for a leader", () => {
     expect(machine.round).toBe(8);
   });
 
-  it("answers an earlier round and does not count it", () => {
+  it("answers an earlier round and does not count it (C3)", () => {
     start(3);
     again(3);
     sent();
@@ -400,7 +400,7 @@ describe("a server with a leader", () => {
     expect(sent()).toEqual([]);
   });
 
-  it("answers observers and strangers with its own round", () => {
+  it("answers observers and strangers with its own round (C1)", () => {
     receive(6, looking(NO_VOTE));
     receive(77, looking(NO_VOTE));
     expect(sent()).toEqual(["6: 5/10/1/8 following", "77: 5/10/1/8 following"]);

@@ -160,7 +160,7 @@ function join(impostor: Impostor): Impostor {
   return impostor.say(PacketType.FOLLOWERINFO, EPOCH, learnerInfo(4)).say(PacketType.ACKEPOCH, 0, int(-1));
 }
 
-test("a COMMIT of what came before NEWLEADER waits for UPTODATE: Apache's followers break off at it (ZOOKEEPER-4394)", () => {
+test("a COMMIT of what came before NEWLEADER waits for UPTODATE: Apache's followers break off at it (ZOOKEEPER-4394) (C7)", () => {
   const { PROPOSAL, COMMIT, NEWLEADER, UPTODATE } = PacketType;
   const cluster = started();
   const client = cluster.connect(3);
@@ -254,7 +254,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     ],
   ];
   for (const [name, act, why] of cases) {
-    test(name, () => {
+    test(`${name} (C14)`, () => {
       const { cluster, leader } = following();
       act(leader);
       expect(endings(cluster, 1)).toMatch(why);

@@ -49,7 +49,7 @@ describe("an ensemble", () => {
     ["small one, which goes out as it was", 100],
     ["large one, of which parts are written later", 100_000],
   ])(
-    "F23: what is written during a snapshot, a %s, comes before NEWLEADER (ZOOKEEPER-3104)",
+    "F23: what is written during a snapshot, a %s, comes before NEWLEADER (ZOOKEEPER-3104) (C6)",
     (_, dataBytes) => {
       const cluster = servingCluster(3, 0, { ensemble: { forcesSnapshotSync: true } });
       cluster.kill(1);

@@ -249,7 +249,7 @@ describe("snapshot and log", () => {
     expect(refused.message).toContain(`${DIR}/snapshot.3 was written by a newer version`);
   });
 
-  it("refuses a txn of a type that it does not know", async () => {
+  it("refuses a txn of a type that it does not know (C14)", async () => {
     const payload = (zxid: number) => {
       const bytes = Buffer.from(payloadOf(zxid));
       if (zxid === 2) bytes.writeInt32BE(99, 28);

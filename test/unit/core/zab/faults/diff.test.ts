@@ -60,7 +60,7 @@ describe("F16: a follower that crashes in the middle of a DIFF", () => {
   );
 });
 
-it("F17: the ACK of NEWLEADER leaves when all txns of the DIFF, and then currentEpoch, are on the disk", () => {
+it("F17: the ACK of NEWLEADER leaves when all txns of the DIFF, and then currentEpoch, are on the disk (C5)", () => {
   const cluster = lagging();
   const steps: string[] = [];
   cluster.crashes = (sid, step) => {

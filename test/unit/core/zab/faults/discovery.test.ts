@@ -99,7 +99,7 @@ describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", 
   });
 });
 
-it("F14: a follower that crashed between acceptedEpoch and ACKEPOCH answers -1, and counts for NEWLEADER", () => {
+it("F14: a follower that crashed between acceptedEpoch and ACKEPOCH answers -1, and counts for NEWLEADER (C5)", () => {
   const cluster = new PeerCluster(membershipOf(5));
   const epochs: number[] = [];
   cluster.arrived = ({ type, data }, from) => {

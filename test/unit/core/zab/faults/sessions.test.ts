@@ -231,7 +231,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
   test.each([
     ["its proposal reached the other follower, its commit did not", false],
     ["nothing of it reached the other follower", true],
-  ])("F44: the leader dies when one follower has heard of a session: %s", (_, isHeldFromStart) => {
+  ])("F44: the leader dies when one follower has heard of a session: %s (C11)", (_, isHeldFromStart) => {
     const cluster = servingCluster(3);
     if (isHeldFromStart) cluster.hold(3, 1);
     else cluster.slowDisks.add(1).add(2);

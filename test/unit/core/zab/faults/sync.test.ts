@@ -84,7 +84,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(other.frames).toHaveLength(1);
   });
 
-  test("F61: a follower without a vote acknowledges everything at once, and nothing is committed by it", () => {
+  test("F61: a follower without a vote acknowledges everything at once, and nothing is committed by it (C6)", () => {
     const cluster = servingCluster(3, 0, { server: { allowsReconfig: true } });
     const stranger = joinAs(cluster.intrude(3), 9, 0).say(ACK, makeZxid(1, 0));
     expect(stranger.types.at(-1)).toBe(UPTODATE);
@@ -168,7 +168,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 });
 
 describe("fault scenario F68 (quorum-protocol 8.3): packets that do not belong there", () => {
-  test("F68: a type that nobody knows is ignored once the sync is over, and the link goes on", () => {
+  test("F68: a type that nobody knows is ignored once the sync is over, and the link goes on (C14)", () => {
     const { cluster, leaders } = followImpostor();
     const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
     const before = leader.received.length;
@@ -181,7 +181,7 @@ describe("fault scenario F68 (quorum-protocol 8.3): packets that do not belong t
     expect(hasNode(cluster, 1, "/a")).toBe(true);
   });
 
-  test("F68: however long a snapshot takes, no PING comes in front of it or into it", () => {
+  test("F68: however long a snapshot takes, no PING comes in front of it or into it (C6)", () => {
     const cluster = servingCluster(3, 0, { ensemble: { forcesSnapshotSync: true } });
     cluster.kill(1);
     const client = cluster.connect(3);
