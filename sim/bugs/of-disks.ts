@@ -25,7 +25,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "trunc-keeps-snapshots",
     source: "ZOOKEEPER-4837, -1549",
     detectedBy: UNCUT,
-    seed: 31,
+    seed: 4,
     mutate: snapshotOfUncommitted,
     wrapDisk: (disk) => lyingDisk(disk, { remove: (path) => /\/snapshot\.[0-9a-f]+$/.test(path) }),
   },
@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 9,
+    seed: 27,
     patch: replaySkipsWhatIsThere,
   },
 ];

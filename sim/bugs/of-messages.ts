@@ -72,7 +72,7 @@ export const BUGS_OF_WORDS: readonly KnownBug[] = [
     name: "epoch-led-twice",
     source: "S1, S12",
     detectedBy: ["one-leader"],
-    seed: 30,
+    seed: 28,
     mutate: epochLedTwice,
     patch: acceptedEpochLedAgain,
   },

@@ -40,14 +40,14 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "serves-before-uptodate",
     source: "S24",
     detectedBy: ["service"],
-    seed: 2,
+    seed: 1,
     mutate: () => several(servesBeforeUpToDate, revalidatesByItself),
   },
   {
     name: "hole-in-committed-log",
     source: "ZOOKEEPER-4925, F39",
     detectedBy: ["link-order", "truncation"],
-    seed: 1,
+    seed: 2,
     mutate: holeInCommittedLog,
   },
   {
@@ -68,7 +68,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     detectedBy: ["link-order"],
-    seed: 30,
+    seed: 8,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 33,
+    seed: 22,
     mutate: truncKeepsLaterEpoch,
   },
   {
