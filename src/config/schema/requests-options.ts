@@ -66,6 +66,7 @@ export const requestsOptions = {
     default: 100,
     importance: "rarely",
     since: "3.6",
+    effect: { kind: "none", reason: "stalled requests continue as soon as there is capacity" },
   }),
   /** Drop stale requests instead of processing them. */
   throttleDropsStale: passThrough({
