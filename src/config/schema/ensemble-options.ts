@@ -1,4 +1,5 @@
 import type { PeerType } from "../../core/quorum/membership.ts";
+import { millisecondsOrDuration } from "../duration-type.ts";
 import {
   ENSEMBLE,
   ENSEMBLE_LATER,
@@ -122,6 +123,14 @@ export const ensembleOptions = {
     default: true,
     importance: "should",
     since: "3.1",
+  }),
+  /** How long a member without a leader keeps its clients connected. 0 disconnects them at once, as Apache does. */
+  holdTimeMs: quorumPassThrough({
+    key: "leaderChange.holdTime",
+    type: millisecondsOrDuration(),
+    default: 0,
+    importance: "should",
+    since: "Menagerie 0.2",
   }),
   /** Limit for opening an election connection. */
   electionConnectTimeoutMs: quorumPassThrough({

@@ -84,7 +84,14 @@ export class Context {
     });
     const byId = new Map<ConnectionId, Connection>();
     this.replies = new Replies(outbox, stats);
-    this.watchEvents = new WatchEvents(database.tree, this.authority, byId, this.replies, stats);
+    this.watchEvents = new WatchEvents(
+      database.tree,
+      this.authority,
+      byId,
+      this.replies,
+      stats,
+      given.watches,
+    );
     this.pressure = new BackPressure(server.limits, outbox);
     this.connections = new Connections({
       byId,

@@ -4,6 +4,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { ReconfigHandler } from "../operations/operation.ts";
 import type { SaslLogin } from "../sasl/sasl-login.ts";
 import type { Database } from "../tree/database.ts";
+import type { WatchManager } from "../watch/watch-manager.ts";
 import type { ServerStats } from "./accounting/server-stats.ts";
 import type { Outbox } from "./answers/outbox.ts";
 import type { Request } from "./connections/connection.ts";
@@ -31,6 +32,10 @@ export interface MachineOptions {
   readonly stats?: ServerStats;
   /** A shared outbox, when this machine is part of a larger one (an ensemble member). */
   readonly outbox?: Outbox;
+  /** The watches of the clients that this machine takes over from an earlier role. */
+  readonly watches?: WatchManager | undefined;
+  /** Whether other members may hold the previous connection of a resumed session (`stages/record-move.ts`). */
+  readonly recordsMoves?: boolean;
   /** Handles SASL authentication. Without it, clients that attempt SASL continue unauthenticated. */
   readonly sasl?: SaslLogin | undefined;
   /** Ensemble members only: {@link database} contains every txn that was committed in an epoch before this one. */

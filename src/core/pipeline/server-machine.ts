@@ -2,7 +2,7 @@ import { InvariantViolation, invariant, unreachable } from "../../base/invariant
 import type { Instant } from "../../base/ports.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { LoggedTxn } from "../../protocol/txn.ts";
-import { counterOf } from "../../protocol/zxid.ts";
+import { counterOf, type Zxid } from "../../protocol/zxid.ts";
 import type { AclAuthority } from "../auth/acl.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { ConnectionOutput, Input, LogEntry, Ready } from "../ready.ts";
@@ -15,15 +15,18 @@ import type { Connection } from "./connections/connection.ts";
 import { ConnectionThrottle } from "./connections/connection-throttle.ts";
 import type { Connections } from "./connections/connections.ts";
 import { Context } from "./context.ts";
+import { type ClientState, exportClients } from "./hold/client-state.ts";
+import { resubmit } from "./hold/resubmit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import { Admission } from "./sources/admission.ts";
 import { Handshakes } from "./sources/handshakes.ts";
 import { Housekeeping } from "./sources/housekeeping.ts";
 import { LeaderCommits } from "./sources/leader-commits.ts";
 import { LearnerClients } from "./sources/learner-clients.ts";
-import { connectStages } from "./stage.ts";
+import { connectStages, type Stage } from "./stage.ts";
 import { AwaitEpoch } from "./stages/await-epoch.ts";
 import { AwaitTurn } from "./stages/await-turn.ts";
+import { CheckSession } from "./stages/check-session.ts";
 import { Throttle } from "./stages/throttle.ts";
 
 /**
@@ -39,6 +42,8 @@ export class ServerMachine {
   readonly #context: Context;
   readonly #throttle: Throttle;
   readonly #turns: AwaitTurn;
+  /** The stage after `CheckSession`. */
+  readonly #checked: Stage;
   readonly #epochs: AwaitEpoch | undefined;
   readonly #admission: Admission;
   readonly #handshakes: Handshakes;
@@ -62,6 +67,7 @@ export class ServerMachine {
     invariant(throttle !== undefined && turns !== undefined, "a chain without a throttle or turns");
     this.#throttle = throttle;
     this.#turns = turns;
+    this.#checked = stages[stages.findIndex((stage) => stage instanceof CheckSession) + 1]!;
     this.#epochs = stages.find((stage) => stage instanceof AwaitEpoch);
 
     const [first] = stages;
@@ -186,6 +192,32 @@ export class ServerMachine {
   closeConnections(): void {
     const { connections } = this.#context;
     for (const connection of [...connections.byId.values()]) connections.close(connection);
+  }
+
+  /** Gives up the clients without closing their connections, when the role has ended. The machine is then unusable. */
+  handOver(): ClientState {
+    const { broadcast, connections, makesTxns } = this.#context;
+    const throttled = this.#throttle.takeWaiting().map(({ connection, frame }) => {
+      return { kind: "frame", connection: connection!.id, bytes: frame } as const;
+    });
+    for (const { queue } of makesTxns ? connections.byId.values() : []) {
+      // From here on, a leader's writes are matched with the history like those that a learner has forwarded.
+      for (const request of queue) {
+        request.askedBehind =
+          request.entry === null ? broadcast.proposed : ((request.entry.zxid - 1) as Zxid);
+        request.txn = request.entry = null;
+        request.changeCount = 0;
+      }
+    }
+    return exportClients(this.#context, [...throttled, ...this.#handshakes.withdraw()]);
+  }
+
+  /** Takes over the clients of an earlier role, and continues their requests. Returns how many writes it resubmits. */
+  adopt(state: ClientState, now: Instant): number {
+    const writes = resubmit(this.#context, state, this.#checked);
+    this.#goOn();
+    for (const input of state.inputs) this.step(input, now);
+    return writes;
   }
 
   /** Returns the I/O that the host has to perform, collected since the last call. */

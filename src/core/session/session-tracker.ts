@@ -38,6 +38,10 @@ export class TrackedSession implements Expiring {
   confirmedMs = Number.NEGATIVE_INFINITY;
   /** Whether the session is in the next batch that `SessionLeases` will ask the leader to confirm. */
   isAwaitingBatch = false;
+  /** Whether a txn shows that the client has gone to another server since it connected or last wrote here. */
+  hasWrittenElsewhere = false;
+  /** Whether the session was resumed here and has submitted no write since. */
+  isMoveUnrecorded = false;
 
   constructor(id: SessionId, timeoutMs: number, isLocal: boolean) {
     this.id = id;
@@ -135,6 +139,16 @@ export class SessionTracker {
     this.#touched.delete(session);
   }
 
+  /** Takes over a session from the member's previous role. Its timeout starts afresh, and it has no owner yet. */
+  adopt(session: TrackedSession, nowMs: number): void {
+    this.remove(session.id);
+    session.expiresAtMs = 0;
+    session.isClosing = false;
+    session.isAwaitingBatch = false;
+    session.owner = OWNER_NONE;
+    this.#insert(session, nowMs);
+  }
+
   /** Makes a local session a global one (client-protocol 7.4); it keeps its timeout and its connection. */
   upgrade(session: TrackedSession, nowMs: number): void {
     if (!session.isLocal) return;
@@ -226,7 +240,11 @@ export class SessionTracker {
   }
 
   #add(id: SessionId, timeoutMs: number, isLocal: boolean, nowMs: number): TrackedSession {
-    const session = new TrackedSession(id, timeoutMs, isLocal);
+    return this.#insert(new TrackedSession(id, timeoutMs, isLocal), nowMs);
+  }
+
+  #insert(session: TrackedSession, nowMs: number): TrackedSession {
+    const { id, isLocal } = session;
     this.#sessions.set(id.key, session);
     this.#recent[slotOf(id)] = session;
     if (isLocal) this.#localCount++;

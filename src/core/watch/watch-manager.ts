@@ -22,7 +22,7 @@ const MODES_OF_TYPE: Readonly<Record<WatcherType, number>> = {
  * one-shot watch is consumed even if its event is then not sent.
  */
 export class WatchManager implements ChangeSink {
-  readonly #deliver: DeliverWatchEvent;
+  #deliver: DeliverWatchEvent;
   readonly #table = new WatchTable();
   /**
    * The connections that `wchs` and `wchc` report. Apache keeps listing a connection after all its data watches have
@@ -34,6 +34,11 @@ export class WatchManager implements ChangeSink {
   readonly #childServed = new Set<ConnectionId>();
 
   constructor(deliver: DeliverWatchEvent) {
+    this.#deliver = deliver;
+  }
+
+  /** Sends all further events to `deliver`, when the watches pass to a member's next role. */
+  redirect(deliver: DeliverWatchEvent): void {
     this.#deliver = deliver;
   }
 

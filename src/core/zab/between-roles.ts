@@ -7,6 +7,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 /**
  * Manages the interval between two roles, and before the first. A server must vote with everything it has logged,
  * committed or not (ZOOKEEPER-2845), so all appended txns are flushed and applied to the tree before it continues.
+ * While clients are held, applying them waits until the next leader's history is known (`client-hold.ts`).
  */
 export class BetweenRoles {
   readonly #context: PeerContext;
@@ -65,7 +66,8 @@ export class BetweenRoles {
       context.job({ kind: "installSnapshot", zxid: context.lastZxid, database: context.database });
       return false;
     }
-    for (const { bytes } of this.#tail ?? []) context.database.replay(bytes);
+    const tail = this.#tail ?? [];
+    if (!context.hold.defer(tail)) for (const { bytes } of tail) context.database.replay(bytes);
     context.noteLoggedReconfig();
     this.#tail = [];
     if (this.#notBeforeMs !== NEVER && context.nowMs < this.#notBeforeMs) return false;

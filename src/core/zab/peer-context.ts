@@ -15,6 +15,7 @@ import type { LogEntry } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
+import { ClientHold } from "./client-hold.ts";
 import type { Holdings } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { Oracle } from "./oracle.ts";
@@ -46,6 +47,8 @@ export class PeerContext {
   readonly peerStats = new PeerStats();
   /** Undefined without `oraclePath`. */
   readonly oracle: Oracle | undefined;
+  /** Keeps the clients between two roles. */
+  readonly hold: ClientHold = new ClientHold(this);
   /** Holds all txns that this server knows to be committed. The role keeps the uncommitted ones. */
   database: Database;
   /** The database in memory does not match the disk, and must be recovered before it is used. */
@@ -114,9 +117,9 @@ export class PeerContext {
     return this.turn;
   }
 
-  /** The last txn in the tree; with a drained log, the last one on disk. */
+  /** The last txn in the tree, or that waits for it in the hold; with a drained log, the last one on disk. */
   get lastZxid(): Zxid {
-    return this.database.lastProcessedZxid;
+    return this.hold.lastUndecided ?? this.database.lastProcessedZxid;
   }
 
   /** What this member holds, for the comparison with a leader's lineage. */
@@ -223,27 +226,29 @@ export class PeerContext {
     this.currentEpoch = currentEpoch;
   }
 
-  /** Applies a txn without triggering watches. It is used while no client is served. */
+  /** Applies a txn while no client is served. */
   apply({ txn, entry }: LoggedEntry): void {
+    if (this.hold.apply(txn, entry)) return;
     const { database } = this;
     const previous = database.lastProcessedZxid;
     database.applyTxn(txn, NO_CHANGE_SINK);
     database.committed.appendOwned(entry.zxid, entry.bytes, previous);
   }
 
-  startServer(role: ServerRole, extra: Partial<MachineOptions>): ServerMachine {
+  /** The options that the servers of all roles share. */
+  machineOptions(): MachineOptions {
     const { server, rng, sasl } = this.options;
     const { database, stats, outbox, turn } = this;
     const startedAt: Instant = { elapsedMs: turn.elapsedMs, wallMs: turn.wallMs };
+    const recordsMoves = this.ensemble.holdTimeMs > 0;
+    return { server, database, rng, sasl, startedAt, stats, outbox, recordsMoves };
+  }
+
+  startServer(role: ServerRole, extra: Partial<MachineOptions>): ServerMachine {
     const machine = new ServerMachine({
+      ...this.machineOptions(),
       role,
-      server,
-      database,
-      rng,
-      sasl,
-      startedAt,
-      stats,
-      outbox,
+      watches: this.hold.watches,
       ...extra,
     });
     this.server = machine;
@@ -260,6 +265,26 @@ export class PeerContext {
     if (isLeading) leader_unavailable_time.add(unservedMs);
   }
 
+  /** Gives the held clients, if any, to the server that has just started under this leader. */
+  resumeClients(leaderSid: number, isElected: boolean): void {
+    const id = this.lineage?.lineage.epochs.at(-1)?.id ?? 0;
+    if (this.server !== null)
+      this.hold.resume(this.server, { leaderSid, epoch: this.currentEpoch, id, isElected });
+  }
+
+  /** Stops serving, and keeps the clients for the next role if that is enabled. */
+  suspendServer(): void {
+    const { server } = this;
+    if (server === null || server.role === "read-only" || this.ensemble.holdTimeMs === 0) {
+      this.stopServer();
+      return;
+    }
+    this.#unservedSinceMs = this.nowMs;
+    this.server = null;
+    this.hold.begin(server);
+  }
+
+  /** Stops serving, and closes the connections. */
   stopServer(): void {
     if (this.server !== null && this.server.role !== "read-only") this.#unservedSinceMs = this.nowMs;
     this.server?.closeConnections();

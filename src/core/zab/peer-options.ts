@@ -47,6 +47,8 @@ export interface EnsembleOptions {
   readonly observerMasterPort: number;
   /** `leaderServes`: whether clients may connect to the leader. */
   readonly leaderServes: boolean;
+  /** `leaderChange.holdTime`: how long clients are kept without a leader; 0 = they are disconnected at once. */
+  readonly holdTimeMs: number;
   /** The last counter of an epoch, by default 0xfffffffe. Only tests lower it. */
   readonly counterMax?: number;
   /** `readonlymode.enabled`: while there is no leader, clients that ask for it are served read-only. */

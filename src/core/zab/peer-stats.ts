@@ -40,6 +40,15 @@ export class PeerStats {
     /** From proposing a txn to a quorum of acknowledgements. */
     quorum_ack_latency: new Summary(),
   };
+  /** What became of the clients that were held during elections. Apache has no such metrics. */
+  readonly holds = {
+    keptConnections: 0,
+    resubmittedWrites: 0,
+    /** Holds that ended by closing all connections. */
+    abandoned: 0,
+    /** The duration of each hold that ended with a new leader. */
+    durationMs: new Summary(),
+  };
   readonly #ackLatencies = new Map<number, Summary>();
   /** Bytes of proposals; -1 before the first. */
   lastProposalBytes = -1;

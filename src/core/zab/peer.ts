@@ -5,7 +5,7 @@ import type { PeerState, Vote } from "../election/vote.ts";
 import type { ServerStats } from "../pipeline/accounting/server-stats.ts";
 import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";
-import type { ConnectionOutput } from "../ready.ts";
+import type { ConnectionOutput, FrameReceived, Input } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
 import { compareLineage } from "./learner/history-check.ts";
 import type { LineageTracker } from "./lineage/lineage-tracker.ts";
@@ -65,6 +65,11 @@ export class Peer {
     return this.role?.isServing ?? false;
   }
 
+  /** Whether this member is keeping its clients while it waits for the next leader. */
+  get isHolding(): boolean {
+    return this.#context.hold.isActive;
+  }
+
   get leaderSid(): number | undefined {
     return this.role?.leaderSid;
   }
@@ -103,7 +108,9 @@ export class Peer {
     const context = this.#context;
     context.turn.set(now);
     context.server?.at(now);
+    context.hold.at(now);
     this.#handle(input, now);
+    context.hold.settle();
     this.#roles.settle();
   }
 
@@ -121,6 +128,7 @@ export class Peer {
     return Math.min(
       this.#context.server?.nextDeadline ?? NEVER,
       this.#context.oracle?.nextDeadline ?? NEVER,
+      this.#context.hold.nextDeadline,
       this.#roles.nextDeadline,
       this.#unserved.nextDeadline,
     );
@@ -131,21 +139,22 @@ export class Peer {
     const { role } = this;
     switch (input.kind) {
       case "connectionOpened":
-        if (context.server === null || !this.#takesClients)
-          this.#unserved.opened(input.connection, context.nowMs);
+        if (context.server === null || !this.#takesClients) this.#unserved.opened(input, context.nowMs);
         else context.server.step(input, now);
         break;
       case "frame":
+        this.#frame(input, now);
+        break;
       case "closeConnection":
         if (this.#unserved.take(input.connection)) context.outbox.refuse(input.connection);
-        else context.server?.step(input, now);
+        else this.#toClients(input, now);
         break;
       case "connectionClosed":
-        if (!this.#unserved.take(input.connection)) context.server?.step(input, now);
+        if (!this.#unserved.take(input.connection)) this.#toClients(input, now);
         break;
       case "outputTaken":
       case "ticketChecked":
-        context.server?.step(input, now);
+        this.#toClients(input, now);
         break;
       case "persisted":
         context.persisted(input.zxid);
@@ -233,6 +242,26 @@ export class Peer {
     }
   }
 
+  #frame(input: FrameReceived, now: Instant): void {
+    const { ensemble, hold, outbox, server } = this.#context;
+    const opened = this.#unserved.take(input.connection);
+    if (opened !== undefined) {
+      const isWelcome = server === null ? hold.isActive : ensemble.holdTimeMs > 0 && this.#takesClients;
+      if (!isWelcome) {
+        outbox.refuse(input.connection);
+        return;
+      }
+      this.#toClients(opened, now);
+    }
+    this.#toClients(input, now);
+  }
+
+  #toClients(input: Input, now: Instant): void {
+    const { hold, server } = this.#context;
+    if (server === null) hold.step(input);
+    else server.step(input, now);
+  }
+
   get #takesClients(): boolean {
     return this.role?.state !== "leading" || this.#context.ensemble.leaderServes;
   }
@@ -241,7 +270,7 @@ export class Peer {
     const context = this.#context;
     context.oracle?.tick();
     this.#roles.tick();
-    context.server?.step({ kind: "tick" }, now);
+    this.#toClients({ kind: "tick" }, now);
     for (const connection of this.#unserved.takeSilent(context.nowMs)) context.outbox.refuse(connection);
   }
 }

@@ -130,6 +130,7 @@ export class Roles {
     this.#context.out.forgetNotifications();
     this.#election.stop();
     if (!this.#between.isNow) this.#end(reason, undefined);
+    this.#context.hold.release("this server halts");
   }
 
   /** Forgets the votes of the current search if they have elected a candidate without this txn. */
@@ -255,6 +256,7 @@ export class Roles {
     const context = this.#context;
     this.#readOnlyAtMs = NEVER;
     if (this.#current !== null || this.#between.isNow || !context.mayVote) return;
+    context.hold.release("this server becomes read-only");
     context.showConfiguration();
     context.startServer("read-only", {});
     context.event({ kind: "serving", state: "read-only", epoch: context.currentEpoch });
@@ -281,6 +283,7 @@ export class Roles {
 
   #makeRole(state: PeerState, leader: number): Role {
     const end = this.#endOfNext();
+    if (state === "leading") this.#context.hold.keepUpTo(this.#context.lastZxid);
     return state === "leading" ? new Leader(this.#context, end) : new Learner(this.#context, end, leader);
   }
 
@@ -338,7 +341,7 @@ export class Roles {
     // `role` is null if it ended inside its constructor. It has nothing to release in that case.
     this.#between.begin(role?.stop() ?? []);
     this.#context.lineage?.abandon();
-    this.#context.stopServer();
+    this.#context.suspendServer();
     if (next !== undefined) return;
     // Stop reporting the old leader now. With a slow disk, the next election may not start for a long time.
     this.#election.stop();

@@ -1,13 +1,18 @@
 import type { ConnectionId } from "../connection-id.ts";
+import type { ConnectionOpened } from "../ready.ts";
 
 /**
  * Tracks client connections that open while this member is not serving. They stay open because they may send a
- * four-letter word, which the host answers itself. They are closed if they ask for a session or stay silent.
+ * four-letter word, which the host answers itself. They are closed if they stay silent, or ask for a session
+ * that this member can neither give nor hold.
  */
 export class UnservedClients {
   readonly #silenceMaxMs: number;
-  /** The time by which each connection must send something, oldest first. */
-  readonly #deadlines = new Map<ConnectionId, number>();
+  /** Each connection with the time by which it must send something, oldest first. */
+  readonly #waiting = new Map<
+    ConnectionId,
+    { readonly opened: ConnectionOpened; readonly deadlineMs: number }
+  >();
 
   /** @param silenceMaxMs the usual timeout for connections without a session (`zookeeper.sessionlessCnxnTimeout`) */
   constructor(silenceMaxMs: number) {
@@ -15,27 +20,29 @@ export class UnservedClients {
   }
 
   get nextDeadline(): number {
-    for (const deadlineMs of this.#deadlines.values()) return deadlineMs;
+    for (const { deadlineMs } of this.#waiting.values()) return deadlineMs;
     return Number.POSITIVE_INFINITY;
   }
 
-  opened(connection: ConnectionId, nowMs: number): void {
-    this.#deadlines.set(connection, nowMs + this.#silenceMaxMs);
+  opened(opened: ConnectionOpened, nowMs: number): void {
+    this.#waiting.set(opened.connection, { opened, deadlineMs: nowMs + this.#silenceMaxMs });
   }
 
-  /** Stops tracking a connection that has sent a frame or closed. Returns whether it was tracked. */
-  take(connection: ConnectionId): boolean {
-    return this.#deadlines.delete(connection);
+  /** Stops tracking a connection that has sent a frame or closed. Returns how it opened, if it was tracked. */
+  take(connection: ConnectionId): ConnectionOpened | undefined {
+    const waiting = this.#waiting.get(connection);
+    if (waiting !== undefined) this.#waiting.delete(connection);
+    return waiting?.opened;
   }
 
   /** Removes and returns the connections that have timed out. */
   takeSilent(nowMs: number): ConnectionId[] {
     const silent: ConnectionId[] = [];
-    for (const [connection, deadlineMs] of this.#deadlines) {
+    for (const [connection, { deadlineMs }] of this.#waiting) {
       if (deadlineMs > nowMs) break;
       silent.push(connection);
     }
-    for (const connection of silent) this.#deadlines.delete(connection);
+    for (const connection of silent) this.#waiting.delete(connection);
     return silent;
   }
 }

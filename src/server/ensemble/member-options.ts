@@ -38,6 +38,7 @@ export function ensembleOptionsOf({ ensemble, files, storage, requests }: Config
     observerElectionDelayMs: ensemble.observerElectionDelayMs,
     observerMasterPort: ensemble.observerMasterPort,
     leaderServes: ensemble.leaderServes,
+    holdTimeMs: ensemble.holdTimeMs,
     hasReadOnlyMode: requests.hasReadOnlyMode,
     ...(ensemble.counterMax === undefined ? {} : { counterMax: ensemble.counterMax }),
   };

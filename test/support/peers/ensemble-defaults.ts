@@ -39,5 +39,6 @@ export const ENSEMBLE_OPTIONS: Omit<EnsembleOptions, "sid"> = {
   observerElectionDelayMs: 200,
   observerMasterPort: 0,
   leaderServes: true,
+  holdTimeMs: 0,
   hasReadOnlyMode: false,
 };

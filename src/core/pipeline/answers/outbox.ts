@@ -19,6 +19,8 @@ export const OUTPUT_BYTES_LARGE: number = 64 * 1024;
 
 const NONE: readonly never[] = Object.freeze([]);
 const EMPTY = new Uint8Array(0);
+/** The events that applying a txn can cause. */
+const EFFECTS: ReadonlySet<MachineEvent["kind"]> = new Set(["audit", "sessionCreated", "sessionClosed"]);
 const READING_UNCHANGED = Object.freeze({ pauseReading: NONE, resumeReading: NONE });
 
 /**
@@ -39,6 +41,10 @@ export class Outbox {
   #events: MachineEvent[] = [];
   readonly #writers: JuteWriter[] = [];
   #keptBytes = 0;
+  /** Defined while output is withheld: the events that report the effects of txns which may not be committed. */
+  #withheldEvents: MachineEvent[] | undefined;
+  /** The outputs of this turn from before {@link withhold}, by connection. */
+  readonly #completed = new Map<ConnectionId, LentOutput>();
 
   /** The bytes of this turn's outputs that reads have brought to {@link OUTPUT_BYTES_LARGE} or more. */
   get largeBytes(): number {
@@ -59,8 +65,47 @@ export class Outbox {
   /** Asks the host to close the connection after sending the output written so far. */
   close(connection: Connection): void {
     if (connection.isClosing) return;
-    if (connection.output === null) this.#connections.push(connection);
     connection.isClosing = true;
+    if (this.#withheldEvents === undefined) {
+      if (connection.output === null) this.#connections.push(connection);
+    }
+    // If a txn has ended the session, the connection stays until the reply may be sent.
+    else if (connection.output === null || connection.session?.isClosing !== true) this.#drop(connection);
+  }
+
+  /** Closes a connection without its withheld output. */
+  #drop(connection: Connection): void {
+    connection.output = null;
+    const completed = this.#completed.get(connection.id);
+    if (completed === undefined) this.refuse(connection.id);
+    else completed.isClosing = true;
+  }
+
+  /** Keeps all further output from the clients, until {@link release} or {@link discard}. */
+  withhold(): void {
+    this.#refused = this.#outputs(this.#connections);
+    this.#connections = [];
+    for (const output of this.#refused) this.#completed.set(output.connection, output);
+    this.#withheldEvents = [];
+  }
+
+  /** The bytes of output that are waiting to be taken. */
+  get pendingBytes(): number {
+    return this.#connections.reduce((sum, { output }) => sum + (output?.length ?? 0), 0);
+  }
+
+  /** Lets the withheld output go. */
+  release(): void {
+    this.#connections = this.#connections.filter(({ output }) => output !== null);
+    this.#events = this.#events.concat(this.#withheldEvents ?? []);
+    this.#withheldEvents = undefined;
+  }
+
+  /** Drops the withheld output, and closes the connections that it was for. */
+  discard(): void {
+    for (const connection of this.#connections) if (connection.output !== null) this.#drop(connection);
+    this.#connections = [];
+    this.#withheldEvents = undefined;
   }
 
   /** Asks the host to close a connection that no server machine is handling. */
@@ -101,17 +146,19 @@ export class Outbox {
   }
 
   event(event: MachineEvent): void {
-    this.#events.push(event);
+    if (this.#withheldEvents !== undefined && EFFECTS.has(event.kind)) this.#withheldEvents.push(event);
+    else this.#events.push(event);
   }
 
   /** Returns everything collected so far and empties the outbox. */
   take(): Ready {
     const append = this.#append;
-    const connections = this.#connections;
+    const connections = this.#withheldEvents === undefined ? this.#connections : NONE;
     const events = this.#events;
     if (append.length > 0) this.#append = [];
     if (connections.length > 0) this.#connections = [];
     if (events.length > 0) this.#events = [];
+    if (this.#completed.size > 0) this.#completed.clear();
     const { pauseReading, resumeReading } = this.#takeReading();
     return {
       append: append.length > 0 ? append : NONE,
@@ -161,7 +208,7 @@ export class Outbox {
     this.#writers.push(writer);
   }
 
-  #outputs(connections: readonly Connection[]): readonly LentOutput[] {
+  #outputs(connections: readonly Connection[]): LentOutput[] {
     const outputs = this.#refused;
     this.#refused = [];
     for (const connection of connections) {
@@ -177,4 +224,5 @@ export class Outbox {
 /** An output together with the pooled writer that backs its bytes. `writer` is null once it has been returned. */
 interface LentOutput extends ConnectionOutput {
   writer: JuteWriter | null;
+  isClosing: boolean;
 }

@@ -8,7 +8,7 @@ import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ChangeSink } from "../../tree/tree-types.ts";
 import { WatchManager } from "../../watch/watch-manager.ts";
-import type { WatchEventType } from "../../watch/watch-types.ts";
+import type { DeliverWatchEvent, WatchEventType } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
 import { type Replies, writeNotification } from "./replies.ts";
@@ -37,15 +37,18 @@ export class WatchEvents implements ChangeSink {
     connections: ReadonlyMap<ConnectionId, Connection>,
     replies: Replies,
     stats: ServerStats,
+    watches?: WatchManager,
   ) {
     this.#tree = tree;
     this.#authority = authority;
     this.#connections = connections;
     this.#replies = replies;
     this.#stats = stats;
-    this.watches = new WatchManager((connection, type, path, aclId) => {
+    const deliver: DeliverWatchEvent = (connection, type, path, aclId) => {
       this.#deliver(connection, type, path, aclId);
-    });
+    };
+    this.watches = watches ?? new WatchManager(deliver);
+    this.watches.redirect(deliver);
   }
 
   /** Sets the zxid for the changes that follow. Their notifications carry it, as in Apache since 3.9. */

@@ -57,7 +57,7 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   /** Bytes of all requests accepted and not answered. */
   requestBytes = 0;
   /** The part of those requests that is in the pipeline. */
-  readonly load = new RequestLoad();
+  load = new RequestLoad();
   /** Whether reading should be paused. `isPausedByHost` is the value last sent to the host. */
   isReadingPaused = false;
   isPausedByHost = false;

@@ -11,6 +11,7 @@ import type { Outbox } from "../answers/outbox.ts";
 import type { Turn } from "../turn.ts";
 import type { BackPressure } from "./back-pressure.ts";
 import { Connection, type Request } from "./connection.ts";
+import { RequestLoad } from "./request-load.ts";
 import type { SessionQueues } from "./session-queues.ts";
 
 /** The dependencies of {@link Connections}. */
@@ -49,6 +50,16 @@ export class Connections {
       connection.ids = mergeIds(connection.ids, scheme.idsAtAccept(connection));
     }
     byId.set(connection.id, connection);
+    this.touch(connection);
+  }
+
+  /** Takes over a connection from the member's previous role, whose counts of its requests no longer apply. */
+  adopt(connection: Connection): void {
+    connection.expiresAtMs = 0;
+    connection.outstanding = 0;
+    connection.requestBytes = 0;
+    connection.load = new RequestLoad();
+    this.#parts.byId.set(connection.id, connection);
     this.touch(connection);
   }
 

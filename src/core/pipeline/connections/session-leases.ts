@@ -7,7 +7,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 // All of these are fractions of the session's timeout. docs/session-leases.md has the timing argument.
 /** How long a connection may stay open after its last confirmed request. The rest is for the client to notice. */
-const LEASE = 5 / 6;
+export const LEASE: number = 5 / 6;
 /** The least time that a confirmation may take, for a client whose own silence has used up the lease. */
 const GRACE = 1 / 6;
 /** How long requests are collected before one confirmation is requested for all of them. */
@@ -15,7 +15,7 @@ const BATCH = 1 / 12;
 /** A confirmation is requested at once when less than this is left of the lease. */
 const RESERVE = 5 / 12;
 /** Leases that end this close together are ended in one pass, which bounds the number of passes. */
-const SLACK = 1 / 100;
+export const SLACK: number = 1 / 100;
 /** A session is resumed only if the leader has heard from a quorum this recently. */
 export const RESUME_CONTACT = 1 / 3;
 
@@ -78,8 +78,15 @@ export class SessionLeases {
     this.active(session);
   }
 
-  #collect(session: TrackedSession, nowMs: number): void {
-    const activity = { session, firstMs: nowMs, lastMs: nowMs };
+  /** Continues the lease of a session that was held during an election. The hold has used up any grace. */
+  kept(session: TrackedSession): void {
+    const nowMs = this.#turn.elapsedMs;
+    session.activeMs = nowMs;
+    if (!session.isLocal) this.#collect(session, nowMs, Number.NEGATIVE_INFINITY);
+  }
+
+  #collect(session: TrackedSession, nowMs: number, firstMs = nowMs): void {
+    const activity = { session, firstMs, lastMs: nowMs };
     session.isAwaitingBatch = true;
     this.#collected.push(activity);
     const endMs = leaseEndOf(activity);

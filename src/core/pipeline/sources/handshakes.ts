@@ -1,12 +1,14 @@
 // Input: the ConnectRequest, a connection's first frame, from `admission.ts`.
 // Output: a new global session enters the stages as a createSession request. A resumed session is answered here; a
 // learner first asks the leader whether it is still valid.
+import { Buffer } from "node:buffer";
 import { decodeConnectRequest } from "../../../protocol/handshake.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { ConnectRequest } from "../../../protocol/records/proto.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
 import { makeZxid } from "../../../protocol/zxid.ts";
 import { createSession } from "../../operations/create-session.ts";
+import type { FrameReceived } from "../../ready.ts";
 import { isSessionPassword } from "../../session/session-password.ts";
 import { negotiateTimeout, type TimeoutBounds, timeoutBounds } from "../../session/session-timeout.ts";
 import { OWNER_THIS_SERVER, type TrackedSession } from "../../session/session-tracker.ts";
@@ -20,6 +22,8 @@ import { ownRequest } from "./own-request.ts";
 /** A connection that is waiting for the leader to confirm its session. */
 interface Revalidation {
   readonly connection: Connection;
+  /** The ConnectRequest, which the next role handles again if this one ends first. */
+  readonly frame: Uint8Array;
   readonly timeoutMs: number;
   readonly askedMs: number;
 }
@@ -69,7 +73,7 @@ export class Handshakes {
     }
     const timeoutMs = negotiateTimeout(request.timeOut, this.#timeouts);
     if (request.sessionId.isZero()) this.#create(connection, timeoutMs);
-    else this.#renew(connection, request, timeoutMs);
+    else this.#renew(connection, request, bytes, timeoutMs);
   }
 
   /** Returns the reason to close the connection without a response, or undefined if the handshake may proceed. */
@@ -121,7 +125,7 @@ export class Handshakes {
     answerCounts.answered(request, connection, false);
   }
 
-  #renew(connection: Connection, request: ConnectRequest, timeoutMs: number): void {
+  #renew(connection: Connection, request: ConnectRequest, frame: Uint8Array, timeoutMs: number): void {
     const { database, sessions, stats, turn } = this.#context;
     stats.counters.connection_revalidate_count++;
     const { sessionId } = request;
@@ -138,7 +142,7 @@ export class Handshakes {
     }
     const { leader, quorum } = this.#context.given;
     if (leader !== undefined && session?.isLocal !== true) {
-      this.#awaitRevalidation(connection, sessionId, timeoutMs);
+      this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
       leader.askAbout(sessionId, timeoutMs);
       return;
     }
@@ -156,7 +160,7 @@ export class Handshakes {
     // A leader that has lost contact with its quorum may have been replaced by one that has expired the session.
     const sinceMs = turn.elapsedMs - timeoutMs * RESUME_CONTACT;
     if (quorum !== undefined && !session.isLocal && !quorum.hasHeardSince(sinceMs)) {
-      this.#awaitRevalidation(connection, sessionId, timeoutMs);
+      this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
       quorum.whenHeardSince(sinceMs, () => this.revalidated(sessionId, !session.isClosing));
       return;
     }
@@ -164,12 +168,25 @@ export class Handshakes {
   }
 
   /** Buffers the connection's frames until {@link revalidated} is called for its session. */
-  #awaitRevalidation(connection: Connection, session: SessionId, timeoutMs: number): void {
-    const revalidation = { connection, timeoutMs, askedMs: this.#context.turn.elapsedMs };
+  #awaitRevalidation(connection: Connection, session: SessionId, frame: Uint8Array, timeoutMs: number): void {
+    const askedMs = this.#context.turn.elapsedMs;
+    const revalidation = { connection, frame: Buffer.from(frame), timeoutMs, askedMs };
     connection.phase = "connecting";
     const waiting = this.#revalidations.get(session.key);
     if (waiting === undefined) this.#revalidations.set(session.key, [revalidation]);
     else waiting.push(revalidation);
+  }
+
+  /** Takes back the handshakes that wait for a leader, when the role has ended. Returns their frames in order. */
+  withdraw(): FrameReceived[] {
+    const waiting = [...this.#revalidations.values()].flat();
+    this.#revalidations.clear();
+    return waiting.flatMap(({ connection, frame }) => {
+      if (connection.phase !== "connecting") return [];
+      connection.phase = "handshake";
+      const frames = [frame, ...connection.held.splice(0)];
+      return frames.map((bytes) => ({ kind: "frame", connection: connection.id, bytes }) as const);
+    });
   }
 
   /** Handles the leader's reply by finishing the handshake of the oldest connection waiting for that session. */
@@ -198,6 +215,8 @@ export class Handshakes {
       return;
     }
     session.timeoutMs = timeoutMs;
+    session.hasWrittenElsewhere = false;
+    session.isMoveUnrecorded = !session.isLocal && this.#context.given.recordsMoves === true;
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
     leases?.resumed(session, askedMs);

@@ -2,7 +2,7 @@
 // Output: the txn goes to the `AwaitTurn` stage, attached to its original request if that was made on this server.
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { TxnHeader } from "../../../protocol/records/txn.ts";
-import type { LoggedTxn, TxnBody } from "../../../protocol/txn.ts";
+import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { NO_IDS } from "../../auth/auth-scheme.ts";
 import { closeSession } from "../../operations/close-session.ts";
 import type { LogEntry } from "../../ready.ts";
@@ -31,29 +31,19 @@ export class LeaderCommits {
   committed(txn: LoggedTxn, entry: LogEntry): void {
     const { broadcast } = this.#context;
     if (broadcast instanceof Followed) broadcast.commit(txn.header.zxid);
-    const request = this.#askedHere(txn.header, txn.body) ?? this.#askedElsewhere(txn.header);
+    const request = this.#askedHere(txn) ?? this.#askedElsewhere(txn.header);
     request.txn = txn;
     request.entry = entry;
     this.#next.committed(request);
   }
 
-  /**
-   * Returns the session's oldest pending request if it caused this txn. Like Apache, it matches by session and cxid.
-   */
-  #askedHere({ clientId, cxid, zxid }: TxnHeader, body: TxnBody): Request | undefined {
+  /** Returns the session's oldest pending request if it caused this txn. */
+  #askedHere(txn: LoggedTxn): Request | undefined {
     const { sessions, connections, queues } = this.#context;
-    const session = sessions.get(clientId);
+    const session = sessions.get(txn.header.clientId);
     if (session === undefined) return undefined;
     const request = queues.oldestPending(session, connections.byId.get(session.connection)?.queue);
-    if (request === undefined || request.xid !== cxid || request.operation.kind !== "write") return undefined;
-    // A txn proposed before the request was forwarded cannot be its result. The cxid can still match if another process
-    // resumed the session and restarted the numbering.
-    if (zxid <= request.askedBehind) return undefined;
-    const { type } = request.operation;
-    // Compare the types too: the leader's own closeSession and our createSession for an upgrade both have cxid 0.
-    if ((type === OpCode.createSession) !== (body.type === OpCode.createSession)) return undefined;
-    if (body.type === OpCode.closeSession && type !== OpCode.closeSession) return undefined;
-    return request;
+    return request !== undefined && isResultOf(request, txn) ? request : undefined;
   }
 
   #askedElsewhere({ clientId }: TxnHeader): Request {
@@ -63,4 +53,16 @@ export class LeaderCommits {
     pressure.accepted(request);
     return request;
   }
+}
+
+/** Whether a txn of the request's session is the result of that request. Like Apache, it matches by the cxid. */
+export function isResultOf(request: Request, { header, body }: LoggedTxn): boolean {
+  if (request.xid !== header.cxid || request.operation.kind !== "write") return false;
+  // A txn proposed before the request was forwarded cannot be its result. The cxid can still match if another process
+  // resumed the session and restarted the numbering.
+  if (header.zxid <= request.askedBehind) return false;
+  const { type } = request.operation;
+  // Compare the types too: the leader's own closeSession and our createSession for an upgrade both have cxid 0.
+  if ((type === OpCode.createSession) !== (body.type === OpCode.createSession)) return false;
+  return body.type !== OpCode.closeSession || type === OpCode.closeSession;
 }

@@ -16,10 +16,11 @@ export function ownRequest(
   operation: WriteOperation,
   session: TrackedSession | null,
   body: (writer: JuteWriter) => void = () => {},
+  xid = 0,
 ): Request {
   const writer = new JuteWriter(64);
-  writer.writeInt(0);
+  writer.writeInt(xid);
   writer.writeInt(operation.type);
   body(writer);
-  return new Request(operation, null, session, 0, writer.take(0), NO_IDS, turn.elapsedMs);
+  return new Request(operation, null, session, xid, writer.take(0), NO_IDS, turn.elapsedMs);
 }

@@ -2,9 +2,11 @@
 // Output: every request goes to `Answer`. First its txn, if any, changes the tree and fires watches
 // (`answers/watch-events.ts`).
 import { invariant } from "../../../base/invariant.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
-import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
+import { OWNER_THIS_SERVER, type TrackedSession } from "../../session/session-tracker.ts";
+import type { TxnResult } from "../../tree/tree-types.ts";
 import { AuditTrail } from "../accounting/audit-trail.ts";
 import { countExpired, countWritten } from "../accounting/write-counts.ts";
 import type { Request } from "../connections/connection.ts";
@@ -40,10 +42,24 @@ export class Apply implements Stage {
     stats.observer?.reached("apply", request);
     if (body.type === OpCode.createSession)
       sessions.trackGlobal(header.clientId, body.timeOut, turn.elapsedMs);
+    if (request.session !== null) this.#noteOwner(request, request.session, request.result!);
     this.#next.take(request);
     // Ending the session closes its connection, so this must come after the reply is written (client-protocol 7.2).
     if (body.type === OpCode.closeSession && request.session !== null)
       this.#context.endSession(request.session);
+  }
+
+  /** Tracks whether the session's client is still at this server, as far as its txns show (decision 45). */
+  #noteOwner({ owner, connection }: Request, session: TrackedSession, { err, parts }: TxnResult): void {
+    const isOwn = owner === OWNER_THIS_SERVER;
+    if (err === ErrorCode.SESSIONMOVED) {
+      // `Answer` closes the connection for a client's own request, but the one of `RecordMove` has none.
+      const { connections } = this.#context;
+      const current = isOwn && connection === null ? connections.byId.get(session.connection) : undefined;
+      if (current !== undefined) connections.close(current);
+    } else if (!isOwn) session.hasWrittenElsewhere = true;
+    // A leader accepts an empty multi from any server, so that proves nothing.
+    else if (err === ErrorCode.OK && parts?.length !== 0) session.hasWrittenElsewhere = false;
   }
 
   #apply(request: Request, txn: LoggedTxn): void {

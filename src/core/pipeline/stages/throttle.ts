@@ -66,6 +66,11 @@ export class Throttle implements Stage {
     }
   }
 
+  /** Removes and returns the waiting requests, when the role has ended. */
+  takeWaiting(): Request[] {
+    return this.#queue.drain();
+  }
+
   #takeFirst(request: Request): void {
     this.#queue.shift();
     this.#isWaitCounted = false;

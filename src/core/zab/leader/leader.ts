@@ -335,6 +335,7 @@ export class Leader implements Role {
     context.event({ kind: "serving", state: "leading", epoch });
     this.#end.established(epoch);
     this.#admission.admitSynced();
+    context.resumeClients(context.sid, true);
   }
 
   // Time

@@ -96,9 +96,8 @@ export class CatchUp {
       case PacketType.DIFF:
         this.#chosen("DIFF", zxid);
         if (this.#asksForAll) {
-          this.#isWhole = true;
-          this.#loseDatabase();
-        }
+          this.#replaceAll();
+        } else this.#context.hold.keepUpTo(lastZxid);
         this.#startSyncing(this.#context.lastZxid);
         break;
       case PacketType.TRUNC:
@@ -109,6 +108,7 @@ export class CatchUp {
         this.#chosen("TRUNC", zxid);
         this.#link.phase = "cutting";
         this.#proposals.startBehind(zxid);
+        this.#context.hold.keepUpTo(zxid);
         this.#loseDatabase();
         this.#dropReconfigAbove(zxid);
         this.#context.job({ kind: "truncate", zxid });
@@ -117,8 +117,7 @@ export class CatchUp {
         this.#chosen("SNAP", zxid);
         this.#link.phase = "receiving";
         this.#proposals.startBehind(zxid);
-        this.#isWhole = true;
-        this.#loseDatabase();
+        this.#replaceAll();
         break;
       default:
         throw new JuteError(`packet of type ${type} where DIFF, TRUNC or SNAP was expected`);
@@ -154,6 +153,14 @@ export class CatchUp {
       "info",
       `leader ${this.#link.leaderSid} sends ${mode} ${zxidText(zxid)}, the last local zxid is ${zxidText(lastZxid)}`,
     );
+  }
+
+  #replaceAll(): void {
+    this.#isWhole = true;
+    this.#context.hold.release(
+      "the leader sends its whole state, which does not show the results of single writes",
+    );
+    this.#loseDatabase();
   }
 
   /** Discards the current tree. It is about to be replaced, and two trees may not fit in memory. */

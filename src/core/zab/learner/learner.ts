@@ -293,7 +293,13 @@ export class Learner implements Role {
     if (!wasServing) this.#serve(announcesBulkWrites(data));
     this.#end.established(this.#epochs.epoch);
     this.#relay.feedObservers(this.#epochs.epoch);
-    if (!wasServing) this.#link.sendDurable(encodeAck(zxid));
+    if (wasServing) return;
+    this.#link.sendDurable(encodeAck(zxid));
+    if (!this.#proposals.isCommitted(zxid))
+      this.#context.hold.release("the leader has not committed all txns of earlier epochs");
+    // Apache begins every epoch with an election. An observer master does not show what its leader is.
+    const isElected = !this.#link.isLeaderOurs && this.masterSid === this.leaderSid;
+    this.#context.resumeClients(this.leaderSid, isElected);
   }
 
   #serve(offersBulkWrites: boolean): void {

@@ -1,0 +1,35 @@
+import type { Input } from "../../ready.ts";
+import type { TrackedSession } from "../../session/session-tracker.ts";
+import type { WatchManager } from "../../watch/watch-manager.ts";
+import type { Connection } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+
+/** The clients of a member, as they pass from one role to the next (decision 45). */
+export interface ClientState {
+  /** Each has its identities and its queue of unanswered requests. */
+  readonly connections: readonly Connection[];
+  /** The sessions of those connections, and all local ones. */
+  readonly sessions: readonly TrackedSession[];
+  readonly watches: WatchManager;
+  readonly offersBulkWrites: boolean;
+  /** What has arrived and has not entered a session's queue, oldest first. */
+  readonly inputs: readonly Input[];
+}
+
+/** Takes the clients out of a context, which must not be used afterwards. */
+export function exportClients(context: Context, inputs: readonly Input[]): ClientState {
+  const { connections, sessions, watchEvents, offersBulkWrites } = context;
+  return {
+    connections: [...connections.byId.values()],
+    sessions: [...sessions.sessions()].filter(({ isLocal, connection }) => isLocal || connection !== 0),
+    watches: watchEvents.watches,
+    offersBulkWrites,
+    inputs,
+  };
+}
+
+/** Puts the clients into a context that was created with their watches. Their queued requests are not counted yet. */
+export function importClients(context: Context, state: ClientState): void {
+  for (const session of state.sessions) context.sessions.adopt(session, context.turn.elapsedMs);
+  for (const connection of state.connections) context.connections.adopt(connection);
+}

@@ -1,0 +1,237 @@
+// Input: the clients of a member that has lost its leader, what they send, and the txns that the member applies.
+// Output: nothing reaches a client. Replies and watch events collect in the outbox until the member serves again.
+import { Buffer } from "node:buffer";
+import { decodeConnectRequest } from "../../../protocol/handshake.ts";
+import { JuteError } from "../../../protocol/jute-reader.ts";
+import { OpCode } from "../../../protocol/opcode.ts";
+import type { LoggedTxn } from "../../../protocol/txn.ts";
+import type { ConnectionId } from "../../connection-id.ts";
+import type { Input, LogEntry } from "../../ready.ts";
+import { negotiateTimeout, timeoutBounds } from "../../session/session-timeout.ts";
+import type { Database } from "../../tree/database.ts";
+import type { WatchManager } from "../../watch/watch-manager.ts";
+import type { Connection, Request } from "../connections/connection.ts";
+import { LEASE, SLACK } from "../connections/session-leases.ts";
+import { Context } from "../context.ts";
+import type { MachineOptions } from "../machine-options.ts";
+import { isResultOf, LeaderCommits } from "../sources/leader-commits.ts";
+import { Answer } from "../stages/answer.ts";
+import { Apply } from "../stages/apply.ts";
+import { AwaitTurn } from "../stages/await-turn.ts";
+import { type ClientState, exportClients, importClients } from "./client-state.ts";
+
+// These two are fractions of the session's timeout.
+/** The longest hold. A client pings after a third of silence and gives up after two, so a longer one would not help. */
+const HOLD = 1 / 3;
+/** How long a handshake waits. A client whose lease has ended elsewhere has only a sixth left to find a server. */
+const HANDSHAKE_WAIT = 1 / 8;
+
+/** Above this many bytes of waiting frames, a connection that sends another one is paused. */
+const INPUT_BYTES_PAUSE = 16 * 1024 * 1024;
+/** Above this, it is closed. */
+export const INPUT_BYTES_MAX: number = 64 * 1024 * 1024;
+/** The memory that a waiting frame needs besides its payload. */
+const FRAME_OVERHEAD_BYTES = 200;
+/** Above this many bytes of withheld output, the connections that have any are closed. */
+export const OUTPUT_BYTES_MAX: number = 64 * 1024 * 1024;
+/** The output is measured after this many txns, because that takes a pass over the connections. */
+const TXNS_PER_MEASUREMENT = 32;
+
+const NEVER = Number.POSITIVE_INFINITY;
+const MOVED = "its session has been used through another server";
+
+/** The end of a learner's pipeline, on one database. */
+interface Pipeline {
+  readonly context: Context;
+  readonly commits: LeaderCommits;
+}
+
+/**
+ * Keeps a member's clients while it has no leader (decision 45). Each txn that the member applies meanwhile takes its
+ * usual way: it fires watches, answers its write and releases the reads queued after that. So the withheld output is
+ * exactly what a slow server would have sent.
+ */
+export class HeldClients {
+  readonly #startedMs: number;
+  readonly #inputs: Input[] = [];
+  readonly #deadlines = new Map<ConnectionId, number>();
+  #pipeline: Pipeline;
+  #nextDeadline = NEVER;
+  #inputBytes = 0;
+  #txns = 0;
+
+  constructor(options: MachineOptions, state: ClientState) {
+    this.#startedMs = options.startedAt.elapsedMs;
+    this.#pipeline = pipelineOf(options, state);
+    for (const connection of state.connections) this.#keep(connection);
+    for (const input of state.inputs) this.step(input);
+    this.#closeOverdue();
+  }
+
+  get database(): Database {
+    return this.#pipeline.context.database;
+  }
+
+  get watches(): WatchManager {
+    return this.#pipeline.context.watchEvents.watches;
+  }
+
+  get nextDeadline(): number {
+    return this.#nextDeadline;
+  }
+
+  #keep(connection: Connection): void {
+    const { session, queue } = connection;
+    if (session === null) return;
+    if (session.hasWrittenElsewhere) this.#close(connection, MOVED);
+    else if ([...queue].some(isExpiry)) this.#close(connection, "its session has expired");
+    else {
+      const { confirmedMs, timeoutMs } = session;
+      const holdEndMs = this.#startedMs + timeoutMs * HOLD;
+      this.#limit(connection, Math.min(holdEndMs, confirmedMs + timeoutMs * LEASE));
+    }
+  }
+
+  #limit({ id }: Connection, deadlineMs: number): void {
+    this.#deadlines.set(id, Math.floor(deadlineMs));
+    this.#nextDeadline = Math.min(this.#nextDeadline, Math.floor(deadlineMs));
+  }
+
+  /** Takes an input that concerns clients. Whatever could lead to a reply waits for the next role. */
+  step(input: Input): void {
+    const { connections, turn } = this.#pipeline.context;
+    if (input.kind === "connectionOpened") connections.open(input);
+    else if (input.kind === "tick") {
+      if (turn.elapsedMs >= this.#nextDeadline) this.#closeOverdue();
+    } else if (input.kind !== "persisted") {
+      const connection = connections.byId.get(input.connection);
+      if (connection === undefined) return;
+      if (input.kind === "frame") this.#frame(connection, input.bytes);
+      else if (input.kind === "connectionClosed") connections.forget(connection);
+      else if (input.kind === "closeConnection") connections.close(connection);
+      else this.#inputs.push(input);
+    }
+  }
+
+  /** Sets the current time. It must never decrease. */
+  at(now: MachineOptions["startedAt"]): void {
+    this.#pipeline.context.turn.set(now);
+  }
+
+  #frame(connection: Connection, bytes: Uint8Array): void {
+    const size = bytes.length + FRAME_OVERHEAD_BYTES;
+    if (this.#inputBytes + size > INPUT_BYTES_MAX) {
+      this.#close(connection, `the requests that wait for a leader exceed ${INPUT_BYTES_MAX} bytes`);
+      return;
+    }
+    if (connection.phase === "handshake" && !this.#deadlines.has(connection.id)) {
+      this.#limitHandshake(connection, bytes);
+      if (connection.phase !== "handshake") return;
+    }
+    this.#inputBytes += size;
+    this.#inputs.push({ kind: "frame", connection: connection.id, bytes: Buffer.from(bytes) });
+    if (this.#inputBytes > INPUT_BYTES_PAUSE) this.#pipeline.context.outbox.setReading(connection, true);
+  }
+
+  #limitHandshake(connection: Connection, bytes: Uint8Array): void {
+    const { connections, options, turn } = this.#pipeline.context;
+    try {
+      const { timeOut } = decodeConnectRequest(bytes, options.fieldBytesMax).record;
+      const bounds = timeoutBounds(options.tickTimeMs, options.timeoutMinMs, options.timeoutMaxMs);
+      this.#limit(connection, turn.elapsedMs + negotiateTimeout(timeOut, bounds) * HANDSHAKE_WAIT);
+    } catch (error) {
+      if (!(error instanceof JuteError)) throw error;
+      connections.closeMalformed(connection, `its first frame is not a ConnectRequest: ${error.message}`);
+    }
+  }
+
+  #closeOverdue(): void {
+    const { connections, turn } = this.#pipeline.context;
+    this.#nextDeadline = NEVER;
+    for (const [id, deadlineMs] of this.#deadlines) {
+      const connection = connections.byId.get(id);
+      if (connection !== undefined && deadlineMs > turn.elapsedMs + connection.sessionTimeoutMs * SLACK) {
+        this.#nextDeadline = Math.min(this.#nextDeadline, deadlineMs);
+        continue;
+      }
+      this.#deadlines.delete(id);
+      if (connection !== undefined) this.#close(connection, "its session cannot wait longer for a leader");
+    }
+  }
+
+  /** Applies the next txn of the member's history, which need not be committed yet. */
+  apply(txn: LoggedTxn, entry: LogEntry): void {
+    const { context, commits } = this.#pipeline;
+    const session = context.sessions.get(txn.header.clientId);
+    const connection = session && context.connections.byId.get(session.connection);
+    if (connection !== undefined) releaseSyncsBefore(connection, txn);
+    commits.committed(txn, entry);
+    if (connection !== undefined && session?.hasWrittenElsewhere) this.#close(connection, MOVED);
+    if (++this.#txns % TXNS_PER_MEASUREMENT === 0) this.#boundOutput();
+  }
+
+  #boundOutput(): void {
+    const { connections, outbox } = this.#pipeline.context;
+    if (outbox.pendingBytes <= OUTPUT_BYTES_MAX) return;
+    const reason = `the replies and watch events that wait for a leader exceed ${OUTPUT_BYTES_MAX} bytes`;
+    for (const connection of connections.byId.values())
+      if (connection.output !== null) this.#close(connection, reason);
+  }
+
+  /** Continues on another database, for example one that was loaded after a truncation of the log. */
+  moveTo(options: MachineOptions): void {
+    this.#pipeline = pipelineOf(options, exportClients(this.#pipeline.context, []));
+  }
+
+  /** Ends the hold, and returns the clients for the next role. */
+  handOver(): ClientState {
+    this.#closeOverdue();
+    return exportClients(this.#pipeline.context, this.#inputs);
+  }
+
+  /** Ends the hold by closing all connections. Returns their number. */
+  closeAll(): number {
+    const { connections } = this.#pipeline.context;
+    const { size } = connections.byId;
+    for (const connection of connections.byId.values()) connections.close(connection);
+    return size;
+  }
+
+  #close(connection: Connection, reason: string): void {
+    const { connections, outbox } = this.#pipeline.context;
+    if (connection.phase === "closed") return;
+    const { id, peerAddress, sessionId } = connection;
+    outbox.event({ kind: "connectionExpired", connection: id, peerAddress, session: sessionId, reason });
+    connections.close(connection);
+  }
+}
+
+function pipelineOf(options: MachineOptions, state: ClientState): Pipeline {
+  const context = new Context({ ...options, role: "follower", watches: state.watches });
+  context.offersBulkWrites = state.offersBulkWrites;
+  importClients(context, state);
+  for (const { queue } of state.connections) for (const request of queue) context.pressure.accepted(request);
+  const turns = new AwaitTurn(context, new Apply(context, new Answer(context)));
+  return { context, commits: new LeaderCommits(context, turns) };
+}
+
+/** Whether this server, as the leader, had begun to close the session because it had timed out. */
+function isExpiry({ connection, operation }: Request): boolean {
+  return connection === null && operation.type === OpCode.closeSession;
+}
+
+/**
+ * The old leader's answer to a sync may be lost although a later write of the session survives. That write is ordered
+ * after everything that the sync had to wait for, so the sync is complete.
+ */
+function releaseSyncsBefore({ queue }: Connection, txn: LoggedTxn): void {
+  const before: Request[] = [];
+  for (const request of queue) {
+    if (!request.isPending) continue;
+    if (request.operation.kind !== "write") before.push(request);
+    else {
+      if (isResultOf(request, txn)) for (const sync of before) sync.isPending = false;
+      return;
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import type { Connection } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+import type { Stage } from "../stage.ts";
+import { type ClientState, importClients } from "./client-state.ts";
+
+/**
+ * Lets a new role take over the clients that were held, and submits their unanswered requests again, in order. The
+ * caller must know that no earlier submission of these requests can still be committed.
+ *
+ * @param next the stage after `CheckSession`, which these requests have passed already
+ * @returns the number of writes among them
+ */
+export function resubmit(context: Context, state: ClientState, next: Stage): number {
+  const { connections, leases, outbox } = context;
+  importClients(context, state);
+  let writes = 0;
+  for (const connection of state.connections) {
+    const { session, held, isOutputFull } = connection;
+    const requests = connection.queue.drain();
+    if (reliesOnMissingFeature(context, connection)) {
+      connections.close(connection);
+      continue;
+    }
+    if (session !== null) leases?.kept(session);
+    if (connection.phase === "open" && held.length > 0) connections.toResume.push(connection);
+    if (held.length === 0 && !isOutputFull) outbox.setReading(connection, false);
+    for (const request of requests) {
+      if (connection.phase === "closed") break;
+      if (request.isPending && request.operation.kind === "write") writes++;
+      request.isPending = false;
+      request.queue = null;
+      next.take(request);
+    }
+  }
+  return writes;
+}
+
+/** ClickHouse asks for the bulk operations once for each connection, so it must reconnect to learn that they are gone. */
+function reliesOnMissingFeature({ offersBulkWrites }: Context, { dialect }: Connection): boolean {
+  return dialect.kind === "keeper" && !offersBulkWrites;
+}
