@@ -15,7 +15,14 @@ import { OpCode } from "../protocol/opcode.ts";
 import { CONFIG_PATH } from "../protocol/path.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { OPEN_ACL } from "./acl.ts";
+import { BulkCalls } from "./bulk/bulk-calls.ts";
+import type {
+  ChildrenPage,
+  ChildrenWithDataResult,
+  CreateIfAbsentOptions,
+  DeleteAllOptions,
+  PageOptions,
+} from "./bulk/bulk-options.ts";
 import { CallDispatcher } from "./call-dispatcher.ts";
 import {
   type AclVersionOptions,
@@ -52,9 +59,16 @@ import { Call } from "./machine/call.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
 import type { Watcher } from "./machine/watch-registry.ts";
 import { machineOptionsOf } from "./machine-options-of.ts";
-import { type ReadResults, readResults, type WriteResults, wireOp, writeResults } from "./multi-op.ts";
+import {
+  type ReadResult,
+  type ReadResults,
+  readResults,
+  type WriteResults,
+  wireOp,
+  writeResults,
+} from "./multi-op.ts";
 import { operationBatches } from "./operation-batches.ts";
-import { READS, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
+import { type GetOp, READS, type ReadOp, WRITES, type WriteOp } from "./operations.ts";
 import type { ResolvedOptions } from "./options.ts";
 import * as requests from "./path-request.ts";
 import { PersistentWatches } from "./persistent-watches.ts";
@@ -62,7 +76,7 @@ import { createProtected, randomGuid } from "./protected-create.ts";
 import { reconfigRequest } from "./reconfig.ts";
 import { SessionNotifier } from "./session-notifier.ts";
 import { StateTracker } from "./state-tracker.ts";
-import { createAll, deleteAll, ensureServerPath } from "./subtrees.ts";
+import { createAll, ensureServerPath } from "./subtrees.ts";
 import type {
   AclResult,
   ChildrenResult,
@@ -100,6 +114,7 @@ export class Client implements AsyncDisposable {
   readonly #states: StateTracker;
   readonly #sessions: SessionNotifier;
   readonly #watches: PersistentWatches;
+  readonly #bulk: BulkCalls;
   readonly #feeds: ClientFeeds;
   readonly #values: ValueCalls;
 
@@ -117,6 +132,7 @@ export class Client implements AsyncDisposable {
     const tracing = new CallTracing(() => this.#machine.session?.id);
     this.#dispatcher = new CallDispatcher(this.#host, where.chroot, options.requestDeadlineMs, tracing);
     this.#values = new ValueCalls(this, this.#dispatcher, ports, options.requestDeadlineMs);
+    this.#bulk = new BulkCalls(this, this.#dispatcher, () => this.#machine.sendingLink, options);
     this.#watches = new PersistentWatches(
       this.#dispatcher,
       this.#host,
@@ -234,13 +250,20 @@ export class Client implements AsyncDisposable {
     return asCall("createAll", path, createAll(this, path, given));
   }
 
+  /**
+   * Creates a znode unless it exists. An existing znode keeps its data, ACL and owner, so the call is safe to repeat
+   * after a lost connection. The parent must exist.
+   * @throws KeeperError NONODE (no parent), NOAUTH, NOCHILDRENFOREPHEMERALS, INVALIDACL, QUOTAEXCEEDED
+   */
+  createIfAbsent(path: string, options?: CreateIfAbsentOptions): Promise<void> {
+    return this.#bulk.createIfAbsent(path, options);
+  }
+
   /** Creates the znode and its ancestors if they do not exist. `ensurePath("/")` creates the chroot itself. */
   async ensurePath(path: string, options?: EnsureOptions): Promise<void> {
     znodePath.check(path, "ensurePath", "path");
-    const given = ENSURE.given(options, "ensurePath");
-    const fields = { data: dataBytes(undefined), acl: given.acl ?? OPEN_ACL };
-    const create = (at: string): Promise<unknown> =>
-      this.#dispatcher.submit(new Call(OpCode.create2, at, fields), given);
+    const { acl, signal, deadlineMs } = ENSURE.given(options, "ensurePath");
+    const create = (at: string): Promise<void> => this.#bulk.ensure(at, { acl, signal, deadlineMs });
     await asCall("ensurePath", path, ensureServerPath(withChroot(this.chroot, path), create));
   }
 
@@ -250,15 +273,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Deletes a znode and all its descendants. The deletion is not atomic.
+   * Deletes a znode and all its descendants, in steps of up to 1000 znodes. The deletion is not atomic.
    * @throws KeeperError NONODE, NOAUTH, NOTEMPTY (other clients keep creating children)
    * @throws MisuseError if `path` is "/"
    */
-  async deleteAll(path: string, options?: CallOptions): Promise<void> {
-    znodePath.check(path, "deleteAll", "path");
-    CALL.given(options, "deleteAll");
-    // Passed on whole: a `version` in them limits every delete, and dropping it would delete more than 0.1.0 did.
-    return asCall("deleteAll", path, deleteAll(this, path, options ?? {}, this.#options.pendingCallsMax));
+  deleteAll(path: string, options?: DeleteAllOptions): Promise<void> {
+    return this.#bulk.deleteAll(path, options);
   }
 
   /**
@@ -352,6 +372,41 @@ export class Client implements AsyncDisposable {
    */
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult> {
     return this.#dispatcher.request(requests.CHILDREN, path, options);
+  }
+
+  /**
+   * Yields the names of a znode's children in pages. A child that exists during the whole listing is in exactly one
+   * page. Menagerie sends each page separately. Apache sends the whole list, which must fit into `replyBytesMax`.
+   * @example
+   * ```ts
+   * for await (const { children } of zk.childrenPages("/jobs")) console.log(children.length);
+   * ```
+   * @throws MisuseError at once for a wrong argument; KeeperError NONODE, NOAUTH from the iteration
+   */
+  childrenPages(path: string, options?: PageOptions): AsyncIterableIterator<ChildrenPage> {
+    return this.#bulk.childrenPages(path, options);
+  }
+
+  /** Resolves with one page of {@link childrenPages}. Pass its `cursor` to get the next one. */
+  childrenPage(path: string, options?: PageOptions): Promise<ChildrenPage> {
+    return this.#bulk.childrenPage(path, options);
+  }
+
+  /**
+   * Resolves with the name, data and Stat of every child. On Menagerie this is one atomic read if it fits into
+   * `replyBytesMax`. Otherwise the children are listed and then read, and those deleted in between are left out.
+   * @throws KeeperError NONODE, NOAUTH (also for a child that may not be read)
+   */
+  childrenWithData(path: string, options?: CallOptions): Promise<ChildrenWithDataResult> {
+    return this.#bulk.childrenWithData(path, options);
+  }
+
+  /**
+   * Reads any number of znodes, and resolves with one result per path. Unlike {@link multiRead}, it takes as many
+   * requests as it needs, so the results may be from different times.
+   */
+  getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
+    return this.#bulk.getMany(paths, options);
   }
 
   /**

@@ -19,6 +19,14 @@ export {
   READ_ACL,
 } from "./acl.ts";
 export type {
+  ChildrenPage,
+  ChildrenWithDataResult,
+  ChildWithData,
+  CreateIfAbsentOptions,
+  DeleteAllOptions,
+  PageOptions,
+} from "./bulk/bulk-options.ts";
+export type {
   AclVersionOptions,
   BatchesOptions,
   CallOptions,

@@ -1,4 +1,5 @@
 import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
+import { batches } from "../base/batches.ts";
 import {
   type Client,
   type GapEvent,
@@ -182,24 +183,59 @@ export class TreeCache implements AsyncDisposable {
     }
   }
 
-  /** Reads a znode and everything below it, level by level. */
+  /**
+   * Reads a znode and everything below it, level by level. A znode whose Stat shows no children is not listed, because
+   * the watch reports any that it gets later.
+   */
   async #walk(path: string, depth: number): Promise<void> {
-    let level = [path];
-    for (let at = depth; at <= this.#depth && level.length > 0; at++) {
-      const lists = await mapCalls(level, async (parent) => {
-        const [, names] = await Promise.all([
-          this.#refresh(parent),
-          at < this.#depth ? this.#list(parent) : [],
-        ]);
-        return names.map((name) => childOf(parent, name));
-      });
-      level = lists.flat();
+    await this.#refresh(path);
+    const top = this.#nodes.get(path);
+    let level = top === undefined || top.stat.numChildren === 0 ? [] : [top];
+    for (let at = depth; at < this.#depth && level.length > 0 && !this.#isClosed; at++) {
+      const parents: CachedNode[] = [];
+      const keep = (node: CachedNode): void => {
+        this.#keep(node);
+        if (node.stat.numChildren > 0) parents.push(node);
+      };
+      for (const batch of batches(level, {
+        count: STEP_ZNODES,
+        bytes: STEP_ZNODES,
+        bytesOf: ({ stat }) => stat.numChildren,
+      }))
+        await mapCalls(batch, (parent) => this.#loadChildren(parent, keep));
+      level = parents;
+    }
+  }
+
+  async #loadChildren({ path, stat }: CachedNode, keep: (node: CachedNode) => void): Promise<void> {
+    const client = this.#client;
+    try {
+      if (stat.numChildren <= STEP_ZNODES) {
+        const { children } = await retryAcrossSessions(client, () => client.childrenWithData(path, FOR_EVER));
+        for (const { name, data, stat } of children) keep({ path: childOf(path, name), data, stat });
+        return;
+      }
+      const all = (await this.#list(path)).map((name) => childOf(path, name));
+      for (let start = 0; start < all.length && !this.#isClosed; start += STEP_ZNODES) {
+        const paths = all.slice(start, start + STEP_ZNODES);
+        const results = await retryAcrossSessions(client, () => client.getMany(paths, FOR_EVER));
+        for (const [at, result] of results.entries()) {
+          if (result.isOk) keep({ path: paths[at]!, data: result.data, stat: result.stat });
+          else if (result.error.code !== "NONODE") throw result.error;
+        }
+      }
+    } catch (error) {
+      if (!isCode(error, "NONODE")) throw error;
     }
   }
 
   async #list(path: string): Promise<string[]> {
     try {
-      return (await retryAcrossSessions(this.#client, () => this.#client.children(path, FOR_EVER))).children;
+      return await retryAcrossSessions(this.#client, async () => {
+        const pages: string[][] = [];
+        for await (const { children } of this.#client.childrenPages(path, LARGE_PAGES)) pages.push(children);
+        return pages.flat();
+      });
     } catch (error) {
       if (isCode(error, "NONODE")) return [];
       throw error;
@@ -257,3 +293,7 @@ export class TreeCache implements AsyncDisposable {
 
 /** The cache's reads have no deadline. While they wait for a connection, it keeps serving the data that it has. */
 const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY } as const;
+const LARGE_PAGES = { ...FOR_EVER, pageSize: 10_000 } as const;
+
+/** The most znodes that a load reads at a time. On Apache each is a request, so this stays below `pendingCallsMax`. */
+const STEP_ZNODES = 1000;

@@ -54,6 +54,11 @@ export class ClientMachine {
     return this.#life.server;
   }
 
+  /** Identifies the connection on which a call would be sent at once. Undefined if it would have to wait. */
+  get sendingLink(): number | undefined {
+    return this.#life.canSend ? this.#life.link : undefined;
+  }
+
   get servers(): readonly ServerAddress[] {
     return this.#attempts.list.servers;
   }

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { type FaultProxy, startFaultProxy } from "../../../src/testing/index.ts";
 import { accessSuite } from "./suite/access.ts";
+import { bulkSuite } from "./suite/bulk.ts";
 import { lostConnectionsSuite } from "./suite/lost-connections.ts";
 import { operationsSuite } from "./suite/operations.ts";
 import { sessionsSuite } from "./suite/sessions.ts";
@@ -55,6 +56,7 @@ export function clientSuite(name: string, options: SuiteOptions): void {
       },
     };
     operationsSuite(world);
+    bulkSuite(world);
     accessSuite(world);
     watchesSuite(world);
     sessionsSuite(world);

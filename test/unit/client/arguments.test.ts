@@ -87,6 +87,7 @@ const JSON_VALUE = argument(
   1,
   ...(Object.keys(VALUES) as Sample[]).filter((name) => !NOT_JSON.includes(name)),
 );
+const PAGED = optionsOf({ ...CALL, pageSize: VERSION, cursor: ["undefined"] });
 const LIST = ["undefined", "text", "empty", "array"] as const;
 
 const CALLS: Readonly<Record<string, readonly Argument[]>> = {
@@ -96,7 +97,12 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
   createAll: [PATH, optionsOf({ ...CREATE, ttlMs: ["undefined"] })],
   ensurePath: [PATH, optionsOf({ ...CALL, acl: ["undefined"] })],
   delete: [PATH, VERSIONED],
-  deleteAll: [PATH, optionsOf()],
+  createIfAbsent: [PATH, optionsOf({ ...CALL, data: DATA, mode: ["undefined"], acl: ["undefined"] })],
+  deleteAll: [PATH, optionsOf({ ...CALL, onProgress: ["undefined", "function"] })],
+  childrenPage: [PATH, PAGED],
+  childrenPages: [PATH, PAGED],
+  childrenWithData: [PATH, optionsOf()],
+  getMany: [argument("paths", ["/a"]), optionsOf()],
   exists: [PATH, WATCHABLE],
   get: [PATH, WATCHABLE],
   set: [PATH, argument("data", "", "undefined", "null", "text", "empty", "bytes"), VERSIONED],
@@ -206,6 +212,9 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
   it.each(Object.entries(CALLS))("null as options is as good as none: %s", async (name, args) => {
     const at = args.findIndex((arg) => arg.name === "options" && arg.takes.includes("null"));
     if (at < 0) return;
+    // The first of these on a connection also queries the server's operations.
+    if (name === "createIfAbsent") zk.createIfAbsent("/a").catch(() => {});
+    ports.turn();
     const sent: number[] = [];
     for (const options of [undefined, null]) {
       const before = ports.sentBytes;

@@ -1,0 +1,104 @@
+import { listOf, type Schema } from "../../base/arguments/index.ts";
+import { znodePath } from "../../protocol/argument-schemas.ts";
+import type { CallDispatcher } from "../call-dispatcher.ts";
+import { CALL, type CallOptions } from "../call-options.ts";
+import { asCall } from "../call-site.ts";
+import { withChroot } from "../client-paths.ts";
+import type { ReadResult } from "../multi-op.ts";
+import type { GetOp } from "../operations.ts";
+import type { ResolvedOptions } from "../options.ts";
+import type { BulkContext } from "./bulk-context.ts";
+import {
+  type ChildrenPage,
+  type ChildrenWithDataResult,
+  type CreateIfAbsentOptions,
+  DELETE_ALL,
+  type DeleteAllOptions,
+  IF_ABSENT,
+  PAGE,
+  type PageOptions,
+} from "./bulk-options.ts";
+import { childrenWithData, getMany } from "./bulk-reads.ts";
+import { childrenPages, positionOf } from "./children-pages.ts";
+import { createIfAbsent } from "./create-if-absent.ts";
+import { ServerOffer } from "./server-offer.ts";
+import { SubtreeDeletion } from "./subtree-deletion.ts";
+
+const PATHS: Schema<readonly string[]> = listOf(znodePath, "paths");
+
+/** Validates the arguments of the client's bulk calls and runs them. `Client` documents each. */
+export class BulkCalls {
+  readonly #context: BulkContext;
+  readonly #dispatcher: CallDispatcher;
+
+  constructor(
+    client: BulkContext["client"],
+    dispatcher: CallDispatcher,
+    sendingLink: () => number | undefined,
+    { pendingCallsMax, requestBytesMax, replyBytesMax }: ResolvedOptions,
+  ) {
+    const offer = new ServerOffer(dispatcher, sendingLink, replyBytesMax);
+    this.#context = { client, offer, pendingCallsMax, requestBytesMax };
+    this.#dispatcher = dispatcher;
+  }
+
+  async childrenPage(path: string, options: PageOptions | undefined): Promise<ChildrenPage> {
+    const { value } = await asCall("childrenPage", path, this.#pages("childrenPage", path, options).next());
+    return value!;
+  }
+
+  childrenPages(path: string, options: PageOptions | undefined): AsyncIterableIterator<ChildrenPage> {
+    const pages = this.#pages("childrenPages", path, options);
+    return (async function* () {
+      for (;;) {
+        const { done, value } = await asCall("childrenPages", path, pages.next());
+        if (done) return;
+        yield value;
+      }
+    })();
+  }
+
+  #pages(method: string, path: string, options: PageOptions | undefined): AsyncGenerator<ChildrenPage, void> {
+    znodePath.check(path, method, "path");
+    const { cursor, pageSize, signal, deadlineMs } = PAGE.read(options, method);
+    return childrenPages(this.#context, path, positionOf(cursor, method), pageSize, { signal, deadlineMs });
+  }
+
+  async childrenWithData(path: string, options: CallOptions | undefined): Promise<ChildrenWithDataResult> {
+    znodePath.check(path, "childrenWithData", "path");
+    const { signal, deadlineMs } = CALL.given(options, "childrenWithData");
+    return asCall("childrenWithData", path, childrenWithData(this.#context, path, { signal, deadlineMs }));
+  }
+
+  async getMany(paths: readonly string[], options: CallOptions | undefined): Promise<ReadResult<GetOp>[]> {
+    PATHS.check(paths, "getMany", "paths");
+    const { signal, deadlineMs } = CALL.given(options, "getMany");
+    return getMany(this.#context, [...paths], { signal, deadlineMs });
+  }
+
+  async createIfAbsent(path: string, options: CreateIfAbsentOptions | undefined): Promise<void> {
+    znodePath.check(path, "createIfAbsent", "path");
+    const { data, mode, acl, signal, deadlineMs } = IF_ABSENT.given(options, "createIfAbsent");
+    const created = this.ensure(withChroot(this.#dispatcher.chroot, path), {
+      data,
+      mode,
+      acl,
+      signal,
+      deadlineMs,
+    });
+    this.#context.offer.prefetch();
+    return asCall("createIfAbsent", path, created);
+  }
+
+  /** Like {@link createIfAbsent}, for validated options and a path that includes the chroot. */
+  ensure(serverPath: string, options: CreateIfAbsentOptions): Promise<void> {
+    return createIfAbsent(this.#dispatcher, this.#context.offer, serverPath, options);
+  }
+
+  async deleteAll(path: string, options: DeleteAllOptions | undefined): Promise<void> {
+    znodePath.check(path, "deleteAll", "path");
+    const { onProgress } = DELETE_ALL.given(options, "deleteAll");
+    // Passed on whole: a `version` in them limits every delete, and dropping it would delete more than 0.1.0 did.
+    return asCall("deleteAll", path, new SubtreeDeletion(this.#context, options ?? {}, onProgress).run(path));
+  }
+}

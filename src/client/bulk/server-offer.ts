@@ -1,0 +1,89 @@
+import { decodeOffer, OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import type { CallDispatcher } from "../call-dispatcher.ts";
+import type { CallOptions } from "../call-options.ts";
+import { KeeperError } from "../errors.ts";
+import { Call } from "../machine/call.ts";
+import type { GetResult } from "../types.ts";
+
+/** Stands for the reply of a call that was not executed, because the server does not offer its operation. */
+export const NOT_OFFERED: unique symbol = Symbol("not offered");
+
+export function hasCode(error: unknown, ...codes: string[]): error is KeeperError {
+  return error instanceof KeeperError && codes.includes(error.code);
+}
+
+/**
+ * Sends bulk operations only on a connection whose server has offered them. Apache would close the connection, and the
+ * next server may be of another kind, so each connection is queried anew and such a call never waits for a connection.
+ */
+export class ServerOffer {
+  readonly #dispatcher: CallDispatcher;
+  readonly #sendingLink: () => number | undefined;
+  readonly #path: string;
+  #known: { readonly link: number; readonly opcodes: ReadonlySet<number> } | undefined;
+  #prefetchedLink: number | undefined;
+
+  /** @param sendingLink identifies the connection on which a call would be sent at once, if there is one */
+  constructor(dispatcher: CallDispatcher, sendingLink: () => number | undefined, replyBytesMax: number) {
+    this.#dispatcher = dispatcher;
+    this.#sendingLink = sendingLink;
+    this.#path = OFFER_PATH_PREFIX + replyBytesMax;
+  }
+
+  /** Whether the server is known to offer the operation. If so, a call that is submitted in this turn reaches it. */
+  has(opcode: number): boolean {
+    return this.#current?.has(opcode) === true;
+  }
+
+  /** Starts to query the server if that has not happened on this connection. */
+  prefetch(): void {
+    const link = this.#sendingLink();
+    if (link === undefined || link === this.#prefetchedLink || this.#current !== undefined) return;
+    this.#prefetchedLink = link;
+    // After a failure the ordinary operations are used.
+    this.#query({}).catch(() => {});
+  }
+
+  /** Like {@link has}, but queries the server if necessary. */
+  async offers(opcode: number, options: CallOptions): Promise<boolean> {
+    while (this.#current === undefined) await this.#query(options);
+    return this.has(opcode);
+  }
+
+  /** Submits the call if the server offers `opcode`. */
+  async submit<T>(call: Call, options: CallOptions, opcode = call.op): Promise<T | typeof NOT_OFFERED> {
+    while (this.#current === undefined) await this.#query(options);
+    if (!this.has(opcode)) return NOT_OFFERED;
+    const known = this.#known!;
+    try {
+      return await this.#dispatcher.submit<T>(call, options);
+    } catch (error) {
+      if (!hasCode(error, "UNIMPLEMENTED")) throw error;
+      // The server now follows a leader that does not know the operation.
+      if (this.#known === known)
+        this.#known = { ...known, opcodes: new Set([...known.opcodes].filter((other) => other !== opcode)) };
+      return NOT_OFFERED;
+    }
+  }
+
+  get #current(): ReadonlySet<number> | undefined {
+    const known = this.#known;
+    return known !== undefined && known.link === this.#sendingLink() ? known.opcodes : undefined;
+  }
+
+  /** A query that had to wait for a connection is not recorded, because it is unknown which one answered it. */
+  async #query({ signal, deadlineMs }: CallOptions): Promise<void> {
+    const link = this.#sendingLink();
+    let data: Uint8Array | null = null;
+    try {
+      ({ data } = await this.#dispatcher.submit<GetResult>(new Call(OpCode.getData, this.#path), {
+        signal,
+        deadlineMs,
+      }));
+    } catch (error) {
+      if (!(error instanceof KeeperError) || error.retryable) throw error;
+    }
+    if (link !== undefined) this.#known = { link, opcodes: decodeOffer(data) };
+  }
+}
