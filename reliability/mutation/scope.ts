@@ -3,12 +3,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { findMutants, type Mutant } from "./mutants.ts";
 
 const GUARDS_OF_DATA =
-  /^src\/(core\/|storage\/|server\/(ensemble\/|replica|log-worker|snapshot-(worker|rest)))/;
+  /^src\/(core\/|storage\/|server\/(ensemble\/|replica|disk\/(log-worker|snapshot-(worker|interval))))/;
 
-/** The test files, from near to far. Only the survivors of one circle meet the next. All are part of `npm test`. */
+/** The test files, from near to far. Only the survivors of one circle meet the next. CI runs all of them. */
 export const CIRCLES = [
   /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
-  /^test\/scenario\/(election|change-feed|feed-of|client-suite|foreign-peers|quorum-security|admin-(ensemble|backup))/,
+  /^test\/scenario\/(ensemble\/(election|foreign-peers)|data\/(change-feed|feed-of)|client\/suite|security\/quorum-security|admin\/(ensemble|backup))/,
   /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|doctor)\/|simulation\/(repair|damage|disk|doubtful))/,
 ];
 

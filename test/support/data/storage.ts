@@ -74,7 +74,9 @@ export interface Scanned {
 
 /** Reads a log file's bytes as the server would, `portion` bytes at a time. */
 export function scanLog(bytes: Uint8Array, portion = 5000, recordBytesMax?: number): Scanned {
-  const scanner = new LogScanner(recordBytesMax === undefined ? {} : { recordBytesMax });
+  // Some tests scan thousands of small logs, and would spend their time allocating the default buffer of 1 MiB.
+  const bufferBytes = Math.min(bytes.length + 1024, 1024 * 1024);
+  const scanner = new LogScanner({ bufferBytes, ...(recordBytesMax !== undefined && { recordBytesMax }) });
   const records: LogRecord[] = [];
   for (let at = 0; ; ) {
     for (let record = scanner.next(); record !== undefined; record = scanner.next()) {

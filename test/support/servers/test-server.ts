@@ -100,5 +100,3 @@ export async function stopInProcessServers(): Promise<void> {
   for (const directory of directories) rmSync(directory, { recursive: true, force: true });
   directories.clear();
 }
-
-export { startInProcessServer as startTestServer, stopInProcessServers as stopTestServers };
