@@ -89,6 +89,7 @@ export class World implements Facts, NetworkTap {
   readonly #clients = new Map<number, ClientStream>();
   readonly #exchanges = new Map<number, ClientExchange>();
   #violation: Violation | undefined;
+  #lastAcknowledged = 0 as Zxid;
   /** The number of syncs started with DIFF, TRUNC and SNAP. */
   readonly syncs = new Map<string, number>();
 
@@ -128,6 +129,8 @@ export class World implements Facts, NetworkTap {
    * Passes an observation to every checker. Only the first violation is kept, because later ones may result from it.
    */
   see(seen: Observation): void {
+    if (seen.kind === "acknowledged" && seen.zxid > this.#lastAcknowledged)
+      this.#lastAcknowledged = seen.zxid;
     for (const checker of this.#checkersOf(seen.kind)) {
       if (this.#violation !== undefined) return;
       const message = checker.see(seen, this);
@@ -318,6 +321,7 @@ export class World implements Facts, NetworkTap {
       exchange = new ClientExchange({
         greeted: (greeting) => this.see({ kind: "greeted", server, client, greeting }),
         replied: (reply) => this.see({ kind: "replied", server, client, reply }),
+        lastAcknowledged: () => this.#lastAcknowledged,
       });
       this.#exchanges.set(info.id, exchange);
     }

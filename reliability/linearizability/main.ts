@@ -3,7 +3,7 @@ import { proofCommand, wholeNumber } from "../reports/command.ts";
 import { writeReport } from "../reports/report.ts";
 import { checkExamples } from "./examples.ts";
 import { checkProcesses, checkStaleReads } from "./processes.ts";
-import { checkSimulated } from "./simulated.ts";
+import { checkSimulated, checkUnconfirmedSync } from "./simulated.ts";
 
 const options = proofCommand("linearizability")
   .option("--seed <n>", "the first seed", wholeNumber(0), 1)
@@ -14,7 +14,7 @@ const options = proofCommand("linearizability")
 const { quick, out, seed, seeds = quick ? 5 : 200, faults = quick ? 1 : 18 } = options;
 
 const verdicts = [checkExamples()];
-if (!quick) verdicts.push(await checkStaleReads(seed));
+if (!quick) verdicts.push(await checkStaleReads(seed), await checkUnconfirmedSync(seed));
 if (seeds > 0) verdicts.push(...(await checkSimulated(seed, seeds, out)));
 if (faults > 0) verdicts.push(...(await checkProcesses(faults, seed, out)));
 process.exit(writeReport(out, "Linearizability", [], verdicts));

@@ -10,14 +10,33 @@ import { linearizability } from "./checker.ts";
 import { mustReject } from "./controls.ts";
 import { useObjects } from "./object-clients.ts";
 
-const USED = FAULTS.filter(({ kind }) => kind === "kill" || kind === "pause" || kind === "partition");
+/** Restarted followers elect a leader at once, while the old one serves on until its syncLimit is over. */
+const DEPOSED: Fault = {
+  kind: "partition",
+  name: "leader replaced before it notices",
+  async inject({ testbed, leader }) {
+    const followers = testbed.ensemble.members.filter((member) => member !== leader);
+    for (const follower of followers) {
+      testbed.drop(leader, follower);
+      testbed.drop(follower, leader);
+    }
+    await Promise.all(followers.map((follower) => follower.kill()));
+    for (const follower of followers) follower.launch();
+    await testbed.ensemble.leaderOtherThan(leader.sid);
+  },
+};
+
+const USED = [
+  DEPOSED,
+  ...FAULTS.filter(({ kind }) => kind === "kill" || kind === "pause" || kind === "partition"),
+];
 const CONTROL_ROUNDS_MAX = 10;
 const HOLD_MS = 1_500;
 
 /** Checks the history of busy clients on three server processes that suffer `count` kills, pauses and partitions. */
 export async function checkProcesses(count: number, seed: number, folder: string): Promise<Verdict[]> {
   const faults = Array.from({ length: count }, (_, i) => USED[i % USED.length]!);
-  const operations = await record(faults, seed, "fenced");
+  const operations = await record(faults, seed, "synced");
   saveJson(folder, "objects", operations);
   return linearizability("processes", operations, folder);
 }

@@ -1,11 +1,30 @@
+import { PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
 import type { ObjectOperation } from "../../sim/objects/object-history.ts";
 import { runWithObjects } from "../../sim/objects/object-run.ts";
 import { count, type Verdict } from "../reports/report.ts";
-import { linearizability } from "./checker.ts";
+import { checkObjects, linearizability } from "./checker.ts";
 import { checkFalsified } from "./controls.ts";
 
 /** With fewer seeds, all falsified histories of a model may stay legal by chance. */
 const CONTROL_SEEDS_MIN = 10;
+
+const STALE_SYNC_SEEDS_MAX = 100;
+
+/** Plants a leader that answers a sync without a quorum, as Apache's does. Porcupine alone must notice. */
+export async function checkUnconfirmedSync(firstSeed: number): Promise<Verdict> {
+  const check = "the checker rejects a sync that no quorum has confirmed";
+  const bug = PLANTED_BUGS.get("sync-without-quorum")!;
+  for (let seed = firstSeed; seed < firstSeed + STALE_SYNC_SEEDS_MAX; seed++) {
+    const { operations } = await runWithObjects({
+      seed,
+      bug,
+      checks: (name) => !bug.detectedBy.includes(name),
+    });
+    if (Object.values(checkObjects(operations)).includes("Illegal"))
+      return { check, scope: `seed ${seed}`, findings: [] };
+  }
+  return { check, scope: `${STALE_SYNC_SEEDS_MAX} seeds`, findings: ["every history passed"] };
+}
 
 /** Checks the histories of `seeds` simulated runs. The simulator's own checkers run too. */
 export async function checkSimulated(firstSeed: number, seeds: number, folder: string): Promise<Verdict[]> {

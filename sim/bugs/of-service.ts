@@ -3,6 +3,7 @@ import { outlivesLeader, ownTimeInTxns, revalidatesByItself, touchesLost } from 
 import type { KnownBug } from "./known-bug.ts";
 import { lateWatchEvents } from "./late-watch-events.ts";
 import { several } from "./several.ts";
+import { ownSyncsAtOnce, syncWithoutQuorum } from "./unconfirmed-sync.ts";
 
 /** Bugs that clients can observe directly. */
 export const BUGS_OF_SERVICE: readonly KnownBug[] = [
@@ -10,8 +11,16 @@ export const BUGS_OF_SERVICE: readonly KnownBug[] = [
     name: "revalidates-by-itself",
     source: "S22, L4, quorum-protocol 3.12",
     detectedBy: ["session-order", "own-writes"],
-    seed: 2,
+    seed: 1,
     mutate: () => several(revalidatesByItself, outlivesLeader),
+  },
+  {
+    name: "sync-without-quorum",
+    source: "S28",
+    detectedBy: ["linearizable-sync"],
+    seed: 2,
+    mutate: syncWithoutQuorum,
+    patch: ownSyncsAtOnce,
   },
   {
     name: "touches-lost",

@@ -10,6 +10,7 @@ import { Electable } from "./electable.ts";
 import { EpochFiles } from "./epoch-files.ts";
 import { Expiry } from "./expiry.ts";
 import { LeaderCompleteness } from "./leader-completeness.ts";
+import { LinearizableSync } from "./linearizable-sync.ts";
 import { LinkOrder } from "./link-order.ts";
 import { LogAgreement } from "./log-agreement.ts";
 import { Membership } from "./membership.ts";
@@ -57,6 +58,7 @@ export function allCheckers(): Checker[] {
     new Expiry(),
     new SessionOrder(),
     new OwnWrites(),
+    new LinearizableSync(),
     new WatchOrder(),
     new SameTrees(),
     new AcknowledgedWrites(),

@@ -4,17 +4,23 @@ import type { WorkloadClient } from "../run/ensemble-workload.ts";
 import type { Shape } from "../shapes/shape.ts";
 import type { VirtualClock } from "../virtual/virtual-clock.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
+import type { VirtualNetwork } from "../virtual/virtual-network.ts";
 import type { World } from "../world.ts";
+import type { SplitActs } from "./deposed-leaders.ts";
 
 /** The parts of a run on which a feature acts. */
 export interface Stage {
   readonly rng: Rng;
   readonly clock: VirtualClock;
+  readonly network: VirtualNetwork;
   readonly world: World;
   readonly shape: Shape;
   readonly members: readonly VirtualMember[];
   /** A client that is idle unless the shape has an operator. */
   readonly operator: WorkloadClient;
+  readonly splitActs: SplitActs;
+  /** Creates a client that connects only to this server. */
+  createClient(name: string, sid: number): WorkloadClient;
   /** Adds a line to the trace. */
   say(who: "FAULT" | "OPERATOR", text: string): void;
   /** Counts an event for the summary. */
@@ -30,6 +36,8 @@ export interface Feature {
   readonly weight: number;
   /** Acts once, if that is possible now. */
   strike(): void;
+  /** Cancels what it has scheduled. It runs when the faults end. */
+  stop?(): void;
   /** Undoes what the servers cannot undo themselves. It runs after the last fault. */
   finish(): Promise<void>;
   /** Returns a hook for the state machine of a server that has just started. */

@@ -1,12 +1,17 @@
 import { DiskDamage } from "../damage/disk-damage.ts";
 import type { ModeName } from "../modes/mode.ts";
+import { DeposedLeaders } from "./deposed-leaders.ts";
 import type { Feature, Stage } from "./feature.ts";
 import { OracleOperator } from "./oracle-operator.ts";
 import { Restores } from "./restores.ts";
 import { WrongPasswords } from "./sasl.ts";
 
-/** Creates the features of a mode. */
+/** Creates the features of a run: those of its mode, and the changes of leader that every mode has. */
 export function featuresOf(mode: ModeName, stage: Stage): Feature[] {
+  return [...featuresOfMode(mode, stage), new DeposedLeaders(stage)];
+}
+
+function featuresOfMode(mode: ModeName, stage: Stage): Feature[] {
   switch (mode) {
     case "damage":
       return [new DiskDamage(stage)];

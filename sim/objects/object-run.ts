@@ -3,7 +3,7 @@ import { modeOf } from "../modes/mode.ts";
 import { type EnsembleRun, type EnsembleRunOptions, runEnsemble } from "../run/ensemble-run.ts";
 import type { Act } from "../run/ensemble-workload.ts";
 import { MODELS, ObjectHistory, type ObjectOperation } from "./object-history.ts";
-import { ObjectSession } from "./object-session.ts";
+import { ObjectSession, type Reads } from "./object-session.ts";
 
 /** Clients work in bursts, and all on the same object for a while, so that their operations overlap. */
 const BURST = 8;
@@ -18,24 +18,29 @@ export async function runWithObjects(
   const history = new ObjectHistory();
   const rng = createPrng(options.seed);
   const sessions = new Map<string, ObjectSession>();
-  const burst: Act = async ({ name, client }) => {
-    let session = sessions.get(name);
-    if (session === undefined || session.isOver) {
-      session?.end();
-      session = new ObjectSession(client, history, rng, "fenced");
-      sessions.set(name, session);
-    }
-    for (let i = 0; i < BURST && client.state === "connected"; i++) {
-      const turn = options.seed + Math.floor(history.operations.size / OPERATIONS_PER_MODEL);
-      await session.operate(MODELS[turn % MODELS.length]!);
-    }
-  };
+  const burstOf =
+    (reads: Reads): Act =>
+    async ({ name, client }) => {
+      const key = `${name} ${reads}`;
+      let session = sessions.get(key);
+      if (session === undefined || session.isOver) {
+        session?.end();
+        session = new ObjectSession(client, history, rng, reads);
+        sessions.set(key, session);
+      }
+      for (let i = 0; i < BURST && client.state === "connected"; i++) {
+        const turn = options.seed + Math.floor(history.operations.size / OPERATIONS_PER_MODEL);
+        await session.operate(MODELS[turn % MODELS.length]!);
+      }
+    };
+  const acts = [...Array(WEIGHT).fill(burstOf("fenced")), ...Array(WEIGHT / 3).fill(burstOf("synced"))];
   // A read-only server and a restore both show an older state on purpose.
   const mode = modeOf(options.seed);
   const run = await runEnsemble({
     ...(mode.hasReadOnly || mode.name === "restore" ? { mode: "plain" } : {}),
     ...options,
-    acts: (name) => (/^c\d$/.test(name) ? Array(WEIGHT).fill(burst) : []),
+    acts: (name) => (/^c\d$/.test(name) ? acts : []),
+    splitActs: { write: burstOf("fenced"), read: burstOf("synced") },
   });
   for (const session of sessions.values()) session.end();
   return { ...run, operations: [...history.operations] };

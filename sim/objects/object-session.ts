@@ -5,10 +5,10 @@ import { PLANNERS } from "./object-plans.ts";
 import { type Answer, type Call, send } from "./znode-calls.ts";
 
 /**
- * ZooKeeper promises that a read is current only if it follows a write of the same session ("fenced"). A "plain"
- * session only reads. It may see stale data, which a working checker must notice.
+ * A read is current if it follows a write of the same session ("fenced") or a sync ("synced"). A "plain" read may be
+ * stale, which a working checker must notice. Only fenced sessions write, so a server that cannot commit blocks no other.
  */
-export type Reads = "fenced" | "plain";
+export type Reads = "fenced" | "synced" | "plain";
 
 const ROOT = "/objects";
 
@@ -51,7 +51,7 @@ export class ObjectSession {
       send: (request) => this.#send(request),
       readLatest: (type, target) => this.#readLatest({ type, path: target }),
     });
-    if (plan === undefined || (this.#reads === "plain" && "write" in plan)) return;
+    if (plan === undefined || (this.#reads !== "fenced" && "write" in plan)) return;
     const operation = this.#record({ model, object: path, name: plan.name, args: plan.args, call });
     if (plan.name === "acquire") this.#locks.add(path);
     const result = "write" in plan ? (await this.#write(plan.write)).code : plan.result;
@@ -78,7 +78,7 @@ export class ObjectSession {
 
   async #ensure(path: string): Promise<boolean> {
     if (this.#existing.has(path)) return true;
-    const { code } = await this.#send({ type: "create", path });
+    const { code } = await this.#send({ type: this.#reads === "synced" ? "get" : "create", path });
     if (code === "OK" || code === "NODEEXISTS") this.#existing.add(path);
     return this.#existing.has(path);
   }
@@ -91,6 +91,7 @@ export class ObjectSession {
   }
 
   async #readLatest(call: Call): Promise<Answer> {
+    if (this.#reads === "synced") return this.#send({ ...call, linearizable: true });
     const isReady = this.#reads === "plain" || (await this.#write({ type: "set", path: ROOT })).code === "OK";
     return isReady ? await this.#send(call) : { code: "not-applied" };
   }

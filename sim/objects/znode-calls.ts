@@ -6,6 +6,7 @@ export interface Call {
   readonly type: "create" | "set" | "delete" | "get" | "children";
   readonly path: string;
   readonly data?: string;
+  readonly linearizable?: boolean;
   readonly version?: number;
   readonly mode?: "ephemeral" | "persistent-sequential";
 }
@@ -26,10 +27,12 @@ export function send(client: Client, call: Call): Promise<Answer> {
   return perform(client, call).catch(failure);
 }
 
-async function perform(client: Client, { type, path, data = "", version = -1, mode }: Call): Promise<Answer> {
-  if (type === "children") return { code: "OK", children: (await client.children(path)).children };
+async function perform(client: Client, call: Call): Promise<Answer> {
+  const { type, path, data = "", version = -1, mode, linearizable = false } = call;
+  if (type === "children")
+    return { code: "OK", children: (await client.children(path, { linearizable })).children };
   if (type === "get") {
-    const found = await client.get(path);
+    const found = await client.get(path, { linearizable });
     return { code: "OK", data: Buffer.from(found.data ?? []).toString(), version: found.stat.version };
   }
   if (type === "create") await client.create(path, { data, mode: mode ?? "persistent" });

@@ -28,6 +28,8 @@ export interface SeenReply {
   /** For getData, the mzxid of the znode. */
   readonly mzxid: Zxid | undefined;
   readonly isReadOnly: boolean;
+  /** The latest write that any client had seen acknowledged when the request was sent. */
+  readonly acknowledgedBefore: Zxid;
 }
 
 /** The capacity in which a server replies: as an ensemble member, in read-only mode, or to a four-letter word. */
@@ -36,6 +38,7 @@ export type Speaker = "member" | "read-only" | "word";
 export interface ExchangeHandlers {
   greeted(greeting: Greeting): void;
   replied(reply: SeenReply): void;
+  lastAcknowledged(): Zxid;
 }
 
 /** Decodes both directions of one client connection and pairs each reply with its request. */
@@ -45,7 +48,7 @@ export class ClientExchange {
   readonly #handlers: ExchangeHandlers;
   readonly #requests = new FrameReader(FRAME_MAX);
   readonly #replies = new FrameReader(FRAME_MAX);
-  readonly #ops = new Map<number, number>();
+  readonly #pending = new Map<number, Pick<SeenReply, "op" | "acknowledgedBefore">>();
   #asked: Greeting["asked"] | undefined;
   #greeting: Greeting | undefined;
   #speaker: Speaker = "member";
@@ -73,7 +76,7 @@ export class ClientExchange {
         this.#asked = { session, allowsReadOnly: record.readOnly };
       } else {
         const [xid, op] = [frame.readInt32BE(0), frame.readInt32BE(4)];
-        this.#ops.set(xid, op);
+        this.#pending.set(xid, { op, acknowledgedBefore: this.#handlers.lastAcknowledged() });
         if (op === OpCode.sasl) this.saslXids.add(xid);
       }
     }
@@ -99,13 +102,15 @@ export class ClientExchange {
 
   #take({ session, isReadOnly }: Greeting, frame: Buffer): void {
     const xid = frame.readInt32BE(0);
-    const op = this.#ops.get(xid);
-    this.#ops.delete(xid);
-    if (session === undefined || op === undefined) return;
+    const request = this.#pending.get(xid);
+    this.#pending.delete(xid);
+    if (session === undefined || request === undefined) return;
+    const { op, acknowledgedBefore } = request;
     const err = frame.readInt32BE(12);
     this.#handlers.replied({
       session,
       op,
+      acknowledgedBefore,
       err,
       zxid: zxidFromHalves(frame.readInt32BE(4), frame.readInt32BE(8)),
       mzxid: op === OpCode.getData && err === 0 ? mzxidIn(frame) : undefined,

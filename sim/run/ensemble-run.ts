@@ -2,6 +2,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
+import { SPLIT_ACTS, type SplitActs } from "../features/deposed-leaders.ts";
 import type { Feature, Stage } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
 import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
@@ -50,6 +51,8 @@ export interface EnsembleRunOptions {
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
   readonly acts?: (client: string) => readonly Act[];
+  /** What clients do while a replaced leader may still serve. */
+  readonly splitActs?: SplitActs;
   /** Where a readable trace goes. */
   readonly write?: Write;
 }
@@ -208,6 +211,9 @@ class Run {
     return {
       rng: createPrng(this.#options.seed * 13 + 8),
       clock: this.#clock,
+      network: this.#network,
+      splitActs: this.#options.splitActs ?? SPLIT_ACTS,
+      createClient: (name, sid) => this.#client(name, [sid]),
       world: this.#world,
       shape: this.#shape,
       members: this.#members,
@@ -303,6 +309,7 @@ class Run {
     this.#trace.say("FAULT", "no more faults");
     this.#modeFaults.stop();
     this.#visitors.stop();
+    for (const feature of this.#features) feature.stop?.();
     this.#nemesis.stop();
     await new RecoveryPhase({
       ...this.#stage(),

@@ -125,8 +125,8 @@ export class WorkloadClient {
     while (!this.#isStopped) {
       await this.#process.wait(1 + this.#rng.below(this.thinkMs));
       if (this.#isStopped) break;
-      if (this.acknowledged < this.#writesWanted) await this.#attempt((self) => self.set());
-      else await this.#attempt(this.#acts[this.#rng.below(this.#acts.length)]!);
+      if (this.acknowledged < this.#writesWanted) await this.attempt((self) => self.set());
+      else await this.attempt(this.#acts[this.#rng.below(this.#acts.length)]!);
     }
     this.#isEnded = true;
   }
@@ -142,7 +142,7 @@ export class WorkloadClient {
     while (!this.#isStopped) {
       const current = this.client.session?.id.key;
       if (current !== session && this.client.state === "connected") {
-        await this.#attempt((self) => self.create("ephemeral-sequential"));
+        await this.attempt((self) => self.create("ephemeral-sequential"));
         session = current;
       }
       await this.#process.wait(500);
@@ -154,7 +154,7 @@ export class WorkloadClient {
   async repeat(pauseMs: number, act: (client: Client, rng: Rng) => Promise<void>): Promise<void> {
     while (!this.#isStopped) {
       await this.#process.wait(this.#rng.below(pauseMs));
-      await this.#attempt(({ client }) => act(client, this.#rng));
+      await this.attempt(({ client }) => act(client, this.#rng));
     }
     this.#isEnded = true;
   }
@@ -194,7 +194,8 @@ export class WorkloadClient {
     this.#options.network.powerFailed(this.name);
   }
 
-  async #attempt(act: Act): Promise<void> {
+  /** Performs one action, which may fail as faults make calls fail. */
+  async attempt(act: Act): Promise<void> {
     try {
       await act(this);
     } catch (error) {

@@ -100,6 +100,12 @@ export class VirtualNetwork {
     for (const connection of this.#between(a, b)) connection.reset();
   }
 
+  /** Breaks the connections between the two hosts at `host` only. The other side is not told. */
+  resetAt(host: string, other: string): void {
+    for (const connection of this.#between(host, other))
+      this.#endOn(connection, host).break("the connection was reset");
+  }
+
   /** Closes the connections of the process on `host`, as the operating system does when it exits. */
   processEnded(host: string): void {
     const machine = this.machine(host);

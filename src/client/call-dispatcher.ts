@@ -1,8 +1,9 @@
 import { misuse } from "../base/arguments/index.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
+import { OpCode } from "../protocol/opcode.ts";
 import { validatePath } from "../protocol/path.ts";
 import type { ACL } from "../protocol/records/data.ts";
-import type { CallOptions, WatchableOptions } from "./call-options.ts";
+import type { CallOptions, ReadOptions, WatchableOptions } from "./call-options.ts";
 import type { CallTracing } from "./call-tracing.ts";
 import { withChroot } from "./client-paths.ts";
 import { AbortedError } from "./errors.ts";
@@ -62,7 +63,7 @@ export class CallDispatcher {
   }
 
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */
-  submit<T>(call: Call, options: CallOptions | undefined, input: Input = call): Promise<T> {
+  submit<T>(call: Call, options: ReadOptions | undefined, input: Input = call): Promise<T> {
     const signal = options?.signal;
     if (signal?.aborted === true) return Promise.reject(abortedBefore(signal));
     call.deadlineMs = this.#host.nowMs + (options?.deadlineMs ?? this.#deadlineMs);
@@ -70,10 +71,18 @@ export class CallDispatcher {
       call.resolve = resolve as (value: never) => void;
       call.reject = reject;
     });
+    if (options?.linearizable === true && !call.isWrite) this.#syncBefore(call);
     this.#host.step(input);
     if (signal !== undefined) this.#listen(call, signal);
     this.#tracing.follow(call);
     return promise;
+  }
+
+  /** Both requests leave together, so the read keeps its place among the calls and needs no second round trip. */
+  #syncBefore(read: Call): void {
+    read.sync = new Call(OpCode.sync, withChroot(this.chroot, "/"));
+    read.sync.deadlineMs = read.deadlineMs;
+    this.#host.step(read.sync);
   }
 
   #listen(call: Call, signal: AbortSignal): void {

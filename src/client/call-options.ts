@@ -1,5 +1,6 @@
 import {
   abortSignal,
+  boolean,
   callable,
   duration,
   integer,
@@ -27,10 +28,21 @@ export const CALL = options({
 /** Options that every call accepts. */
 export interface CallOptions extends OptionsOf<typeof CALL> {}
 
+export const READ = options({
+  /**
+   * Sends a sync ahead of the read, so that it sees every write that was completed before the call, on any server. It
+   * fails if the server cannot reach a leader with a quorum. Default: false.
+   */
+  linearizable: boolean,
+  ...CALL.fields,
+});
+/** Options for reads. */
+export interface ReadOptions extends OptionsOf<typeof READ> {}
+
 export const WATCHABLE = options({
   /** Sets a one-shot watch together with the read. A callback registered twice on the same path is called once. */
   watch: callable<WatchCallback>(),
-  ...CALL.fields,
+  ...READ.fields,
 });
 /** Options for reads that can set a watch. */
 export interface WatchableOptions extends OptionsOf<typeof WATCHABLE> {}

@@ -35,7 +35,9 @@ import {
   type CreateOptions,
   ENSURE,
   type EnsureOptions,
+  READ,
   RECONFIG,
+  type ReadOptions,
   type ReconfigOptions,
   type VersionOptions,
   WATCHABLE,
@@ -413,7 +415,7 @@ export class Client implements AsyncDisposable {
    * Resolves with a znode's ACL and Stat.
    * @throws KeeperError NONODE, NOAUTH (since 3.6, servers hide the ACL from clients that may not read the znode)
    */
-  getAcl(path: string, options?: CallOptions): Promise<AclResult> {
+  getAcl(path: string, options?: ReadOptions): Promise<AclResult> {
     return this.#dispatcher.request(requests.GET_ACL, path, options);
   }
 
@@ -479,10 +481,10 @@ export class Client implements AsyncDisposable {
    */
   async multiRead<const T extends readonly ReadOp[]>(
     operations: T,
-    options?: CallOptions,
+    options?: ReadOptions,
   ): Promise<ReadResults<T>> {
     READS.check(operations, "multiRead", "operations");
-    const given = CALL.given(options, "multiRead");
+    const given = READ.given(options, "multiRead");
     const extra = operations.map((operation) => wireOp(operation, this.chroot));
     const call = new Call(OpCode.multiRead, null, { extra });
     const results = await this.#dispatcher.submit<readonly MultiResult[]>(call, given);
@@ -590,14 +592,14 @@ export class Client implements AsyncDisposable {
    * Resolves with the paths of this session's ephemeral znodes that start with `prefix`, which is compared as a plain
    * string. Requires ZooKeeper 3.6 or later.
    */
-  async ephemerals(prefix = "/", options?: CallOptions): Promise<string[]> {
+  async ephemerals(prefix = "/", options?: ReadOptions): Promise<string[]> {
     string.check(prefix, "ephemerals", "prefix");
     const path = prefix === "/" && this.chroot !== "" ? `${this.chroot}/` : this.chroot + prefix;
-    return this.#dispatcher.submit(new Call(OpCode.getEphemerals, path), CALL.given(options, "ephemerals"));
+    return this.#dispatcher.submit(new Call(OpCode.getEphemerals, path), READ.given(options, "ephemerals"));
   }
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */
-  countDescendants(path: string, options?: CallOptions): Promise<number> {
+  countDescendants(path: string, options?: ReadOptions): Promise<number> {
     return this.#dispatcher.request(requests.COUNT, path, options);
   }
 

@@ -34,6 +34,7 @@ export type {
   CreateMode,
   CreateOptions,
   EnsureOptions,
+  ReadOptions,
   ReconfigOptions,
   VersionOptions,
   WatchableOptions,

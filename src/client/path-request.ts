@@ -1,5 +1,5 @@
 import { OpCode } from "../protocol/opcode.ts";
-import { ACL_VERSION, CALL, type CallOptions, VERSION, WATCHABLE } from "./call-options.ts";
+import { ACL_VERSION, CALL, type CallOptions, READ, VERSION, WATCHABLE } from "./call-options.ts";
 import type { WatchTable } from "./machine/watch-registry.ts";
 
 /** Describes a client method that sends one request for one path. */
@@ -23,7 +23,7 @@ export const CHILDREN: PathRequest = {
 };
 export const SET: PathRequest = { call: "set", op: OpCode.setData, takes: VERSION, table: null };
 export const DELETE: PathRequest = { call: "delete", op: OpCode.delete, takes: VERSION, table: null };
-export const GET_ACL: PathRequest = { call: "getAcl", op: OpCode.getACL, takes: CALL, table: null };
+export const GET_ACL: PathRequest = { call: "getAcl", op: OpCode.getACL, takes: READ, table: null };
 export const SET_ACL: PathRequest = { call: "setAcl", op: OpCode.setACL, takes: ACL_VERSION, table: null };
 export const SYNC: PathRequest = { call: "sync", op: OpCode.sync, takes: CALL, table: null };
 export const CHECK_WATCHES: PathRequest = {
@@ -35,6 +35,6 @@ export const CHECK_WATCHES: PathRequest = {
 export const COUNT: PathRequest = {
   call: "countDescendants",
   op: OpCode.getAllChildrenNumber,
-  takes: CALL,
+  takes: READ,
   table: null,
 };

@@ -47,7 +47,8 @@ export const OPEN_API = {
         summary: "Read a znode",
         parameters: [
           parameter("query", "children", "boolean", "Also lists the children."),
-          parameter("query", "sync", "boolean", "Lets the server catch up with the leader first."),
+          parameter("query", "linearizable", "boolean", "Sees every write that was completed before."),
+          parameter("query", "sync", "boolean", "Another name for `linearizable`."),
         ],
         responses: { 200: answer("The znode.", "Znode"), ...NO_ZNODE, ...ERRORS },
       },

@@ -23,7 +23,7 @@ const NEW_ZNODE = strictOptions({
   mode: ZNODE.fields.mode,
   ttlMs: ZNODE.fields.ttlMs,
 });
-const READ = strictOptions({ children: flag, sync: flag });
+const READ = strictOptions({ children: flag, sync: flag, linearizable: flag });
 const VERSION_QUERY = strictOptions({ version: string });
 const PUT = strictOptions({ data: data.required(), encoding, version, parents: boolean });
 const CREATE = strictOptions({ ...NEW_ZNODE.fields, lease: string, parents: boolean });
@@ -40,11 +40,10 @@ export function getZnode(call: ApiCall) {
   znodePath.check(path, "The URL", "path");
   const query = READ.read(call.request.query, "The query");
   return call.withClient(async (client) => {
-    if (isSet(query.sync)) await client.sync(path);
-    const [znode, list] = await client.multiRead([
-      op.get(path),
-      ...(isSet(query.children) ? [op.children(path)] : []),
-    ]);
+    const [znode, list] = await client.multiRead(
+      [op.get(path), ...(isSet(query.children) ? [op.children(path)] : [])],
+      { linearizable: isSet(query.linearizable) || isSet(query.sync) },
+    );
     if (!znode.isOk) throw znode.error;
     const children = list?.isOk ? list.children.sort() : undefined;
     return { path, ...dataToJson(znode.data), stat: statToJson(znode.stat), children };

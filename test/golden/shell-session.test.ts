@@ -453,3 +453,14 @@ describe("bad input", () => {
     expect(await scriptedInput.exitCode).toBe(0);
   });
 });
+
+describe("linearizable reads", () => {
+  it.each(["get", "ls", "stat", "getAcl", "getAllChildrenNumber"])(
+    "%s -l prints what the plain read does",
+    async (name) => {
+      const plain = await call([name, "/zookeeper"]);
+      expect(plain.exitCode).toBe(0);
+      expect(await call([name, "-l", "/zookeeper"])).toEqual(plain);
+    },
+  );
+});

@@ -45,6 +45,8 @@ export class Call implements Asked {
   /** See {@link watch}. */
   watcher: Watcher | null = null;
   watchTable: WatchTable | null = null;
+  /** For a linearizable read: the sync that is sent ahead of it. If that fails, the read does too. */
+  sync: Call | null = null;
   /** zxid of the reply. */
   zxid: Zxid = ZXID_ZERO;
   value: unknown = undefined;

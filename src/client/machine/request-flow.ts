@@ -226,7 +226,9 @@ export class RequestFlow {
     // The call was aborted or timed out. Do not register its watch, because the caller no longer expects events.
     if (call.state === CallState.settled) return;
     call.zxid = zxid;
-    if (err === ErrorCode.OK) {
+    if (call.sync?.error) {
+      this.calls.fail(call, call.sync.error);
+    } else if (err === ErrorCode.OK) {
       const value = decodeReply(call, this.#reader, this.#options.chroot);
       const partial = partialHint(call, value);
       if (partial !== undefined) {

@@ -69,6 +69,7 @@ test("znodes are read, written by version and deleted, and no byte changes", asy
   });
   expect(await api("PUT /v1/znodes/new?version=0", { data: "2" })).toMatchObject({ status: 404 });
   expect(await api("POST /v1/znodes/a")).toMatchObject({ status: 409, code: "NODEEXISTS" });
+  expect(await api("GET /v1/znodes/?linearizable")).toMatchObject({ path: "/" });
   expect(await api("GET /v1/znodes/?children&sync")).toMatchObject({ children: ["a", "zookeeper"] });
   expect(await api("DELETE /v1/znodes/a/b?version=0")).toMatchObject({ code: "BADVERSION" });
   expect(await api("DELETE /v1/znodes/a%2Fb?version=1")).toEqual({ status: 204 });

@@ -78,7 +78,8 @@ function optionsOf(fields: Argument["fields"] = CALL, right: unknown = {}): Argu
   return { name: "options", right, takes, fields };
 }
 
-const WATCHABLE = optionsOf({ ...CALL, watch: ["undefined", "function"] });
+const READ = { ...CALL, linearizable: ["undefined", "true"] } as const;
+const WATCHABLE = optionsOf({ ...READ, watch: ["undefined", "function"] });
 const VERSIONED = optionsOf({ ...CALL, version: VERSION });
 const UPDATE = argument("update", () => "", "function");
 const NOT_JSON = ["undefined", "bigint", "symbol", "function"];
@@ -117,12 +118,12 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
     optionsOf({ ...CALL, attemptsMax: VERSION, initial: ["undefined", "text", "empty"] }),
   ],
   updateJson: [PATH, UPDATE, optionsOf({ ...CALL, attemptsMax: VERSION, schema: ["undefined"] })],
-  getAcl: [PATH, optionsOf()],
+  getAcl: [PATH, optionsOf(READ)],
   setAcl: [PATH, argument("acl", OPEN_ACL), optionsOf({ ...CALL, aversion: VERSION })],
   sync: [{ ...PATH, takes: ["undefined"] }, optionsOf()],
   multi: [argument("operations", []), optionsOf()],
   batches: [argument("operations", []), optionsOf({ operationsMax: VERSION })],
-  multiRead: [argument("operations", []), optionsOf()],
+  multiRead: [argument("operations", []), optionsOf(READ)],
   watch: [PATH, { ...optionsOf({ ...CALL, mode: [] }, { mode: "persistent" }), takes: [] }],
   unwatch: [PATH, argument("watch", () => {}, "function")],
   removeWatches: [PATH, KIND, optionsOf()],
@@ -133,8 +134,8 @@ const CALLS: Readonly<Record<string, readonly Argument[]>> = {
     optionsOf(),
   ],
   whoAmI: [optionsOf()],
-  ephemerals: [argument("prefix", "/", "undefined", "text", "empty"), optionsOf()],
-  countDescendants: [PATH, optionsOf()],
+  ephemerals: [argument("prefix", "/", "undefined", "text", "empty"), optionsOf(READ)],
+  countDescendants: [PATH, optionsOf(READ)],
   changes: [PATH, optionsOf({ signal: CALL.signal, from: VERSION, recursive: ["undefined", "true"] })],
   config: [WATCHABLE],
   reconfig: [

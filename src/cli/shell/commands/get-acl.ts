@@ -3,15 +3,16 @@ import type { ShellCommand } from "../command.ts";
 import { aclLines } from "../output/acl-text.ts";
 import { statJson, statLines } from "../output/stat-text.ts";
 import { checkPath } from "../parsing/path-check.ts";
+import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
-/** `getAcl [-s] path`: prints a znode's ACL, with two lines per entry. */
+/** `getAcl [-s] [-l] path`: prints a znode's ACL, with two lines per entry. */
 export const getAcl: ShellCommand = {
-  options: { rows: [{ name: "s", description: "stats" }] },
+  options: { rows: [{ name: "s", description: "stats" }, LINEARIZABLE] },
   argsMin: 1,
   argsMax: 1,
   async run(args, context) {
     const path = checkPath(args.args[0]!);
-    const { acl, stat } = await context.client.getAcl(path);
+    const { acl, stat } = await context.client.getAcl(path, readOptions(args));
     for (const line of aclLines(acl)) context.out(line);
     if (args.has("s")) for (const line of statLines(stat)) context.out(line);
     return { path, acl: acl.map((entry) => formatAcl([entry])), stat: statJson(stat) };

@@ -4,8 +4,9 @@ import { hexDump } from "../output/hex-dump.ts";
 import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import { checkPath } from "../parsing/path-check.ts";
+import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
-/** `get [-s] [-w] [-b] [-x] path`: prints a znode's data as text, base64 or a hex dump. */
+/** `get [-s] [-w] [-b] [-x] [-l] path`: prints a znode's data as text, base64 or a hex dump. */
 export const get: ShellCommand = {
   options: {
     rows: [
@@ -13,6 +14,7 @@ export const get: ShellCommand = {
       { name: "w", description: "Watch for changes on the znode" },
       { name: "b", description: "Output data in base64 format" },
       { name: "x", description: "Output data in hexdump format" },
+      LINEARIZABLE,
     ],
   },
   argsMin: 1,
@@ -23,10 +25,10 @@ export const get: ShellCommand = {
     if (watchArg !== undefined)
       context.err("'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.");
     const isWatching = args.has("w") || watchArg !== undefined;
-    const { data, stat } = await context.client.get(
-      checkPath(path),
-      isWatching ? { watch: context.watcher("data", path) } : {},
-    );
+    const { data, stat } = await context.client.get(checkPath(path), {
+      ...readOptions(args),
+      ...(isWatching && { watch: context.watcher("data", path) }),
+    });
     const format = args.has("x") ? hexDump : args.has("b") ? base64 : undefined;
     context.out(format === undefined ? dataText(data) : format(data ?? Buffer.from("null")));
     if (args.has("s")) for (const line of statLines(stat)) context.out(line);

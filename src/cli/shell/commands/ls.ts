@@ -7,6 +7,7 @@ import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 import { checkPath } from "../parsing/path-check.ts";
+import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
 const HELP = ["usage: ls [options] path", " -?   help", " -R   recurse", " -s   stat", " -w   watch"];
 
@@ -18,6 +19,7 @@ export const ls: ShellCommand = {
       { name: "s", description: "stat" },
       { name: "w", description: "watch" },
       { name: "R", description: "recurse" },
+      LINEARIZABLE,
     ],
   },
   argsMin: 1,
@@ -41,11 +43,14 @@ export async function list(
   withStat: boolean,
 ): Promise<unknown> {
   const path = checkPath(args.args[0]!);
-  if (args.has("R")) return listAll(path, context, isWatching);
-  const { children, stat } = await context.client.children(
-    path,
-    isWatching ? { watch: context.watcher("children", path) } : {},
-  );
+  if (args.has("R")) {
+    if (readOptions(args).linearizable) await context.client.sync(path);
+    return listAll(path, context, isWatching);
+  }
+  const { children, stat } = await context.client.children(path, {
+    ...readOptions(args),
+    ...(isWatching && { watch: context.watcher("children", path) }),
+  });
   children.sort(byCodeUnit);
   context.out(`[${children.join(", ")}]`);
   if (withStat) for (const line of statLines(stat)) context.out(line);

@@ -4,10 +4,11 @@ import { errorText } from "../output/error-text.ts";
 import { statJson, statLines } from "../output/stat-text.ts";
 import { isWatchArg } from "../parsing/legacy-args.ts";
 import { checkPath } from "../parsing/path-check.ts";
+import { LINEARIZABLE, readOptions } from "../parsing/read-options.ts";
 
-/** `stat [-w] path`: prints a znode's Stat. `-w` sets the watch even if the znode does not exist. */
+/** `stat [-w] [-l] path`: prints a znode's Stat. `-w` sets the watch even if the znode does not exist. */
 export const stat: ShellCommand = {
-  options: { rows: [{ name: "w", description: "watch" }] },
+  options: { rows: [{ name: "w", description: "watch" }, LINEARIZABLE] },
   argsMin: 1,
   argsMax: 1,
   isLegacyArg: isWatchArg,
@@ -16,10 +17,10 @@ export const stat: ShellCommand = {
     if (watchArg !== undefined)
       context.err("'stat path [watch]' has been deprecated. Please use 'stat [-w] path' instead.");
     const isWatching = args.has("w") || watchArg !== undefined;
-    const found = await context.client.exists(
-      checkPath(path),
-      isWatching ? { watch: context.watcher("data", path) } : {},
-    );
+    const found = await context.client.exists(checkPath(path), {
+      ...readOptions(args),
+      ...(isWatching && { watch: context.watcher("data", path) }),
+    });
     if (found === null) throw new CommandError(errorText("NONODE", path), ShellExit.failed, "NONODE");
     for (const line of statLines(found)) context.out(line);
     return { path, stat: statJson(found) };

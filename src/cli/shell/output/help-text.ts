@@ -14,5 +14,7 @@ Without a command, the shell reads commands from the prompt or from standard inp
   --json                             results and errors as JSON, one value per line
 
 ${usageLines().slice(1).join("\n")}
+
+With -l, get, ls, stat, getAcl and getAllChildrenNumber are linearizable: they see every completed write.
 `;
 }

@@ -18,7 +18,9 @@ export function usageLines(): string[] {
 export function synopsis(row: CommandRow, command: ShellCommand): string {
   const line = `${row.name} ${row.usage}`;
   if (row.listsOptions !== true) return line;
-  const options = [...command.options.rows].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const options = command.options.rows
+    .filter(({ isOurs }) => !isOurs)
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
   const flags = options.map(({ name, hasValue }) => ` -${name}${hasValue === true ? " <arg>" : ""}`);
   const width = Math.max(...flags.map((flag) => flag.length)) + 3;
   return [line, ...options.map(({ description }, at) => flags[at]!.padEnd(width) + description), ""].join(

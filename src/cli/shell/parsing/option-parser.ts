@@ -6,6 +6,8 @@ export interface OptionRow {
   /** Apache's description of the option, shown in help and in errors about option groups. */
   readonly description: string;
   readonly hasValue?: true;
+  /** Apache lacks this option, so the usage texts that equal Apache's leave it out. */
+  readonly isOurs?: true;
 }
 
 /** The options of a command. */

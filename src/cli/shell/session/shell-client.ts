@@ -3,6 +3,7 @@ import type {
   BatchesOptions,
   CallOptions,
   CreateOptions,
+  ReadOptions,
   ReconfigOptions,
   VersionOptions,
   WatchableOptions,
@@ -38,14 +39,14 @@ export interface ShellClient {
   get(path: string, options?: WatchableOptions): Promise<GetResult>;
   set(path: string, data: Data, options?: VersionOptions): Promise<Stat>;
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult>;
-  getAcl(path: string, options?: CallOptions): Promise<AclResult>;
+  getAcl(path: string, options?: ReadOptions): Promise<AclResult>;
   setAcl(path: string, acl: readonly ACL[], options?: AclVersionOptions): Promise<Stat>;
   sync(path: string, options?: CallOptions): Promise<unknown>;
   /** A null `auth` sends no credential at all, which servers reject. */
   addAuth(scheme: string, auth: string | Uint8Array | null): Promise<void>;
   whoAmI(options?: CallOptions): Promise<readonly Identity[]>;
   ephemerals(prefix?: string, options?: CallOptions): Promise<string[]>;
-  countDescendants(path: string, options?: CallOptions): Promise<number>;
+  countDescendants(path: string, options?: ReadOptions): Promise<number>;
   /** Splits operations into batches that each fit into a `multi`. */
   batches<T extends WriteOp>(operations: readonly T[], options?: BatchesOptions): Iterable<T[]>;
   /** Executes the operations atomically. */

@@ -35,6 +35,13 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
+    case: "`sync` while the leader has lost its quorum and has not noticed",
+    apache: "is answered, so the next read can be stale",
+    menagerie: "waits until a quorum has [confirmed the leader](linearizable-reads.md)",
+    why: "`sync` and a read are linearizable",
+    check: "failure",
+  },
+  {
     case: "which ACK counts for NEWLEADER",
     apache: "the first one",
     menagerie: "only the ACK for zxid (epoch, 0) (ZOOKEEPER-4685)",

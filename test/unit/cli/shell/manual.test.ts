@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { COMMANDS } from "../../../../src/cli/shell/command-table.ts";
+import { helpText } from "../../../../src/cli/shell/output/help-text.ts";
 
 const manual = readFileSync(new URL("../../../../docs/shell.md", import.meta.url), "utf8");
 
@@ -27,8 +28,11 @@ describe("docs/shell.md", () => {
       const { options } = await row.load();
       // As in Apache: `-?`, `-p` and `-r` exist, and are not in the usage.
       const unlisted = new Set(["?", "p", "r"]);
-      for (const { name } of options.rows) {
-        if (row.origin !== "old" && !unlisted.has(name)) expect(row.usage).toMatch(new RegExp(`-${name}\\b`));
+      for (const { name, isOurs } of options.rows) {
+        // The usage of Apache's commands must equal Apache's, so the help names our options below it.
+        if (isOurs) expect(helpText()).toMatch(new RegExp(`With -${name},.* ${row.name}\\b`));
+        else if (row.origin !== "old" && !unlisted.has(name))
+          expect(row.usage).toMatch(new RegExp(`-${name}\\b`));
       }
     },
   );

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Expiry } from "../../../../sim/checkers/expiry.ts";
+import { LinearizableSync } from "../../../../sim/checkers/linearizable-sync.ts";
 import { OwnWrites } from "../../../../sim/checkers/own-writes.ts";
 import { SessionOrder } from "../../../../sim/checkers/session-order.ts";
 import { WatchOrder } from "../../../../sim/checkers/watch-order.ts";
@@ -24,6 +25,33 @@ describe("session-order", () => {
       answered(z(1, 1)),
     );
     expect(said).toEqual([quiet, quiet, expect.stringMatching(/1:1 behind one as of 1:2/)]);
+  });
+});
+
+describe("linearizable-sync", () => {
+  it("rejects a sync that is answered from before an acknowledged write", () => {
+    const synced = (zxid: Zxid, err = 0): Observation => ({
+      kind: "replied",
+      server: 1,
+      client: "c1",
+      reply: {
+        session: "7",
+        op: OpCode.sync,
+        err,
+        zxid,
+        mzxid: undefined,
+        isReadOnly: false,
+        acknowledgedBefore: z(2, 1),
+      },
+    });
+    const said = show(
+      new LinearizableSync(),
+      new FakeFacts(),
+      synced(z(2, 1)),
+      synced(z(1, 9), -119),
+      synced(z(1, 9)),
+    );
+    expect(said).toEqual([quiet, quiet, expect.stringMatching(/as of 1:9, although 2:1 was acknowledged/)]);
   });
 });
 

@@ -20,7 +20,12 @@ function greeted(server: number, greeting: Partial<Greeting> & { readonly sessio
 
 function replied(server: number, reply: Partial<SeenReply>): Observation {
   const whole = { session: "s", op: OpCode.getData, err: 0, zxid: z(1, 1), mzxid: z(1, 1), isReadOnly: true };
-  return { kind: "replied", server, client: "c1", reply: { ...whole, ...reply } };
+  return {
+    kind: "replied",
+    server,
+    client: "c1",
+    reply: { ...whole, acknowledgedBefore: z(0, 0), ...reply },
+  };
 }
 
 function logged(server: number, counter: number, bytes: Uint8Array): Observation {

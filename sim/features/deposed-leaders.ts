@@ -1,0 +1,82 @@
+import type { Act, WorkloadClient } from "../run/ensemble-workload.ts";
+import { type Feature, pick, type Stage } from "./feature.ts";
+
+/** The time for the two clients to get their sessions, before the cut. */
+const CONNECT_MS = 100;
+/** Times after the cut. The others usually have a leader by then, and the old one has not given up. */
+const WRITE_MS = 300;
+const READS_MS = [600, 750, 900];
+const CUT_MS = 1500;
+
+/** What two clients do while there may be two leaders: one writes through the new, one reads from the old. */
+export interface SplitActs {
+  readonly write: Act;
+  readonly read: Act;
+}
+
+/** A write and a sync. */
+export const SPLIT_ACTS: SplitActs = {
+  write: (self) => self.setShared(),
+  read: ({ client }) => client.sync("/"),
+};
+
+/**
+ * Replaces a leader before it notices. Its links fail for the other servers at once, as after a reset by a firewall,
+ * while the leader only hears silence. For up to syncLimit two servers then believe that they lead.
+ */
+export class DeposedLeaders implements Feature {
+  readonly weight = 3;
+  readonly #stage: Stage;
+  readonly #clients = new Set<WorkloadClient>();
+  #strikes = 0;
+  #isOver = false;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+  }
+
+  strike(): void {
+    const { members, network, rng, say, count, createClient, splitActs } = this.#stage;
+    const leader = members.find(({ peer }) => peer?.state === "leading" && peer.isServing);
+    const others = members.filter((member) => member !== leader);
+    const follower = pick(
+      others.filter(({ peer }) => peer?.state === "following"),
+      rng,
+    );
+    if (leader === undefined || follower === undefined) return;
+    const number = ++this.#strikes;
+    const [reader, writer] = [
+      createClient(`r${number}`, leader.sid),
+      createClient(`x${number}`, follower.sid),
+    ];
+    this.#clients.add(reader).add(writer);
+    this.#afterCut(0, () => {
+      say("FAULT", `only the others notice that leader ${leader.host} is cut off`);
+      count("leaders deposed unawares");
+      for (const { host } of others) {
+        network.cut(leader.host, host);
+        network.cut(host, leader.host);
+        network.resetAt(host, leader.host);
+      }
+    });
+    this.#afterCut(WRITE_MS, () => void writer.attempt(splitActs.write));
+    for (const ms of READS_MS) this.#afterCut(ms, () => void reader.attempt(splitActs.read));
+    this.#afterCut(CUT_MS, () => {
+      for (const { host } of others) network.heal(leader.host, host);
+      for (const client of [reader, writer]) if (this.#clients.delete(client)) client.kill();
+    });
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    for (const client of this.#clients) client.kill();
+  }
+
+  async finish(): Promise<void> {}
+
+  #afterCut(ms: number, act: () => void): void {
+    this.#stage.clock.after(CONNECT_MS + ms, () => {
+      if (!this.#isOver) act();
+    });
+  }
+}
