@@ -7,5 +7,6 @@ setlocal
 call "%~dp0zkEnv.cmd"
 if errorlevel 1 exit /b 1
 
+set "ZOOSCRIPT=%~nx0"
 "%NODE%" "%~dp0..\dist\bin\menagerie.js" purge %*
 exit /b %ERRORLEVEL%

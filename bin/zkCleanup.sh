@@ -8,4 +8,5 @@ ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
 . "$ZOOBINDIR/zkEnv.sh"
 program=$(zk_program menagerie.js) || exit 1
 
+export ZOOSCRIPT=$0
 exec "$NODE" "$program" purge "$@"

@@ -7,4 +7,5 @@ ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
 . "$ZOOBINDIR/zkEnv.sh"
 program=$(zk_program menagerie.js) || exit 1
 
+export ZOOSCRIPT=$0
 exec "$NODE" "$program" initialize "$@"

@@ -90,6 +90,7 @@ function runProgram(args) {
   const [program, ...command] = COMMANDS.get(basename(process.argv0).replace(/\.(sh|exe)$/, "")) ?? [
     "menagerie.js",
   ];
+  if (command.length > 0) process.env.ZOOSCRIPT = process.argv0;
   process.argv = [
     process.execPath,
     ...(isEmbedded(args[0]) ? [] : [join(DIST, "bin", program), ...command]),

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import type { ConnectOptions } from "../client/index.ts";
 import type { Member } from "../monitor/member.ts";
 import { memberAt } from "../monitor/remote-member.ts";
@@ -6,15 +5,13 @@ import { BadInputError } from "../tools/doctor/check.ts";
 import { printable } from "../tools/printable.ts";
 import { remoteServers } from "./commands/dashboard.ts";
 import { fileProblem } from "./file-problems.ts";
+import { transportOptionsOf } from "./frame/connection.ts";
+import type { AdminFlags } from "./frame/flags.ts";
 import type { Output } from "./output.ts";
 import type { Variables } from "./script-environment.ts";
-import { clientProperties } from "./shell/session/client-properties.ts";
 
 /** The options with which `doctor`, `migrate` and `top` reach running servers. */
-export interface AccessOptions {
-  readonly admin?: string | undefined;
-  readonly clientConfiguration?: string | undefined;
-}
+export type AccessOptions = AdminFlags;
 
 /**
  * The servers of a connect string. An AdminServer is asked only on request, because the usual port may belong to
@@ -23,19 +20,18 @@ export interface AccessOptions {
  */
 export function accessServers(
   servers: string,
-  { admin = "none", clientConfiguration: name }: AccessOptions,
+  options: AccessOptions,
   variables: Variables,
 ): { readonly members: Member[]; readonly client: ConnectOptions } {
   try {
-    const file = name === undefined ? undefined : { name, bytes: readFileSync(name) };
-    const client = clientProperties(file, variables.CLIENT_JVMFLAGS ?? "");
+    const client = transportOptionsOf(options, variables);
     // A connect string that is copied from an application may end with a chroot, which does not matter here.
-    const members = remoteServers(servers.replace(/(?<=\d)\/.*/, ""), admin).map((server) =>
+    const members = remoteServers(servers.replace(/(?<=\d)\/.*/, ""), options.admin ?? "none").map((server) =>
       memberAt(server, client),
     );
     return { members, client };
   } catch (cause) {
-    throw new BadInputError(`Cannot ask ${servers}: ${(cause as Error).message}`, { cause });
+    throw new BadInputError(`Cannot query ${servers}: ${(cause as Error).message}`, { cause });
   }
 }
 

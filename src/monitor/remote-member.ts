@@ -15,6 +15,8 @@ export function memberAt(server: MemberEndpoints, { tls }: ConnectOptions): Memb
   const { host, port } = server;
   const timeoutMs = MONITOR_LIMITS.memberTimeoutMs;
   const address = formatAddress({ host, port });
+  const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
+  const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
   return {
     name: address,
     address,
@@ -22,7 +24,7 @@ export function memberAt(server: MemberEndpoints, { tls }: ConnectOptions): Memb
     async command(command) {
       if (server.adminUrl === undefined) throw new Error("its AdminServer is not known");
       // The body of an error status has the reason, as JSON.
-      return (await fetchCommand(new URL(`${server.adminUrl}/${command}`), { timeoutMs })).text;
+      return (await fetchCommand(new URL(`${server.adminUrl}/${command}`), { timeoutMs, identity })).text;
     },
     word: (word) =>
       tls === undefined

@@ -1,18 +1,15 @@
 import type { BackupArchive } from "../../backup/backup-archive.ts";
 import type { ArchiveSettings } from "../../backup/open-archive.ts";
 import type { Clock, Disk, Rng } from "../../base/ports.ts";
+import type { AdminFlags } from "../frame/flags.ts";
+import type { Variables } from "../script-environment.ts";
 
 /** The exit code of a command that has done its work, but has written, listed or restored a partial backup. */
 export const EXIT_PARTIAL = 3;
 
-/** The arguments and options of the commands. `backup-program.ts` describes them. */
-export interface BackupFlags extends ArchiveSettings {
+/** The arguments and options of the commands. `definitions/backup.ts` describes them. */
+export interface BackupFlags extends ArchiveSettings, AdminFlags {
   readonly json?: boolean;
-  readonly admin?: string;
-  readonly auth?: string;
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
   readonly dataDir?: string;
   readonly dataLogDir?: string;
   readonly full?: boolean;
@@ -28,6 +25,7 @@ export interface BackupSystem {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly rng: Rng;
+  readonly variables?: Variables;
   /** Returns the user's answer. Undefined if there is no terminal. */
   readonly ask: ((query: string) => Promise<string>) | undefined;
 }

@@ -1,10 +1,7 @@
-import type { AdminIdentity } from "../../admin/http/admin-client.ts";
 import { BackupRejectedError, isRejection } from "../../backup/backup-rejected-error.ts";
-import { decodeText } from "../../base/decode-text.ts";
+import { adminAccessOf, releasedDefaultAdmin } from "../frame/admin-access.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { RemoteServer } from "./remote-server.ts";
-
-const DEFAULT_PORT = 8080;
 
 /** Returns the first server of `--admin` that serves and admits us, but a damaged one last. @throws BackupRejectedError */
 export async function findServer(context: BackupContext): Promise<RemoteServer> {
@@ -37,9 +34,9 @@ async function firstThatWorks(
   context: BackupContext,
   choose: (server: RemoteServer) => Promise<RemoteServer>,
 ): Promise<RemoteServer> {
-  const { admin = "127.0.0.1", ca, cert } = context.flags;
-  const urls = admin.split(",").map((address) => commandsUrl(address.trim(), ca || cert ? "https" : "http"));
-  const identity = await identityOf(context);
+  const { flags, variables = {} } = context;
+  const admin = flags.admin ?? (await releasedDefaultAdmin(flags, variables));
+  const { urls, identity } = await adminAccessOf({ ...flags, admin }, variables);
   const problems: string[] = [];
   for (const url of urls) {
     try {
@@ -50,27 +47,4 @@ async function firstThatWorks(
     }
   }
   throw new BackupRejectedError("unreachable", problems.join("\n"));
-}
-
-function commandsUrl(address: string, scheme: string): URL {
-  const withPort = /:\d+(\/|$)/.test(address) ? address : `${address}:${DEFAULT_PORT}`;
-  const text = address.includes("://") ? address : `${scheme}://${withPort}`;
-  if (/^\d*$/.test(address) || !/^https?:[^@]*$/.test(text) || !URL.canParse(text)) {
-    throw new BackupRejectedError(
-      "usage",
-      "--admin takes addresses such as zk1:8080 or https://zk1:8443, with commas between",
-    );
-  }
-  const url = new URL(text);
-  return url.pathname === "/" ? new URL("/commands", url) : url;
-}
-
-async function identityOf({ flags, disk }: BackupContext): Promise<AdminIdentity> {
-  const { auth, ca, cert, key = cert } = flags;
-  if (auth?.includes(":") === false) throw new BackupRejectedError("usage", "--auth takes user:password");
-  const pem = async (path: string | undefined) => path && decodeText(await disk.readFile(path));
-  const withoutPassword = cert === undefined ? "ip" : "x509";
-  const authorization =
-    auth === undefined ? withoutPassword : `Basic ${Buffer.from(auth).toString("base64")}`;
-  return { authorization, ca: await pem(ca), cert: await pem(cert), key: await pem(key) };
 }

@@ -1,5 +1,4 @@
 import { basename, dirname, resolve } from "node:path";
-import { createInterface } from "node:readline";
 import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import { openArchive } from "../../backup/open-archive.ts";
 import { InvalidQueryError } from "../../history/history-errors.ts";
@@ -7,7 +6,10 @@ import { nodeClock, nodeRng } from "../../server/node-ports.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { fileProblem } from "../file-problems.ts";
+import { CliError } from "../frame/cli-error.ts";
 import type { Output } from "../output.ts";
+import type { Variables } from "../script-environment.ts";
+import { terminalPrompt } from "../shell/terminal/terminal-prompt.ts";
 import { stepProgress } from "../step-progress.ts";
 import { backup, list, verify } from "./backup-commands.ts";
 import type { BackupFlags, BackupSystem } from "./backup-context.ts";
@@ -23,7 +25,7 @@ export async function runBackupCommand(
   verb: BackupVerb,
   flags: BackupFlags,
   output: Output,
-  system: BackupSystem = thisMachine(),
+  system: BackupSystem = thisMachine({}),
 ): Promise<number> {
   const bar = await stepProgress();
   const print = (text: string, json?: object): void => {
@@ -70,25 +72,21 @@ function checkDirectories({ dataDir, dataLogDir }: BackupFlags): void {
 /** Names an expected error. Any other is a bug, and is thrown again. */
 function problemOf(error: unknown): { error: string; message: string } {
   if (error instanceof BackupRejectedError) return { error: error.kind, message: error.message };
+  if (error instanceof CliError)
+    return { error: error.code === "UNREACHABLE" ? "unreachable" : "usage", message: error.message };
   if (error instanceof InvalidQueryError) return { error: "usage", message: error.message };
   const message = error instanceof StartRejectedError ? error.message : fileProblem(error);
   if (message === undefined) throw error;
   return { error: "disk", message };
 }
 
-function thisMachine(): BackupSystem {
+/** The real disk, clock and terminal. */
+export function thisMachine(variables: Variables): BackupSystem {
   return {
+    variables,
     disk: createNodeDisk(),
     clock: nodeClock,
     rng: nodeRng,
-    ask: process.stdin.isTTY ? ask : undefined,
+    ask: terminalPrompt(),
   };
-}
-
-function ask(query: string): Promise<string> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = new Promise<string>((resolve) =>
-    terminal.once("close", () => resolve("")).question(query, resolve),
-  );
-  return answer.finally(() => terminal.close());
 }

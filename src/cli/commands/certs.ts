@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { parseWholeUnits } from "../../base/duration.ts";
+import { formatTable } from "../../base/table.ts";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { AUTHORITY, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
@@ -9,6 +10,7 @@ import type { Output } from "../output.ts";
 
 /** The options of `menagerie certs …`, as they stand on the command line. */
 export interface CertsOptions {
+  readonly json?: boolean;
   readonly dir: string;
   readonly days?: string;
   /** Where the files will be on the machine that they are for. */
@@ -117,27 +119,24 @@ function revoke({ folders, args: names, say }: Call): void {
 }
 
 function list({ folders, args: [name], options, nowMs, say }: Call): void {
-  if (name !== undefined) {
+  if (name !== undefined && !options.json) {
     tellOf(folders.find(name), { folders, options, say });
     return;
   }
-  const { found, problems } = everybody(folders);
+  const { found, problems } =
+    name === undefined ? everybody(folders) : { found: [folders.find(name)], problems: [] };
   const rows = found.map((one) => {
     const isOver = Date.parse(one.certificate.validTo) < nowMs;
     const age = isOver ? "expired" : isDue(one, nowMs) ? "due" : "";
     const state = folders.isRevoked(one.certificate) ? "revoked" : age;
     return [one.name, one.use === AUTHORITY ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
   });
-  const table = [["NAME", "FOR", "UNTIL", "", "HOSTS"], ...rows];
-  const widths = table[0]!.map((_, column) => Math.max(...table.map((row) => row[column]!.length)));
-  for (const row of table) {
-    say(
-      row
-        .map((cell, column) => cell.padEnd(widths[column]!))
-        .join("  ")
-        .trimEnd(),
-    );
-  }
+  if (options.json)
+    for (const [name, use, until, state] of rows) {
+      const { hosts } = found.find((one) => one.name === name)!;
+      say(JSON.stringify({ name, use: use || "ca", until, state: state || "valid", hosts }));
+    }
+  else for (const line of formatTable([["NAME", "FOR", "UNTIL", "", "HOSTS"], ...rows])) say(line);
   complain(problems);
 }
 

@@ -1,18 +1,18 @@
-import { readFileSync } from "node:fs";
 import { inspect } from "node:util";
 import { type ConnectOptions, formatAddress, parseConnectString } from "../../client/index.ts";
 import { type RunningDashboard, startDashboard } from "../../dashboard/standalone.ts";
 import type { MemberEndpoints } from "../../monitor/remote-member.ts";
+import { transportOptionsOf } from "../frame/connection.ts";
+import type { AdminFlags } from "../frame/flags.ts";
 import type { Output } from "../output.ts";
+import type { Variables } from "../script-environment.ts";
 
 /** The options of `menagerie dashboard`. */
-export interface DashboardOptions {
+export interface DashboardOptions extends AdminFlags {
   readonly port: string;
   readonly address: string;
-  readonly admin?: string;
   readonly allowHost: readonly string[];
   readonly readOnly?: boolean;
-  readonly clientConfiguration?: string;
 }
 
 const LISTEN_ADVICE: Readonly<Record<string, string>> = {
@@ -23,7 +23,12 @@ const LISTEN_ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** `menagerie dashboard`: serves the dashboard until a signal arrives. Resolves with the exit code. */
-export async function dashboard(servers: string, options: DashboardOptions, output: Output): Promise<number> {
+export async function dashboard(
+  servers: string,
+  options: DashboardOptions,
+  output: Output,
+  variables: Variables = {},
+): Promise<number> {
   let running: RunningDashboard;
   try {
     running = await startDashboard({
@@ -32,7 +37,7 @@ export async function dashboard(servers: string, options: DashboardOptions, outp
       port: portOf(options.port, "--port", 0),
       allowedHosts: options.allowHost,
       isReadOnly: options.readOnly === true,
-      client: await clientOptions(options.clientConfiguration),
+      client: clientOptions(options, variables),
       log: { error: (fields, message) => output.err(`${message}: ${inspect(fields)}\n`) },
     });
   } catch (error) {
@@ -94,15 +99,11 @@ function portOf(text: string, option: string, lowest: number): number {
 }
 
 /** A SASL login in the file is left out: it would give its rights to every anonymous visitor. */
-async function clientOptions(name: string | undefined): Promise<ConnectOptions> {
-  if (name === undefined) return {};
-  const { clientProperties } = await import("../shell/session/client-properties.ts");
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(name);
-  } catch (error) {
-    throw new Error(`--client-configuration names a file that cannot be read (${(error as Error).message})`);
-  }
-  const { tls, requestBytesMax } = clientProperties({ name, bytes }, "");
+function clientOptions(flags: AdminFlags, variables: Variables): ConnectOptions {
+  const { tls, requestBytesMax } = transportOptionsOf(flags, {
+    ...variables,
+    CLIENT_JVMFLAGS: "",
+    JVMFLAGS: "",
+  });
   return { tls, requestBytesMax };
 }

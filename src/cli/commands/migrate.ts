@@ -25,7 +25,7 @@ export interface PlanOptions extends AccessOptions, Partial<Commands> {
 }
 
 /** The options of `menagerie migrate run`. Times are in seconds. */
-export interface RunFlags {
+export interface RunFlags extends AccessOptions {
   readonly back?: boolean;
   readonly steps?: number;
   readonly timeout: number;
@@ -74,7 +74,7 @@ export function migrateRun(
     const problems = commandProblems(plan);
     if (problems.length > 0) throw new BadInputError(problems.join(" "));
     const options = runOptions(flags);
-    const migration = migrationOf(plan, options, directory, variables, output);
+    const migration = migrationOf({ ...plan, ...accessOf(flags) }, options, directory, variables, output);
     const lock = await directory.lock();
     try {
       const left = await migration.run();
@@ -104,6 +104,11 @@ async function save(plan: Plan, { out, admin, clientConfiguration }: PlanOptions
     ...commandProblems(plan),
     `The plan is saved. Take a backup, then run: menagerie migrate run ${out}`,
   ];
+}
+
+/** A plan holds no TLS flags, so `migrate run` takes them again. */
+function accessOf({ back, steps, timeout, settle, ...access }: RunFlags): object {
+  return access;
 }
 
 function runOptions({ back, steps = Infinity, timeout, settle }: RunFlags): RunOptions {

@@ -12,19 +12,22 @@ import { CommandError } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";
 import { blockingDisk } from "./blocking-disk.ts";
 import type { QueryHistory } from "./historical-context.ts";
-import type { LongOptions } from "./long-options.ts";
+
+/** The files that a query reads. */
+export interface FileFlags {
+  readonly dataDir: string;
+  readonly dataLogDir?: string | undefined;
+  readonly indexDir?: string | undefined;
+  readonly auditLog?: readonly string[] | undefined;
+}
 
 /** Answers questions from a data directory. It takes no lock and writes nothing there, so a server may be running. */
-export function askFiles(options: LongOptions): QueryHistory {
+export function askFiles(options: FileFlags): QueryHistory {
   return async function* (query) {
     const bar = await stepProgress();
     const notes = new Set<string>();
     try {
-      const [disk, directory, indexDir] = [
-        blockingDisk(),
-        directoryOf(options, notes),
-        options.value("index-dir"),
-      ];
+      const [disk, directory, indexDir] = [blockingDisk(), directoryOf(options, notes), options.indexDir];
       const machine = new HistoryReader({
         disk,
         directory,
@@ -34,7 +37,7 @@ export function askFiles(options: LongOptions): QueryHistory {
         onProgress: (done, total) => bar.update("reading the logs", done, total),
       });
       bar.update("reading the files");
-      const audited = await readAuditLogs(options.values("audit-log"), notes);
+      const audited = await readAuditLogs(options.auditLog ?? [], notes);
       const journaled = await new ActorJournal(disk, directory.logDir).finder();
       const findActor: typeof journaled = async (session, zxid) =>
         audited.of(session) ?? journaled(session, zxid);
@@ -58,9 +61,10 @@ export function askFiles(options: LongOptions): QueryHistory {
   };
 }
 
-function directoryOf(options: LongOptions, notes: Set<string>): { snapDir: string; logDir: string } {
-  const snapDir = versionDirectory("data-dir", options);
-  const logDir = options.has("data-log-dir") ? versionDirectory("data-log-dir", options) : snapDir;
+function directoryOf(options: FileFlags, notes: Set<string>): { snapDir: string; logDir: string } {
+  const snapDir = versionDirectory("data-dir", options.dataDir);
+  const logDir =
+    options.dataLogDir === undefined ? snapDir : versionDirectory("data-log-dir", options.dataLogDir);
   if (logNames(readdirSync(logDir)).length > 0) return { snapDir, logDir };
   if (snapshotNames(readdirSync(snapDir)).length === 0) {
     throw new CommandError(
@@ -72,8 +76,7 @@ function directoryOf(options: LongOptions, notes: Set<string>): { snapDir: strin
 }
 
 /** Accepts a data directory, and also its `version-2` or a copy of that. */
-function versionDirectory(option: string, options: LongOptions): string {
-  const given = options.value(option)!;
+function versionDirectory(option: string, given: string): string {
   if (!statSync(given, { throwIfNoEntry: false })?.isDirectory()) {
     throw new CommandError(
       `--${option}: there is no directory ${given}. Give the one that the server's zoo.cfg names`,

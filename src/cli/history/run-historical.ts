@@ -16,7 +16,8 @@ import { type LongOptions, takeLongOptions } from "./long-options.ts";
 import { undo } from "./undo.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName } from "./usage.ts";
 
-const READS = { get, ls, tree, export: exportTree };
+/** The commands that read the present too. */
+export const READS = { get, ls, tree, export: exportTree };
 
 /** Runs a command about the past, for the shell and for the program alike. @throws CommandError, or a client error */
 export async function runHistorical(

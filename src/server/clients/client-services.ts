@@ -12,6 +12,7 @@ import { reportEvent } from "../logging/machine-log.ts";
 import type { Timeline } from "../observability/timeline.ts";
 import type { IoHandlers } from "../replica.ts";
 import type { ServerContext } from "../server-context.ts";
+import { AdminBeacon } from "./admin-beacon.ts";
 import { commandAnswers } from "./command-answers.ts";
 import { Gateway } from "./gateway.ts";
 import { TicketChecker } from "./ticket-checker.ts";
@@ -24,6 +25,7 @@ export interface ClientServices {
   readonly gateway: Gateway;
   readonly view: ServerView;
   readonly words: CommandWords;
+  readonly beacon: AdminBeacon;
   readonly audit: AuditLog;
   readonly tickets: TicketChecker;
   readonly feed: Lazy<ServerFeed>;
@@ -51,7 +53,9 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     dropped: () => metrics.connectionDropped(),
   });
   const view = createView(context, gateway);
+  const beacon = new AdminBeacon(config.admin);
   const commands = commandAnswers({
+    beacon,
     config,
     view,
     timer,
@@ -81,6 +85,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     gateway,
     view,
     words: commands.words,
+    beacon,
     feed,
     history,
     tickets: new TicketChecker(config.auth, step),

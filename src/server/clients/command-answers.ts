@@ -5,10 +5,15 @@ import { whitelistOf } from "../../admin/four-letter-words/whitelist.ts";
 import { fourLetterWordOf } from "../../admin/four-letter-words/word-table.ts";
 import type { Log, Timer } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
+import { ADMIN_WORD } from "../../protocol/admin-location.ts";
 import type { CommandWords } from "../../transport/client-connection.ts";
+import type { AdminBeacon } from "./admin-beacon.ts";
 import type { AnswerCommand } from "./gateway.ts";
 
+const ADMIN_CODE = Buffer.from(ADMIN_WORD).readInt32BE();
+
 export interface CommandAnswersOptions {
+  readonly beacon: AdminBeacon;
   readonly config: Config;
   readonly view: AdminView;
   readonly timer: Timer;
@@ -22,11 +27,14 @@ export function commandAnswers(options: CommandAnswersOptions): {
   readonly words: CommandWords;
   readonly answer: AnswerCommand;
 } {
-  const { config, view, timer, log, count } = options;
+  const { config, view, timer, log, count, beacon } = options;
   const whitelist = whitelistOf(config.admin.fourLetterWords, config.requests.hasReadOnlyMode);
   const nextTurn = (): Promise<void> => new Promise((resolve) => timer.soon(resolve));
   return {
-    words: { wordOf: fourLetterWordOf, argumentBytesOf: (word) => argumentBytesOf(word, whitelist) },
+    words: {
+      wordOf: (code) => (code === ADMIN_CODE ? ADMIN_WORD : fourLetterWordOf(code)),
+      argumentBytesOf: (word) => argumentBytesOf(word, whitelist),
+    },
     async answer(word, argument, connection) {
       count(connection.id, "packetsReceived");
       const write = (chunk: string): Promise<void> | undefined => {
@@ -34,7 +42,9 @@ export function commandAnswers(options: CommandAnswersOptions): {
         return connection.sendPart(Buffer.from(chunk, "utf8"));
       };
       try {
-        await runFourLetterWord(word, argument, view, { whitelist, nextTurn }, write);
+        // The command line depends on this word as zkServer.sh does on `srvr`, so the whitelist does not apply.
+        if (word === ADMIN_WORD) await write(`${JSON.stringify(beacon.location)}\n`);
+        else await runFourLetterWord(word, argument, view, { whitelist, nextTurn }, write);
       } catch (error) {
         log.error(
           { word, connection: connection.id },

@@ -111,8 +111,8 @@ describe("menagerie backup and restore", () => {
     disk.put("/fenced/version-2/snapshot.0", disk.get("/data/version-2/snapshot.0")!);
     disk.put("/fenced/version-2/currentEpoch", Buffer.from("1 damaged"));
     const mistakes: [BackupVerb, Partial<BackupFlags>, string][] = [
-      ["backup", { auth: "nobody:x" }, "status 403"],
-      ["backup", { auth: "super" }, "user:password"],
+      ["backup", { auth: ["nobody:x"] }, "status 403"],
+      ["backup", { auth: ["super"] }, "USER:PASSWORD"],
       ["backup", { dataDir: "/data" }, "add --data-log-dir"],
       ["backup", { dataDir: "/fenced" }, "has found damage"],
       ["backup", { dataDir: "/nowhere" }, "has no snapshot"],

@@ -164,7 +164,7 @@ test("--version names both versions", async () => {
     checkout.path("dist/bin/menagerie.js"),
     "--version",
   ]);
-  expect(stdout).toMatch(/^Apache ZooKeeper, version 3\.9\.4-menagerie-/);
+  expect(stdout).toMatch(/^menagerie \d\S+ \(compatible with ZooKeeper 3\.9\.4\)/);
 });
 
 test("menagerie server start and stop are those of zkServer.sh", async () => {

@@ -16,7 +16,7 @@ export function commandsOf(disk: Disk, admin: string) {
       clock: nodeClock,
       ask: answer === undefined ? undefined : async () => answer,
     };
-    const all = { location: "/backups", admin, auth: "super:super-s3cr3t", ...flags };
+    const all = { location: "/backups", admin, auth: ["super:super-s3cr3t"], ...flags };
     const code = await runBackupCommand(verb, all, { out: write, err: write }, system);
     return `exit ${code}\n${printed.join("")}`;
   };

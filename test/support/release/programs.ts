@@ -22,6 +22,8 @@ const LINES = [
   "cli -server 127.0.0.1:PORT nonsense",
 ];
 
+const ALIASES: Readonly<Record<string, string>> = { "server --help": "--data", "ensemble --help": "--dir" };
+
 /** The entry points, scripts, flags and exit codes of the built checkout in the working directory. */
 export async function programFacts(): Promise<string[]> {
   const { bin, exports } = JSON.parse(readFileSync("package.json", "utf8"));
@@ -37,6 +39,11 @@ export async function programFacts(): Promise<string[]> {
       facts.push(`${line}: exit code ${code}${output.includes("Ignored:") ? ", with words ignored" : ""}`);
       const flags = line.endsWith("--help") ? output.match(/(?<=^ {2}(-\w, )?)-[\w-]+/gm) : null;
       facts.push(...(flags ?? []).map((flag) => `${words[0]} takes ${flag}`));
+      // Help leaves out aliases. The parser shows that it knows one by asking for its value.
+      const alias = ALIASES[line];
+      if (alias === undefined || flags?.includes(alias)) continue;
+      const { output: response } = await run([resolve(bin.menagerie), words[0]!, alias], cwd);
+      if (response.includes("argument missing")) facts.push(`${words[0]} takes ${alias}`);
     }
     return facts;
   } finally {

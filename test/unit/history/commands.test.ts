@@ -76,7 +76,7 @@ test.each([
   ["get /config --at 0xffff", "There is no zxid 0xffff yet"],
   ["get /config --at noon", "neither a zxid nor a time"],
   ["get /config --at", "--at needs a value"],
-  ["history /config --form 1", "Unrecognized option: --form"],
+  ["history /config --form 1", "unknown option '--form'"],
   ["history /config --from 3 --to 2", "Exchange them"],
   ["history /config --audit-log no-such-file", "Check the path"],
   ["undo /config", "Say what to undo"],

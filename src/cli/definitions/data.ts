@@ -1,0 +1,117 @@
+import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { POINT_IN_TIME } from "../frame/flags.ts";
+import { historyCommand } from "./history.ts";
+
+const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
+const ROOT: ArgumentDefinition = {
+  syntax: "[path]",
+  description: "the znode (default: /)",
+  complete: "znode",
+};
+const AT_FLAG: FlagDefinition = { syntax: "--at <time>", description: `read the past, at ${POINT_IN_TIME}` };
+const STAT_FLAG: FlagDefinition = { syntax: "-s, --stat", description: "also print the Stat" };
+const RELEASED_WATCH_FLAG: FlagDefinition = {
+  syntax: "-w",
+  description: "has no effect, because the session ends with the command",
+  isHidden: true,
+};
+
+const get = historyCommand(
+  "get",
+  {
+    group: "data",
+    summary: "print the data of a znode, now or in the past",
+    args: [PATH],
+    allowsSurplusArgs: true,
+    flags: [
+      STAT_FLAG,
+      { syntax: "-b, --base64", description: "print the data as base64" },
+      { syntax: "-x, --hex", description: "print the data as a hex dump" },
+      RELEASED_WATCH_FLAG,
+      AT_FLAG,
+    ],
+    examples: ["menagerie get /config/app", 'menagerie get /config/app --at "1h ago" --json'],
+  },
+  ({ stat, base64, hex, at }) => ({ s: stat, b: base64, x: hex, at }),
+);
+
+const ls = historyCommand(
+  "ls",
+  {
+    group: "data",
+    summary: "list the children of a znode",
+    args: [ROOT],
+    allowsSurplusArgs: true,
+    flags: [
+      STAT_FLAG,
+      { syntax: "-R, --recursive", description: "list the whole subtree, one path per line" },
+      RELEASED_WATCH_FLAG,
+      AT_FLAG,
+    ],
+    examples: ["menagerie ls /", "menagerie ls -R /config"],
+  },
+  ({ stat, recursive, at }) => ({ s: stat, R: recursive, at }),
+);
+
+const tree = historyCommand(
+  "tree",
+  {
+    group: "data",
+    summary: "draw a subtree",
+    args: [ROOT],
+    allowsSurplusArgs: true,
+    flags: [
+      { syntax: "-L, --levels <count>", description: "descend at most this many levels" },
+      { syntax: "-s, --stat", description: "also print sizes and versions" },
+      AT_FLAG,
+    ],
+    examples: ["menagerie tree -L 2"],
+  },
+  ({ levels, stat, at }) => ({ L: levels, s: stat, at }),
+);
+
+const exportTree = historyCommand(
+  "export",
+  {
+    group: "data",
+    summary: "write a subtree as JSON, without its ephemeral znodes",
+    args: [PATH, { syntax: "[file]", description: "default: standard output", complete: "file" }],
+    allowsSurplusArgs: true,
+    flags: [AT_FLAG],
+    examples: ["menagerie export /config config.json"],
+  },
+  ({ at }) => ({ at }),
+);
+
+const cli = defineCommand({
+  name: "cli",
+  group: "data",
+  summary: "open the interactive shell of zkCli.sh, or run one of its commands",
+  details: "Flags come before the command. `menagerie cli help` lists the shell's commands.",
+  isImitation: true,
+  args: [
+    {
+      syntax: "[command...]",
+      description: "one command of the shell (default: read commands from the input)",
+    },
+  ],
+  flags: [
+    {
+      syntax: "--server <servers>",
+      description: "client addresses (default: $MENAGERIE_SERVER or localhost:2181)",
+    },
+    { syntax: "--timeout <ms>", description: "the session timeout (default: 30000)" },
+    {
+      syntax: "--client-configuration <file>",
+      description: "client properties for TLS and SASL",
+      complete: "file",
+    },
+    { syntax: "-r", description: "accept a read-only server" },
+    { syntax: "--json", description: "print JSON, one value per line" },
+  ],
+  examples: ["menagerie cli --server zk1:2181", "menagerie cli listquota /app"],
+  run: async ({ args, variables }) => (await import("../shell/run-zk-cli.ts")).runZkCli(args, variables),
+});
+
+/** The commands that read and write znodes. */
+export const DATA_COMMANDS = [get, ls, tree, exportTree, cli];

@@ -1,0 +1,111 @@
+import type { ShellOptionValues } from "../data/session.ts";
+import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import {
+  CONNECTION_FLAGS,
+  DATA_DIR_FLAG,
+  DATA_LOG_DIR_FLAG,
+  DRY_RUN_FLAG,
+  JSON_FLAG,
+  POINT_IN_TIME,
+  YES_FLAG,
+} from "../frame/flags.ts";
+import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
+import type { HistoryFlags } from "../history/run-history-command.ts";
+import type { HistoryCommandName } from "../history/usage.ts";
+
+const SOURCE_FLAGS: readonly FlagDefinition[] = [
+  JSON_FLAG,
+  ...CONNECTION_FLAGS,
+  { ...DATA_DIR_FLAG, parse: nonEmpty },
+  { ...DATA_LOG_DIR_FLAG, parse: nonEmpty },
+  {
+    syntax: "--audit-log <file>",
+    description: "--data-dir: an audit log that names users and addresses; may be repeated",
+    parse: repeated,
+    complete: "file",
+  },
+  {
+    syntax: "--index-dir <directory>",
+    description: "--data-dir: keep an index there, for faster queries",
+    parse: nonEmpty,
+    complete: "directory",
+  },
+];
+
+/** Declares a command that can read the past. `optionsOf` names its flags as the shell's form of it does. */
+export function historyCommand(
+  name: HistoryCommandName,
+  own: Omit<CommandDefinition, "name">,
+  optionsOf: (flags: ShellOptionValues) => ShellOptionValues,
+): CommandDefinition {
+  return defineCommand<HistoryFlags>({
+    ...own,
+    name,
+    flags: [...(own.flags ?? []), ...SOURCE_FLAGS],
+    async run(invocation) {
+      const { runHistoryCommand } = await import("../history/run-history-command.ts");
+      const args = invocation.args.length === 0 && /^(ls|tree)$/.test(name) ? ["/"] : invocation.args;
+      return runHistoryCommand(
+        name,
+        { ...invocation, args },
+        optionsOf(invocation.flags as ShellOptionValues),
+      );
+    },
+  });
+}
+
+const RANGE_FLAGS: readonly FlagDefinition[] = [
+  { syntax: "--from <time>", description: `start from the state at ${POINT_IN_TIME}` },
+  { syntax: "--to <time>", description: "end with the state at this zxid or time (default: now)" },
+];
+
+const history = historyCommand(
+  "history",
+  {
+    group: "history",
+    summary: "list who changed a znode, when and how",
+    args: [{ syntax: "<path>", description: "the znode", complete: "znode" }],
+    flags: [
+      { syntax: "-R, --recursive", description: "include the znodes below it" },
+      ...RANGE_FLAGS,
+      { syntax: "--last <count>", description: "only the newest changes", parse: wholeNumber(0) },
+    ],
+    examples: ["menagerie history /config/app --last 20", 'menagerie history / -R --from "1h ago"'],
+  },
+  ({ recursive, from, to, last }) => ({ R: recursive, from, to, last }),
+);
+
+const diff = historyCommand(
+  "diff",
+  {
+    group: "history",
+    summary: "show how a subtree differs between two points in time",
+    args: [{ syntax: "[path]", description: "the root of the subtree (default: /)", complete: "znode" }],
+    flags: RANGE_FLAGS,
+    examples: ['menagerie diff /config --from "1d ago"'],
+  },
+  ({ from, to }) => ({ from, to }),
+);
+
+const undo = historyCommand(
+  "undo",
+  {
+    group: "history",
+    summary: "revert one transaction, or the changes of a period",
+    args: [
+      { syntax: "[zxid]", description: "the transaction to revert; omitted with --from", complete: "znode" },
+      { syntax: "[path]", description: "revert only changes in this subtree", complete: "znode" },
+    ],
+    flags: [
+      ...RANGE_FLAGS,
+      { syntax: "--partial", description: "skip znodes that were changed again later, and revert the rest" },
+      DRY_RUN_FLAG,
+      YES_FLAG,
+    ],
+    examples: ["menagerie undo 0x1a --dry-run", 'menagerie undo --from "10m ago" /jobs'],
+  },
+  ({ from, to, partial, dryRun, yes }) => ({ from, to, partial, "dry-run": dryRun, yes }),
+);
+
+/** The commands that are only about the past. */
+export const HISTORY_COMMAND_DEFINITIONS = [history, diff, undo];

@@ -1,0 +1,44 @@
+import { MENAGERIE_VERSION, ZOOKEEPER_VERSION } from "../../base/version.ts";
+import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
+import { JSON_FLAG } from "../frame/flags.ts";
+import { BACKUP_COMMANDS } from "./backup.ts";
+import { DATA_COMMANDS } from "./data.ts";
+import { FILE_COMMANDS } from "./files.ts";
+import { HISTORY_COMMAND_DEFINITIONS } from "./history.ts";
+import { migrate } from "./migrate.ts";
+import { MONITOR_COMMANDS } from "./monitor.ts";
+import { SECURITY_COMMANDS } from "./security.ts";
+import { SERVER_COMMANDS } from "./servers.ts";
+
+const version = defineCommand<{ json?: boolean }>({
+  name: "version",
+  group: "other",
+  summary: "print the version",
+  flags: [JSON_FLAG],
+  examples: ["menagerie version"],
+  async run({ flags, output }) {
+    output.out(`${flags.json ? JSON.stringify({ version: MENAGERIE_VERSION }) : VERSION_TEXT}\n`);
+    return 0;
+  },
+});
+
+const VERSION_TEXT = `menagerie ${MENAGERIE_VERSION} (compatible with ZooKeeper ${ZOOKEEPER_VERSION})`;
+
+/** The `menagerie` program with all its commands. Within a group, help lists them in this order. */
+export const PROGRAM: CommandDefinition = {
+  name: "menagerie",
+  summary: "ZooKeeper, rebuilt in TypeScript",
+  version: VERSION_TEXT,
+  examples: ["menagerie server --quickstart", "menagerie ls / --server zk1:2181", "menagerie help get"],
+  subcommands: [
+    ...DATA_COMMANDS,
+    ...HISTORY_COMMAND_DEFINITIONS,
+    ...SERVER_COMMANDS,
+    ...MONITOR_COMMANDS,
+    ...BACKUP_COMMANDS,
+    migrate,
+    ...SECURITY_COMMANDS,
+    ...FILE_COMMANDS,
+    version,
+  ],
+};

@@ -1,0 +1,103 @@
+import type { PlanOptions, RunFlags } from "../commands/migrate.ts";
+import { defineCommand } from "../frame/definition.ts";
+import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+import { repeated, seconds, wholeNumber } from "../frame/values.ts";
+import { NOT_EXAMINED, SERVERS_ARGUMENT } from "./monitor.ts";
+import { ACCEPT_FLAG } from "./servers.ts";
+
+const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] }>({
+  name: "plan",
+  summary: "examine an ensemble, and print the steps with their checks",
+  details: "Commands may use {id}, {host} and {port}.",
+  args: [SERVERS_ARGUMENT],
+  flags: [
+    {
+      syntax: "--config-file <file>",
+      description: "a copy of a member's zoo.cfg; may be repeated",
+      aliases: ["--config"],
+      parse: repeated,
+      default: [],
+      complete: "file",
+    },
+    ACCEPT_FLAG,
+    {
+      syntax: "--stop-apache <command>",
+      description: "stops Apache on one server, and returns when it has ended",
+    },
+    {
+      syntax: "--start-menagerie <command>",
+      description: "starts Menagerie on one server, in the background",
+    },
+    { syntax: "--stop-menagerie <command>", description: "stops Menagerie on one server, for a rollback" },
+    { syntax: "--start-apache <command>", description: "starts Apache on one server, for a rollback" },
+    { syntax: "--check <command>", description: "must succeed for every server before the first is stopped" },
+    {
+      syntax: "--out <directory>",
+      description: "save the plan there, for migrate run",
+      complete: "directory",
+    },
+    JSON_FLAG,
+    ...SERVER_FLAGS,
+    {
+      syntax: "--admin <list>",
+      description: "also query the AdminServers: one port for all, or a port or URL for each",
+    },
+  ],
+  examples: [
+    "menagerie migrate plan --server zk1:2181,zk2:2181,zk3:2181 --config-file zoo.cfg",
+    "menagerie migrate plan --stop-apache 'ssh {host} systemctl stop zookeeper'",
+  ],
+  async run({ args, flags: { configFile, ...flags }, variables, output }) {
+    const { migratePlan } = await import("../commands/migrate.ts");
+    const { serversOf } = await import("../frame/members.ts");
+    return migratePlan(
+      serversOf(args[0], flags, variables),
+      { ...flags, config: configFile },
+      variables,
+      output,
+    );
+  },
+});
+
+const run = defineCommand<RunFlags>({
+  name: "run",
+  summary: "run a plan and stop at a failed check; run it again to resume",
+  args: [
+    { syntax: "<directory>", description: "the directory of migrate plan --out", complete: "directory" },
+  ],
+  flags: [
+    { syntax: "--back", description: "return the servers to Apache ZooKeeper" },
+    {
+      syntax: "--steps <count>",
+      description: "replace at most this many servers; 0 only runs the checks",
+      parse: wholeNumber(0, 255),
+    },
+    {
+      syntax: "--timeout <duration>",
+      description: "the time limit of each command and each check",
+      parse: seconds(1, 86_400),
+      default: 300,
+    },
+    {
+      syntax: "--settle <duration>",
+      description: "the pause after each server",
+      parse: seconds(0, 86_400),
+      default: 10,
+    },
+    // The plan names the servers.
+    ...SERVER_FLAGS.slice(1),
+  ],
+  examples: ["menagerie migrate run ./plan --steps 1", "menagerie migrate run ./plan --back"],
+  run: async ({ args, flags, variables, output }) =>
+    (await import("../commands/migrate.ts")).migrateRun(args[0]!, flags, variables, output),
+});
+
+/** `menagerie migrate`. */
+export const migrate = defineCommand({
+  name: "migrate",
+  group: "operate",
+  summary: "replace the servers of an Apache ensemble one by one, or roll back",
+  usageExitCode: NOT_EXAMINED,
+  examples: ["menagerie migrate plan --server zk1:2181,zk2:2181,zk3:2181", "menagerie migrate run ./plan"],
+  subcommands: [plan, run],
+});

@@ -1,0 +1,148 @@
+import type { DashboardOptions } from "../commands/dashboard.ts";
+import type { DoctorOptions } from "../commands/doctor.ts";
+import type { TopOptions } from "../commands/top.ts";
+import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+import { commaList, repeated, seconds } from "../frame/values.ts";
+
+/** The released way to name the servers. */
+export const SERVERS_ARGUMENT: ArgumentDefinition = {
+  syntax: "[servers]",
+  description: "the same as --server",
+};
+
+/** For a command that polls every member, without credentials. */
+export const MEMBER_FLAGS: readonly FlagDefinition[] = [
+  ...SERVER_FLAGS,
+  {
+    syntax: "--admin <list>",
+    description:
+      "AdminServers: one port for all, a port or URL for each, or none (default: those that the servers report)",
+  },
+];
+
+/** For these commands 1 and 2 describe the servers, so an invalid command line has a code of its own. */
+export const NOT_EXAMINED = 3;
+
+const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
+  name: "doctor",
+  group: "monitor",
+  summary: "find problems in running servers, a zoo.cfg or a data directory",
+  details:
+    "It changes nothing. Exit codes: 0 healthy, 1 warnings, 2 errors, 3 the target could not be examined.",
+  usageExitCode: NOT_EXAMINED,
+  args: [
+    {
+      syntax: "[target]",
+      description: "a zoo.cfg, a data directory, or client addresses (default: --server)",
+      complete: "file",
+    },
+  ],
+  flags: [
+    {
+      syntax: "--seconds <duration>",
+      description: "running servers: the time between the two readings",
+      parse: seconds(1, 3600),
+      default: 3,
+    },
+    { syntax: "--no-data", description: "a zoo.cfg: do not read the data directories" },
+    { syntax: "--advice", description: "also show suggestions, which do not affect the exit code" },
+    {
+      syntax: "--ignore <checks>",
+      description: "skip these checks, separated by commas",
+      parse: commaList,
+      default: [],
+    },
+    { syntax: "--list", description: "list all checks" },
+    JSON_FLAG,
+    { syntax: "--data-dir <directory>", description: "examine this data directory", complete: "directory" },
+    DATA_LOG_DIR_FLAG,
+    ...MEMBER_FLAGS,
+  ],
+  examples: [
+    "menagerie doctor --server zk1:2181,zk2:2181,zk3:2181",
+    "menagerie doctor conf/zoo.cfg --advice",
+  ],
+  async run({ args, flags, variables, output }) {
+    const [{ doctor }, { adminListOf, doctorTarget }] = await Promise.all([
+      import("../commands/doctor.ts"),
+      import("../frame/members.ts"),
+    ]);
+    const { target, isServers } = doctorTarget(args[0], flags, variables);
+    const admin = isServers && !flags.list ? await adminListOf(target, flags, variables) : flags.admin;
+    return doctor(target, { ...flags, admin }, variables, output);
+  },
+});
+
+const top = defineCommand<TopOptions>({
+  name: "top",
+  group: "monitor",
+  summary: "watch servers and their clients in the terminal",
+  usageExitCode: NOT_EXAMINED,
+  args: [SERVERS_ARGUMENT],
+  flags: [
+    {
+      syntax: "--interval <duration>",
+      description: "the time between updates",
+      parse: seconds(1, 3600),
+      default: 2,
+    },
+    {
+      syntax: "--sort <order>",
+      description: "the order of the clients",
+      choices: ["rate", "queued", "received", "newest"],
+      default: "rate",
+    },
+    {
+      syntax: "--once",
+      description: "print one screen as plain text, which is the default without a terminal",
+    },
+    JSON_FLAG,
+    ...MEMBER_FLAGS,
+  ],
+  examples: ["menagerie top", "menagerie top --server zk1:2181,zk2:2181,zk3:2181 --once"],
+  async run({ args, flags, variables, output }) {
+    const { adminListOf, serversOf } = await import("../frame/members.ts");
+    const servers = serversOf(args[0], flags, variables);
+    const admin = await adminListOf(servers, flags, variables);
+    return (await import("../commands/top.ts")).top(servers, { ...flags, admin }, variables, output);
+  },
+});
+
+const dashboard = defineCommand<DashboardOptions>({
+  name: "dashboard",
+  group: "monitor",
+  summary: "serve the web dashboard for Menagerie or Apache ZooKeeper, until Ctrl-C",
+  args: [SERVERS_ARGUMENT],
+  flags: [
+    { syntax: "--port <port>", description: "the port to listen on; 0 for any free port", default: "8180" },
+    {
+      syntax: "--address <address>",
+      description: "the address to listen on; 0.0.0.0 admits other machines",
+      default: "127.0.0.1",
+    },
+    {
+      syntax: "--allow-host <name>",
+      description: "a further host name that browsers may use; may be repeated",
+      parse: repeated,
+      default: [],
+    },
+    { syntax: "--read-only", description: "allow no changes, even after signing in" },
+    ...MEMBER_FLAGS,
+  ],
+  examples: ["menagerie dashboard --server zk1:2181,zk2:2181,zk3:2181"],
+  async run({ args, flags, variables, output }) {
+    const { adminListOf, serversOf } = await import("../frame/members.ts");
+    const servers = serversOf(args[0], flags, variables);
+    const admin = await adminListOf(servers, flags, variables, 8080);
+    return (await import("../commands/dashboard.ts")).dashboard(
+      servers,
+      { ...flags, admin },
+      output,
+      variables,
+    );
+  },
+});
+
+/** The commands that observe running servers. */
+export const MONITOR_COMMANDS = [top, doctor, dashboard];

@@ -1,0 +1,118 @@
+import type { CertsOptions, CertsVerb } from "../commands/certs.ts";
+import type { PasswdOptions } from "../commands/passwd.ts";
+import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { JSON_FLAG } from "../frame/flags.ts";
+
+const AT_FLAG: FlagDefinition = {
+  syntax: "--at <directory>",
+  description: "where the files will be on their machine, for the printed settings",
+};
+
+function daysFlag(fallback: string): FlagDefinition {
+  return { syntax: "--days <days>", description: `the period of validity (default: ${fallback})` };
+}
+
+function certsCommand(name: CertsVerb, own: Omit<CommandDefinition, "name">): CommandDefinition {
+  return defineCommand<CertsOptions>({
+    ...own,
+    name,
+    flags: [
+      {
+        syntax: "--dir <directory>",
+        description: "the directory of the CA and the certificates",
+        default: "./certs",
+        complete: "directory",
+      },
+      ...(own.flags ?? []),
+    ],
+    run: async ({ args, flags, output }) =>
+      (await import("../commands/certs.ts")).certs(name, args, flags, output),
+  });
+}
+
+const certs = defineCommand({
+  name: "certs",
+  group: "security",
+  summary: "create a CA, and certificates for servers and clients",
+  examples: [
+    "menagerie certs init",
+    "menagerie certs server zk1.example.com 10.0.0.1",
+    "menagerie certs client billing",
+    "menagerie certs list",
+  ],
+  subcommands: [
+    certsCommand("init", {
+      summary: "create the CA that signs all certificates",
+      flags: [
+        { syntax: "--name <name>", description: 'the name of the CA (default: "ZooKeeper authority")' },
+        daysFlag("3650"),
+      ],
+      examples: ["menagerie certs init --dir ./certs"],
+    }),
+    certsCommand("server", {
+      summary: "create the key and certificate of a server",
+      args: [
+        { syntax: "<host>", description: "the server's host name" },
+        { syntax: "[hosts...]", description: "its other names and addresses" },
+      ],
+      flags: [daysFlag("365"), AT_FLAG],
+      examples: ["menagerie certs server zk1.example.com 10.0.0.1"],
+    }),
+    certsCommand("client", {
+      summary: "create the key and certificate of a program or a person",
+      args: [{ syntax: "<name>", description: "the name that ACLs will use" }],
+      flags: [daysFlag("365"), AT_FLAG],
+      examples: ["menagerie certs client billing"],
+    }),
+    certsCommand("renew", {
+      summary: "renew certificates",
+      args: [{ syntax: "[names...]", description: "default: all that are due" }],
+      flags: [daysFlag("as long as before")],
+      examples: ["menagerie certs renew"],
+    }),
+    certsCommand("revoke", {
+      summary: "revoke certificates, and write the revocation list",
+      args: [{ syntax: "[names...]", description: "without names, only the list is written" }],
+      examples: ["menagerie certs revoke billing"],
+    }),
+    certsCommand("list", {
+      summary: "list the certificates, or print the settings for one",
+      args: [{ syntax: "[name]", description: "the certificate whose settings to print" }],
+      flags: [AT_FLAG, JSON_FLAG],
+      examples: ["menagerie certs list", "menagerie certs list billing"],
+    }),
+  ],
+});
+
+const passwd = defineCommand<PasswdOptions>({
+  name: "passwd",
+  group: "security",
+  summary: "set a user's password for SASL",
+  details: "The password is read from the terminal, or from the first line of standard input.",
+  args: [
+    {
+      syntax: "<file>",
+      description: "the file of sasl.passwordFile in zoo.cfg; created if missing",
+      complete: "file",
+    },
+    { syntax: "<user>", description: "the user's name" },
+  ],
+  flags: [{ syntax: "--delete", description: "remove the user from the file" }],
+  examples: ["menagerie passwd conf/passwords alice"],
+  async run({ args, flags, output }) {
+    const [{ passwd }, { askNewPassword }] = await Promise.all([
+      import("../commands/passwd.ts"),
+      import("../ask-password.ts"),
+    ]);
+    return passwd(
+      args[0]!,
+      args[1]!,
+      flags,
+      (text) => askNewPassword(process.stdin, text, output.err),
+      output,
+    );
+  },
+});
+
+/** The commands that manage certificates and users. */
+export const SECURITY_COMMANDS = [certs, passwd];

@@ -1,0 +1,118 @@
+import type { EnsembleFlags } from "../commands/ensemble.ts";
+import type { ServerFlags } from "../commands/server.ts";
+import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { JSON_FLAG } from "../frame/flags.ts";
+import { commaList, repeated } from "../frame/values.ts";
+
+/** Accepts the loss of features that differ from Apache's. */
+export const ACCEPT_FLAG: FlagDefinition = {
+  syntax: "--accept <names>",
+  description: "accept these differences from Apache ZooKeeper, separated by commas",
+  parse: commaList,
+  default: [],
+};
+
+const server = defineCommand<Omit<ServerFlags, "data"> & { dataDir?: string }>({
+  name: "server",
+  group: "run",
+  summary: "run a server in the foreground, or start and stop one in the background",
+  args: [
+    {
+      syntax: "[args...]",
+      description:
+        "a configuration file; or PORT DATADIR [TICKTIME] [MAXCNXNS]; or start, stop, restart or status and a configuration file",
+      complete: "file",
+    },
+  ],
+  flags: [
+    { syntax: "--quickstart", description: "run a server for experiments, without a configuration file" },
+    { syntax: "--port <port>", description: "quickstart: the client port (default: 2181)" },
+    {
+      syntax: "--address <address>",
+      description: "quickstart: the address to listen on; 0.0.0.0 admits other machines (default: localhost)",
+    },
+    {
+      syntax: "--data-dir <directory>",
+      description: "quickstart: the data directory (default: ./data)",
+      aliases: ["--data"],
+      complete: "directory",
+    },
+    {
+      syntax: "--admin-port <port>",
+      description: "quickstart: the port of the AdminServer (default: 8080, or a free one if that is in use)",
+    },
+    {
+      syntax: "-D, --define <property=value>",
+      description: "a system property; may be repeated",
+      parse: repeated,
+      default: [],
+    },
+  ],
+  examples: [
+    "menagerie server --quickstart",
+    "menagerie server conf/zoo.cfg",
+    "menagerie server start conf/zoo.cfg  # in the background",
+  ],
+  async run({ args, flags: { dataDir, ...flags }, variables, output }) {
+    const options = dataDir === undefined ? flags : { ...flags, data: dataDir };
+    return (await import("../commands/server.ts")).server(args, options, variables, output);
+  },
+});
+
+const ensemble = defineCommand<Omit<EnsembleFlags, "dir"> & { dataDir: string }>({
+  name: "ensemble",
+  group: "run",
+  summary: "run an ensemble on this machine, until Ctrl-C",
+  args: [{ syntax: "[servers]", description: "the number of servers, 1 to 9", default: "3" }],
+  flags: [
+    {
+      syntax: "--data-dir <directory>",
+      description: "holds the servers' directories; created at the first start",
+      default: "./data-ensemble",
+      aliases: ["--dir"],
+      complete: "directory",
+    },
+    {
+      syntax: "--base-port <port>",
+      description:
+        "first start: the client port of server 1; quorum and election ports are 707 and 1707 higher (default: 2181 if free)",
+    },
+  ],
+  examples: ["menagerie ensemble 3", "menagerie ensemble 5 --data-dir ./five --base-port 3181"],
+  async run({ args, flags: { dataDir, ...flags }, output }) {
+    return (await import("../commands/ensemble.ts")).ensemble(args[0]!, { ...flags, dir: dataDir }, output);
+  },
+});
+
+const check = defineCommand<{ configDir?: string; accept: string[]; json?: boolean }>({
+  name: "check",
+  group: "run",
+  summary: "validate a configuration without starting a server",
+  args: [
+    { syntax: "[file]", description: "default: zoo.cfg in the configuration directory", complete: "file" },
+  ],
+  flags: [
+    {
+      syntax: "--config-dir <directory>",
+      description: "the configuration directory",
+      aliases: ["--config"],
+      complete: "directory",
+    },
+    ACCEPT_FLAG,
+    JSON_FLAG,
+  ],
+  examples: ["menagerie check conf/zoo.cfg"],
+  async run({ args, flags: { configDir, accept, json }, variables, output }) {
+    const { check } = await import("../commands/check.ts");
+    const call = { configDir, configName: args[0], accept };
+    if (!json) return check(call, variables, output);
+    const [messages, errors]: [string[], string[]] = [[], []];
+    const into = (lines: string[]) => (text: string) => void lines.push(...text.trimEnd().split("\n"));
+    const exitCode = await check(call, variables, { out: into(messages), err: into(errors) });
+    output.out(`${JSON.stringify({ valid: exitCode === 0, messages, errors })}\n`);
+    return exitCode;
+  },
+});
+
+/** The commands that run servers. */
+export const SERVER_COMMANDS = [server, ensemble, check];

@@ -1,0 +1,81 @@
+import { type AdminIdentity, fetchCommand } from "../../admin/http/admin-client.ts";
+import { formatAddress } from "../../client/connect-string.ts";
+import type { Variables } from "../script-environment.ts";
+import { addressesOf, discoverAdmin } from "./admin-discovery.ts";
+import { CliError } from "./cli-error.ts";
+import { credentialsOf, pemOf, serverOf, transportOptionsOf } from "./connection.ts";
+import type { AdminFlags } from "./flags.ts";
+
+const DEFAULT_PORT = 8080;
+const PROBE_TIMEOUT_MS = 2000;
+
+/** The AdminServers that a command may call, and its identity there. */
+export interface AdminAccess {
+  /** The URLs below which the commands are. There is at least one. */
+  readonly urls: readonly URL[];
+  readonly identity: AdminIdentity;
+}
+
+/** Resolves `ADMIN_FLAGS`: the AdminServers of `--admin`, or else those that the servers report. @throws CliError */
+export async function adminAccessOf(flags: AdminFlags, variables: Variables): Promise<AdminAccess> {
+  const pem = pemOf(flags, variables);
+  const { ca, cert, key } = pem ?? {};
+  const auth = credentialsOf(flags, variables).at(-1);
+  const withoutPassword = cert === undefined ? "ip" : "x509";
+  const authorization =
+    auth === undefined ? withoutPassword : `Basic ${Buffer.from(auth).toString("base64")}`;
+  return { urls: await urlsOf(flags, variables), identity: { authorization, ca, cert, key } };
+}
+
+/**
+ * The AdminServer on this machine's default port, if the command line names no server and one answers there. `backup`
+ * and `restore` were released with that default, and a script must not turn to another server after an upgrade.
+ */
+export async function releasedDefaultAdmin(
+  flags: AdminFlags,
+  variables: Variables,
+): Promise<string | undefined> {
+  if ((flags.admin ?? flags.server) !== undefined || variables.MENAGERIE_SERVER) return undefined;
+  const pem = pemOf(flags, variables);
+  const url = `${pem === undefined ? "http" : "https"}://127.0.0.1:${DEFAULT_PORT}/commands`;
+  const identity = { ca: pem?.ca, cert: pem?.cert, key: pem?.key };
+  const response = await fetchCommand(new URL(`${url}/ruok`), {
+    timeoutMs: PROBE_TIMEOUT_MS,
+    identity,
+  }).catch(() => undefined);
+  return /"command"\s*:\s*"ruok"/.test(response?.text ?? "") ? url : undefined;
+}
+
+async function urlsOf(flags: AdminFlags, variables: Variables): Promise<URL[]> {
+  const client = transportOptionsOf(flags, variables);
+  const servers = () => addressesOf(serverOf(flags, variables));
+  if (flags.admin !== undefined) {
+    const scheme = client.tls === undefined ? "http" : "https";
+    return flags.admin
+      .split(",")
+      .map((entry) => entry.trim())
+      .flatMap((entry) =>
+        /^[1-9]\d{0,3}$|^[1-5]\d{4}$|^6[0-5]\d{3}$/.test(entry) && Number(entry) < 65_536
+          ? servers().map(({ host }) => formatAddress({ host, port: Number(entry) }))
+          : entry,
+      )
+      .map((address) => commandsUrl(address, scheme));
+  }
+  const found = await Promise.all(servers().map((server) => discoverAdmin(server, client)));
+  const urls = found.flatMap(({ url }) => (url === undefined ? [] : new URL(url)));
+  if (urls.length > 0) return urls;
+  throw new CliError(
+    found.map((each) => ("problem" in each ? each.problem : "")).join("\n"),
+    1,
+    "UNREACHABLE",
+  );
+}
+
+function commandsUrl(address: string, scheme: string): URL {
+  const withPort = /:\d+(\/|$)/.test(address) ? address : `${address}:${DEFAULT_PORT}`;
+  const text = address.includes("://") ? address : `${scheme}://${withPort}`;
+  if (/^\d*$/.test(address) || !/^https?:[^@]*$/.test(text) || !URL.canParse(text))
+    throw new CliError("--admin takes addresses such as zk1:8080 or https://zk1:8443, with commas between");
+  const url = new URL(text);
+  return url.pathname === "/" ? new URL("/commands", url) : url;
+}

@@ -1,0 +1,84 @@
+import { sleep } from "../../base/real-time.ts";
+import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
+import { MisuseError } from "../../client/errors.ts";
+import type { ConnectOptions } from "../../client/options.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
+import { ADMIN_WORD, type AdminLocation } from "../../protocol/admin-location.ts";
+import { CliError } from "./cli-error.ts";
+
+/** The URL of a server's admin commands, or the reason why there is none. */
+export type Discovery =
+  | { readonly url: string }
+  | { readonly url?: undefined; readonly problem: string; readonly hasReported: boolean };
+
+/** The AdminServer starts shortly after the client port. */
+const STARTING = { attempts: 50, pauseMs: 100 };
+
+/** The servers of a connect string, without its chroot. @throws CliError */
+export function addressesOf(connectString: string): readonly ServerAddress[] {
+  try {
+    return parseConnectString(connectString).servers;
+  } catch (error) {
+    throw error instanceof MisuseError ? new CliError(error.message) : error;
+  }
+}
+
+/** Asks a server on its client port where its AdminServer is. No credentials are sent. */
+export async function discoverAdmin(server: ServerAddress, client: ConnectOptions): Promise<Discovery> {
+  const member = memberAt({ ...server, adminUrl: undefined }, client);
+  const unknown = (problem: string) => ({ problem: `${member.name} ${problem}`, hasReported: false });
+  const silent = unknown("does not report its AdminServer: name that with --admin");
+  try {
+    // Apache logs an unknown word as a broken request.
+    if (/^Zookeeper version: (?!.*menagerie)/.test(await member.word("srvr"))) return silent;
+  } catch (error) {
+    const { message, code } = error as NodeJS.ErrnoException;
+    return unknown(`is unreachable (${message || code}): check --server`);
+  }
+  for (let attempt = 1; ; attempt++) {
+    const location = parseLocation(await member.word(ADMIN_WORD).catch(() => ""));
+    if (location === undefined) return silent;
+    if (location.state !== "starting" || attempt === STARTING.attempts)
+      return adminUrlOf(server, location, client.tls !== undefined);
+    await sleep(STARTING.pauseMs);
+  }
+}
+
+function parseLocation(text: string): AdminLocation | undefined {
+  try {
+    const location = JSON.parse(text);
+    if (location.state === "off" || location.state === "starting") return location;
+    const { address, port, schemes, path } = location;
+    const isValid = /^[\w.:%-]*$/.test(address) && port > 0 && port < 65_536 && Number.isInteger(port);
+    return isValid && Array.isArray(schemes) && typeof path === "string" ? location : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Turns a server's report into a URL that credentials may be sent to. */
+export function adminUrlOf(server: ServerAddress, location: AdminLocation, usesTls: boolean): Discovery {
+  const none = (problem: string) => ({ problem: `${formatAddress(server)} ${problem}`, hasReported: true });
+  if (location.state !== "listening")
+    return none(
+      location.state === "off" ? "has no AdminServer: set admin.enableServer=true" : "is still starting",
+    );
+  const { address, port, schemes, path } = location;
+  if (usesTls && !schemes.includes("https"))
+    return none(
+      "has an AdminServer without TLS: set admin.forceHttps=true, or name its http:// URL with --admin",
+    );
+  // That address would lead to this machine, which is not the server's.
+  if (isLoopback(address) && !isLoopback(server.host))
+    return none(
+      `has an AdminServer that listens only on ${address}: run the command there, or set admin.serverAddress`,
+    );
+  const scheme = usesTls || !schemes.includes("http") ? "https" : "http";
+  // A certificate is checked against the name that the user gave.
+  const host = scheme === "https" || ["", "0.0.0.0", "::"].includes(address) ? server.host : address;
+  return { url: `${scheme}://${formatAddress({ host, port })}/${path.replace(/^\/+|\/+$/g, "")}` };
+}
+
+function isLoopback(host: string): boolean {
+  return /^(localhost|::1|0:0:0:0:0:0:0:1|127(\.\d+){3})$/i.test(host);
+}

@@ -1,0 +1,21 @@
+/** The exit codes that all commands share. docs/cli.md lists them, with those of single commands. */
+export const CliExit = {
+  ok: 0,
+  /** The command failed, or its command line is invalid. */
+  failed: 1,
+  /** A configuration, certificate or credentials file cannot be used. */
+  badConfiguration: 2,
+} as const;
+
+/** An expected failure. It is printed without a stack trace, and as JSON with `--json`. */
+export class CliError extends Error {
+  readonly exitCode: number;
+  /** A stable name for scripts, such as `NONODE`. */
+  readonly code: string | undefined;
+
+  constructor(message: string, exitCode: number = CliExit.failed, code?: string) {
+    super(message);
+    this.exitCode = exitCode;
+    this.code = code;
+  }
+}

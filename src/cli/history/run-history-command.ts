@@ -1,0 +1,81 @@
+import { parseConnectString } from "../../client/connect-string.ts";
+import {
+  runShellCommand,
+  type SessionFlags,
+  type ShellOptionValues,
+  withPlainErrors,
+  withSession,
+} from "../data/session.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import type { Invocation } from "../frame/definition.ts";
+import { plainConsole } from "../shell/output/console.ts";
+import { painter } from "../shell/output/painter.ts";
+import { askFiles, type FileFlags } from "./query-files.ts";
+import { askServer } from "./query-server.ts";
+import { READS, runHistorical } from "./run-historical.ts";
+import type { HistoryCommandName } from "./usage.ts";
+
+/** The flags that say where a command reads the past. */
+export interface HistoryFlags extends SessionFlags, Partial<FileFlags> {}
+
+/**
+ * Runs `history`, `diff`, `undo`, `get`, `ls`, `tree` or `export`, on a server or on its files.
+ *
+ * @param options the command's own options, by their names in the shell
+ */
+export async function runHistoryCommand(
+  name: HistoryCommandName,
+  invocation: Invocation<HistoryFlags>,
+  options: ShellOptionValues,
+): Promise<number> {
+  const { args, flags, variables, output } = invocation;
+  const files = filesOf(name, flags);
+  const shellArgs = [...Object.entries(options).flatMap(optionArgs), "--", ...args];
+  const terminal = {
+    console: plainConsole(output),
+    paint: painter(process.stdout.isTTY === true, variables),
+    isJson: flags.json === true,
+    prompt: name === "undo" ? await invocation.prompt() : undefined,
+  };
+  // MENAGERIE_SERVER does not count here: it must not turn a plan from files into writes.
+  if (files !== undefined && flags.server === undefined)
+    return withPlainErrors(async () => {
+      const { signal } = new AbortController();
+      await runHistorical(name, shellArgs, { ...terminal, ask: askFiles(files), client: undefined, signal });
+      return CliExit.ok;
+    });
+  return withSession(invocation, (context) => {
+    const { client, connection, signal } = context;
+    if (name in READS && options.at === undefined) {
+      const command = READS[name as keyof typeof READS];
+      if (args.length > command.argsMax) context.err(`Ignored: ${args.slice(command.argsMax).join(" ")}`);
+      return runShellCommand(command, args.slice(0, command.argsMax), options, context);
+    }
+    if (files !== undefined && parseConnectString(connection.connectString).chroot !== "")
+      throw new CliError("The files have full paths, so --server must have no chroot");
+    const ask = files === undefined ? askServer(connection.client, client, signal) : askFiles(files);
+    return runHistorical(name, shellArgs, { ...terminal, ask, client, signal });
+  });
+}
+
+function filesOf(name: HistoryCommandName, flags: HistoryFlags): FileFlags | undefined {
+  const { dataDir, dataLogDir, indexDir, auditLog, server } = flags;
+  if (dataDir === undefined) {
+    const given = Object.entries({
+      "data-log-dir": dataLogDir,
+      "index-dir": indexDir,
+      "audit-log": auditLog,
+    });
+    const [flag] = given.find(([, value]) => value !== undefined) ?? [];
+    if (flag !== undefined) throw new CliError(`--${flag} needs --data-dir`);
+    return undefined;
+  }
+  if (server !== undefined && name !== "undo") throw new CliError("Give either --data-dir or --server");
+  return { dataDir, dataLogDir, indexDir, auditLog };
+}
+
+function optionArgs([name, value]: [string, ShellOptionValues[string]]): string[] {
+  if (value === undefined || value === false) return [];
+  const option = name.length === 1 ? `-${name}` : `--${name}`;
+  return [value === true ? option : `${option}=${value}`];
+}
