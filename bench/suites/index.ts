@@ -2,6 +2,7 @@ import { CLIENT_WORKLOADS } from "../client/workloads.ts";
 import type { SuiteName } from "../options.ts";
 import { TLS_WORKLOADS } from "../tls/workloads.ts";
 import type { Workload } from "../workloads.ts";
+import { BULK_WORKLOADS } from "./bulk.ts";
 import { ENSEMBLE_WORKLOADS } from "./ensemble.ts";
 import { GROWTH_WORKLOADS } from "./growth.ts";
 import { steadyLoads } from "./loads.ts";
@@ -19,6 +20,7 @@ export const SUITES = {
   ensemble: ENSEMBLE_WORKLOADS,
   growth: GROWTH_WORKLOADS,
   client: CLIENT_WORKLOADS,
+  bulk: BULK_WORKLOADS,
   tls: TLS_WORKLOADS,
 } satisfies Record<SuiteName, readonly Workload[]>;
 

@@ -1,6 +1,8 @@
 import type { Rng } from "../../src/base/ports.ts";
+import { writeBulkMulti } from "../../src/protocol/bulk-multi.ts";
 import { writeMultiRequest } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
+import { SubtreeRequest } from "../../src/protocol/operations/bulk/reads.ts";
 import type { ACL } from "../../src/protocol/records/data.ts";
 import {
   CreateRequest,
@@ -45,6 +47,17 @@ const KINDS: readonly SendKind[] = [
       ]),
     ),
   (client, _rng, path) => client.request(OpCode.getData, GetDataRequest, { path, watch: false }),
+  (client, _rng, path) => client.request(OpCode.removeRecursive, SubtreeRequest, { path, limit: 4 }),
+  (client, _rng, path, data) =>
+    client.requestWith(OpCode.multi, (writer) =>
+      writeBulkMulti(writer, [
+        { type: OpCode.createIfNotExists, path, data, acl: OPEN, flags: 0 },
+        { type: OpCode.createIfNotExists, path: `${path}/a`, data, acl: OPEN, flags: 0 },
+        { type: OpCode.removeRecursive, path: "/b", limit: 100 },
+        { type: OpCode.tryRemove, path: "/c/a", version: -1 },
+        { type: OpCode.checkNotExists, path: "/c", version: 1 },
+      ]),
+    ),
 ];
 
 function sendCreate(client: VirtualClient, _rng: Rng, path: string, data: Uint8Array): void {

@@ -3,7 +3,8 @@ import type { AclResult, GetResult, Stat } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { ZOOKEEPER_PATH } from "../protocol/path.ts";
 import { type ExportedZnode, relativePath, type SubtreeExport, sortedByPath } from "./export-format.ts";
-import { type ChildLister, walk } from "./walk.ts";
+import type { ChildLister } from "./list-children.ts";
+import { walk } from "./walk.ts";
 import { exportedZnode } from "./znode-values.ts";
 
 /** The calls that an export needs. */

@@ -2,7 +2,8 @@ import type { Stat } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf, QUOTA_PATH } from "../protocol/path.ts";
 import type { QuotaNumbers } from "../protocol/quota-text.ts";
-import { type ChildLister, walk } from "./walk.ts";
+import type { ChildLister } from "./list-children.ts";
+import { walk } from "./walk.ts";
 
 const LIMITS_NAME = "zookeeper_limits";
 const STATS_NAME = "zookeeper_stats";

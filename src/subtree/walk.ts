@@ -1,13 +1,9 @@
 import { inParallel } from "../base/concurrency.ts";
 import { Fifo } from "../base/fifo.ts";
-import type { ChildrenResult, WatchCallback } from "../client/index.ts";
+import type { WatchCallback } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf } from "../protocol/path.ts";
-
-/** The call that a walk needs. */
-export interface ChildLister {
-  children(path: string, options?: { readonly watch?: WatchCallback }): Promise<ChildrenResult>;
-}
+import { type ChildLister, listChildren } from "./list-children.ts";
 
 /** The most paths in one batch of a traversal. */
 const BATCH_PATHS_MAX = 200;
@@ -93,7 +89,7 @@ async function childrenOf(
   { watch, onDenied }: WalkOptions,
 ): Promise<string[] | undefined> {
   try {
-    const { children } = await client.children(path, watch === undefined ? {} : { watch: watch(path) });
+    const { children } = await listChildren(client, path, watch?.(path));
     return children.sort(byCodeUnit);
   } catch (error) {
     if (isRoot) throw error;

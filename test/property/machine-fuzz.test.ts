@@ -1,8 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import type { BulkMultiOp } from "../../src/protocol/bulk-multi.ts";
+import { MULTI_HEADER_BYTES } from "../../src/protocol/multi.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { int, ustring } from "../../src/protocol/record.ts";
 import type { ACL } from "../../src/protocol/records/data.ts";
+import { ANY_STAT, bulkMulti, createOp } from "../support/core/bulk-requests.ts";
 import { bytes, text, zk } from "../support/core/core-client.ts";
 import { type Client, CoreHarness, connectPayload, encode } from "../support/core/core-harness.ts";
 import { clientExchanges } from "../support/data/vectors.ts";
@@ -42,7 +45,43 @@ const spoiled = fc
     return bytes.subarray(0, bytes.length - (cut % 3 === 0 ? cut % bytes.length : 0));
   });
 
-const frame: fc.Arbitrary<Uint8Array> = fc.oneof(rawFrame, knownOpcode, someOpcode, withPath, spoiled);
+/** Well-formed bulk operations on the bystander's znodes and on others, alone or in a multi, whole or damaged. */
+const bulkOp = fc
+  .tuple(
+    fc.constantFrom("/", "/mine", "/mine/e", "/x", "/x/y", "/zookeeper"),
+    fc.constantFrom(-1, 0, 1, 1000),
+  )
+  .chain(([path, number]) =>
+    fc.constantFrom<BulkMultiOp>(
+      createOp(path, OpCode.createIfNotExists),
+      { type: OpCode.removeRecursive, path, limit: number },
+      { type: OpCode.tryRemove, path, version: number },
+      { type: OpCode.checkNotExists, path, version: number },
+      { type: OpCode.checkStat, path, version: number, stat: ANY_STAT },
+      { type: OpCode.filteredList, path, watch: true, filter: number },
+      { type: OpCode.listWithData, path, watch: true, filter: 0, withStat: true, withData: true },
+      { type: OpCode.listRecursive, path, limit: number },
+    ),
+  );
+const wholeBulk = fc.oneof(
+  bulkOp.map((op) =>
+    joined(header(1, op.type), bulkMulti([op]).subarray(MULTI_HEADER_BYTES, -MULTI_HEADER_BYTES)),
+  ),
+  fc
+    .tuple(fc.constantFrom(OpCode.multi, OpCode.multiRead), fc.array(bulkOp, { maxLength: 3 }))
+    .map(([type, ops]) => joined(header(1, type), bulkMulti(ops))),
+  fc.constant(joined(header(1, OpCode.getData), encode(ustring, "/keeper/feature_flags"), Uint8Array.of(0))),
+);
+const bulk = fc.oneof(
+  wholeBulk,
+  fc
+    .tuple(wholeBulk, fc.nat(), fc.nat(255))
+    .map(([whole, at, value]) =>
+      Uint8Array.from(whole).fill(value, at % whole.length, (at % whole.length) + 1),
+    ),
+);
+
+const frame: fc.Arbitrary<Uint8Array> = fc.oneof(rawFrame, knownOpcode, someOpcode, withPath, spoiled, bulk);
 
 type Step =
   | { readonly kind: "frame"; readonly from: number; readonly bytes: Uint8Array }
@@ -73,6 +112,7 @@ class Attack {
       hasExtendedTypes: true,
       timeoutMaxMs: 10_000_000,
       enforcesQuota: true,
+      hasKeeperDiscovery: true,
     },
   });
   readonly bystander: Client;

@@ -94,12 +94,11 @@ export function checkListable(path: string, { numChildren }: Stat): void {
   throw new CallRejectedError("TOOLARGE", message);
 }
 
-/** The names of the children in pieces. They are not sorted: the browser has more time for that than a server. */
+/** The names of the children in pieces, in no particular order. The browser sorts them. */
 export async function* readChildren(client: Client, path: string): AsyncIterable<readonly string[]> {
   checkListable(path, (await client.getAcl(path)).stat);
-  const { children } = await client.children(path);
-  for (let at = 0; at < children.length; at += NAMES_PER_PIECE) {
+  for await (const { children } of client.childrenPages(path, { pageSize: NAMES_PER_PIECE })) {
     await nextTurn();
-    yield children.slice(at, at + NAMES_PER_PIECE);
+    if (children.length > 0) yield children;
   }
 }

@@ -1,6 +1,7 @@
 import { batches } from "../../base/batches.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import type { AclResult, Client } from "../../client/index.ts";
+import { listChildren } from "../../subtree/list-children.ts";
 import { Traversal } from "../../subtree/walk.ts";
 import { absence } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
@@ -16,8 +17,14 @@ const NAMES_PER_TURN = 10_000;
 /**
  * Visits a subtree, parents before their children, with one small batch in each turn of the event loop. The walk only
  * advances while its consumer reads, so it ends when the browser goes away.
+ *
+ * @param wide what to do about a znode with more children than the dashboard lists
  */
-export async function* pacedWalk(client: Client, root: string): AsyncIterable<WalkStep<Visited>> {
+export async function* pacedWalk(
+  client: Client,
+  root: string,
+  wide: "fail" | "skip" = "fail",
+): AsyncIterable<WalkStep<Visited>> {
   const traversal = new Traversal(root);
   let [visited, denied] = [0, 0];
   let tooWide: Visited | undefined;
@@ -36,7 +43,7 @@ export async function* pacedWalk(client: Client, root: string): AsyncIterable<Wa
     await nextTurn();
   }
   // This error comes last, so that a search still covers the rest of the tree.
-  if (tooWide !== undefined) checkListable(tooWide.path, tooWide.stat);
+  if (tooWide !== undefined && wide === "fail") checkListable(tooWide.path, tooWide.stat);
 }
 
 /** Returns how many of the znodes may not be listed. */
@@ -53,7 +60,7 @@ async function addFamilies(
     bytes: NAMES_PER_TURN,
     bytesOf: ({ stat }) => stat.numChildren,
   })) {
-    const lists = await Promise.all(batch.map(({ path }) => client.children(path).catch(absence)));
+    const lists = await Promise.all(batch.map(({ path }) => listChildren(client, path).catch(absence)));
     for (const [index, list] of lists.entries()) {
       if (list === "NOAUTH") denied++;
       else if (list !== "NONODE") traversal.descend(batch[index]!.path, list.children);

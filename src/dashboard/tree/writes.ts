@@ -56,7 +56,7 @@ export async function checkUnchanged(
     );
 }
 
-/** Deletes a znode, or a subtree from its leaves upwards. Yields how many znodes have been deleted so far. */
+/** Deletes a znode, or a subtree of any size. Yields how many znodes have been deleted so far. */
 export async function* deleteZnodes(
   client: Client,
   seen: Seen,
@@ -66,24 +66,46 @@ export async function* deleteZnodes(
   if (root === "/" || isServerPath(root))
     throw new CallRejectedError("BADARGUMENTS", `${root} belongs to the servers and cannot be deleted.`);
   await checkUnchanged(client, seen, "version");
-  const steps: string[][] = [];
-  for await (const { found, denied } of scope === "subtree" ? pacedWalk(client, root) : []) {
+  if (scope === "znode") {
+    await client.delete(root, { version }).catch(unlessGone);
+    yield 1;
+    return;
+  }
+  for await (const { denied } of pacedWalk(client, root, "skip")) {
     if (denied > 0)
       throw new CallRejectedError(
         "NOAUTH",
         `You may not read all znodes below ${root}. Nothing was deleted.`,
       );
-    steps.push(found.map(({ path }) => path).filter((path) => path !== root));
     yield 0;
   }
+  await checkUnchanged(client, seen, "version");
+  yield* deleteSubtree(client, root);
+}
+
+/** Yields the progress of a `deleteAll`, and aborts it when the consumer goes away. */
+async function* deleteSubtree(client: Client, root: string): AsyncIterable<number> {
+  const consumer = new AbortController();
   let deleted = 0;
-  for (const paths of steps.reverse()) {
-    await Promise.all(paths.map((path) => client.delete(path).catch(unlessGone)));
-    yield (deleted += paths.length);
-  }
+  let wake = (): void => {};
+  const onProgress = (count: number): void => {
+    deleted = count;
+    wake();
+  };
   // A container may vanish with its last child.
-  await client.delete(root, { version }).catch(unlessGone);
-  yield deleted + 1;
+  const finished = client
+    .deleteAll(root, { signal: consumer.signal, onProgress })
+    .catch(unlessGone)
+    .then(() => true);
+  try {
+    for (let isFinished = false; !isFinished; yield deleted)
+      isFinished = await Promise.race([
+        finished,
+        new Promise<false>((resolve) => (wake = () => resolve(false))),
+      ]);
+  } finally {
+    consumer.abort();
+  }
 }
 
 function unlessGone(error: unknown): void {

@@ -43,6 +43,24 @@ function installKazooTestPackages(cache) {
   });
 }
 
+/** Installs ClickHouse as a library, for its ZooKeeper client. Its dependencies serve only other output formats. */
+function installClickHouse(cache) {
+  const chdb = "chdb-core==26.9.0";
+  cached(cache, "clickhouse", [chdb], (directory) => {
+    run(chdb, "python3", [
+      "-m",
+      "pip",
+      "install",
+      "--quiet",
+      "--no-input",
+      "--no-deps",
+      "-t",
+      directory,
+      chdb,
+    ]);
+  });
+}
+
 /** Installs a validator that comes with the schemas of the Kubernetes API. */
 function installKubernetesSchemas(cache) {
   const validator = "kubernetes-validate==1.37.0";
@@ -209,6 +227,7 @@ export function installPeers(cache) {
   installKazooTestPackages(cache);
   installKerberos(cache);
   installKubernetesSchemas(cache);
+  installClickHouse(cache);
   compileSaslC(cache, peers.secureC);
   writeFileSync(join(cache, "peers.json"), `${JSON.stringify(peers, null, 2)}\n`);
   return peers;

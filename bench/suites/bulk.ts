@@ -1,0 +1,102 @@
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Client } from "../../src/client/index.ts";
+import type { SubjectName } from "../options.ts";
+import { REPOSITORY } from "../places.ts";
+import { inTurns } from "../rounds.ts";
+import type { Cluster } from "../servers/cluster.ts";
+import type { Stage } from "../stage.ts";
+import { cost, type Measured, type Workload } from "../workloads.ts";
+
+type Library = typeof import("../../src/client/index.ts") & typeof import("../../src/recipes/index.ts");
+
+const CACHED_ZNODES = 100_000;
+/** Apache has no pages, so its whole list must fit into one reply. */
+const CLIENT_OPTIONS = { sessionTimeoutMs: 60_000, replyBytesMax: 256 * 1024 * 1024 };
+
+/** The built client. With `--baseline`, that checkout's client runs against its server. */
+async function libraryOf({ options }: Stage, name: SubjectName): Promise<Library> {
+  const checkout = resolve((name === "apache" && options.baseline) || REPOSITORY);
+  const load = (file: string) => import(pathToFileURL(join(checkout, "dist", file)).href);
+  return { ...(await load("client.js")), ...(await load("recipes.js")) };
+}
+
+/** Creates `parent` with `count` children of 100 bytes. */
+async function fill({ op }: Library, zk: Client, parent: string, count: number): Promise<void> {
+  const data = new Uint8Array(100);
+  await zk.create(parent);
+  for (let start = 0; start < count; start += 500) {
+    const length = Math.min(500, count - start);
+    await zk.multi(Array.from({ length }, (_, i) => op.create(`${parent}/child-${start + i}`, { data })));
+  }
+}
+
+/** Returns the time that `work` takes and the server's longest stall meanwhile, in ms. */
+async function timed(cluster: Cluster, work: () => Promise<number>, expected: number): Promise<number[]> {
+  const server = cluster.processes[0]!;
+  await cluster.settle();
+  await server.takeStallMs();
+  const startMs = performance.now();
+  const count = await work();
+  const tookMs = performance.now() - startMs;
+  if (count !== expected) throw new Error(`${count} znodes instead of ${expected}`);
+  return [tookMs, await server.takeStallMs()];
+}
+
+async function wideParent(stage: Stage): Promise<Measured> {
+  const { subjects, rounds, znodes } = stage.options;
+  const figures = await inTurns(subjects, rounds, async (name) => {
+    const library = await libraryOf(stage, name);
+    await using cluster = await stage.start(name, { servers: 1, hasStallProbe: true });
+    await using zk = await library.connect(`127.0.0.1:${cluster.port}`, CLIENT_OPTIONS);
+    await fill(library, zk, "/wide", znodes);
+    const list = async (): Promise<number> => {
+      let count = 0;
+      for await (const { children } of zk.childrenPages("/wide")) count += children.length;
+      return count;
+    };
+    const remove = async (): Promise<number> => {
+      let count = 0;
+      await zk.deleteAll("/wide", { onProgress: (deleted) => (count = deleted) });
+      return count;
+    };
+    return [...(await timed(cluster, list, znodes)), ...(await timed(cluster, remove, znodes + 1))];
+  });
+  const metrics = ["list", "delete"].flatMap((step) => [
+    cost(step, "ms"),
+    cost(`${step}: longest stall`, "ms"),
+  ]);
+  return { metrics, figures };
+}
+
+async function treeCache(stage: Stage): Promise<Measured> {
+  const { subjects, rounds } = stage.options;
+  const figures = await inTurns(subjects, rounds, async (name) => {
+    const library = await libraryOf(stage, name);
+    const cluster = await stage.keep(name, () => stage.start(name, { servers: 1 }));
+    await using zk = await library.connect(`127.0.0.1:${cluster.port}`, CLIENT_OPTIONS);
+    if ((await zk.exists("/flat")) === null) {
+      await fill(library, zk, "/flat", CACHED_ZNODES - 1);
+      await zk.create("/nested");
+      for (let i = 0; i < 1000; i++) await fill(library, zk, `/nested/${i}`, CACHED_ZNODES / 1000 - 1);
+    }
+    const load = async (path: string): Promise<number> => {
+      await using cache = await new library.TreeCache(zk, path).start();
+      return cache.size;
+    };
+    const [flatMs] = await timed(cluster, () => load("/flat"), CACHED_ZNODES);
+    const [nestedMs] = await timed(cluster, () => load("/nested"), CACHED_ZNODES + 1);
+    return [flatMs!, nestedMs!];
+  });
+  return { metrics: [cost("one parent", "ms"), cost("1,000 parents", "ms")], figures };
+}
+
+/** The workloads of `npm run bench -- bulk`: Menagerie's client on large subtrees. */
+export const BULK_WORKLOADS: readonly Workload[] = [
+  {
+    name: "wide-parent",
+    title: "list the children of one parent in pages, then delete them",
+    run: wideParent,
+  },
+  { name: "tree-cache", title: "load a TreeCache of 100,000 znodes", run: treeCache },
+];
