@@ -320,7 +320,8 @@ export class World implements Facts, NetworkTap {
     if (exchange === undefined) {
       exchange = new ClientExchange({
         greeted: (greeting) => this.see({ kind: "greeted", server, client, greeting }),
-        replied: (reply) => this.see({ kind: "replied", server, client, reply }),
+        replied: (reply) =>
+          this.see({ kind: "replied", server, client, reply: { ...reply, connection: info.id } }),
         lastAcknowledged: () => this.#lastAcknowledged,
       });
       this.#exchanges.set(info.id, exchange);

@@ -2,6 +2,7 @@ import { MODE_BUGS } from "../modes/mode-bugs.ts";
 import type { KnownBug } from "./known-bug.ts";
 import { BUGS_OF_DISKS } from "./of-disks.ts";
 import { BUGS_OF_FEATURES } from "./of-features.ts";
+import { BUGS_OF_HOLDS } from "./of-holds.ts";
 import { BUGS_OF_WORDS } from "./of-messages.ts";
 import { BUGS_OF_SERVICE } from "./of-service.ts";
 import { BUGS_OF_SYNC } from "./of-sync.ts";
@@ -14,6 +15,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...BUGS_OF_SYNC,
   ...BUGS_OF_DISKS,
   ...BUGS_OF_SERVICE,
+  ...BUGS_OF_HOLDS,
   ...MODE_BUGS,
   ...BUGS_OF_FEATURES,
 ];

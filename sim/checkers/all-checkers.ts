@@ -8,6 +8,7 @@ import { ContiguousLog } from "./contiguous-log.ts";
 import { Digest } from "./digest.ts";
 import { Electable } from "./electable.ts";
 import { EpochFiles } from "./epoch-files.ts";
+import { ExactlyOnce } from "./exactly-once.ts";
 import { Expiry } from "./expiry.ts";
 import { LeaderCompleteness } from "./leader-completeness.ts";
 import { LinearizableSync } from "./linearizable-sync.ts";
@@ -21,9 +22,11 @@ import { OneLeader } from "./one-leader.ts";
 import { OwnWrites } from "./own-writes.ts";
 import { ProposalAck } from "./proposal-ack.ts";
 import { Repair } from "./repair.ts";
+import { RequestOrder } from "./request-order.ts";
 import { SameTrees } from "./same-trees.ts";
 import { Service } from "./service.ts";
 import { SessionOrder } from "./session-order.ts";
+import { SessionSafety } from "./session-safety.ts";
 import { Sessions } from "./sessions.ts";
 import { Startable } from "./startable.ts";
 import { Truncation } from "./truncation.ts";
@@ -58,6 +61,9 @@ export function allCheckers(): Checker[] {
     new Expiry(),
     new SessionOrder(),
     new OwnWrites(),
+    new ExactlyOnce(),
+    new RequestOrder(),
+    new SessionSafety(),
     new LinearizableSync(),
     new WatchOrder(),
     new SameTrees(),

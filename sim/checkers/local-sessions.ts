@@ -6,21 +6,19 @@ import { typeOfTxn } from "../observe/membership-txn.ts";
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
-const LOOKING = 0;
-
 interface Home {
   readonly server: number;
-  /** When the server that created the session stopped serving, or Infinity if it still serves. */
+  /** When the server that created the session ended, or Infinity if it still runs. */
   overAtMs: number;
 }
 
 /**
- * quorum-protocol 4.7: a local session is valid only on the server that created it, and only while that server serves.
+ * quorum-protocol 4.7: a local session is valid only on the server that created it, and only while that process runs.
  * A txn may make an existing local session global if upgrading is enabled. Only global sessions are closed by a txn.
  */
 export class LocalSessions implements Checker {
   readonly name = "local-sessions";
-  readonly kinds = ["voted", "logged", "ended", "greeted"] as const;
+  readonly kinds = ["logged", "ended", "greeted"] as const;
   readonly #kind: SessionKind;
   readonly #homes = new Map<string, Home>();
   /** Sessions whose createSession txn is on at least one disk. */
@@ -36,9 +34,6 @@ export class LocalSessions implements Checker {
         return this.#logged(seen.zxid, seen.bytes);
       case "greeted":
         return seen.greeting.isReadOnly ? undefined : this.#greeted(seen.server, seen.greeting, facts);
-      case "voted":
-        if (seen.notification.state === LOOKING) this.#stopped(seen.from, facts);
-        return undefined;
       case "ended":
         this.#stopped(seen.server, facts);
         return undefined;

@@ -37,6 +37,8 @@ export class ModeCounts implements Checker {
     if (message.startsWith("mended the log")) this.count("holes mended");
     else if (message.includes("has taken the leader's data")) this.count("repairs by a leader's snapshot");
     else if (message.startsWith("leading without server")) this.count("leaders without their partner");
+    else if (message.startsWith("kept "))
+      this.count(message.endsWith(" 0 writes") ? "holds resumed" : "holds resumed with writes");
   }
 
   #greeted({ session, isReadOnly, asked }: Greeting): void {

@@ -20,6 +20,9 @@ export interface Greeting {
 /** A server's answer to a request. */
 export interface SeenReply {
   readonly session: string;
+  /** The id of the connection. */
+  readonly connection: number;
+  readonly xid: number;
   /** The request's opcode. */
   readonly op: number;
   readonly err: number;
@@ -37,7 +40,7 @@ export type Speaker = "member" | "read-only" | "word";
 
 export interface ExchangeHandlers {
   greeted(greeting: Greeting): void;
-  replied(reply: SeenReply): void;
+  replied(reply: Omit<SeenReply, "connection">): void;
   lastAcknowledged(): Zxid;
 }
 
@@ -109,6 +112,7 @@ export class ClientExchange {
     const err = frame.readInt32BE(12);
     this.#handlers.replied({
       session,
+      xid,
       op,
       acknowledgedBefore,
       err,

@@ -13,7 +13,8 @@ export const TEST_ENSEMBLE = options({
   /**
    * Extra zoo.cfg settings for every server. They override the test defaults: tickTime 100, session timeouts of 1 to 60
    * s, syncLimit 5 (a partition is detected within 500 ms), TTL and container znodes checked every second, all
-   * four-letter words enabled, and no AdminServer. Default: none.
+   * four-letter words enabled, no AdminServer, and clients disconnected at each election (leaderChange.holdTime 0).
+   * Default: none.
    */
   settings: settings.defaultText("none"),
   /** Returns a pino-compatible logger for the server with the given id. Default: nowhere. */
@@ -31,6 +32,8 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   standaloneEnabled: "false",
   // Let observers look for a new leader without delay.
   "observer.election.DelayMs": "0",
+  // Tests kill the leader to see how an application copes with a lost connection, as it must with Apache's servers.
+  "leaderChange.holdTime": "0",
 };
 
 /** `tickTime` of the servers, ms. */

@@ -128,7 +128,7 @@ export const ensembleOptions = {
   holdTimeMs: quorumPassThrough({
     key: "leaderChange.holdTime",
     type: millisecondsOrDuration(),
-    default: 0,
+    default: 2000,
     importance: "should",
     since: "Menagerie 0.2",
   }),

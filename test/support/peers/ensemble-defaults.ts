@@ -39,6 +39,6 @@ export const ENSEMBLE_OPTIONS: Omit<EnsembleOptions, "sid"> = {
   observerElectionDelayMs: 200,
   observerMasterPort: 0,
   leaderServes: true,
-  holdTimeMs: 0,
+  holdTimeMs: 2000,
   hasReadOnlyMode: false,
 };

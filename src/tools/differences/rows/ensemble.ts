@@ -5,6 +5,21 @@ import { type Difference, whenRefused, whenSet } from "../difference.ts";
 /** The differences between servers. */
 export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
+    case: "a member loses its leader",
+    apache: "closes all client connections, ends its local sessions, and rejects new clients",
+    menagerie:
+      "[keeps its clients](leader-changes.md) for up to 2 s, and answers them under the next leader. `leaderChange.holdTime=0` restores Apache's behaviour",
+    why: "applications give up locks and leadership when a connection closes",
+    check: "failure",
+  },
+  {
+    case: "a session reconnects to a member, and syncs before it writes",
+    apache: "spends no zxid",
+    menagerie: "commits a multi that only checks `/`, unless `leaderChange.holdTime=0`",
+    why: "it keeps the previous server from submitting the session's old writes to a new leader",
+    check: "requests",
+  },
+  {
     case: "ACK of NEWLEADER",
     apache:
       "3.8, and 3.9 before 3.9.4: currentEpoch and the ACK may come before the log is on disk (ZOOKEEPER-3911, -4643, -4646, -4785)",

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
-import { membershipOf } from "../../../support/peers/ensemble-defaults.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-defaults.ts";
 import { expectAgreement } from "../../../support/peers/findings.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { serving, servingCluster, untilServing } from "../../../support/peers/scenes.ts";
@@ -93,6 +93,8 @@ describe("an ensemble", () => {
     cluster.cut(1, 3);
     cluster.cut(2, 3);
     client.request(OpCode.create, zk.createBody("/lost"));
+    // A client that stayed would have its write submitted again.
+    cluster.drop(client);
     cluster.until(() => cluster.peer(3).state === "looking" && serving(cluster, 1, 2));
     expect(zk.create(cluster.connect(1), "/next")).toBe(0);
     cluster.heal();
@@ -180,7 +182,9 @@ describe("an ensemble", () => {
     const cluster = servingCluster(5);
     cluster.kill(5, 4, 3);
     cluster.until(() => cluster.peer(1).state === "looking" && cluster.peer(2).state === "looking");
-    expect(cluster.connect(1).isClosed).toBe(true);
+    const client = cluster.connect(1);
+    cluster.advance(ENSEMBLE_OPTIONS.holdTimeMs);
+    expect(client).toMatchObject({ isClosed: true, timeoutMs: 0 });
     cluster.start(4);
     untilServing(cluster, 1, 2, 4);
     cluster.start(3, 5);

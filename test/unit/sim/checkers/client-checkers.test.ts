@@ -36,6 +36,8 @@ describe("linearizable-sync", () => {
       client: "c1",
       reply: {
         session: "7",
+        connection: 1,
+        xid: 1,
         op: OpCode.sync,
         err,
         zxid,

@@ -24,7 +24,7 @@ function replied(server: number, reply: Partial<SeenReply>): Observation {
     kind: "replied",
     server,
     client: "c1",
-    reply: { ...whole, acknowledgedBefore: z(0, 0), ...reply },
+    reply: { ...whole, connection: 1, xid: 1, acknowledgedBefore: z(0, 0), ...reply },
   };
 }
 

@@ -22,9 +22,12 @@ function words(cluster: PeerCluster, sid: number): string {
     .join("\n");
 }
 
+/** With the hold, the write would go to the next leader (`client-hold.test.ts`). */
+const WITHOUT_HOLD = { ensemble: { holdTimeMs: 0 } };
+
 describe("F32: a leader that gets no processor for longer than syncLimit", () => {
   it("F32: answers no write of its clients when it goes on, and steps down", () => {
-    const cluster = servingCluster(3);
+    const cluster = servingCluster(3, 0, WITHOUT_HOLD);
     const client = cluster.connect(3, 60_000);
     expect(zk.create(client, "/before")).toBe(0);
     let isAsked = false;
@@ -48,7 +51,7 @@ describe("F32: a leader that gets no processor for longer than syncLimit", () =>
   });
 
   it("F32: nor when it hears of nobody's going: then it finds out itself, within a tick", () => {
-    const cluster = servingCluster(3);
+    const cluster = servingCluster(3, 0, WITHOUT_HOLD);
     const client = cluster.connect(3, 60_000);
     // Nothing of the two gets through any more, and nothing breaks.
     cluster.mute(3);

@@ -1,0 +1,55 @@
+import { OpCode } from "../../src/protocol/opcode.ts";
+import { decodeTxn, type TxnBody } from "../../src/protocol/txn.ts";
+import type { Zxid } from "../../src/protocol/zxid.ts";
+import type { Checker, Observation } from "../observe/observation.ts";
+import { show } from "../observe/txn-history.ts";
+
+/** A point in a session's order: no earlier request may take effect after `zxid`. */
+interface Mark {
+  readonly xid: number;
+  readonly zxid: Zxid;
+}
+
+/**
+ * Decision 45: a session's requests are answered and take effect in the order in which they were sent, also across
+ * elections and reconnects. A write that was sent before a sync takes effect before that sync, or never. The xids of
+ * a simulated client only increase.
+ */
+export class RequestOrder implements Checker {
+  readonly name = "request-order";
+  readonly kinds = ["committed", "replied"] as const;
+  /** By session: the last write that took effect, the last answered sync, and the last reply of each connection. */
+  readonly #written = new Map<string, Mark>();
+  readonly #synced = new Map<string, Mark>();
+  readonly #answered = new Map<number, number>();
+
+  see(seen: Observation): string | undefined {
+    if (seen.kind === "replied") {
+      const { connection, session, xid, op, err, zxid } = seen.reply;
+      if (xid <= 0 || op === OpCode.sasl) return undefined;
+      const last = this.#answered.get(connection) ?? 0;
+      if (xid <= last) return `server ${seen.server} answers request ${xid} of ${seen.client} after ${last}`;
+      this.#answered.set(connection, xid);
+      if (op === OpCode.sync && err === 0) this.#synced.set(session, { xid, zxid });
+      return undefined;
+    }
+    if (seen.kind !== "committed") return undefined;
+    for (const { zxid, bytes } of seen.txns) {
+      const { header, body } = decodeTxn(bytes);
+      if (header.cxid <= 0 || !isOrdered(body)) continue;
+      const session = header.clientId.key;
+      for (const mark of [this.#written.get(session), this.#synced.get(session)]) {
+        if (mark === undefined || mark.xid < header.cxid || mark.zxid >= zxid) continue;
+        return `request ${header.cxid} of session ${session} takes effect in ${show(zxid)}, after request ${mark.xid} in ${show(mark.zxid)}`;
+      }
+      this.#written.set(session, { xid: header.cxid, zxid });
+    }
+    return undefined;
+  }
+}
+
+/** A rejected write has no effect, and a leader accepts a closeSession from any server. */
+function isOrdered(body: TxnBody): boolean {
+  if (body.type === OpCode.multi) return body.txns.every(isOrdered);
+  return body.type !== OpCode.error && body.type !== OpCode.closeSession;
+}
