@@ -1,3 +1,4 @@
+import { BULK_WRITES } from "../../src/protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
 import { decodeTxn } from "../../src/protocol/txn.ts";
@@ -20,6 +21,7 @@ const WRITES: ReadonlySet<number> = new Set([
   OpCode.check,
   OpCode.reconfig,
   OpCode.sync,
+  ...BULK_WRITES,
 ]);
 
 /**

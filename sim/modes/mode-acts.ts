@@ -1,15 +1,17 @@
 import { op } from "../../src/client/operations.ts";
 import type { Act } from "../run/ensemble-workload.ts";
+import { bulkAct } from "./bulk-acts.ts";
 import type { Mode } from "./mode.ts";
 
 /** Returns the additional client actions for a mode. */
-export function modeActs({ sessions }: Mode): readonly Act[] {
+export function modeActs({ name: mode, sessions }: Mode): readonly Act[] {
   if (sessions === "global") return [];
   return [
     (self) => self.create("ephemeral-sequential"),
     async ({ client, name }) => {
       await client.multi([op.create(`/e/${name}-m-`, { mode: "ephemeral-sequential" })]);
     },
+    ...(mode === "mixed" ? [bulkAct()] : []),
   ];
 }
 

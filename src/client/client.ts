@@ -275,7 +275,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Deletes a znode and all its descendants, in steps of up to 1000 znodes. The deletion is not atomic.
+   * Deletes a znode and all its descendants, in steps of up to 500 znodes. The deletion is not atomic.
    * @throws KeeperError NONODE, NOAUTH, NOTEMPTY (other clients keep creating children)
    * @throws MisuseError if `path` is "/"
    */

@@ -8,11 +8,14 @@ import {
   string,
 } from "../base/arguments/index.ts";
 import { ZNODE } from "../client/call-options.ts";
-import { type Client, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
+import { type Client, type GetResult, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
 import { version, znodePath } from "../protocol/argument-schemas.ts";
+import { listChildren } from "../subtree/list-children.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
+
+const ATOMIC_CHILDREN_MAX = 100_000;
 
 const data = string.orNull();
 const encoding = oneOf("utf8", "base64");
@@ -40,14 +43,27 @@ export function getZnode(call: ApiCall) {
   znodePath.check(path, "The URL", "path");
   const query = READ.read(call.request.query, "The query");
   return call.withClient(async (client) => {
-    const [znode, list] = await client.multiRead(
-      [op.get(path), ...(isSet(query.children) ? [op.children(path)] : [])],
-      { linearizable: isSet(query.linearizable) || isSet(query.sync) },
-    );
-    if (!znode.isOk) throw znode.error;
-    const children = list?.isOk ? list.children.sort() : undefined;
-    return { path, ...dataToJson(znode.data), stat: statToJson(znode.stat), children };
+    const linearizable = isSet(query.linearizable) || isSet(query.sync);
+    const znode = await client.get(path, { linearizable });
+    const { data, stat, children } = isSet(query.children)
+      ? await withChildren(client, path, znode)
+      : { ...znode, children: undefined };
+    return { path, ...dataToJson(data), stat: statToJson(stat), children: children?.sort() };
   });
+}
+
+/** A short list is read atomically with the znode. A long one is read in pages, because it may not fit into a reply. */
+async function withChildren(
+  client: Client,
+  path: string,
+  known: GetResult,
+): Promise<GetResult & { children: string[] }> {
+  if (known.stat.numChildren > ATOMIC_CHILDREN_MAX)
+    return { ...known, children: (await listChildren(client, path)).children };
+  const [znode, list] = await client.multiRead([op.get(path), op.children(path)]);
+  if (!znode.isOk) throw znode.error;
+  if (!list.isOk) throw list.error;
+  return { ...znode, children: list.children };
 }
 
 /** `PUT /v1/znodes/{path}`: sets the data. Without a version it also creates a missing znode. */

@@ -1,5 +1,6 @@
 import { isNumber, mustBe, type OptionsOf, options, Schema, string } from "../base/arguments/index.ts";
 import { batches } from "../base/batches.ts";
+import { inParallel } from "../base/concurrency.ts";
 import {
   type Client,
   type GapEvent,
@@ -216,14 +217,20 @@ export class TreeCache implements AsyncDisposable {
         return;
       }
       const all = (await this.#list(path)).map((name) => childOf(path, name));
-      for (let start = 0; start < all.length && !this.#isClosed; start += STEP_ZNODES) {
-        const paths = all.slice(start, start + STEP_ZNODES);
+      const read = async (paths: string[]): Promise<void> => {
+        if (this.#isClosed) return;
         const results = await retryAcrossSessions(client, () => client.getMany(paths, FOR_EVER));
         for (const [at, result] of results.entries()) {
           if (result.isOk) keep({ path: paths[at]!, data: result.data, stat: result.stat });
           else if (result.error.code !== "NONODE") throw result.error;
         }
-      }
+      };
+      // With two requests in flight, the server reads one part while the other is decoded here.
+      await inParallel(
+        batches(all, { count: STEP_ZNODES / 2, bytes: Number.POSITIVE_INFINITY, bytesOf: () => 0 }),
+        read,
+        2,
+      );
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
     }

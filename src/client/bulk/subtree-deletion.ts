@@ -12,7 +12,7 @@ import { childrenPages } from "./children-pages.ts";
 import { hasCode, NOT_OFFERED } from "./server-offer.ts";
 
 /** The most znodes that are being deleted at any time, so that other clients hardly notice. */
-const STEP_ZNODES = 1000;
+const STEP_ZNODES = 500;
 /** How many subtrees are measured at the same time. Each can cost the server a list of a whole step. */
 const LISTS_MAX = 16;
 /** The maximum number of passes while other clients keep creating znodes in the subtree. */

@@ -4,11 +4,15 @@ import { type DeleteOp, op } from "../../../client/operations.ts";
 import { walk } from "../../../subtree/walk.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError } from "../command-error.ts";
+import { progressBar } from "../output/progress-bar.ts";
 import type { ParsedArgs } from "../parsing/option-parser.ts";
 import { checkPath } from "../parsing/path-check.ts";
 import type { ShellClient } from "../session/shell-client.ts";
 
 const BATCH_DEFAULT = 1000;
+/** More would only make the server apply many batches in one turn, while its other clients wait. */
+const DELETES_IN_FLIGHT = 2000;
+const BATCHES_IN_FLIGHT_MAX = 64;
 
 /** `deleteall path [-b batch size]`: deletes a znode and all its descendants, leaves first. */
 export const deleteAll: ShellCommand = {
@@ -28,11 +32,18 @@ export async function removeSubtree(args: ParsedArgs, context: CommandContext): 
   const paths = [...met.values()].sort((a, b) => b.depth - a.depth).map(({ path }) => path);
   const refused: DeleteOp[] = [];
   const operations = paths.map((path) => op.delete(path));
-  const batches = context.client.batches(operations, { operationsMax: Math.max(1, Number(text)) });
-  await inParallel(batches, async (batch) => {
+  const operationsMax = Math.max(1, Number(text));
+  const batches = context.client.batches(operations, { operationsMax });
+  const bar = await progressBar("deleteall", context.isJson);
+  let done = 0;
+  const remove = async (batch: DeleteOp[]): Promise<void> => {
     context.signal.throwIfAborted();
     if (!(await removeBatch(context.client, batch))) refused.push(...batch);
-  });
+    done += batch.length;
+    bar.update(done, paths.length);
+  };
+  const inFlight = Math.min(BATCHES_IN_FLIGHT_MAX, Math.ceil(DELETES_IN_FLIGHT / operationsMax));
+  await inParallel(batches, remove, inFlight).finally(() => bar.end());
   let failed = 0;
   for (const operation of refused) if (!(await removeBatch(context.client, [operation]))) failed++;
   if (failed > 0) context.err("Failed to delete some node(s) in the subtree!");

@@ -1,4 +1,5 @@
 import { inParallel } from "../../../base/concurrency.ts";
+import { listChildren } from "../../../subtree/list-children.ts";
 import { byCodeUnit, listings, walk } from "../../../subtree/walk.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
@@ -43,14 +44,10 @@ export async function list(
   withStat: boolean,
 ): Promise<unknown> {
   const path = checkPath(args.args[0]!);
-  if (args.has("R")) {
-    if (readOptions(args).linearizable) await context.client.sync(path);
-    return listAll(path, context, isWatching);
-  }
-  const { children, stat } = await context.client.children(path, {
-    ...readOptions(args),
-    ...(isWatching && { watch: context.watcher("children", path) }),
-  });
+  if (readOptions(args).linearizable) await context.client.sync(path);
+  if (args.has("R")) return listAll(path, context, isWatching);
+  const watch = isWatching ? context.watcher("children", path) : undefined;
+  const { children, stat } = await listChildren(context.client, path, watch);
   children.sort(byCodeUnit);
   context.out(`[${children.join(", ")}]`);
   if (withStat) for (const line of statLines(stat)) context.out(line);

@@ -11,6 +11,7 @@ const CALLS = [
   "get",
   "set",
   "children",
+  "childrenPage",
   "getAcl",
   "setAcl",
   "sync",

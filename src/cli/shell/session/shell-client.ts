@@ -1,3 +1,4 @@
+import type { ChildrenPage, PageOptions } from "../../../client/bulk/bulk-options.ts";
 import type {
   AclVersionOptions,
   BatchesOptions,
@@ -39,6 +40,7 @@ export interface ShellClient {
   get(path: string, options?: WatchableOptions): Promise<GetResult>;
   set(path: string, data: Data, options?: VersionOptions): Promise<Stat>;
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult>;
+  childrenPage?(path: string, options?: PageOptions): Promise<ChildrenPage>;
   getAcl(path: string, options?: ReadOptions): Promise<AclResult>;
   setAcl(path: string, acl: readonly ACL[], options?: AclVersionOptions): Promise<Stat>;
   sync(path: string, options?: CallOptions): Promise<unknown>;
