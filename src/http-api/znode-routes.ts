@@ -10,7 +10,6 @@ import {
 import { ZNODE } from "../client/call-options.ts";
 import { type Client, type GetResult, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
 import { version, znodePath } from "../protocol/argument-schemas.ts";
-import { listChildren } from "../subtree/list-children.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
@@ -58,8 +57,12 @@ async function withChildren(
   path: string,
   known: GetResult,
 ): Promise<GetResult & { children: string[] }> {
-  if (known.stat.numChildren > ATOMIC_CHILDREN_MAX)
-    return { ...known, children: (await listChildren(client, path)).children };
+  if (known.stat.numChildren > ATOMIC_CHILDREN_MAX) {
+    const names = new Set<string>();
+    for await (const page of client.childrenPages(path, { pageSize: 10_000 }))
+      for (const name of page.children) names.add(name);
+    return { ...known, children: [...names] };
+  }
   const [znode, list] = await client.multiRead([op.get(path), op.children(path)]);
   if (!znode.isOk) throw znode.error;
   if (!list.isOk) throw list.error;

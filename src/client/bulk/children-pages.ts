@@ -15,7 +15,7 @@ import { hasCode, NOT_OFFERED } from "./server-offer.ts";
  * of the wire format is not part of a position: it would skip a child after an earlier one of the same multi is
  * deleted, and servers may order such children differently.
  */
-export type Position = { readonly czxid: number } | { readonly afterName: string };
+export type ListPosition = { readonly czxid: number } | { readonly afterName: string };
 
 interface WirePage {
   readonly children: string[];
@@ -27,7 +27,7 @@ interface WirePage {
 const MAX_RETURNED = 2 ** 31 - 1;
 
 /** @throws MisuseError if the cursor is not one of a page */
-export function positionOf(cursor: string | undefined, call: string): Position | undefined {
+export function positionOf(cursor: string | undefined, call: string): ListPosition | undefined {
   if (cursor === undefined) return undefined;
   if (cursor.startsWith("n")) return { afterName: cursor.slice(1) };
   if (/^z\d{1,16}$/.test(cursor)) return { czxid: Number(cursor.slice(1)) };
@@ -38,7 +38,7 @@ export function positionOf(cursor: string | undefined, call: string): Position |
 export async function* childrenPages(
   context: BulkContext,
   path: string,
-  from: Position | undefined,
+  from: ListPosition | undefined,
   pageSize: number,
   options: CallOptions,
 ): AsyncGenerator<ChildrenPage, void, undefined> {
