@@ -2,17 +2,21 @@
 export interface TableLayout {
   /** The indexes of the columns that are aligned to the right. */
   readonly rightAligned?: readonly number[];
+  /** Columns that would end beyond this width are left out, except the first. */
+  readonly widthMax?: number;
 }
 
 /** Lays out rows as columns, two spaces apart. Returns one line per row, without trailing spaces. */
 export function formatTable(
   rows: readonly (readonly string[])[],
-  { rightAligned = [] }: TableLayout = {},
+  { rightAligned = [], widthMax = Number.POSITIVE_INFINITY }: TableLayout = {},
 ): string[] {
   const widths: number[] = [];
   for (const row of rows)
     for (const [column, cell] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, cell.length);
+  let end = -2;
+  const count = Math.max(1, widths.filter((width) => (end += width + 2) <= widthMax).length);
   const pad = (cell: string, column: number): string =>
     rightAligned.includes(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!);
-  return rows.map((row) => row.map(pad).join("  ").trimEnd());
+  return rows.map((row) => row.slice(0, count).map(pad).join("  ").trimEnd());
 }

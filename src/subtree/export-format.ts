@@ -3,6 +3,7 @@
 import { childOf, validatePath } from "../protocol/path.ts";
 import { splitAclEntry } from "./acl-entry.ts";
 import { brokenLine } from "./broken-line.ts";
+import { convertForeignExport } from "./foreign-exports.ts";
 
 export const EXPORT_FORMAT = "menagerie-znodes/1";
 
@@ -54,7 +55,7 @@ export function sortedByPath<T extends { readonly path: string }>(znodes: readon
 }
 
 /**
- * Parses an export and validates every znode.
+ * Parses an export of Menagerie, ZooNavigator or zk-shell, and validates every znode.
  * @param name the file's name, for messages
  * @throws {@link ImportError} that says where the file is invalid
  */
@@ -66,10 +67,12 @@ export function parseExport(text: string, name: string): SubtreeExport {
     const reason = `line ${brokenLine(text)}: ${(error as Error).message}`;
     throw new ImportError(`${name} is not JSON, ${reason}. Fix that line, or export again`);
   }
+  const foreign = convertForeignExport(value);
+  if (foreign !== undefined) value = { format: EXPORT_FORMAT, ...foreign };
   const { format, root, unreadable, znodes } = value ?? {};
   if (format !== EXPORT_FORMAT || typeof root !== "string" || !Array.isArray(znodes))
     throw new ImportError(
-      `${name} is not an export: it needs the format "${EXPORT_FORMAT}", a root and a list of znodes`,
+      `${name} is not an export: it needs the format "${EXPORT_FORMAT}", a root and a list of znodes, or the format of ZooNavigator or zk-shell`,
     );
   if (unreadable !== undefined && typeof unreadable !== "number")
     throw new ImportError(`${name}: unreadable must be a number`);

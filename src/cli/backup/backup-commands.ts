@@ -10,6 +10,7 @@ import { directorySource } from "../../backup/directory-source.ts";
 import { isOfEarlierSeries } from "../../backup/format/part-name.ts";
 import { verifyBackups } from "../../backup/restore-backup.ts";
 import { takeBackup } from "../../backup/take-backup.ts";
+import { formatTable } from "../../base/table.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { byteCount } from "../shell/parsing/byte-count.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
@@ -74,26 +75,25 @@ function exitCodeOf(catalog: Catalog): number {
 }
 
 function printCatalog(catalog: Catalog, { print }: BackupContext): void {
-  print(row("KIND", "UP TO ZXID", "UP TO TIME", "ZNODES", "SIZE", "NAME"));
-  for (const entry of catalog) {
-    const [name, size] = [entry.name, byteCount(entry.bytes)];
-    if (isReadable(entry)) {
-      const json = partJson(entry);
-      const cells = [json.zxid, json.time, String(json.znodes), size, name];
-      if (json.damage === undefined) print(row(json.kind, ...cells), json);
-      else print(`${row("PARTIAL", ...cells)}\n  Its source was damaged: ${json.damage}`, json);
-    } else {
-      const { kind, message } = entry.problem;
-      const label = kind === "archived" ? "ARCHIVED" : "UNUSABLE";
-      print(`${row(label, "", "", "", size, name)}\n  ${message}`, { name, error: kind, message });
-    }
-  }
+  const entries = catalog.map(catalogEntry);
+  const heading = ["KIND", "UP TO ZXID", "UP TO TIME", "ZNODES", "SIZE", "NAME"];
+  const [first, ...lines] = formatTable([heading, ...entries.map(({ cells }) => cells)]);
+  print(first!);
+  for (const [at, { note, json }] of entries.entries())
+    print(lines[at] + (note === undefined ? "" : `\n  ${note}`), json);
 }
 
-const COLUMN_CHARS = [11, 12, 24, 8, 8];
-
-function row(...cells: readonly string[]): string {
-  return cells.map((cell, at) => cell.padEnd(COLUMN_CHARS[at] ?? 0)).join("  ");
+function catalogEntry(entry: Part | DamagedPart): { cells: string[]; note?: string; json: object } {
+  const [name, size] = [entry.name, byteCount(entry.bytes)];
+  if (!isReadable(entry)) {
+    const { kind, message } = entry.problem;
+    const label = kind === "archived" ? "ARCHIVED" : "UNUSABLE";
+    return { cells: [label, "", "", "", size, name], note: message, json: { name, error: kind, message } };
+  }
+  const json = partJson(entry);
+  const cells = [json.zxid, json.time, String(json.znodes), size, name];
+  if (json.damage === undefined) return { cells: [json.kind, ...cells], json };
+  return { cells: ["PARTIAL", ...cells], note: `Its source was damaged: ${json.damage}`, json };
 }
 
 function partJson({ name, parent, bytes, from, to }: Part) {

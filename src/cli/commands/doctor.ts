@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import { sleep } from "../../base/real-time.ts";
+import { formatTable } from "../../base/table.ts";
 import { splitFlags } from "../../config/settings.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import {
@@ -113,7 +114,7 @@ function listChecks({ json }: DoctorOptions, output: Output): number {
   }));
   const lines = json
     ? [JSON.stringify({ checks })]
-    : checks.map(({ id, level, when }) => `${id.padEnd(28)} ${level.padEnd(8)} ${when}`);
+    : formatTable(checks.map(({ id, level, when }) => [id, level, when]));
   output.out(`${lines.join("\n")}\n`);
   return 0;
 }

@@ -13,6 +13,7 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
   ],
   [/set zookeeper\.client\.secure=true/g, "add --tls or --ca"],
   [/use addauth, or a JAAS file/g, "add --auth, or --client-configuration for SASL"],
+  [/import it again with -f/g, "import it again with --overwrite"],
   [/; allow it with -r/g, ""],
 ];
 

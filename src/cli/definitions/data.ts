@@ -1,8 +1,10 @@
+import type { SessionFlags } from "../data/session.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { POINT_IN_TIME } from "../frame/flags.ts";
+import { wholeNumber } from "../frame/values.ts";
 import { historyCommand } from "./history.ts";
+import { acl, copy, create, importTree, PATH, remove, SESSION_FLAGS, set } from "./writes.ts";
 
-const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
 const ROOT: ArgumentDefinition = {
   syntax: "[path]",
   description: "the znode (default: /)",
@@ -83,6 +85,45 @@ const exportTree = historyCommand(
   ({ at }) => ({ at }),
 );
 
+const stat = defineCommand<SessionFlags>({
+  name: "stat",
+  group: "data",
+  summary: "print the Stat of a znode; fails if it does not exist",
+  args: [PATH],
+  flags: SESSION_FLAGS,
+  examples: ["menagerie stat /config/app --json"],
+  async run(invocation) {
+    const { runShellCommand, withSession } = await import("../data/session.ts");
+    const command = (await import("../shell/commands/stat.ts")).stat;
+    return withSession(invocation, (context) => runShellCommand(command, invocation.args, {}, context));
+  },
+});
+
+const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean; count?: number }>({
+  name: "watch",
+  group: "data",
+  summary: "print the changes of a znode as they happen, until Ctrl-C",
+  args: [PATH],
+  flags: [
+    { syntax: "-R, --recursive", description: "include the znodes below it" },
+    { syntax: "-d, --data", description: "also print the data, as read just after the change" },
+    {
+      syntax: "-n, --count <count>",
+      description: "exit after this many changes",
+      parse: wholeNumber(1, 999_999_999),
+    },
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie watch -R /services --json", "menagerie watch /ready --count 1"],
+  async run(invocation) {
+    const { runShellCommand, withSession } = await import("../data/session.ts");
+    const command = (await import("../shell/commands/watch.ts")).watch;
+    const { recursive, data, count } = invocation.flags;
+    const options = { "1": !recursive, d: data, n: count };
+    return withSession(invocation, (context) => runShellCommand(command, invocation.args, options, context));
+  },
+});
+
 const cli = defineCommand({
   name: "cli",
   group: "data",
@@ -110,8 +151,26 @@ const cli = defineCommand({
     { syntax: "--json", description: "print JSON, one value per line" },
   ],
   examples: ["menagerie cli --server zk1:2181", "menagerie cli listquota /app"],
-  run: async ({ args, variables }) => (await import("../shell/run-zk-cli.ts")).runZkCli(args, variables),
+  async run({ args, variables }) {
+    // Of several -server options the last one counts.
+    const server = variables.MENAGERIE_SERVER ? ["-server", variables.MENAGERIE_SERVER] : [];
+    return (await import("../shell/run-zk-cli.ts")).runZkCli([...server, ...args], variables);
+  },
 });
 
 /** The commands that read and write znodes. */
-export const DATA_COMMANDS = [get, ls, tree, exportTree, cli];
+export const DATA_COMMANDS = [
+  get,
+  set,
+  create,
+  remove,
+  ls,
+  tree,
+  stat,
+  watch,
+  acl,
+  exportTree,
+  importTree,
+  copy,
+  cli,
+];

@@ -2,6 +2,8 @@ import { MENAGERIE_VERSION, ZOOKEEPER_VERSION } from "../../base/version.ts";
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG } from "../frame/flags.ts";
 import { BACKUP_COMMANDS } from "./backup.ts";
+import { completionCommand } from "./completion.ts";
+import { COORDINATION_COMMANDS } from "./coordination.ts";
 import { DATA_COMMANDS } from "./data.ts";
 import { FILE_COMMANDS } from "./files.ts";
 import { HISTORY_COMMAND_DEFINITIONS } from "./history.ts";
@@ -29,9 +31,15 @@ export const PROGRAM: CommandDefinition = {
   name: "menagerie",
   summary: "ZooKeeper, rebuilt in TypeScript",
   version: VERSION_TEXT,
-  examples: ["menagerie server --quickstart", "menagerie ls / --server zk1:2181", "menagerie help get"],
+  examples: [
+    "menagerie server --quickstart",
+    "menagerie create -p /config/color blue",
+    "menagerie get /config/color --server zk1:2181",
+    "menagerie help get",
+  ],
   subcommands: [
     ...DATA_COMMANDS,
+    ...COORDINATION_COMMANDS,
     ...HISTORY_COMMAND_DEFINITIONS,
     ...SERVER_COMMANDS,
     ...MONITOR_COMMANDS,
@@ -39,6 +47,7 @@ export const PROGRAM: CommandDefinition = {
     migrate,
     ...SECURITY_COMMANDS,
     ...FILE_COMMANDS,
+    completionCommand(() => PROGRAM),
     version,
   ],
 };

@@ -2,6 +2,7 @@ import type { DashboardOptions } from "../commands/dashboard.ts";
 import type { DoctorOptions } from "../commands/doctor.ts";
 import type { TopOptions } from "../commands/top.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import type { AdminFlags } from "../frame/flags.ts";
 import { DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { commaList, repeated, seconds } from "../frame/values.ts";
 
@@ -72,6 +73,16 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
     const admin = isServers && !flags.list ? await adminListOf(target, flags, variables) : flags.admin;
     return doctor(target, { ...flags, admin }, variables, output);
   },
+});
+
+const status = defineCommand<AdminFlags & { json?: boolean }>({
+  name: "status",
+  group: "monitor",
+  summary: "show the role and progress of each server; fails unless all of them serve",
+  usageExitCode: NOT_EXAMINED,
+  flags: [JSON_FLAG, ...MEMBER_FLAGS],
+  examples: ["menagerie status --server zk1:2181,zk2:2181,zk3:2181"],
+  run: async (invocation) => (await import("../commands/ensemble-status.ts")).ensembleStatus(invocation),
 });
 
 const top = defineCommand<TopOptions>({
@@ -145,4 +156,4 @@ const dashboard = defineCommand<DashboardOptions>({
 });
 
 /** The commands that observe running servers. */
-export const MONITOR_COMMANDS = [top, doctor, dashboard];
+export const MONITOR_COMMANDS = [status, top, doctor, dashboard];

@@ -20,6 +20,11 @@ export interface CommandRow {
   readonly load: () => Promise<ShellCommand>;
 }
 
+/** The commands that can change a server's data. */
+export const WRITE_COMMANDS: ReadonlySet<string> = new Set(
+  "create delete deleteall delquota import reconfig redact rmr set setAcl setquota undo".split(" "),
+);
+
 const RECONFIG =
   "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3[,...]*]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]";
 

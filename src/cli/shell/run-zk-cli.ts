@@ -83,6 +83,8 @@ async function runShell(
     isJson: parsed.isJson,
     paint: painter(process.stdout.isTTY === true, variables),
     open,
+    droppedOptions:
+      parsed.problem === undefined ? parsed.ignored : [...parsed.ignored, parsed.problem.replace(/.* /, "")],
   };
   if (parsed.command.length > 0) return runOnce(parsed, base, output);
   if (parsed.problem !== undefined) output.err(`${parsed.problem}\n`);

@@ -1,12 +1,12 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectTarget } from "../../client/connect-string.ts";
 import type { WatchKind } from "../../client/types.ts";
-import type { HistoricalContext, QueryHistory } from "../history/historical-context.ts";
+import type { HistoricalContext } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
 import type { CommandContext, ShellCommand } from "./command.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
-import { COMMANDS, type CommandRow, commandNamed, historicalRow } from "./command-table.ts";
-import { adviceFor, withQuotedData } from "./output/advice.ts";
+import { COMMANDS, type CommandRow, commandNamed, historicalRow, WRITE_COMMANDS } from "./command-table.ts";
+import { adviceFor, isLibraryName, withQuotedData } from "./output/advice.ts";
 import type { Console } from "./output/console.ts";
 import { commandError } from "./output/error-text.ts";
 import { eventLines, type ShellEvent } from "./output/event-text.ts";
@@ -29,8 +29,8 @@ export interface ShellOptions {
   readonly paint: Painter;
   readonly open: OpenClient;
   readonly prompt?: HistoricalContext["prompt"];
-  /** Answers questions about the past in place of the server. */
-  readonly queryHistory?: QueryHistory | undefined;
+  /** The program's options that were not understood. One may have named another server, so writes are rejected. */
+  readonly droppedOptions?: readonly string[];
 }
 
 /** The shell without its terminal: runs lines and words, keeps the session, the history and the exit code. */
@@ -115,6 +115,13 @@ export class Shell implements ShellControl {
   async #run([name = "", ...args]: readonly string[], isJson: boolean): Promise<boolean> {
     const row = isHistorical(name, args) ? historicalRow(name) : commandNamed(name);
     if (row === undefined) throw this.#unknown(name, isJson);
+    const { droppedOptions = [] } = this.#options;
+    if (droppedOptions.length > 0 && WRITE_COMMANDS.has(row.name))
+      throw new CommandError(
+        `${row.name} was not run, because this option was not understood: ${droppedOptions.join(" ")}`,
+        ShellExit.failed,
+        "UNKNOWN_OPTION",
+      );
     const command = await row.load();
     if (row.kind === "control") await this.#execute(row, command, args, isJson);
     if (this.hasQuit || row.name === "help") return false;
@@ -166,7 +173,8 @@ export class Shell implements ShellControl {
   }
 
   #unknown(name: string, isJson: boolean): CommandError {
-    if (!isJson) for (const line of usageLines()) this.#options.console.err(line);
+    // The usage would bury the hint that follows for a name from a client library.
+    if (!isJson && !isLibraryName(name)) for (const line of usageLines()) this.#options.console.err(line);
     return new CommandError(`Command not found: Command not found ${name}`, ShellExit.unknownCommand);
   }
 
@@ -280,10 +288,10 @@ export class Shell implements ShellControl {
       import("../history/run-historical.ts"),
       import("../history/query-server.ts"),
     ]);
-    const { console, paint, prompt, timeoutMs, queryHistory } = this.#options;
+    const { console, paint, prompt, timeoutMs } = this.#options;
     const [connection, signal] = [this.#connection!, this.#signal];
     const client = guardedClient(connection, timeoutMs, signal);
-    const ask = queryHistory ?? askServer(connection.client, client, signal);
+    const ask = askServer(connection.client, client, signal);
     await runHistorical(name, args, { ask, client, prompt, console, paint, isJson, signal });
   }
 

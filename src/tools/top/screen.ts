@@ -1,3 +1,4 @@
+import { formatTable } from "../../base/table.ts";
 import { hexOf } from "../../monitor/commands.ts";
 import { releaseOf } from "../../monitor/server-state.ts";
 import type { MemberStatus } from "../../monitor/types.ts";
@@ -91,16 +92,14 @@ function clientColumns({ time, members }: TopSample): Columns<ClientRow> {
 
 /** Columns that do not fit are left out as a whole, because a number that is cut off would mislead. */
 function table<Row>(columns: Columns<Row>, rows: readonly Row[], widthMax: number): Line[] {
-  let lines: string[] = [];
-  for (const [title, read] of Object.entries(columns)) {
+  const all = Object.entries(columns).map(([title, read]) => {
     const values = rows.map(read);
     const cells = [title, ...values.map((value) => printable(String(value ?? "-")))];
-    const width = cells.reduce((most, cell) => Math.max(most, cell.length), 0);
-    if (lines[0] !== undefined && lines[0].length + width > widthMax) break;
-    const isText = values.some((value) => typeof value === "string");
-    lines = cells.map(
-      (cell, at) => `${lines[at] ?? ""}${isText ? cell.padEnd(width) : cell.padStart(width)}  `,
-    );
-  }
-  return lines.map((line, at) => ({ text: line.trimEnd(), ...(at === 0 ? { style: "heading" } : {}) }));
+    return { cells, isText: values.some((value) => typeof value === "string") };
+  });
+  const lines = formatTable(
+    all[0]!.cells.map((_, row) => all.map(({ cells }) => cells[row]!)),
+    { rightAligned: all.flatMap(({ isText }, column) => (isText ? [] : column)), widthMax },
+  );
+  return lines.map((text, at) => ({ text, ...(at === 0 ? { style: "heading" } : {}) }));
 }

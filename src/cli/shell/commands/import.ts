@@ -1,9 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
+import { gunzipSync } from "node:zlib";
 import { decodeFile } from "../../../base/decode-text.ts";
 import { clientTarget } from "../../../subtree/client-target.ts";
 import { ImportError, parseExport, type SubtreeExport } from "../../../subtree/export-format.ts";
-import { applyImport, type ImportCounts, planImport } from "../../../subtree/import-plan.ts";
+import { applyImport, planImport } from "../../../subtree/import-plan.ts";
 import type { CommandContext, ShellCommand } from "../command.ts";
 import { CommandError, ShellExit } from "../command-error.ts";
 import { progressBar } from "../output/progress-bar.ts";
@@ -24,42 +25,63 @@ export const importTree: ShellCommand = {
   argsMax: 2,
   async run(args, context) {
     const [file = "", path] = args.args;
-    const { signal } = context;
     const exported = await readExport(file, context.err);
     const root = checkPath(path ?? exported.root);
-    const target = clientTarget(context.client);
-    const existing = args.has("f") ? "overwrite" : "keep";
-    const plan = await planImport(target, exported, { root, existing, signal }).catch((error: unknown) => {
-      if (!(error instanceof ImportError)) throw error;
-      throw new CommandError(`Nothing was imported: ${error.message}`, ShellExit.failed, error.code);
-    });
-    for (const warning of plan.warnings.splice(0)) context.err(warning);
-    const isDry = args.has("n");
-    if (!isDry) {
-      const bar = await progressBar("import", context.isJson);
-      try {
-        for await (const done of applyImport(target, plan, signal)) bar.update(done, plan.writes.length);
-      } finally {
-        bar.end();
-      }
-      for (const warning of plan.warnings) context.err(warning);
-    }
-    tell(context, root, plan.counts, isDry);
-    return { path: root, file, dryRun: isDry, ...plan.counts };
+    const options = {
+      root,
+      overwrite: args.has("f"),
+      dryRun: args.has("n"),
+      verb: "import",
+      flag: "-f",
+    } as const;
+    return { file, ...(await writeExport(exported, options, context)) };
   },
 };
 
-function tell(
+/** How {@link writeExport} writes and reports. */
+export interface WriteExportOptions {
+  readonly root: string;
+  readonly overwrite: boolean;
+  readonly dryRun: boolean;
+  readonly verb: "import" | "copy";
+  /** The option that overwrites data. Default: `--overwrite`. */
+  readonly flag?: string;
+}
+
+/** Checks all writes, makes them, and prints the counts. Resolves with the result for `--json`. */
+export async function writeExport(
+  exported: SubtreeExport,
+  { root, overwrite, dryRun, verb, flag = "--overwrite" }: WriteExportOptions,
   context: CommandContext,
-  root: string,
-  { created, updated, unchanged, kept }: ImportCounts,
-  isDry: boolean,
-): void {
-  const what = isDry ? "Would import" : "Imported";
-  const hint = kept > 0 ? ` (kept: they exist with other data; -f overwrites them)` : "";
+): Promise<object> {
+  const { signal } = context;
+  const done = verb === "copy" ? "Copied" : "Imported";
+  const target = clientTarget(context.client);
+  const existing = overwrite ? "overwrite" : "keep";
+  const plan = await planImport(target, exported, { root, existing, signal }).catch((error: unknown) => {
+    if (!(error instanceof ImportError)) throw error;
+    throw new CommandError(
+      `Nothing was ${done.toLowerCase()}: ${error.message}`,
+      ShellExit.failed,
+      error.code,
+    );
+  });
+  for (const warning of plan.warnings.splice(0)) context.err(warning);
+  if (!dryRun) {
+    const bar = await progressBar(verb, context.isJson);
+    try {
+      for await (const count of applyImport(target, plan, signal)) bar.update(count, plan.writes.length);
+    } finally {
+      bar.end();
+    }
+    for (const warning of plan.warnings) context.err(warning);
+  }
+  const { created, updated, unchanged, kept } = plan.counts;
+  const hint = kept > 0 ? ` (kept: they exist with other data; ${flag} overwrites them)` : "";
   context.out(
-    `${what} to ${root}: ${created} created, ${updated} updated, ${unchanged} unchanged, ${kept} kept${hint}`,
+    `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${unchanged} unchanged, ${kept} kept${hint}`,
   );
+  return { path: root, dryRun, ...plan.counts };
 }
 
 /**
@@ -67,12 +89,18 @@ function tell(
  * @param warn called if the file is neither UTF-8 nor UTF-16, so that its encoding has to be guessed
  */
 export async function readText(file: string, warn?: (line: string) => void): Promise<string> {
-  let bytes: Uint8Array;
+  return textOf(await readBytes(file), file, warn);
+}
+
+async function readBytes(file: string): Promise<Uint8Array> {
   try {
-    bytes = await readFile(file);
+    return await readFile(file);
   } catch (error) {
     throw new CommandError(`cannot read ${file}: ${(error as Error).message}`);
   }
+}
+
+function textOf(bytes: Uint8Array, file: string, warn?: (line: string) => void): string {
   const { text, encoding } = decodeFile(bytes);
   if (!encoding.startsWith("utf16") && !isUtf8(bytes))
     warn?.(
@@ -83,7 +111,27 @@ export async function readText(file: string, warn?: (line: string) => void): Pro
 
 /** Reads and validates an export file. `warn` is passed to {@link readText}. */
 export async function readExport(file: string, warn?: (line: string) => void): Promise<SubtreeExport> {
-  const text = await readText(file, warn);
+  return decodeExport(await readBytes(file), file, warn);
+}
+
+/** A string cannot be much longer. */
+const UNZIPPED_BYTES_MAX = 500 * 1024 * 1024;
+
+/** ZooNavigator's exports are gzipped. */
+function unzipped(bytes: Uint8Array, file: string): Uint8Array {
+  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return bytes;
+  try {
+    return gunzipSync(bytes, { maxOutputLength: UNZIPPED_BYTES_MAX });
+  } catch (error) {
+    throw new CommandError(
+      `${file} is a damaged gzip file, or holds more than 500 MiB: ${(error as Error).message}`,
+    );
+  }
+}
+
+/** Validates the content of an export file. */
+export function decodeExport(bytes: Uint8Array, file: string, warn?: (line: string) => void): SubtreeExport {
+  const text = textOf(unzipped(bytes, file), file, warn);
   try {
     return parseExport(text, file);
   } catch (error) {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { nearest } from "../../../base/edit-distance.ts";
 import { parentOf } from "../../../protocol/path.ts";
 import { type CommandError, UsageError } from "../command-error.ts";
-import { COMMANDS, commandNamed } from "../command-table.ts";
+import { COMMANDS, commandNamed, WRITE_COMMANDS } from "../command-table.ts";
 import { parseOptions } from "../parsing/option-parser.ts";
 
 /** The context needed to suggest a correction. */
@@ -32,9 +32,10 @@ export async function adviceFor(
       if (name === "create") return missingParents(path, exists);
       return name === "set" && !line.includes("-b") ? lineOf(["create", path, rest[0]!]) : undefined;
     case "NODEEXISTS":
-      return rest.length > 0 ? lineOf(["set", path, rest[0]!]) : undefined;
+      // Hints get pasted, so none overwrites or deletes. This znode may be a live master's.
+      return lineOf(parseOptions(args, options).has("e") ? ["stat", "-w", path] : ["get", path]);
     case "NOTEMPTY":
-      return lineOf(["deleteall", path]);
+      return lineOf(["ls", path]);
     case "BADVERSION":
       return `${lineOf(["stat", path])}: its dataVersion is the version to give`;
     case "INVALIDACL":
@@ -96,17 +97,27 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   auth: "addauth",
 };
 
+/** Whether this is what client libraries call one of the commands. */
+export function isLibraryName(name: string): boolean {
+  return ["exists", "getData", "setData", "getChildren"].includes(name);
+}
+
 function otherCommand(name: string, args: readonly string[], isSession: boolean): string | undefined {
   if (/^[^/\s]+:\d+(,|\/|$)/.test(name))
     return lineOf(isSession ? ["connect", name] : ["-server", name, ...args]);
   const known = Object.hasOwn(OTHER_NAMES, name) ? OTHER_NAMES[name] : undefined;
   if (known === undefined) {
     const near = nearName(name);
-    return near.length === 0 ? undefined : lineOf([...near, ...args]);
+    if (near.length === 0) return undefined;
+    // A guess must not complete a command that overwrites or deletes.
+    return lineOf(
+      WRITE_COMMANDS.has(near[0]!) && near[0] !== "create" ? ["help", ...near] : [...near, ...args],
+    );
   }
-  // Drop the other program's options, which mean nothing here, but translate `rm -r` to `deleteall`.
-  const isRecursive = known === "delete" && args.some((arg) => /^-\w*[rR]/.test(arg));
-  return lineOf([isRecursive ? "deleteall" : known, ...args.filter((arg) => !arg.startsWith("-"))]);
+  if (WRITE_COMMANDS.has(known) && known !== "create")
+    return `help ${known === "delete" && args.some((arg) => /^-\w*[rR]/.test(arg)) ? "deleteall" : known}`;
+  // Drop the other program's options, which mean nothing here.
+  return lineOf([known, ...args.filter((arg) => !arg.startsWith("-"))]);
 }
 
 /** Returns the most similar command name as a one-element array, or an empty array if none is similar. */
@@ -155,6 +166,8 @@ function validAcl(line: readonly string[], rest: readonly string[]): string {
   const acl = (isSetAcl ? rest[0] : rest[1]) ?? "";
   if (acl.startsWith("auth:")) return "addauth digest user:password, then run this command again";
   if (isSetAcl || acl.includes(":"))
-    return lineOf(line.map((arg) => (arg === acl ? "world:anyone:cdrwa" : arg)));
+    return isSetAcl
+      ? "an ACL of the form scheme:id:perms, such as digest:user:hash:cdrwa"
+      : lineOf(line.map((arg) => (arg === acl ? "world:anyone:cdrwa" : arg)));
   return withQuotedData(line, rest);
 }

@@ -1,4 +1,6 @@
+import { performance } from "../../../base/real-time.ts";
 import type { ZnodeProgress } from "../../../subtree/export.ts";
+import { processOutput } from "../../output.ts";
 import { stepProgress } from "../../step-progress.ts";
 
 /** A progress bar on standard error. */
@@ -10,9 +12,25 @@ export interface ProgressBar {
 
 const NONE: ProgressBar = { update: () => undefined, end: () => undefined };
 
-/** Creates a progress bar. It does nothing with `--json`, or if standard error is not a terminal. */
+/** The time between two lines of progress in a pipe or a log. */
+const LINE_INTERVAL_MS = 5000;
+
+function progressLines(title: string): ProgressBar {
+  let lastMs = performance.now();
+  return {
+    update(done, total) {
+      if (performance.now() - lastMs < LINE_INTERVAL_MS) return;
+      lastMs = performance.now();
+      processOutput.err(`${title}: ${done}/${total} znodes\n`);
+    },
+    end() {},
+  };
+}
+
+/** Creates a progress bar, or prints a line now and then if standard error is no terminal. `--json` turns it off. */
 export async function progressBar(title: string, isJson: boolean): Promise<ProgressBar> {
   if (isJson) return NONE;
+  if (process.stderr.isTTY !== true) return progressLines(title);
   const bar = await stepProgress();
   return {
     update: (done, total) => bar.update(`${title}: ${done}/${total} znodes`, done, total),

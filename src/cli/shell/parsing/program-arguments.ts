@@ -8,7 +8,7 @@ export interface ProgramArguments {
   readonly clientConfiguration: string | undefined;
   readonly isJson: boolean;
   readonly isHelp: boolean;
-  /** Unknown options, which are ignored. */
+  /** Unknown options, which are ignored. The shell then makes no writes. */
   readonly ignored: readonly string[];
   /** The single command to run. If it is empty, the shell starts a session. */
   readonly command: readonly string[];
@@ -37,12 +37,14 @@ export function readArguments(args: readonly string[]): ProgramArguments {
   const flags = new Set<string>();
   let at = 0;
   for (; at < args.length && args[at]!.startsWith("-"); at++) {
-    const arg = args[at]!;
+    // Our other commands teach `--server HOST` and `--server=HOST`.
+    const [, arg = "", attached] = /^-?(-[^=]*)(?:=(.*))?$/s.exec(args[at]!)!;
     if (!Object.hasOwn(VALUED, arg)) {
-      flags.add(arg);
+      // The value may be a password, and the option's name is printed.
+      flags.add(attached === undefined ? args[at]! : `${args[at]!.split("=")[0]}=...`);
       continue;
     }
-    const value = args[++at];
+    const value = attached ?? args[++at];
     if (value === undefined) return result(values, flags, [], `Error: no argument found for option ${arg}`);
     values[VALUED[arg as keyof typeof VALUED]] = value;
   }

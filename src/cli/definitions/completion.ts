@@ -1,0 +1,31 @@
+import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
+
+/** Declares `menagerie completion`. It takes the program lazily, because it is one of that program's commands. */
+export function completionCommand(program: () => CommandDefinition): CommandDefinition {
+  return defineCommand<{ complete?: boolean }>({
+    name: "completion",
+    group: "other",
+    summary: "print a script that completes commands, flags and znode paths",
+    details: `Add the line for your shell to its start-up file:
+  bash        eval "$(menagerie completion bash)"
+  zsh         eval "$(menagerie completion zsh)"
+  fish        menagerie completion fish | source
+  PowerShell  menagerie completion powershell | Out-String | Invoke-Expression`,
+    args: [{ syntax: "<shell>", description: "the shell", choices: ["bash", "zsh", "fish", "powershell"] }],
+    flags: [
+      {
+        syntax: "--complete",
+        description: "print the candidates for $MENAGERIE_LINE; the scripts call this",
+        isHidden: true,
+      },
+    ],
+    examples: ["menagerie completion bash"],
+    async run({ args, flags, variables, output }) {
+      if (flags.complete) {
+        const { completeLine } = await import("../completion/complete-line.ts");
+        output.out(await completeLine(program(), args[0]!, variables));
+      } else output.out((await import("../completion/scripts.ts")).COMPLETION_SCRIPTS[args[0]!]!);
+      return 0;
+    },
+  });
+}

@@ -1,0 +1,79 @@
+import type { HoldFlags } from "../coordination/hold-commands.ts";
+import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { CONNECTION_FLAGS, JSON_FLAG } from "../frame/flags.ts";
+import { seconds } from "../frame/values.ts";
+
+const COMMAND: ArgumentDefinition = {
+  syntax: "<command...>",
+  description: "a program and its arguments",
+  complete: "file",
+};
+const DETAILS =
+  "The command gets MENAGERIE_FENCING_TOKEN, and signals and its exit code pass through. If the connection is lost or the znode is deleted, the command is stopped, and the exit code is 76.";
+
+const HOLD_FLAGS: readonly FlagDefinition[] = [
+  {
+    syntax: "--wait <duration>",
+    description: "give up after this long and exit with 75; 0 does not wait (default: no limit)",
+    parse: seconds(0, 2_000_000),
+  },
+  {
+    syntax: "--id <name>",
+    description: "the name that other contenders see (default: host name and process id)",
+  },
+  {
+    syntax: "--session-timeout <duration>",
+    description: "how long the others wait if this process or its machine dies",
+    parse: seconds(0.1, 3600),
+    default: 15,
+  },
+  {
+    syntax: "--kill-after <duration>",
+    description:
+      "after a loss, the time between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
+    parse: seconds(0, 3600),
+  },
+];
+
+const lock = defineCommand<HoldFlags>({
+  name: "lock",
+  group: "coordination",
+  summary: "run a command while holding a lock",
+  details: DETAILS,
+  args: [{ syntax: "<path>", description: "the znode of the lock; created if missing", complete: "znode" }],
+  trailing: COMMAND,
+  flags: [...HOLD_FLAGS, ...CONNECTION_FLAGS],
+  examples: [
+    "menagerie lock /locks/deploy -- ./deploy.sh",
+    "menagerie lock /locks/report --wait 0 -- make report",
+  ],
+  run: async (invocation) => (await import("../coordination/hold-commands.ts")).lock(invocation),
+});
+
+const elect = defineCommand<HoldFlags>({
+  name: "elect",
+  group: "coordination",
+  summary: "run a command while being the leader, or show who leads",
+  details: `Without a command, it prints its id once it leads, and leads until a signal arrives. ${DETAILS}`,
+  args: [
+    { syntax: "<path>", description: "the znode of the election; created if missing", complete: "znode" },
+  ],
+  trailing: { ...COMMAND, syntax: "[command...]" },
+  flags: [
+    {
+      syntax: "--list",
+      description: "only print the candidates, the leader first; exit with 1 if there are none",
+    },
+    ...HOLD_FLAGS,
+    JSON_FLAG,
+    ...CONNECTION_FLAGS,
+  ],
+  examples: [
+    "menagerie elect /leaders/scheduler --id web1 -- ./scheduler",
+    "menagerie elect /leaders/scheduler --list",
+  ],
+  run: async (invocation) => (await import("../coordination/hold-commands.ts")).elect(invocation),
+});
+
+/** The commands that let shell scripts use the recipes. */
+export const COORDINATION_COMMANDS = [lock, elect];

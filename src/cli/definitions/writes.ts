@@ -1,0 +1,177 @@
+import type { CopyFlags, ImportFlags } from "../data/transfer-commands.ts";
+import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../data/write-commands.ts";
+import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { AUTH_FLAGS, CONNECTION_FLAGS, DRY_RUN_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+import { seconds, wholeNumber } from "../frame/values.ts";
+
+/** The argument of a command about one znode. */
+export const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
+
+/** The flags of a command that opens a session and prints a result. */
+export const SESSION_FLAGS: readonly FlagDefinition[] = [JSON_FLAG, ...CONNECTION_FLAGS];
+
+const DATA: ArgumentDefinition = {
+  syntax: "[data]",
+  description: "the data as text; put -- first if it starts with a dash",
+};
+const ACL_SYNTAX = "scheme:id:perms, separated by commas, with perms from cdrwa";
+const FILE_FLAG: FlagDefinition = {
+  syntax: "-f, --file <file>",
+  description: "take the data from this file, byte for byte; - is standard input",
+  complete: "file",
+};
+const OVERWRITE_FLAG: FlagDefinition = {
+  syntax: "--overwrite",
+  description: "replace the data of znodes that exist; their ACLs never change",
+};
+
+function versionFlag(what: string): FlagDefinition {
+  return {
+    syntax: "-v, --if-version <version>",
+    description: `fail unless ${what} has this version`,
+    parse: wholeNumber(0, 2 ** 31 - 1),
+  };
+}
+
+const writes = () => import("../data/write-commands.ts");
+const transfers = () => import("../data/transfer-commands.ts");
+
+export const set = defineCommand<SetFlags>({
+  name: "set",
+  group: "data",
+  summary: "replace the data of a znode",
+  args: [PATH, DATA],
+  flags: [FILE_FLAG, versionFlag("the data"), ...SESSION_FLAGS],
+  examples: ["menagerie set /config/color blue", "menagerie set /config/app --file app.json --if-version 3"],
+  run: async (invocation) => (await writes()).set(invocation),
+});
+
+export const create = defineCommand<CreateFlags>({
+  name: "create",
+  group: "data",
+  summary: "create a znode",
+  details: "For a znode that lives as long as a command runs, use `menagerie lock` or `menagerie elect`.",
+  args: [PATH, DATA],
+  flags: [
+    FILE_FLAG,
+    { syntax: "-p, --parents", description: "create missing parents, with the same ACL" },
+    { syntax: "-s, --sequential", description: "append a sequence number to the name" },
+    {
+      syntax: "-c, --container",
+      description: "let the server delete it once its last child is gone",
+      conflicts: ["sequential", "ttl"],
+    },
+    {
+      syntax: "--ttl <duration>",
+      description: "let the server delete it once it is childless and unchanged for this long",
+      parse: seconds(0.001, 1_000_000_000),
+    },
+    { syntax: "--acl <acl>", description: `${ACL_SYNTAX} (default: world:anyone:cdrwa)` },
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie create -p /config/color blue", "menagerie create -s /jobs/job- --file job.json"],
+  run: async (invocation) => (await writes()).create(invocation),
+});
+
+export const remove = defineCommand<DeleteFlags>({
+  name: "delete",
+  group: "data",
+  summary: "delete a znode or a subtree",
+  args: [PATH],
+  flags: [
+    {
+      syntax: "-R, --recursive",
+      description: "also delete everything below it",
+      aliases: ["-r"],
+      conflicts: ["ifVersion"],
+    },
+    versionFlag("the data"),
+    DRY_RUN_FLAG,
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie delete /config/color", "menagerie delete -R /jobs --dry-run"],
+  run: async (invocation) => (await writes()).remove(invocation),
+});
+
+export const acl = defineCommand({
+  name: "acl",
+  group: "data",
+  summary: "print or replace the ACL of a znode",
+  examples: [
+    "menagerie acl get /config",
+    "menagerie acl set /config auth::cdrwa,world:anyone:r --auth-file me.auth",
+  ],
+  subcommands: [
+    defineCommand<AclFlags>({
+      name: "get",
+      summary: "print the ACL, one entry per line",
+      args: [PATH],
+      flags: SESSION_FLAGS,
+      examples: ["menagerie acl get /config"],
+      run: async (invocation) => (await writes()).getAcl(invocation),
+    }),
+    defineCommand<AclFlags>({
+      name: "set",
+      summary: "replace the ACL",
+      args: [PATH, { syntax: "<acl>", description: ACL_SYNTAX }],
+      flags: [
+        { syntax: "-R, --recursive", description: "also on everything below it", conflicts: ["ifVersion"] },
+        versionFlag("the ACL"),
+        ...SESSION_FLAGS,
+      ],
+      examples: ["menagerie acl set -R /config auth::cdrwa,world:anyone:r --auth-file me.auth"],
+      run: async (invocation) => (await writes()).setAcl(invocation),
+    }),
+  ],
+});
+
+export const importTree = defineCommand<ImportFlags>({
+  name: "import",
+  group: "data",
+  summary: "create znodes from an export of Menagerie, ZooNavigator or zk-shell",
+  details: "The whole file is checked before anything is written. Existing znodes are kept.",
+  args: [
+    {
+      syntax: "<file>",
+      description: "the export, which may be gzipped; - is standard input",
+      complete: "file",
+    },
+    {
+      syntax: "[path]",
+      description: "where the root of the export goes (default: where it was)",
+      complete: "znode",
+    },
+  ],
+  flags: [OVERWRITE_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS],
+  examples: ["menagerie import config.json", "menagerie import config.json /staging/config --dry-run"],
+  run: async (invocation) => (await transfers()).importFile(invocation),
+});
+
+/** `--to-server` and its relatives, which describe the destination of a copy. */
+const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, aliases: _, ...flag }) => ({
+  ...flag,
+  syntax: syntax.replace("--", "--to-"),
+  description: `${syntax.split(" ")[0]} for the destination`,
+}));
+
+export const copy = defineCommand<CopyFlags>({
+  name: "copy",
+  group: "data",
+  summary: "copy a subtree with its ACLs, also to another ensemble",
+  details:
+    "Ephemeral znodes are skipped, and existing znodes are kept. The source's credentials are never sent to --to-server.",
+  args: [
+    { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
+    {
+      syntax: "[destination]",
+      description: "the path of the copy (default with --to-server: the same)",
+      complete: "znode",
+    },
+  ],
+  flags: [OVERWRITE_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS, ...DESTINATION_FLAGS],
+  examples: [
+    "menagerie copy /config /config-old",
+    "menagerie copy /config --server prod:2181 --to-server staging:2181",
+  ],
+  run: async (invocation) => (await transfers()).copy(invocation),
+});

@@ -1,0 +1,91 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import type { Client } from "../../../src/client/index.ts";
+import { Lock } from "../../../src/recipes/index.ts";
+import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+
+let server: TestServer;
+let zk: Client;
+
+beforeAll(async () => {
+  server = await startTestServer();
+  zk = await server.connect();
+});
+afterAll(() => server[Symbol.asyncDispose]());
+
+function variables() {
+  return { MENAGERIE_SERVER: `127.0.0.1:${server.port}`, PATH: process.env.PATH };
+}
+
+function run(...args: string[]) {
+  return runMenagerie(args, { variables: variables() });
+}
+
+/** Starts the built program and waits for its first output. `closed` needs every process that shares its output to end. */
+async function start(...args: string[]) {
+  const child = spawn(process.execPath, ["dist/bin/menagerie.js", ...args], { env: variables() });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const closed = once(child, "close").then(([code]) => code);
+  await once(child.stdout, "data");
+  return { child, closed };
+}
+
+test("lock passes on the exit code and the fencing token, and releases the lock", async () => {
+  expect(
+    (await run("lock", "/exit", "--", "sh", "-c", 'test "$MENAGERIE_FENCING_TOKEN" -gt 0 && exit 7')).code,
+  ).toBe(7);
+  expect((await run("lock", "/exit", "--wait", "0", "--", "/no/such/program")).code).toBe(127);
+  expect(await new Lock(zk, "/exit").contenders()).toEqual([]);
+});
+
+test.each(["0", "50ms"])(
+  "lock --wait %s does not run the command while a program holds the lock",
+  async (wait) => {
+    await using _hold = await new Lock(zk, "/taken").acquire();
+    expect((await run("lock", "/taken", "--wait", wait, "--", "true")).code).toBe(75);
+  },
+);
+
+test("a lost lock stops the command and its children, even if they ignore SIGTERM", async () => {
+  const { closed } = await start(
+    "lock",
+    "/lost",
+    "--kill-after",
+    "50ms",
+    "--",
+    "sh",
+    "-c",
+    "trap '' TERM; sleep 600 & echo held; wait",
+  );
+  await zk.delete(`/lost/${(await zk.children("/lost")).children[0]}`);
+  expect(await closed).toBe(76);
+});
+
+test("a signal reaches the command", async () => {
+  const { child, closed } = await start(
+    "lock",
+    "/signal",
+    "--",
+    "sh",
+    "-c",
+    "trap 'exit 9' HUP; sleep 600 & echo held; wait",
+  );
+  child.kill("SIGHUP");
+  expect(await closed).toBe(9);
+});
+
+test("the command does not outlive a killed menagerie", async () => {
+  const { child, closed } = await start("lock", "/killed", "--", "sh", "-c", "sleep 600 & echo held; wait");
+  child.kill("SIGKILL");
+  expect(await closed).toBeNull();
+});
+
+test("elect leads until a signal arrives, and --list names the leader", async () => {
+  const { child, closed } = await start("elect", "/leader", "--id", "web1");
+  expect(await run("elect", "/leader", "--list")).toMatchObject({ code: 0, out: "web1\n" });
+  child.kill("SIGTERM");
+  expect(await closed).toBe(0);
+  expect(await run("elect", "/leader", "--list")).toMatchObject({ code: 1, out: "" });
+});
