@@ -22,6 +22,8 @@ export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "reject
   allowedHosts(): readonly string[];
   /** False while the server has no leader. */
   isServing(): boolean;
+  /** Resolves when the server is not holding its clients for a new leader, which is usually at once. */
+  afterElection(): Promise<void>;
   /**
    * Opens the change feed with the present identities of a session on a connection from {@link connect}.
    *

@@ -54,8 +54,8 @@ export const apiPlugin: ApiPlugin = async (app, { host }) => {
   for (const [method, url, run] of ROUTES) {
     const handler = async (request: FastifyRequest, reply: FastifyReply) => {
       const caller = senderOf(request, host);
-      const withClient: ApiCall["withClient"] = (work, lease) => {
-        checkServing(host);
+      const withClient: ApiCall["withClient"] = async (work, lease) => {
+        await checkServing(host);
         return lease === undefined
           ? sessions.use(caller, ({ client }) => work(client))
           : leases.use(caller, lease, work);
@@ -90,7 +90,7 @@ async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: Shar
     throw badRequest(
       `${condition} is not supported. Give a "version", or use POST to create only a missing znode.`,
     );
-  checkServing(host);
+  await checkServing(host);
   if (host.mode === "on" || isLocal(request.raw)) return;
   const identities = await sessions.use(senderOf(request, host), async (login) => login.identities);
   if (identities.some(({ scheme }) => VERIFIED_SCHEMES.includes(scheme))) return;
@@ -99,7 +99,8 @@ async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: Shar
   throw new ApiError(403, "UNPROVEN", message);
 }
 
-function checkServing(host: ApiHost): void {
+async function checkServing(host: ApiHost): Promise<void> {
+  await host.afterElection();
   if (!host.isServing())
     throw new ApiError(
       503,

@@ -15,6 +15,14 @@ const MICROSECONDS: Buckets = {
   perUnit: 1e6,
 };
 
+/** What became of the clients that a member held during elections. */
+interface HoldReadings {
+  readonly keptConnections: number;
+  readonly resubmittedWrites: number;
+  readonly abandoned: number;
+  readonly durationMs: Summary;
+}
+
 /** What the metrics that Apache does not have are made from. */
 export interface OwnReadings {
   readonly version: string;
@@ -23,6 +31,8 @@ export interface OwnReadings {
   readonly role: string | null;
   /** Null while the server has no current tree. */
   readonly highSequenceCounter: number | null;
+  /** Undefined on a standalone server. */
+  readonly holds: HoldReadings | undefined;
   readonly eventLoopLagMs: Summary;
   readonly fsyncMs: Summary;
   readonly batchTxns: Summary;
@@ -62,7 +72,26 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       MICROSECONDS,
       readings.stageTimesUs,
     ),
+    ...(readings.holds === undefined ? [] : holdMetrics(readings.holds)),
   ];
+}
+
+function holdMetrics({
+  keptConnections,
+  resubmittedWrites,
+  abandoned,
+  durationMs,
+}: HoldReadings): ExportedMetric[] {
+  return [
+    counter("hold_kept_connections_total", "client connections kept through an election", keptConnections),
+    counter("hold_resubmitted_writes_total", "writes submitted again to a new leader", resubmittedWrites),
+    counter("hold_abandoned_total", "holds that ended by closing all connections", abandoned),
+    histogram("hold_seconds", "how long clients waited for a new leader", MILLISECONDS, [[{}, durationMs]]),
+  ];
+}
+
+function counter(name: string, help: string, value: number): ExportedMetric {
+  return { name: `menagerie_${name}`, help, type: "counter", samples: [{ value }] };
 }
 
 function histogram(

@@ -4,6 +4,7 @@ import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { CommandWords } from "../../transport/client-connection.ts";
 import type { Gateway } from "../clients/gateway.ts";
+import type { HoldGate } from "../clients/hold-gate.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 import type { Timeline } from "../observability/timeline.ts";
@@ -26,6 +27,7 @@ export interface AdminContext {
   readonly storage: Pick<OpenStorage, "storageFactory">;
   readonly view: ServerView;
   readonly machine: () => ServerMachine;
+  readonly hold?: HoldGate | undefined;
   readonly gateway: Gateway;
   readonly words: CommandWords;
   readonly timeline: Timeline;

@@ -16,6 +16,7 @@ export function apiAccess(context: AdminContext, memberHosts: () => readonly str
     requiresSasl: config.auth.requiredSchemes.includes("sasl"),
     allowedHosts: () => [...dashboardHosts, ...memberHosts()],
     isServing: () => isRunning() && machine().role !== "read-only",
+    afterElection: async () => await context.hold?.passed(),
     follow(session, scope, start) {
       const ids = idsOf(session);
       if (ids === undefined)

@@ -20,6 +20,7 @@ export interface ClientPortOptions {
     readonly gateway: Gateway;
     readonly words: CommandWords;
     readonly view: { isServing(): boolean };
+    readonly hold?: { readonly isHolding: boolean } | undefined;
   };
   /** Shared by the two client ports. */
   readonly handshakes: HandshakeCounts;
@@ -105,7 +106,8 @@ export class ClientPort {
       isUnified,
       counts: handshakes,
       outstandingMax: outstandingHandshakesMax,
-      dropsEarly: () => dropsHandshakesWhileNotServing && !clients.view.isServing(),
+      dropsEarly: () =>
+        dropsHandshakesWhileNotServing && !clients.view.isServing() && !clients.hold?.isHolding,
     };
   }
 

@@ -3,6 +3,7 @@ import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { FeedEndedError, type FeedScope, type FeedStart } from "../../protocol/feed.ts";
+import type { HoldGate } from "../clients/hold-gate.ts";
 import { FeedReader, type ReaderSources } from "./feed-reader.ts";
 import { HistoricalSpans, type ReadHistory } from "./historical-spans.ts";
 import type { FeedLimits } from "./limits.ts";
@@ -16,6 +17,8 @@ const CHECK_MS = 500;
 export interface FeedHubOptions {
   /** The current machine. Each role and each restore has a new one. */
   readonly machine: () => ServerMachine;
+  /** Readers wait while a member holds its clients. */
+  readonly hold?: HoldGate | undefined;
   readonly readHistorical: ReadHistory;
   readonly clock: Clock;
   readonly timer: Timer;
@@ -56,7 +59,7 @@ export class FeedHub {
 
   /** Adds a reader, which must be closed after use. @throws FeedEndedError */
   open(subscriber: Subscriber): FeedReader {
-    const { readersMax, clock, log, limits } = this.#options;
+    const { readersMax, hold, clock, log, limits } = this.#options;
     if (readersMax === 0)
       throw new FeedEndedError("DISABLED", "The change feed is turned off by changeFeed.maxReaders=0.");
     if (this.#readers.size >= readersMax)
@@ -77,7 +80,7 @@ export class FeedHub {
     // This comes before the reader is added, because replacing an outdated recording ends all readers.
     sources();
     const closed = (): void => void this.#readers.delete(reader);
-    const shared = { turns: this.#turns, walks: this.#walks, clock, log, limits };
+    const shared = { turns: this.#turns, walks: this.#walks, hold, clock, log, limits };
     const reader: FeedReader = new FeedReader({ ...subscriber, ...shared, start, sources, closed });
     this.#readers.set(reader, subscriber);
     return reader;

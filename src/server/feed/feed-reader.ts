@@ -15,6 +15,7 @@ import {
   feedStartText,
 } from "../../protocol/feed.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import type { HoldGate } from "../clients/hold-gate.ts";
 import type { HistoricalSpans } from "./historical-spans.ts";
 import type { FeedLimits } from "./limits.ts";
 import type { ReaderTurns } from "./reader-turns.ts";
@@ -34,6 +35,7 @@ interface ReaderOptions {
   /** @throws FeedEndedError */
   readonly sources: () => ReaderSources;
   readonly closed: () => void;
+  readonly hold: HoldGate | undefined;
   readonly turns: ReaderTurns;
   readonly walks: StateWalks;
   readonly clock: Clock;
@@ -64,13 +66,14 @@ export class FeedReader {
 
   /** Waits for the next page. The first comes at once, even if it is empty. Calls must not overlap. @throws FeedEndedError */
   async next(): Promise<FeedPage> {
-    const { clock, turns, limits } = this.#options;
+    const { clock, hold, turns, limits } = this.#options;
     const dueMs = clock.now().elapsedMs + (this.#hasBegun ? limits.heartbeatMs : 0);
     this.#hasBegun = true;
     try {
       let events: Step = [];
       do {
         await (events === undefined ? turns.sleep() : turns.next());
+        while (hold?.isHolding) await hold.passed();
         events = this.#step();
       } while (!events?.length && clock.now().elapsedMs < dueMs);
       return { events: events ?? [], from: feedStartText(this.#position) };

@@ -15,6 +15,7 @@ export function startFeed(context: FeedContext, limits: FeedLimits = FEED_LIMITS
   const { config, ports, machine, history } = context;
   const hub = new FeedHub({
     machine,
+    hold: context.hold,
     readHistorical: loggedChanges(history.reader),
     clock: ports.clock,
     timer: ports.timer,

@@ -5,6 +5,7 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import type { Gateway } from "../clients/gateway.ts";
+import type { HoldGate } from "../clients/hold-gate.ts";
 import type { AuditLog } from "../logging/audit-log.ts";
 
 /** What history needs from the running server. */
@@ -13,6 +14,7 @@ export interface HistoryContext {
   readonly ports: { readonly disk: Disk; readonly clock: Clock; readonly timer: Timer; readonly log: Log };
   readonly storage: { readonly directory: DataDirectory; readonly recovered: { readonly lastZxid: Zxid } };
   readonly view: Pick<AdminView, "isServing" | "serverState">;
+  readonly hold?: HoldGate | undefined;
   readonly machine: () => ServerMachine;
   readonly gateway: Pick<Gateway, "get">;
   readonly audit: Pick<AuditLog, "takeWriters">;

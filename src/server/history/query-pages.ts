@@ -24,9 +24,15 @@ export class QueryPages {
   /** Resolves with null after the last page, or if the rest was dropped. */
   async next(): Promise<Uint8Array | null> {
     this.#stopWatching();
+    const machine = this.#context.machine();
     let text = "";
     while (this.#lines !== undefined && this.#unsent.length + text.length < PAGE_BYTES) {
       const { value, done } = await this.#lines.next();
+      // ACLs are checked against the current tree, and a member has none during an election.
+      if (this.#context.machine() !== machine) {
+        this.close();
+        throw new Error("this server changed its role while it computed the result");
+      }
       if (done) this.#lines = undefined;
       else text += `${JSON.stringify(value)}\n`;
     }
@@ -45,9 +51,10 @@ export class QueryPages {
 
   /** An unfinished result holds memory and files, so it must not outlive its reader. */
   #watchClient(idleMs: number): void {
-    const { view, ports } = this.#context;
+    const { hold, view, ports } = this.#context;
     if (this.#lines === undefined && this.#unsent.length === 0) return;
-    if (idleMs >= IDLE_MS_MAX || this.#connection.phase !== "open" || !view.isServing()) this.close();
+    const isAvailable = view.isServing() || hold?.isHolding === true;
+    if (idleMs >= IDLE_MS_MAX || this.#connection.phase !== "open" || !isAvailable) this.close();
     else this.#stopWatching = ports.timer.after(CHECK_MS, () => this.#watchClient(idleMs + CHECK_MS));
   }
 }

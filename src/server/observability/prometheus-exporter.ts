@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import { type MetricsPorts, metricsPorts } from "../../config/metrics-ports.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { apacheMetric } from "../../metrics/prometheus/apache-metrics.ts";
-import { ownMetrics } from "../../metrics/prometheus/own-metrics.ts";
+import { type OwnReadings, ownMetrics } from "../../metrics/prometheus/own-metrics.ts";
 import { processMetrics } from "../../metrics/prometheus/process-metrics.ts";
 import {
   type ExportedMetric,
@@ -34,6 +34,7 @@ export interface ExportedServer {
   readonly registry: MetricsRegistry;
   readonly view: Pick<AdminView, "isServing" | "serverState">;
   readonly highSequenceCounter: () => number;
+  readonly holds?: OwnReadings["holds"];
 }
 
 /** Serves `/metrics` for Prometheus. It also answers while the server has no quorum, when it is needed most. */
@@ -110,6 +111,7 @@ export class PrometheusExporter {
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,
       highSequenceCounter: isServing ? this.#server.highSequenceCounter() : null,
+      holds: this.#server.holds,
       eventLoopLagMs: this.#eventLoopLagMs,
       fsyncMs: registry.summary("fsynctime"),
       batchTxns: registry.summary("sync_processor_batch_size"),
