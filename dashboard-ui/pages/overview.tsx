@@ -1,10 +1,13 @@
+import { useSignal } from "@preact/signals";
 import type { HealthFinding, MemberRole, MemberStatus, Overview } from "../../src/monitor/types.ts";
 import { Icon } from "../components/icon.tsx";
 import { Badge, Card, Facts, Page, type Tone } from "../components/layout.tsx";
 import { Empty, Loaded, Loading } from "../components/states.tsx";
 import { call } from "../state/api.ts";
 import { usePoll } from "../state/use-poll.ts";
+import { about, mayWrite } from "../state/visitor.ts";
 import { bytes, count, DASH, duration, millis, plural, product, timeOfDay } from "../values/format.ts";
+import { TransferDialog } from "./dialogs/transfer.tsx";
 import { Timeline } from "./timeline.tsx";
 
 const ROLES: Record<MemberRole, readonly [label: string, tone: Tone]> = {
@@ -21,6 +24,7 @@ const ROLES: Record<MemberRole, readonly [label: string, tone: Tone]> = {
 /** Whether everything is well, each member's own view, and what has happened. */
 export function OverviewPage() {
   const polled = usePoll(() => call("overview"), 1500);
+  const successor = useSignal<MemberStatus | undefined>(undefined);
   return (
     <Page title="Overview" note="How the servers are, each in its own words">
       <Loaded polled={polled}>
@@ -30,13 +34,21 @@ export function OverviewPage() {
             <Totals members={overview.members} />
             <div class="members">
               {overview.members.map((member) => (
-                <MemberCard key={member.name} member={member} members={overview.members} />
+                <MemberCard
+                  key={member.name}
+                  member={member}
+                  members={overview.members}
+                  onTransfer={() => (successor.value = member)}
+                />
               ))}
             </div>
             <Timeline overview={overview} />
           </>
         )}
       </Loaded>
+      {successor.value && (
+        <TransferDialog member={successor.value} onClose={() => (successor.value = undefined)} />
+      )}
     </Page>
   );
 }
@@ -122,7 +134,13 @@ function beliefOf({ role, leaderId, numbers }: MemberStatus, members: readonly M
   return `${role === "observer" ? "Observes" : "Follows"} ${leader}`;
 }
 
-function MemberCard({ member, members }: { member: MemberStatus; members: readonly MemberStatus[] }) {
+interface MemberCardProps {
+  member: MemberStatus;
+  members: readonly MemberStatus[];
+  onTransfer(): void;
+}
+
+function MemberCard({ member, members, onTransfer }: MemberCardProps) {
   const { name, address, role, problem, disk, numbers } = member;
   const [label, tone] = ROLES[role];
   const frame = {
@@ -161,6 +179,13 @@ function MemberCard({ member, members }: { member: MemberStatus; members: readon
           Uptime: role === "looking" ? DASH : duration(numbers.uptime),
         }}
       />
+      {role === "follower" && mayWrite.value && about.value?.isEmbedded && (
+        <p>
+          <button type="button" onClick={onTransfer}>
+            Make leader
+          </button>
+        </p>
+      )}
     </Card>
   );
 }

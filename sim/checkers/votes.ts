@@ -6,8 +6,8 @@ const LOOKING = 0;
 /** S17: a server that votes for itself reports the last zxid and the epoch that are on its disk (ZOOKEEPER-2845). */
 export class Votes implements Checker {
   readonly name = "votes";
-  readonly kinds = ["voted", "durable", "ended"] as const;
-  /** The servers that have been damaged since their start. An abstention may be repeated after the repair. */
+  readonly kinds = ["voted", "durable", "ended", "said"] as const;
+  /** The servers that have been damaged or have stepped down since their start. They may repeat an abstention later. */
   readonly #abstaining = new Set<number>();
   /**
    * The votes for a server that others have sent to it. Such a vote can be from before its log was truncated, and it
@@ -18,6 +18,8 @@ export class Votes implements Checker {
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind === "ended") this.#abstaining.delete(seen.server);
     if (seen.kind === "durable" && facts.durable(seen.server).isFenced) this.#abstaining.add(seen.server);
+    if (seen.kind === "said" && seen.message.includes("stepping down for an ordinary election"))
+      this.#abstaining.add(seen.server);
     if (seen.kind !== "voted") return undefined;
     const { state, leader, zxid, peerEpoch, round } = seen.notification;
     if (state !== LOOKING) return undefined;

@@ -92,6 +92,10 @@ class VirtualSocket extends EventEmitter {
     this.#link.destroy();
   }
 
+  end(): void {
+    this.#link.close();
+  }
+
   destroySoon(): void {
     this.#link.close();
   }

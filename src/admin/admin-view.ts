@@ -1,9 +1,12 @@
 import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Instant } from "../base/ports.ts";
+import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
 import type { Int64 } from "../protocol/int64.ts";
 import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import type { AuditOperation } from "./audit-log.ts";
 import type { BufferSizes } from "./buffer-sizes.ts";
+import type { HttpCaller } from "./dashboard-host.ts";
 import type { QuorumStatus } from "./quorum-view.ts";
 
 /** The role of a server, as `srvr`, `mntr` and the admin commands print it. */
@@ -252,6 +255,15 @@ export interface AdminView {
   authorize(caller: AdminCredential, permissions: number, path: string): AuthorizationResult;
   /** Closes about `percentage` (0 … 100) of the client connections, chosen at random; returns how many. */
   shedConnections(percentage: number): number;
+  /** Moves the leadership to `successor`, or to any follower that is ready. It never rejects. */
+  transferLeadership(successor: number | undefined): Promise<TransferResult>;
+  /** Writes a line to the audit log, if that is on. `credential` is null if the caller has sent none. */
+  audit(
+    operation: AuditOperation,
+    caller: HttpCaller,
+    credential: AdminCredential | null,
+    isSuccess: boolean,
+  ): void;
 
   /** Null on a standalone server. */
   quorum(): QuorumStatus | null;

@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import type { FastifyPluginAsync } from "fastify";
 import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Log } from "../base/ports.ts";
+import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
 
 /** The sender of an HTTP request. */
 export interface HttpCaller {
@@ -68,6 +69,17 @@ export interface LocalAccess {
    * @returns undefined if the session is not connected, or has not authenticated as the server requires
    */
   changes(session: string, after?: number): ChangePage | undefined;
+  /**
+   * Moves the leadership, with the same permission and audit line as the admin command.
+   *
+   * @param session as for {@link changes}
+   * @returns undefined if the session lacks the permission
+   */
+  transferLeadership(
+    caller: HttpCaller,
+    session: string,
+    successor: number,
+  ): Promise<TransferResult | undefined>;
 }
 
 /** What the dashboard gets from the server that it runs in. */

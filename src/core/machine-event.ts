@@ -3,6 +3,7 @@ import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ConnectionId } from "./connection-id.ts";
 import type { TicketPresented } from "./sasl/sasl-login.ts";
+import type { TransferResult } from "./zab/transfer/transfer-result.ts";
 
 /**
  * An event that the state machine reports to its host. Events are plain data, and the host turns each one into a log
@@ -128,6 +129,8 @@ export type PeerEvent =
       readonly state: "leading" | "following" | "observing" | "read-only";
       readonly epoch: number;
     }
+  /** A requested change of leader has succeeded or failed. */
+  | { readonly kind: "transferEnded"; readonly result: TransferResult }
   /** A free-form log message that says what happened, to which server, and why. */
   | { readonly kind: "peerNotice"; readonly level: "debug" | "info" | "warn"; readonly message: string };
 

@@ -71,6 +71,7 @@ export const ARGUMENTS = {
   set: strictOptions({ ...seen, data: base64.orNull().required() }),
   setAcl: strictOptions({ ...seen, acl: acl.required() }),
   delete: strictOptions({ ...seen, scope: oneOf("znode", "subtree").default("znode") }),
+  transferLeadership: strictOptions({ serverId: integer({ from: 0 }).required() }),
   setQuota: strictOptions({
     path,
     count: countLimit,

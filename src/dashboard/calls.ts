@@ -3,6 +3,7 @@ import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
 import { clientTarget } from "../subtree/client-target.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
+import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
 import type { Answers, Operator, Pieces } from "./shared/api.ts";
@@ -122,6 +123,20 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     const { path, ...limits } = given(ARGUMENTS.setQuota);
     await writeQuota(await client(), path, limits);
     return null;
+  },
+  async transferLeadership({ caller, client, given }) {
+    const { serverId } = given(ARGUMENTS.transferLeadership);
+    if (caller.transferLeadership === undefined)
+      throw new CallRejectedError(
+        "UNAVAILABLE",
+        "Use a server's own dashboard, or `menagerie leader transfer`.",
+      );
+    const result = await caller.transferLeadership(await client(), serverId);
+    if (result === undefined)
+      throw new CallRejectedError("NOAUTH", "Sign in as a user who has all permissions on /.");
+    if (result.outcome === "rejected" || result.outcome === "failed")
+      throw new CallRejectedError("NOTTRANSFERRED", `The transfer did not succeed: ${result.message}.`);
+    return { leader: result.leader ?? null, message: result.message };
   },
   import: async ({ client, given }) => importBatch(await client(), given(ARGUMENTS.import)),
   importInspect: async ({ client, given }) =>

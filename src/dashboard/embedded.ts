@@ -39,6 +39,8 @@ function siteOf(host: DashboardHost): Site {
         ]),
         hasCertificate: caller.encryption?.certificate !== undefined,
         rejection: host.rejection(caller),
+        transferLeadership: (client, successor) =>
+          host.transferLeadership(caller, String(client.session?.id), successor),
         connect: (options) =>
           localClient(() => host.connect(caller), { ...options, requestBytesMax: host.requestBytesMax }),
       };

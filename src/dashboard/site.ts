@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Log } from "../base/ports.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
+import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
 import type { Member } from "../monitor/member.ts";
 import type { Changes } from "./shared/api.ts";
 
@@ -15,6 +16,8 @@ export interface Caller {
   readonly rejection: string | undefined;
   /** Makes a client that connects in the background. */
   connect(options: ConnectOptions): Client;
+  /** Only inside a server. Resolves with undefined if this client's session lacks the permission. */
+  transferLeadership?(client: Client, successor: number): Promise<TransferResult | undefined>;
 }
 
 /**

@@ -21,6 +21,12 @@ export interface AssembledServer extends ClientServices {
 export interface EnsembleLinks {
   /** Opens its ports; called before the replica starts. Rejects with a {@link ServerFailure}. */
   begin(): Promise<void>;
+  /** Called when a shutdown begins. */
+  beginStop(): void;
+  /** Whether requests of clients are waiting for a new leader. */
+  holdsClients(): boolean;
+  /** Hands the leadership over if this member has it. Resolves when that has succeeded or failed. */
+  resign(): Promise<void>;
   /** Closes all links and ports. */
   end(): Promise<void>;
 }

@@ -1,26 +1,57 @@
 import type { Timer } from "../base/ports.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 
-type ShutdownContext = Pick<AssembledServer, "gateway" | "worker">;
+type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">;
 
 /** How long a shutdown waits for clients that do not read their responses, in ms. */
 const CLOSE_MAX_MS = 2_000;
+/** Clients are released in up to this many groups, so that they do not all reconnect at once. */
+const RELEASE_GROUPS_MAX = 100;
+/** The pause between two groups, and between two looks at the accepted requests. */
+const PAUSE_MS = 5;
 
-/** Answers the accepted requests for up to `limitMs`, and then closes all connections. Reading must be paused. */
+/**
+ * Answers the accepted requests, hands over the leadership, and releases the clients. Reading must be paused. The
+ * answers come first, so that they do not depend on the hand-over.
+ *
+ * @param limitMs the limit for the first two steps together
+ */
 export async function finishClients(context: ShutdownContext, timer: Timer, limitMs: number): Promise<void> {
-  await within(timer, limitMs, finishAccepted(context, timer));
+  context.ensemble?.beginStop();
+  let isOver = false;
+  const finish = async (): Promise<void> => {
+    await turnEnded(timer);
+    while (!isOver && hasUnanswered(context)) await pause(timer);
+    if (!isOver) await context.ensemble?.resign();
+    // The last answers leave at the end of their turn.
+    await turnEnded(timer);
+  };
+  await within(timer, limitMs, finish());
+  isOver = true;
+  await releaseInGroups(context, timer);
   const areClosed = await within(timer, CLOSE_MAX_MS, context.gateway.closeAll());
   if (!areClosed) context.gateway.destroyAll();
 }
 
-/** Waits until the log is drained. This loops, because an answer can release the next write of its session. */
-async function finishAccepted({ worker }: ShutdownContext, timer: Timer): Promise<void> {
-  const turnEnded = (): Promise<void> => new Promise((resolve) => timer.soon(resolve));
-  do {
-    await turnEnded();
-    await worker.drained();
-    await turnEnded();
-  } while (worker.waiting > 0);
+function hasUnanswered({ machine, ensemble }: ShutdownContext): boolean {
+  return machine().outstandingRequests > 0 || ensemble?.holdsClients() === true;
+}
+
+async function releaseInGroups({ gateway }: ShutdownContext, timer: Timer): Promise<void> {
+  const connections = [...gateway.connections()];
+  const groupSize = Math.ceil(connections.length / RELEASE_GROUPS_MAX);
+  for (const [at, connection] of connections.entries()) {
+    if (at > 0 && at % groupSize === 0) await pause(timer);
+    connection.release();
+  }
+}
+
+function turnEnded(timer: Timer): Promise<void> {
+  return new Promise((resolve) => timer.soon(resolve));
+}
+
+function pause(timer: Timer): Promise<void> {
+  return new Promise((resolve) => timer.after(PAUSE_MS, resolve));
 }
 
 /** Waits up to `limitMs` for `work`, and returns whether it was done in time. */

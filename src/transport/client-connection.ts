@@ -197,6 +197,21 @@ export class ClientConnection implements BacklogHolder {
     this.#finish();
   }
 
+  /**
+   * Like {@link close}, for a client that may still be sending. The socket stays open until the client closes it too,
+   * because a reset could make it lose replies that it has not read yet.
+   */
+  release(): void {
+    if (!this.isOpen) return;
+    this.#wasClosedHere = true;
+    this.#state = "closing";
+    this.#pauses = 0;
+    this.#socket.on("end", () => this.#socket.destroySoon());
+    this.#socket.resume();
+    this.#socket.end();
+    this.#cancelGrace = this.#context.timer.after(CLOSE_GRACE_MS, () => this.destroy());
+  }
+
   #boundOutput(waiting: number): void {
     if (waiting > this.#context.outputBytesMax) this.#giveUp(waiting);
     else if (waiting > OUTPUT_BYTES_TO_PAUSE) this.#pause(Pause.output);

@@ -9,6 +9,7 @@ export interface ClientSocket {
   resume(): void;
   destroy(): void;
   destroySoon(): void;
+  end(): void;
   resetAndDestroy(): void;
   on(event: "end" | "drain" | "close", listener: () => void): ClientSocket;
   on(event: "error", listener: (error: Error) => void): void;

@@ -84,6 +84,13 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
     else this.#stream.destroySoon();
   }
 
+  /** Closes the sending side after the queued output. The stream's own `end` would close the reading side too. */
+  end(): void {
+    if (this.destroyed) return;
+    const stream = (this.#stream ??= this.#openStream());
+    stream.write("", (error) => error || stream._final(() => {}));
+  }
+
   resetAndDestroy(): void {
     if (this.destroyed) return;
     this.#stream ??= this.#openStream();

@@ -1,4 +1,5 @@
 import type { AdminView } from "../admin-view.ts";
+import type { AuditOperation } from "../audit-log.ts";
 import type { Backups } from "../backups.ts";
 import type { HttpCaller } from "../dashboard-host.ts";
 import type { Insights } from "../insights.ts";
@@ -55,6 +56,8 @@ export interface AdminCommand {
   readonly needsServer: boolean;
   /** Present if the caller must send an Authorization header. */
   readonly requires?: RequiredPermission;
+  /** Present if every call, also a denied one, goes to the audit log. */
+  readonly auditedAs?: AuditOperation;
   /** True if the command reads the body itself, after the caller has been authorised. */
   readonly takesStream?: boolean;
   run(request: CommandRequest): CommandReply | Promise<CommandReply>;

@@ -36,10 +36,22 @@ export async function runCommand(call: CommandCall, services: AdminServices): Pr
   }
   if (command.needsServer && !services.view.isServing()) {
     // With Apache's status 200, a backup script would keep this error in place of a snapshot.
-    return refused(call.name, command.requires?.reachesData ? 503 : 200, NOT_SERVING);
+    return refused(call.name, command.requires?.reachesData || command.auditedAs ? 503 : 200, NOT_SERVING);
   }
-  const denial = authorize(call, command, services);
-  if (denial !== null) return denial;
+  const outcome = authorize(call, command, services) ?? (await execute(call, command, primaryName, services));
+  if (command.auditedAs !== undefined) {
+    const credential = call.authorization === null ? null : credentialOf(call.authorization, call.caller);
+    services.view.audit(command.auditedAs, call.caller, credential, outcome.status === 200);
+  }
+  return outcome;
+}
+
+async function execute(
+  call: CommandCall,
+  command: AdminCommand,
+  primaryName: string,
+  services: AdminServices,
+): Promise<CommandOutcome> {
   try {
     const reply = await command.run({ ...services, ...call });
     return { ...reply, status: reply.status ?? 200, fields: completed(reply, primaryName) };

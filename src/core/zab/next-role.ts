@@ -32,7 +32,12 @@ export function afterReconfig(
   const isSameLeader = leader === undefined || leader === vote.leader;
   if (isSameLeader && peerTypeIn(before, sid) === peerTypeIn(now, sid)) return { kind: "goOn" };
   const next = isSameLeader ? vote : { ...vote, leader, zxid: now.version };
-  return { kind: "change", next: { state: stateUnder(next.leader, sid, now), vote: next } };
+  return { kind: "change", next: roleUnder(sid, next, now) };
+}
+
+/** The role of member `sid` under the leader that `vote` names. */
+export function roleUnder(sid: number, vote: Vote, membership: Membership): NextRole {
+  return { state: stateUnder(vote.leader, sid, membership), vote };
 }
 
 /** Whether the leader is still a member and its quorum addresses are unchanged. */

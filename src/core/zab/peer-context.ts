@@ -66,6 +66,8 @@ export class PeerContext {
   server: ServerMachine | null = null;
   /** An observer that keeps no log has applied txns that are not on its disk. */
   hasUnlogged = false;
+  /** The server is shutting down, so it declines to become a successor. */
+  isStopping = false;
   #appended: Zxid;
   #durable: Zxid;
   #jobsPending = 0;

@@ -154,6 +154,8 @@ export type PeerInput =
   | RestoreOffered
   | RepairReady
   | Halt
+  | TransferRequested
+  | Stopping
   | CandidateRequired
   | LineageReceived
   | OracleAnswered;
@@ -181,6 +183,18 @@ export interface LineageReceived {
 
 /** Ends the member's role, and keeps it out of elections until `resume` (decision 44). */
 export type Halt = { readonly kind: "halt"; readonly reason: string } | { readonly kind: "resume" };
+
+/** Asks the leader to hand over (decision 47). It is answered by the event `transferEnded`. */
+export interface TransferRequested {
+  readonly kind: "transferRequested";
+  /** Undefined leaves the choice to the leader. */
+  readonly successor: number | undefined;
+}
+
+/** The server has begun to shut down. */
+export interface Stopping {
+  readonly kind: "stopping";
+}
 
 /** The host can mend the damaged log in the next `reload` job. It repeats this input until that has happened. */
 export interface RepairReady {

@@ -209,6 +209,12 @@ export class Peer {
       case "candidateRequired":
         this.#roles.requireCandidate(input.zxid);
         break;
+      case "transferRequested":
+        this.#roles.transfer(input.successor);
+        break;
+      case "stopping":
+        context.isStopping = true;
+        break;
       case "halt":
         this.#roles.halt(input.reason);
         break;

@@ -2,6 +2,7 @@ import type { QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { LogEntry } from "../ready.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "./peer-io.ts";
+import type { TransferAnswer } from "./transfer/transfer-packets.ts";
 
 /** The Zab phases that a role goes through after the election (quorum-protocol 0.1). */
 export type ZabPhase = "discovery" | "synchronization" | "broadcast";
@@ -42,6 +43,12 @@ export interface Role {
 export interface RoleEnd {
   /** Ends the role, after which the peer starts a new election. `reason` is a sentence for the log. */
   ended(reason: string): void;
+  /** Ends the role, because the leader has named `successor`. The peer joins it without an election. */
+  handedOver(successor: number): void;
+  /** On a leader: a learner has requested a hand-over. */
+  transferRequested(successor: number | undefined, answer: (answer: TransferAnswer) => void): void;
+  /** On a learner: the leader has answered its request for a hand-over. */
+  transferAnswered(answer: TransferAnswer): void;
   /** Reports that the server is now serving in `epoch`. Its vote is updated to that epoch (quorum-protocol 2.7). */
   established(epoch: number): void;
   /**

@@ -6,13 +6,14 @@ import type { Database } from "../tree/database.ts";
 import { BetweenRoles } from "./between-roles.ts";
 import { Leader } from "./leader/leader.ts";
 import { Learner } from "./learner/learner.ts";
-import { type AfterReconfig, afterReconfig, type NextRole } from "./next-role.ts";
+import { type AfterReconfig, afterReconfig, type NextRole, roleUnder } from "./next-role.ts";
 import { OracleTakeover } from "./oracle-takeover.ts";
 import type { PeerContext } from "./peer-context.ts";
 import type { JobDone } from "./peer-io.ts";
 import { beginRestore } from "./restoring-leader.ts";
 import type { Role, RoleEnd } from "./role.ts";
 import { SearchDelay } from "./search-delay.ts";
+import { LeaderTransfer } from "./transfer/leader-transfer.ts";
 
 /** How long to wait for a better vote once a quorum agrees on one (FastLeaderElection's finalizeWait). */
 const FINALIZE_WAIT_MS = 200;
@@ -31,6 +32,7 @@ export class Roles {
   readonly #between: BetweenRoles;
   readonly #delay: SearchDelay;
   readonly #takeover: OracleTakeover | undefined;
+  readonly #transfer: LeaderTransfer;
   #current: Role | null = null;
   #next: NextRole | undefined;
   /** Why the previous role ended. */
@@ -38,7 +40,10 @@ export class Roles {
   #vote: Vote | undefined;
   #readOnlyAtMs = NEVER;
   #reportAtMs = NEVER;
+  /** When a leader that was named without an election must have agreed on an epoch with this member. */
+  #joinByMs = NEVER;
   #lookingSinceMs: number | undefined;
+  #isEstablished = false;
   #isHalted = false;
 
   constructor(context: PeerContext) {
@@ -54,6 +59,11 @@ export class Roles {
       rules,
     });
     this.#takeover = context.oracle && new OracleTakeover(context, context.oracle, this.#election);
+    this.#transfer = new LeaderTransfer(context, {
+      handOver: (successor) => this.#handOver(successor),
+      stepDown: (reason) => this.#end(reason, undefined),
+      revote: () => this.#election.isLooking && this.#startElection(),
+    });
   }
 
   /** The current role, or null during an election and between roles. */
@@ -73,6 +83,8 @@ export class Roles {
       this.#election.nextDeadline,
       this.#readOnlyAtMs,
       this.#reportAtMs,
+      this.#joinByMs,
+      this.#transfer.nextDeadline,
       this.#between.nextDeadline,
     );
   }
@@ -99,6 +111,13 @@ export class Roles {
     this.#current?.tick();
     if (nowMs >= this.#readOnlyAtMs) this.#startReadOnly();
     if (nowMs >= this.#reportAtMs) this.#reportSearch();
+    if (nowMs >= this.#joinByMs) this.#checkJoined();
+    this.#transfer.tick();
+  }
+
+  /** Hands the leadership over to `successor`, or to any follower that is ready. */
+  transfer(successor: number | undefined): void {
+    this.#transfer.request(this.#current, successor);
   }
 
   /** Passes a finished storage job to the current role. If that role has ended, the result is kept for the next one. */
@@ -181,6 +200,7 @@ export class Roles {
       if (next === undefined) this.#look();
       else {
         this.#election.setServing(next.state, next.vote);
+        this.#joinByMs = this.#context.nowMs + this.#context.syncLimitMs;
         this.#enter(next);
       }
     }
@@ -192,6 +212,7 @@ export class Roles {
     this.#lookingSinceMs = context.nowMs;
     this.#reportAtMs = context.nowMs + FIRST_REPORT_MS;
     this.#takeover?.searchBegan();
+    this.#transfer.searchBegan();
     context.event({
       kind: "roleChanged",
       state: "looking",
@@ -216,7 +237,7 @@ export class Roles {
         sid: context.sid,
         view: context.view,
         learnerType: context.learnerType,
-        lastZxid: context.mayVote ? context.lastZxid : ZXID_NONE,
+        lastZxid: context.mayVote && !this.#transfer.abstains ? context.lastZxid : ZXID_NONE,
         damagedLastZxid: context.extent?.isExact ? context.extent.lastZxid : undefined,
         currentEpoch: context.currentEpoch,
         isReconfigEnabled: context.options.server.allowsReconfig,
@@ -296,6 +317,15 @@ export class Roles {
         isOver = true;
         this.#end(reason, undefined);
       },
+      handedOver: (successor) => {
+        if (isOver) return;
+        isOver = true;
+        this.#transfer.directed(successor);
+      },
+      transferRequested: (successor, answer) => {
+        if (this.#current instanceof Leader) this.#transfer.forwarded(this.#current, successor, answer);
+      },
+      transferAnswered: (answer) => this.#transfer.answered(answer),
       established: (epoch) => {
         if (!isOver) this.#established(epoch);
       },
@@ -314,6 +344,9 @@ export class Roles {
     if (this.#vote === undefined) return;
     this.#delay.served();
     this.#takeover?.established();
+    // A leader that only moves to a new epoch has not changed its role.
+    if (!this.#isEstablished) this.#transfer.established(this.#vote.leader);
+    this.#isEstablished = true;
     this.#vote = { ...this.#vote, peerEpoch: epoch };
     // The view may have changed, because a new leader commits any configuration that its predecessor proposed.
     this.#election.setView(this.#context.view);
@@ -332,7 +365,23 @@ export class Roles {
     return afterReconfig(context.sid, this.#vote, before, membership, leader);
   }
 
+  #handOver(leader: number): void {
+    const { lastZxid: zxid, sid, view } = this.#context;
+    const next = this.#vote && roleUnder(sid, { ...this.#vote, leader, zxid }, view.committed);
+    this.#end(`leadership was handed over to server ${leader}`, next);
+  }
+
+  /** A named leader may have failed at that moment. An election replaces it sooner than initLimit would. */
+  #checkJoined(): void {
+    this.#joinByMs = NEVER;
+    const role = this.#current;
+    if (role?.zabPhase !== "discovery") return;
+    this.#end(`server ${role.leaderSid} has not taken over within syncLimit`, undefined);
+  }
+
   #end(reason: string, next: NextRole | undefined): void {
+    this.#joinByMs = NEVER;
+    this.#isEstablished = false;
     const role = this.#current;
     this.#takeover?.roleEnded(role);
     this.#current = null;

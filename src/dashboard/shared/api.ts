@@ -142,6 +142,7 @@ export interface Answers {
   set: ZnodeStat;
   setAcl: ZnodeStat;
   setQuota: null;
+  transferLeadership: { readonly leader: number | null; readonly message: string };
   import: ImportCounts;
   importInspect: readonly Existing[];
   importTrial: RejectedWrite | null;

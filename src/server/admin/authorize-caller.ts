@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { AdminCredential, AuthorizationResult } from "../../admin/admin-view.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { NO_NODE } from "../../core/tree/tree-types.ts";
@@ -18,20 +19,39 @@ export function authorizeCaller(
   machine: Pick<ServerMachine, "authority" | "database">,
   counts: (entry: ACL) => boolean = () => true,
 ): AuthorizationResult {
-  const { authority, database } = machine;
+  const ids = identitiesOf(caller, machine);
+  if (ids.length === 0) return "unauthenticated";
+  return hasPermissions(ids, permissions, path, machine, counts) ? "authorized" : "unauthorized";
+}
+
+/** Authenticates the caller. The result is empty if that fails. */
+export function identitiesOf(
+  caller: AdminCredential,
+  { authority }: Pick<ServerMachine, "authority">,
+): readonly AuthId[] {
   const scheme = authority.scheme(caller.scheme);
-  if (scheme === undefined) return "unauthenticated";
+  if (scheme === undefined) return [];
   const credential = caller.credential === null ? null : Buffer.from(caller.credential, "utf8");
   const peer = { peerAddress: caller.remoteHost, certificate: caller.certificate };
   const result = scheme.authenticate(credential, peer);
-  if (result.outcome !== "accepted" || result.ids.length === 0) return "unauthenticated";
+  return result.outcome === "accepted" ? result.ids : [];
+}
+
+/** Whether these identities have all of `permissions` on `path`, by the entries of its ACL that count. */
+export function hasPermissions(
+  ids: readonly AuthId[],
+  permissions: number,
+  path: string,
+  { authority, database }: Pick<ServerMachine, "authority" | "database">,
+  counts: (entry: ACL) => boolean = () => true,
+): boolean {
   const node = database.tree.lookup(path);
-  if (node === NO_NODE) return "unauthorized";
+  if (node === NO_NODE) return false;
   const acl = database.tree.acl(node).map((entry) => (counts(entry) ? entry : { ...entry, perms: 0 }));
   for (let bit = 1; bit <= permissions; bit <<= 1) {
-    if ((permissions & bit) !== 0 && !authority.allows(acl, bit, result.ids)) return "unauthorized";
+    if ((permissions & bit) !== 0 && !authority.allows(acl, bit, ids)) return false;
   }
-  return "authorized";
+  return true;
 }
 
 /** Whether the caller has all permissions on `/` by name or as a super user, and not merely as `world:anyone`. */

@@ -1,11 +1,13 @@
 import type { LocalAccess } from "../../admin/dashboard-host.ts";
+import { Perms } from "../../core/auth/perms.ts";
 import type { AdminContext } from "./admin-context.ts";
+import { hasPermissions } from "./authorize-caller.ts";
 import type { RecentChanges } from "./change-feed.ts";
 import { localSessions } from "./local-sessions.ts";
 
 /** Gives the dashboard the access to the data that its caller would have as a client. */
 export function localAccess(context: AdminContext, feed: RecentChanges): LocalAccess {
-  const { config } = context;
+  const { config, machine, view } = context;
   const { idsOf, ...sessions } = localSessions(context);
   return {
     ...sessions,
@@ -14,6 +16,14 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
     changes(session, after) {
       const ids = idsOf(session);
       return ids && feed.read(ids, after);
+    },
+    async transferLeadership(caller, session, successor) {
+      const ids = idsOf(session);
+      const isAllowed = ids !== undefined && hasPermissions(ids, Perms.ALL, "/", machine());
+      const result = isAllowed ? await view.transferLeadership(successor) : undefined;
+      const isSuccess = result !== undefined && result.outcome !== "rejected" && result.outcome !== "failed";
+      view.auditAs("transferLeadership", caller, ids ?? [], isSuccess);
+      return result;
     },
   };
 }

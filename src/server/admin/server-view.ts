@@ -18,19 +18,25 @@ import type {
   SessionPaths,
   WatchSummary,
 } from "../../admin/admin-view.ts";
+import type { AuditOperation } from "../../admin/audit-log.ts";
+import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { nodeEnvironment } from "../../admin/environment.ts";
 import type { Clock, Instant } from "../../base/ports.ts";
 import { VERSION_TEXT } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { hideSecrets } from "../../config/hide-secrets.ts";
+import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
+import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import type { Gateway } from "../clients/gateway.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
+import type { LeaderTransfers } from "../ensemble/leader-transfers.ts";
 import type { MemberView } from "../ensemble/member-view.ts";
-import { authorizeCaller } from "./authorize-caller.ts";
+import type { AuditLog } from "../logging/audit-log.ts";
+import { authorizeCaller, identitiesOf } from "./authorize-caller.ts";
 import { connectionInfo } from "./connection-info.ts";
 import {
   connectionExpiryOf,
@@ -53,6 +59,9 @@ export interface ServerViewDeps {
   readonly serverState: () => ServerState;
   /** Null on a standalone server. */
   readonly quorum: MemberView | null;
+  /** Undefined on a standalone server. */
+  readonly transfers?: LeaderTransfers | undefined;
+  readonly audit: AuditLog;
   readonly gateway: Gateway;
   readonly snapshots: SnapshotWorker;
   readonly registry: MetricsRegistry;
@@ -262,6 +271,38 @@ export class ServerView implements AdminView {
       gateway.closeConnection(connection.id);
     }
     return count;
+  }
+
+  async transferLeadership(successor: number | undefined): Promise<TransferResult> {
+    const message = "a standalone server has no leader";
+    return this.#deps.transfers?.request(successor) ?? { outcome: "rejected", leader: undefined, message };
+  }
+
+  audit(
+    operation: AuditOperation,
+    caller: HttpCaller,
+    credential: AdminCredential | null,
+    isSuccess: boolean,
+  ): void {
+    this.auditAs(
+      operation,
+      caller,
+      credential === null ? [] : identitiesOf(credential, this.#machine),
+      isSuccess,
+    );
+  }
+
+  /** Like {@link audit}, for a caller that has already authenticated. */
+  auditAs(operation: AuditOperation, caller: HttpCaller, ids: readonly AuthId[], isSuccess: boolean): void {
+    if (!this.#deps.config.audit.isEnabled) return;
+    const { authority } = this.#machine;
+    this.#deps.audit.operator({
+      operation,
+      user: ids.map((id) => authority.userName(id)).join(",") || undefined,
+      ip: caller.address,
+      result: isSuccess ? "success" : "failure",
+      isEncrypted: caller.encryption === undefined ? undefined : true,
+    });
   }
 
   quorum(): MemberView | null {

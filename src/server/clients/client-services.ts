@@ -38,7 +38,7 @@ export interface ClientServices {
 /** What the services for clients need: the server's resources, and access to its current machine. */
 export interface ClientServicesContext
   extends Omit<ServerContext, "clientsMoved" | "failed">,
-    Pick<ServerViewDeps, "machine" | "serverState" | "quorum" | "snapshots"> {
+    Pick<ServerViewDeps, "machine" | "serverState" | "quorum" | "snapshots" | "transfers"> {
   readonly stats: ServerStats;
   readonly step: (input: Input) => void;
 }
@@ -52,7 +52,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     answerCommand: (word, argument, connection) => commands.answer(word, argument, connection),
     dropped: () => metrics.connectionDropped(),
   });
-  const view = createView(context, gateway);
+  const view = createView(context, gateway, audit);
   const beacon = new AdminBeacon(config.admin);
   const commands = commandAnswers({
     beacon,
@@ -129,7 +129,7 @@ export function clientHandlers(
   };
 }
 
-function createView(context: ClientServicesContext, gateway: Gateway): ServerView {
+function createView(context: ClientServicesContext, gateway: Gateway, audit: AuditLog): ServerView {
   const { config, configText, ports, storage, metrics, clientPort, securePort } = context;
   const { machine, serverState, quorum, isServing, snapshots } = context;
   const { disk, clock, rng } = ports;
@@ -140,6 +140,8 @@ function createView(context: ClientServicesContext, gateway: Gateway): ServerVie
     machine,
     serverState,
     quorum,
+    transfers: context.transfers,
+    audit,
     gateway,
     snapshots,
     registry: metrics.registry,

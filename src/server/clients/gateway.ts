@@ -26,6 +26,7 @@ export class Gateway implements ClientHandler {
   /** The machine reads a frame only during the step, so this one object is reused for all frames. */
   readonly #frame: Mutable<FrameReceived> = { kind: "frame", connection: 0, bytes: new Uint8Array(0) };
   #lastId = 0;
+  #isPaused = false;
   #whenEmpty: (() => void) | undefined;
 
   constructor(options: GatewayOptions) {
@@ -88,7 +89,7 @@ export class Gateway implements ClientHandler {
   }
 
   resumeReading(connection: number): void {
-    this.#connections.get(connection)?.resumeReading();
+    if (!this.#isPaused) this.#connections.get(connection)?.resumeReading();
   }
 
   /** Tells the machine when the client has taken what was sent. */
@@ -102,8 +103,9 @@ export class Gateway implements ClientHandler {
     this.#options.step({ kind: "closeConnection", connection });
   }
 
-  /** Stops reading from all connections. */
+  /** Stops reading from all connections for good, even if the machine has room for more requests. */
   pauseAll(): void {
+    this.#isPaused = true;
     for (const connection of this.#connections.values()) connection.pauseReading();
   }
 

@@ -13,6 +13,7 @@ import { type ClientServices, clientHandlers } from "../clients/client-services.
 import { Replica } from "../replica.ts";
 import type { ServerContext } from "../server-context.ts";
 import { ExitCode } from "../startup/exit-code.ts";
+import { LeaderTransfers } from "./leader-transfers.ts";
 import { connectMemberClients, moveClientPort } from "./member-clients.ts";
 import { memberGauges } from "./member-gauges.ts";
 import { MemberNetwork } from "./member-network.ts";
@@ -46,6 +47,7 @@ interface Member {
   readonly exchange: RepairExchange;
   readonly commits: CommitRecorder;
   readonly clients: ClientServices;
+  readonly transfers: LeaderTransfers;
 }
 
 /**
@@ -88,7 +90,9 @@ export function connectMember(context: ServerContext, start: MemberStart): Assem
   const commits = new CommitRecorder(start.safetyFiles, timer, start.lineage.committed, (error) =>
     log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`),
   );
-  const clients = connectMemberClients(context, {
+  const transfers = new LeaderTransfers(machine, step);
+  const withTransfers = { ...context, transfers };
+  const clients = connectMemberClients(withTransfers, {
     machine,
     startedAt,
     links: network.links,
@@ -98,7 +102,7 @@ export function connectMember(context: ServerContext, start: MemberStart): Assem
   const gauges = memberGauges(machine, () => clock.now().elapsedMs);
   bindPeerStats(context.metrics.registry, machine.peerStats, gauges);
 
-  const member = { machine, storage, network, exchange, commits, clients };
+  const member = { machine, storage, network, exchange, commits, clients, transfers };
   const replica = createReplica(context, member);
   return {
     replica,
@@ -157,7 +161,7 @@ function createReplica(context: ServerContext, member: Member): Replica<PeerInpu
 /** Carries out the decisions of one turn that a standalone server does not have. */
 function perform(
   context: ServerContext,
-  { machine, storage, network, exchange, commits }: Member,
+  { machine, storage, network, exchange, commits, transfers }: Member,
   ready: PeerReady,
 ): void {
   storage.durable.add(ready);
@@ -170,13 +174,18 @@ function perform(
   }
   network.perform(exchange.withRequests(ready));
   exchange.afterTurn();
+  transfers.observe(ready.events);
   commits.record(machine.lineage!.committed);
 }
 
-function lifeCycleOf({ storage, network, exchange, commits }: Member): EnsembleLinks {
+function lifeCycleOf({ machine, storage, network, exchange, commits, transfers }: Member): EnsembleLinks {
   return {
     begin: () => network.open(),
+    beginStop: () => transfers.beginStop(),
+    holdsClients: () => machine.isHolding,
+    resign: () => transfers.resign(),
     async end() {
+      transfers.close();
       exchange.close();
       await Promise.all([storage.durable.stop(), commits.stop(), network.close()]);
     },

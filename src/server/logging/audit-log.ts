@@ -40,6 +40,11 @@ export class AuditLog {
     this.#write({ operation, result, user: this.#serverUser });
   }
 
+  /** Records an action that an operator has requested over HTTP. */
+  operator(record: AuditRecord): void {
+    this.#write(record);
+  }
+
   #write(record: AuditRecord): void {
     this.#log[auditLevel(record.result)]({ audit: true }, auditLine(record));
   }

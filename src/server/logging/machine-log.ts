@@ -98,6 +98,11 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
     case "serving":
       log.info({ epoch: event.epoch }, `serving clients: ${event.state}`);
       return;
+    case "transferEnded": {
+      const { outcome, leader, message } = event.result;
+      log[outcome === "failed" ? "warn" : "info"]({ outcome, leader }, message);
+      return;
+    }
     case "peerNotice":
       log[event.level]({}, event.message);
       return;

@@ -31,6 +31,13 @@ export class MigrationStoppedError extends Error {}
 
 type States = readonly ServerReport[];
 
+/** What stopping the leader causes. A Menagerie leader tries a hand-over by itself, and logs the result. */
+const LEADER_CHANGE: Readonly<Record<Program, string>> = {
+  Apache: "  An Apache leader cannot hand over, so the others hold an ordinary election.",
+  Menagerie:
+    "  It hands over if a quorum still runs Menagerie. Otherwise the others hold an ordinary election.",
+};
+
 const POLL_MS = 500;
 /** How long the ensemble may be without a leader before a stop is undone. */
 const ELECTION_MS_MAX = 30_000;
@@ -67,6 +74,7 @@ export class Migration {
       this.#ports.say(
         `Replacing server ${left[0].serverId} (${left[0].role}). Servers left after it: ${left.length - 1}.`,
       );
+      if (left[0].role === "leader") this.#ports.say(LEADER_CHANGE[programOf(left[0])]);
       await this.#replace(this.#serverOf(left[0].serverId), programOf(left[0]));
     }
   }

@@ -210,6 +210,13 @@ export class FakeAdminView implements AdminView {
     this.calls.push(`shed ${percentage}`);
     return 2;
   };
+  transferLeadership: AdminView["transferLeadership"] = async (successor) => {
+    this.calls.push(`transfer ${successor}`);
+    return { outcome: "handedOver", leader: successor ?? 1, message: "done" };
+  };
+  audit: AdminView["audit"] = (operation, _caller, _credential, isSuccess) => {
+    this.calls.push(`audit ${operation} ${isSuccess}`);
+  };
   quorum = () => this.quorumView;
 }
 

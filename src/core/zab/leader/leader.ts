@@ -10,8 +10,14 @@ import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
 import type { Role, RoleEnd, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import { ServedLearners } from "../serving-learners/served-learners.ts";
+import {
+  decodeSuccessionAnswer,
+  decodeTransferRequest,
+  encodeTransferAnswer,
+} from "../transfer/transfer-packets.ts";
 import { EpochChoice } from "./epoch-choice.ts";
 import { EpochRoll } from "./epoch-roll.ts";
+import { HandOver, type HandOverListener } from "./hand-over.ts";
 import { Leadership } from "./leadership.ts";
 import { LearnerAdmission } from "./learner-admission.ts";
 import { LearnerRequests } from "./learner-requests.ts";
@@ -37,11 +43,13 @@ export class Leader implements Role {
   readonly #syncs: SyncRounds;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
+  readonly #handOver: HandOver;
   readonly #startedMs: number;
   #servingSinceMs: number | undefined;
   #nextPingMs: number;
   #isTickDue = false;
   #isAlone = false;
+  #isStopped = false;
   #lastTickMs: number;
 
   constructor(context: PeerContext, end: RoleEnd) {
@@ -73,8 +81,19 @@ export class Leader implements Role {
     });
     this.#contact = new QuorumContact(context, learners, () => learners.ping(this.lastProposed));
     this.#syncs = new SyncRounds(context, leadership, learners);
-    this.#requests = new LearnerRequests(context, leadership, learners, this.#contact, this.#syncs);
+    this.#requests = new LearnerRequests(context, {
+      leadership,
+      learners,
+      quorum: this.#contact,
+      syncs: this.#syncs,
+      holdsWrites: () => this.#holdsWrites,
+    });
     this.#reconfiguration = new Reconfiguration(context, learners);
+    this.#handOver = new HandOver(context, {
+      learners,
+      isDrained: () => leadership.proposals?.outstanding.length === 0 && !this.#roll.isRolling,
+      resume: () => this.#resumeWrites(),
+    });
     context.out.listen({ quorum: true, observerMaster: false });
     this.#epochChoice.begin();
   }
@@ -125,12 +144,28 @@ export class Leader implements Role {
     this.#epochChoice.raiseAbove(epoch);
   }
 
+  /** Starts a hand-over to `successor`, or to any follower that is ready. The leader must be serving. */
+  handOver(successor: number | undefined, listener: HandOverListener): void {
+    this.#handOver.start(successor, listener);
+  }
+
+  /** Whether new writes wait, because this leader is about to name its successor. */
+  get #holdsWrites(): boolean {
+    return this.#handOver.holdsWrites || this.#reconfiguration.isLeaving;
+  }
+
+  #resumeWrites(): void {
+    this.#context.server?.epochBegun();
+    this.#requests.resume();
+  }
+
   get nextDeadline(): number {
     return Math.min(
       this.#nextPingMs,
       this.#leadership.deadlineMs,
       this.#learners.nextDeadline,
       this.#roll.nextDeadline,
+      this.#handOver.nextDeadline,
     );
   }
 
@@ -147,6 +182,7 @@ export class Leader implements Role {
     if (learner === undefined) return;
     if (learner.phase !== "connected") this.#context.notice("info", `lost ${learner.name}: ${reason}`);
     this.#learners.forget(learner);
+    this.#handOver.advance();
   }
 
   linkProgress(link: LinkId): void {
@@ -177,6 +213,7 @@ export class Leader implements Role {
       this.#learners.close(learner, error.message);
     }
     this.#releaseWaiters();
+    this.#handOver.advance();
   }
 
   #packet(learner: ServedLearner, packet: QuorumPacket): void {
@@ -221,6 +258,16 @@ export class Leader implements Role {
       case PacketType.REVALIDATE:
         if (isServing) this.#requests.revalidate(learner, requireData(data));
         break;
+      case PacketType.SUCCESSION:
+        this.#handOver.answered(learner, decodeSuccessionAnswer(data));
+        break;
+      case PacketType.TRANSFER:
+        if (!isServing) break;
+        this.#end.transferRequested(decodeTransferRequest(data), (answer) => {
+          if (this.#learners.get(learner.link) === learner)
+            this.#context.out.send(learner.link, encodeTransferAnswer(answer));
+        });
+        break;
       case PacketType.ACKEPOCH:
         if (this.#roll.epochAcknowledged(learner, zxid)) break;
         this.#learners.close(learner, "an ACKEPOCH that it was not asked for");
@@ -262,7 +309,9 @@ export class Leader implements Role {
 
   #reconfigured({ membership, leader }: Activation): void {
     this.#end.reconfigured(membership, leader);
-    if (leader === this.#context.sid) this.#reconfiguration.noteNewVoters(membership);
+    if (leader !== this.#context.sid) return;
+    this.#reconfiguration.committed(membership);
+    this.#resumeWrites();
   }
 
   /** Whatever is waiting for a quorum may have one now. */
@@ -298,6 +347,7 @@ export class Leader implements Role {
   /** More of the log is durable. The server has counted that acknowledgement already; this handles the consequences. */
   persisted(): void {
     this.#advanced();
+    this.#handOver.advance();
   }
 
   logInspected(inspection: LogInspected): void {
@@ -318,7 +368,7 @@ export class Leader implements Role {
     const { epoch } = this.#leadership;
     const epochZxid = makeZxid(epoch, 0);
     const proposals = new Proposals(context, epochZxid, this.#learners, {
-      designate: (proposal, later) => this.#reconfiguration.designate(proposal, later),
+      designate: (proposal) => this.#reconfiguration.designate(proposal),
       willCommit: (zxid) => this.#syncs.willCommit(zxid),
     });
     this.#leadership.startBroadcast(proposals);
@@ -326,7 +376,7 @@ export class Leader implements Role {
     this.#roll.begin(proposals);
     context.startServer("leader", {
       broadcast: proposals,
-      epochs: this.#roll,
+      epochs: { mustWait: (last) => this.#holdsWrites || this.#roll.mustWait(last) },
       quorum: this.#contact,
       confirmSync: (confirmed) => this.#syncs.request(confirmed),
       completeBeforeEpoch: epoch,
@@ -353,7 +403,8 @@ export class Leader implements Role {
       this.#end.ended("the change of the epoch was not acknowledged in time");
       return;
     }
-    if (nowMs < this.#nextPingMs) return;
+    this.#handOver.advance();
+    if (this.#isStopped || nowMs < this.#nextPingMs) return;
     this.#nextPingMs = nowMs + tickMs / 2;
     this.#isTickDue = !this.#isTickDue;
     if (!this.#isTickDue && this.isServing && !this.#hasQuorum()) {
@@ -399,7 +450,9 @@ export class Leader implements Role {
 
   stop(): readonly LogEntry[] {
     this.#context.oracle?.leadershipEnded();
+    this.#isStopped = true;
     this.#syncs.stop();
+    this.#handOver.stop();
     this.#learners.closeAll();
     this.#context.out.listen({ quorum: false, observerMaster: false });
     return this.#leadership.proposals?.entries() ?? [];

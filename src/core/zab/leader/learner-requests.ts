@@ -1,4 +1,5 @@
-import { JuteReader } from "../../../protocol/jute-reader.ts";
+import { Fifo } from "../../../base/fifo.ts";
+import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
@@ -13,6 +14,16 @@ import { encodeProbeAnswer } from "../session-probe.ts";
 import type { Leadership } from "./leadership.ts";
 import type { SyncRounds } from "./sync-rounds.ts";
 
+/** The parts of the leader that forwarded requests need. */
+interface RequestParts {
+  readonly leadership: Leadership;
+  readonly learners: ServedLearners;
+  readonly quorum: QuorumAccess;
+  readonly syncs: SyncRounds;
+  /** Whether the leader is about to hand over, and proposes nothing. */
+  readonly holdsWrites: () => boolean;
+}
+
 /** Handles the requests that learners forward for their clients (quorum-protocol 3.12, 3.15). */
 export class LearnerRequests {
   readonly #context: PeerContext;
@@ -20,14 +31,12 @@ export class LearnerRequests {
   readonly #learners: ServedLearners;
   readonly #quorum: QuorumAccess;
   readonly #syncs: SyncRounds;
+  readonly #holdsWrites: () => boolean;
+  /** Syncs and revalidations wait with the writes, because a learner expects its answers in order. */
+  readonly #held = new Fifo<{ readonly learner: ServedLearner; readonly handle: () => void }>();
 
-  constructor(
-    context: PeerContext,
-    leadership: Leadership,
-    learners: ServedLearners,
-    quorum: QuorumAccess,
-    syncs: SyncRounds,
-  ) {
+  constructor(context: PeerContext, { leadership, learners, quorum, syncs, holdsWrites }: RequestParts) {
+    this.#holdsWrites = holdsWrites;
     this.#syncs = syncs;
     this.#learners = learners;
     this.#quorum = quorum;
@@ -46,8 +55,26 @@ export class LearnerRequests {
     }
   }
 
+  /** Handles the requests that were held for a hand-over that did not happen. */
+  resume(): void {
+    while (this.#held.length > 0 && !this.#holdsWrites()) {
+      const { learner, handle } = this.#held.shift()!;
+      try {
+        if (this.#learners.get(learner.link) === learner) handle();
+      } catch (error) {
+        if (!(error instanceof JuteError)) throw error;
+        this.#learners.close(learner, error.message);
+      }
+    }
+  }
+
   /** Handles a write or a sync. */
   request(learner: ServedLearner, data: Uint8Array, authinfo: QuorumPacket["authinfo"]): void {
+    if (this.#holdsWrites()) {
+      const kept = new Uint8Array(data);
+      this.#held.push({ learner, handle: () => this.request(learner, kept, authinfo) });
+      return;
+    }
     learner.requests++;
     const kind = this.#context.server?.learnerClients.request(learner.link, data, authinfo);
     if (kind === "sync") this.#syncs.request(learner);
@@ -63,6 +90,11 @@ export class LearnerRequests {
     const reader = new JuteReader(data);
     const session = reader.readInt64();
     const timeoutOrSid = reader.readInt();
+    if (this.#holdsWrites() && !(session.isZero() && timeoutOrSid === (learner.sid | 0))) {
+      const kept = new Uint8Array(data);
+      this.#held.push({ learner, handle: () => this.revalidate(learner, kept) });
+      return;
+    }
     const { nowMs } = this.#context;
     const sinceMs = session.isZero() ? nowMs : nowMs - Math.max(0, timeoutOrSid) * RESUME_CONTACT;
     this.#quorum.whenHeardSince(sinceMs, () => {

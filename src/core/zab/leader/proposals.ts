@@ -39,7 +39,7 @@ interface Answer {
 /** The other parts of the leader that take part in a commit. */
 export interface CommitHooks {
   /** Chooses the leader for the time after a reconfig. If that is another server, this one steps down. */
-  designate(proposal: Outstanding, laterZxids: readonly Zxid[]): number;
+  designate(proposal: Outstanding): number;
   /** Called when a txn has its quorums, before its COMMIT is sent. */
   willCommit(zxid: Zxid): void;
 }
@@ -171,7 +171,7 @@ export class Proposals implements Broadcast {
     const { entry, reconfig } = next;
     const { zxid } = entry;
     this.#hooks.willCommit(zxid);
-    const leader = reconfig === undefined ? undefined : this.#hooks.designate(next, this.#entriesBehind());
+    const leader = reconfig === undefined ? undefined : this.#hooks.designate(next);
     this.#outstanding.shift();
     this.#committed = zxid;
     const { counters, summaries } = this.#context.peerStats;
@@ -198,12 +198,6 @@ export class Proposals implements Broadcast {
     const activation = this.#activation;
     this.#activation = undefined;
     return activation;
-  }
-
-  #entriesBehind(): Zxid[] {
-    return this.entries()
-      .slice(1)
-      .map(({ zxid }) => zxid);
   }
 
   #tellCommit({ zxid, bytes }: LogEntry): void {

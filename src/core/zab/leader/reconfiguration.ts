@@ -15,10 +15,16 @@ export class Reconfiguration implements ReconfigHandler {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
   #decided: Membership | undefined;
+  #isLeaving = false;
 
   constructor(context: PeerContext, learners: ServedLearners) {
     this.#context = context;
     this.#learners = learners;
+  }
+
+  /** Whether a pending reconfig ends this leadership. Nothing is proposed after it, as in any hand-over. */
+  get isLeaving(): boolean {
+    return this.#isLeaving;
   }
 
   decide(request: ReconfigRequest, zxid: Zxid): string | ErrorCode {
@@ -44,35 +50,34 @@ export class Reconfiguration implements ReconfigHandler {
   }
 
   propose(): void {
-    if (this.#decided !== undefined) this.#context.setLastSeen(this.#decided);
+    if (this.#decided === undefined) return;
+    this.#isLeaving = !this.#keepsLeading(this.#decided);
+    this.#context.setLastSeen(this.#decided);
     this.#decided = undefined;
   }
 
   /**
-   * Chooses the leader for the time after a reconfig. It is this server if it remains a voter at the same quorum
-   * addresses. Otherwise it is the voter that has acknowledged the most of the later proposals.
+   * Chooses the leader for the time after a reconfig. If this server cannot stay, it is a voter that has acknowledged
+   * the reconfig, and so every proposal.
    */
-  designate({ reconfig, entry }: Outstanding, laterZxids: readonly Zxid[]): number {
-    const { sid, view } = this.#context;
-    if (reconfig === undefined) return sid;
-    const before = memberOf(view.committed, sid);
-    const after = memberOf(reconfig, sid);
+  designate({ reconfig, entry }: Outstanding): number {
+    const { sid } = this.#context;
+    if (reconfig === undefined || this.#keepsLeading(reconfig)) return sid;
     const { voters } = quorumSystemOf(reconfig);
-    const staysAt = before === undefined || after === undefined || sameQuorumAddresses(before, after);
-    if (voters.has(sid) && staysAt) return sid;
-    let candidates = [...this.#learners].filter(
-      (learner) => voters.has(learner.sid) && learner.hasAcked(entry.zxid),
-    );
-    for (const zxid of laterZxids) {
-      const left = candidates.filter(({ acked }) => acked >= zxid);
-      if (left.length === 0) break;
-      candidates = left;
-    }
-    return candidates[0]?.sid ?? sid;
+    return [...this.#learners].find((each) => voters.has(each.sid) && each.hasAcked(entry.zxid))?.sid ?? sid;
   }
 
-  /** Logs the observers that a committed reconfig has turned into voters. */
-  noteNewVoters(membership: Membership): void {
+  /** Whether this server remains a voter at the same quorum addresses. */
+  #keepsLeading(next: Membership): boolean {
+    const { sid, view } = this.#context;
+    const [before, after] = [memberOf(view.committed, sid), memberOf(next, sid)];
+    const staysAt = before === undefined || after === undefined || sameQuorumAddresses(before, after);
+    return quorumSystemOf(next).voters.has(sid) && staysAt;
+  }
+
+  /** Called when a reconfig is committed and this server still leads. Logs the observers that have become voters. */
+  committed(membership: Membership): void {
+    this.#isLeaving = false;
     for (const learner of this.#learners) {
       const member = memberOf(membership, learner.sid);
       if (member?.peerType !== "participant" || !learner.isObserver) continue;

@@ -12,6 +12,12 @@ import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-io.ts";
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import {
+  decodeHandOver,
+  decodeTransferAnswer,
+  encodeSuccessionAnswer,
+  encodeTransferRequest,
+} from "../transfer/transfer-packets.ts";
 import { CatchUp } from "./catch-up.ts";
 import { ClientRelay } from "./client-relay.ts";
 import { EpochAcceptance } from "./epoch-acceptance.ts";
@@ -85,6 +91,16 @@ export class Learner implements Role {
       this.#dial.nextDeadline,
       this.#relay.master?.nextDeadline ?? NEVER,
     );
+  }
+
+  /** Passes an operator's request for a hand-over to the leader. Returns the reason if that is not possible. */
+  requestTransfer(successor: number | undefined): string | undefined {
+    if (this.masterSid !== this.leaderSid) return "this observer has no link to the leader. Use a voter";
+    // Both features came with the same version, and an earlier leader would close the link.
+    if (this.#context.server?.offersBulkWrites !== true)
+      return `leader ${this.leaderSid} runs Apache ZooKeeper or an earlier version. Restart it to cause an ordinary election`;
+    this.#link.send(encodeTransferRequest(successor));
+    return undefined;
   }
 
   // Connecting to the leader
@@ -241,6 +257,16 @@ export class Learner implements Role {
         break;
       case PacketType.LEADERINFO:
         this.#epochChanges(zxid);
+        break;
+      case PacketType.SUCCESSION:
+        if (this.isServing) this.#link.sendDurable(encodeSuccessionAnswer(!this.#context.isStopping));
+        break;
+      case PacketType.HANDOVER:
+        if (!this.isServing) throw new JuteError("HANDOVER before UPTODATE");
+        this.#end.handedOver(decodeHandOver(data));
+        break;
+      case PacketType.TRANSFER:
+        this.#end.transferAnswered(decodeTransferAnswer(data));
         break;
       default:
         // After the sync, unknown packets are ignored so that a newer leader can add types (fault scenario F68).

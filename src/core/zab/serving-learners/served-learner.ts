@@ -135,6 +135,11 @@ export class ServedLearner {
     return this.acked >= zxid && this.followedEpoch >= epochOf(zxid);
   }
 
+  /** Whether a proposal that was sent to the learner still lacks its acknowledgement. */
+  get hasUnacked(): boolean {
+    return this.#lateZxid !== ZXID_ZERO;
+  }
+
   /** Whether a proposal has waited for its acknowledgement for more than `limitMs`. */
   isLate(nowMs: number, limitMs: number): boolean {
     return this.#lateZxid !== ZXID_ZERO && nowMs - this.#lateSinceMs > limitMs;

@@ -141,7 +141,7 @@ test("a leader whose quorum port moves hands over to another voter", () => {
   expect(cluster.peer(3).state).toBe("following");
 });
 
-test("a leader that leaves names the voter that has acknowledged most", () => {
+test("a leader that leaves proposes nothing later, and names a voter that has all proposals", () => {
   const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
   startServing(cluster, 2, 3);
   const ahead = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(1, 0));
@@ -149,9 +149,11 @@ test("a leader that leaves names the voter that has acknowledged most", () => {
   reconfig(operator, { leavingServers: "3" });
   cluster.hold(2, 3);
   writer.request(OpCode.create, zk.createBody("/later"));
-  ahead.say(PacketType.ACK, ahead.received.at(-1)!.zxid);
-  const { data } = ahead.received.find(({ type }) => type === PacketType.COMMITANDACTIVATE)!;
-  expect(Buffer.from(data!).readBigInt64BE()).toBe(1n);
+  const last = ahead.received.at(-1)!.zxid;
+  ahead.say(PacketType.ACK, last);
+  const { data, zxid } = ahead.received.find(({ type }) => type === PacketType.COMMITANDACTIVATE)!;
+  expect([zxid, cluster.store(2).log.at(-1)!.zxid]).toEqual([last, last]);
+  expect(Buffer.from(data!).readBigInt64BE()).toBe(2n);
 });
 
 test("an observer counts towards a quorum only if a pending reconfig promotes it", () => {

@@ -1,0 +1,26 @@
+import { defineCommand } from "../frame/definition.ts";
+import { ADMIN_FLAGS, type AdminFlags, JSON_FLAG } from "../frame/flags.ts";
+
+const transfer = defineCommand<AdminFlags & { readonly json?: boolean }>({
+  name: "transfer",
+  summary: "move the leadership to another server without an election",
+  details:
+    "Any voter takes the request. It needs all permissions on /. The exit code is 1 unless the requested server, or " +
+    "any other one if none was named, leads afterwards.",
+  args: [
+    { syntax: "[id]", description: "the successor's server id (default: the first follower that is ready)" },
+  ],
+  flags: [JSON_FLAG, ...ADMIN_FLAGS],
+  examples: ["menagerie leader transfer --server zk1:2181", "menagerie leader transfer 2 --server zk1:2181"],
+  run: async (invocation) =>
+    (await import("../commands/transfer-leadership.ts")).transferLeadership(invocation),
+});
+
+/** The commands that act on an ensemble's leader. */
+export const leader = defineCommand({
+  name: "leader",
+  group: "operate",
+  summary: "change the leader of an ensemble",
+  examples: ["menagerie leader transfer 2"],
+  subcommands: [transfer],
+});

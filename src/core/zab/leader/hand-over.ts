@@ -1,0 +1,197 @@
+import { quorumSystemOf } from "../../quorum/quorum-system.ts";
+import { containsAllQuorums } from "../../quorum/quorum-view.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import type { ServedLearners } from "../serving-learners/served-learners.ts";
+import { encodeHandOver, SUCCESSION_OFFER } from "../transfer/transfer-packets.ts";
+
+/** How long followers may take to answer the offer. Writes go on meanwhile. */
+export const OFFER_MAX_MS = 2000;
+/** How long writes may be held for a hand-over. */
+export const DRAIN_MAX_MS = 1000;
+
+/** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
+export interface HandOverListener {
+  /** The attempt was not begun, or was aborted. The leader goes on. */
+  declined(outcome: "rejected" | "failed", reason: string): void;
+  /** The learners have been sent the successor's id. The leader's role must end now. */
+  directed(successor: number): void;
+  /** No successor can be named. The leader's role must end, so that the others elect one. */
+  needsElection(reason: string): void;
+}
+
+/** The parts of the leader that a hand-over needs. */
+interface HandOverParts {
+  readonly learners: ServedLearners;
+  /** Whether no proposal and no change of the epoch is in progress. */
+  isDrained(): boolean;
+  /** Releases the writes that were held. */
+  resume(): void;
+}
+
+interface Attempt {
+  readonly listener: HandOverListener;
+  readonly requested: number | undefined;
+  /** Why an election is needed, or undefined for a directed hand-over. */
+  readonly obstacle: string | undefined;
+  /** The followers that have answered the offer, in order, and whether each is willing to lead. */
+  readonly answers: Map<ServedLearner, boolean>;
+  successor: ServedLearner | undefined;
+  isDraining: boolean;
+  deadlineMs: number;
+}
+
+/** The leader's part of a planned change of leader: offer, drain, hand over (decision 47). */
+export class HandOver {
+  readonly #context: PeerContext;
+  readonly #parts: HandOverParts;
+  #attempt: Attempt | undefined;
+
+  constructor(context: PeerContext, parts: HandOverParts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  get holdsWrites(): boolean {
+    return this.#attempt?.isDraining === true;
+  }
+
+  get nextDeadline(): number {
+    return this.#attempt?.deadlineMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** @param requested the successor, or undefined for the first follower that is ready */
+  start(requested: number | undefined, listener: HandOverListener): void {
+    const { isStopping, nowMs, out } = this.#context;
+    const obstacle = this.#obstacle(requested);
+    const rejection = this.#rejection(requested, obstacle);
+    if (rejection !== undefined) {
+      listener.declined("rejected", rejection);
+    } else if (obstacle !== undefined && isStopping) {
+      listener.declined("rejected", obstacle);
+    } else {
+      const isDraining = obstacle !== undefined;
+      const deadlineMs = nowMs + (isDraining ? DRAIN_MAX_MS : OFFER_MAX_MS);
+      const answers = new Map<ServedLearner, boolean>();
+      this.#attempt = {
+        listener,
+        requested,
+        obstacle,
+        answers,
+        successor: undefined,
+        isDraining,
+        deadlineMs,
+      };
+      for (const { isOurs, link } of this.#followers)
+        if (isOurs && !isDraining) out.send(link, SUCCESSION_OFFER);
+      this.advance();
+    }
+  }
+
+  answered(learner: ServedLearner, isWilling: boolean): void {
+    this.#attempt?.answers.set(learner, isWilling);
+  }
+
+  /** Takes the next step if it is possible. Call it after a packet, a disk write, the loss of a link, and a tick. */
+  advance(): void {
+    const attempt = this.#attempt;
+    if (attempt === undefined) return;
+    const failure = attempt.isDraining ? undefined : this.#chooseSuccessor(attempt);
+    if (failure !== undefined) this.#abort(attempt, failure);
+    else if (attempt.isDraining) this.#drain(attempt);
+  }
+
+  stop(): void {
+    this.#attempt = undefined;
+  }
+
+  /** The followers that serve. */
+  get #followers(): ServedLearner[] {
+    return [...this.#parts.learners].filter(({ phase, isObserver }) => phase === "serving" && !isObserver);
+  }
+
+  /** The followers that may lead, or only the requested one. */
+  #candidates(requested: number | undefined): ServedLearner[] {
+    return this.#followers.filter(({ sid }) => this.#mayLead(sid) && sid === (requested ?? sid));
+  }
+
+  #mayLead(sid: number): boolean {
+    const { voters, weightOf } = quorumSystemOf(this.#context.view.committed);
+    return voters.has(sid) && weightOf(sid) > 0;
+  }
+
+  #isQuorum(followers: readonly ServedLearner[], ...others: number[]): boolean {
+    return containsAllQuorums(this.#context.view, new Set([...others, ...followers.map(({ sid }) => sid)]));
+  }
+
+  #rejection(requested: number | undefined, obstacle: string | undefined): string | undefined {
+    if (requested !== undefined && !this.#mayLead(requested))
+      return `server ${requested} is not a voter that may lead`;
+    if (this.#candidates(requested).length === 0)
+      return requested === undefined ? "no follower is in sync" : `server ${requested} is not in sync`;
+    if (obstacle === undefined || this.#context.isStopping || this.#isQuorum(this.#followers))
+      return undefined;
+    return `${obstacle}, and the followers that are in sync cannot elect a leader by themselves`;
+  }
+
+  #obstacle(requested: number | undefined): string | undefined {
+    if (!this.#candidates(requested).some(({ isOurs }) => isOurs))
+      return `${requested === undefined ? "every possible successor" : `server ${requested}`} runs Apache ZooKeeper`;
+    const ours = this.#followers.filter(({ isOurs }) => isOurs);
+    return this.#isQuorum(ours, this.#context.sid) ? undefined : "the Menagerie voters are not a quorum";
+  }
+
+  /** Begins to drain once a successor and a quorum have answered. Returns why that will not happen, if it will not. */
+  #chooseSuccessor(attempt: Attempt): string | undefined {
+    const { nowMs, sid } = this.#context;
+    const { answers, requested } = attempt;
+    const candidates = this.#candidates(requested).filter(
+      (each) => each.isOurs && answers.get(each) !== false,
+    );
+    const who = requested === undefined ? "every possible successor" : `server ${requested}`;
+    if (candidates.length === 0) return `${who} is stopping or has disconnected`;
+    const answered = [...answers.keys()].filter((each) => this.#isConnected(each));
+    attempt.successor = answered.find((each) => candidates.includes(each));
+    if (attempt.successor !== undefined && this.#isQuorum(answered, sid)) {
+      attempt.isDraining = true;
+      attempt.deadlineMs = nowMs + DRAIN_MAX_MS;
+    } else if (nowMs >= attempt.deadlineMs) {
+      const silent = attempt.successor === undefined ? who : "a quorum";
+      return `${silent} failed to answer within ${OFFER_MAX_MS} ms (stalled, or a version without hand-over)`;
+    }
+    return undefined;
+  }
+
+  #drain(attempt: Attempt): void {
+    const { successor, listener, obstacle } = attempt;
+    if (successor !== undefined && !(this.#isConnected(successor) && this.#mayLead(successor.sid))) {
+      this.#abort(attempt, `server ${successor.sid} has disconnected or lost its vote`);
+    } else if (this.#parts.isDrained() && successor?.hasUnacked !== true) {
+      this.#attempt = undefined;
+      if (successor === undefined) listener.needsElection(obstacle!);
+      else this.#direct(successor, listener);
+    } else if (this.#context.nowMs >= attempt.deadlineMs) {
+      this.#abort(attempt, `the writes in flight were not acknowledged within ${DRAIN_MAX_MS} ms`);
+    }
+  }
+
+  /** The successor is told first, because the others connect to it. */
+  #direct(successor: ServedLearner, listener: HandOverListener): void {
+    const { lastZxid, out } = this.#context;
+    const packet = encodeHandOver(lastZxid, successor.sid);
+    for (const { isOurs, phase, link } of new Set([successor, ...this.#parts.learners])) {
+      if (isOurs && phase === "serving") out.send(link, packet);
+    }
+    listener.directed(successor.sid);
+  }
+
+  #abort({ listener, isDraining }: Attempt, reason: string): void {
+    this.#attempt = undefined;
+    listener.declined("failed", reason);
+    if (isDraining) this.#parts.resume();
+  }
+
+  #isConnected(learner: ServedLearner): boolean {
+    return this.#parts.learners.get(learner.link) === learner;
+  }
+}

@@ -1,0 +1,151 @@
+import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/hand-over.ts";
+import { Leader } from "../leader/leader.ts";
+import { Learner } from "../learner/learner.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { Role } from "../role.ts";
+import type { TransferAnswer } from "./transfer-packets.ts";
+import type { TransferResult } from "./transfer-result.ts";
+
+/** The changes of role that a transfer causes. */
+interface RoleChanges {
+  /** Ends the current role, and joins `successor` without an election. */
+  handOver(successor: number): void;
+  /** Ends the current role, and starts an election. */
+  stepDown(reason: string): void;
+  /** Restarts the election, if there is one. */
+  revote(): void;
+}
+
+interface Transfer {
+  /** The leader at the time of the request. */
+  readonly from: number;
+  /** The successor that the learners were sent. It is cleared if an election becomes necessary after all. */
+  successor: number | undefined;
+  /** Why an election was necessary. */
+  electionReason: string;
+  /** When the result is reported at the latest. */
+  readonly deadlineMs: number;
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/**
+ * Follows a requested change of leader across this member's roles, and reports its result as the event
+ * `transferEnded`. `leader/hand-over.ts` does the leader's part.
+ */
+export class LeaderTransfer {
+  readonly #context: PeerContext;
+  readonly #roles: RoleChanges;
+  #current: Transfer | undefined;
+  #abstainsUntilMs = NEVER;
+
+  constructor(context: PeerContext, roles: RoleChanges) {
+    this.#context = context;
+    this.#roles = roles;
+  }
+
+  /** Whether this member stays out of the election, so that another one wins. */
+  get abstains(): boolean {
+    return this.#abstainsUntilMs !== NEVER;
+  }
+
+  get nextDeadline(): number {
+    return Math.min(this.#current?.deadlineMs ?? NEVER, this.#abstainsUntilMs);
+  }
+
+  /** Starts a transfer for this server's operator. During another one it is ignored, and that one's result counts. */
+  request(role: Role | null, requested: number | undefined): void {
+    if (this.#current !== undefined) return;
+    if (role?.isServing && requested === role.leaderSid) {
+      this.#finish("unchanged", requested, `server ${requested} already leads`);
+    } else if (role instanceof Leader && role.isServing) {
+      this.#lead(role, requested, () => {});
+    } else if (role instanceof Learner && role.isServing) {
+      this.#begin(role.leaderSid);
+      const reason = role.requestTransfer(requested);
+      if (reason !== undefined) this.answered({ outcome: "rejected", reason });
+    } else {
+      this.#finish("rejected", undefined, `server ${this.#context.sid} has no serving leader`);
+    }
+  }
+
+  /** Starts a transfer that a learner has requested. */
+  forwarded(leader: Leader, requested: number | undefined, answer: (answer: TransferAnswer) => void): void {
+    if (this.#current === undefined) this.#lead(leader, requested, answer);
+    else answer({ outcome: "rejected", reason: "another transfer is in progress" });
+  }
+
+  /** Handles the leader's decision, unless that is a directed hand-over. */
+  answered({ outcome, reason }: TransferAnswer): void {
+    const transfer = this.#current;
+    if (transfer === undefined) return;
+    if (outcome === "elected") transfer.electionReason = reason;
+    else this.#finish(outcome, transfer.from, `leadership was not handed over: ${reason}`);
+  }
+
+  /** The leader has named its successor. This member joins it. */
+  directed(successor: number): void {
+    if (this.#current !== undefined) this.#current.successor = successor;
+    this.#roles.handOver(successor);
+  }
+
+  #begin(from: number): void {
+    const { initLimitMs, nowMs, syncLimitMs } = this.#context;
+    const deadlineMs = nowMs + OFFER_MAX_MS + DRAIN_MAX_MS + syncLimitMs + initLimitMs;
+    this.#current = { from, successor: undefined, electionReason: "the leader was lost", deadlineMs };
+  }
+
+  #lead(leader: Leader, requested: number | undefined, relay: (answer: TransferAnswer) => void): void {
+    const answer = (each: TransferAnswer): void => {
+      relay(each);
+      this.answered(each);
+    };
+    this.#begin(leader.leaderSid);
+    leader.handOver(requested, {
+      declined: (outcome, reason) => answer({ outcome, reason }),
+      directed: (successor) => this.directed(successor),
+      needsElection: (reason) => {
+        answer({ outcome: "elected", reason });
+        this.#abstainsUntilMs = this.#context.nowMs + this.#context.syncLimitMs;
+        this.#roles.stepDown(`stepping down for an ordinary election, because ${reason}`);
+      },
+    });
+  }
+
+  /** Called when this member starts to look for a leader. One that is stopping does not wait for the outcome. */
+  searchBegan(): void {
+    const transfer = this.#current;
+    if (transfer === undefined) return;
+    if (transfer.successor !== undefined)
+      transfer.electionReason = `server ${transfer.successor} did not take over`;
+    transfer.successor = undefined;
+    if (this.#context.isStopping) this.#finish("failed", undefined, transfer.electionReason);
+  }
+
+  /** Called when this member begins to serve under `leader`. */
+  established(leader: number): void {
+    const transfer = this.#current;
+    this.#abstainsUntilMs = NEVER;
+    if (transfer === undefined) return;
+    const { from } = transfer;
+    const election = `an ordinary election, because ${transfer.electionReason}`;
+    if (leader === transfer.successor)
+      this.#finish("handedOver", leader, `server ${from} handed leadership over to server ${leader}`);
+    else if (leader === from) this.#finish("failed", from, `server ${from} leads again after ${election}`);
+    else this.#finish("elected", leader, `server ${leader} leads after ${election}`);
+  }
+
+  tick(): void {
+    const { nowMs } = this.#context;
+    if (nowMs >= (this.#current?.deadlineMs ?? NEVER))
+      this.#finish("failed", undefined, "this server has not joined a new leader in time");
+    if (nowMs < this.#abstainsUntilMs) return;
+    this.#abstainsUntilMs = NEVER;
+    this.#roles.revote();
+  }
+
+  #finish(outcome: TransferResult["outcome"], leader: number | undefined, message: string): void {
+    this.#current = undefined;
+    this.#context.event({ kind: "transferEnded", result: { outcome, leader, message } });
+  }
+}

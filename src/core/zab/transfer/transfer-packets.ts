@@ -1,0 +1,66 @@
+// The packets of a hand-over (decision 47). Only Menagerie servers get them.
+import { JuteReader } from "../../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
+import { encodeBare, encodeWithData, PacketType, requireData } from "../packets.ts";
+import type { DurablePacket, Packet } from "../peer-io.ts";
+
+/** Asks a follower whether it is ready for a change of leader. */
+export const SUCCESSION_OFFER: Packet = encodeBare(PacketType.SUCCESSION, ZXID_NONE);
+
+/** Encodes the answer to the offer. It waits for the follower's log, so a follower with a backlog answers late. */
+export function encodeSuccessionAnswer(isWilling: boolean): DurablePacket {
+  const data = Uint8Array.of(isWilling ? 1 : 0);
+  return encodeWithData(PacketType.SUCCESSION, ZXID_NONE, data) as unknown as DurablePacket;
+}
+
+/** Returns whether the follower is willing to lead. @throws JuteError if the data is missing */
+export function decodeSuccessionAnswer(data: Uint8Array | null): boolean {
+  return new JuteReader(requireData(data)).readBoolean();
+}
+
+/** Encodes a HANDOVER. `zxid` is the leader's last txn. */
+export function encodeHandOver(zxid: Zxid, successor: number): Packet {
+  const writer = new JuteWriter(8);
+  writer.writeLong(successor);
+  return encodeWithData(PacketType.HANDOVER, zxid, writer.bytes());
+}
+
+/** Returns the successor's id. @throws JuteError if the data is too short */
+export function decodeHandOver(data: Uint8Array | null): number {
+  return new JuteReader(requireData(data)).readLong();
+}
+
+/** Encodes a learner's request that the leader hand over. */
+export function encodeTransferRequest(successor: number | undefined): Packet {
+  const writer = new JuteWriter(8);
+  writer.writeLong(successor ?? -1);
+  return encodeWithData(PacketType.TRANSFER, ZXID_NONE, writer.bytes());
+}
+
+/** Returns the requested successor, or undefined for any. @throws JuteError if the data is too short */
+export function decodeTransferRequest(data: Uint8Array | null): number | undefined {
+  const successor = new JuteReader(requireData(data)).readLong();
+  return successor < 0 ? undefined : successor;
+}
+
+/** The leader's answer to that request, if no HANDOVER follows. With `elected` it steps down, otherwise it goes on. */
+export interface TransferAnswer {
+  readonly outcome: (typeof ANSWER_OUTCOMES)[number];
+  readonly reason: string;
+}
+
+const ANSWER_OUTCOMES = ["rejected", "failed", "elected"] as const;
+
+export function encodeTransferAnswer({ outcome, reason }: TransferAnswer): Packet {
+  const writer = new JuteWriter(128);
+  writer.writeInt(ANSWER_OUTCOMES.indexOf(outcome));
+  writer.writeString(reason);
+  return encodeWithData(PacketType.TRANSFER, ZXID_NONE, writer.bytes());
+}
+
+/** @throws JuteError if the data is malformed */
+export function decodeTransferAnswer(data: Uint8Array | null): TransferAnswer {
+  const reader = new JuteReader(requireData(data));
+  return { outcome: ANSWER_OUTCOMES[reader.readInt()] ?? "failed", reason: reader.readString() ?? "" };
+}
