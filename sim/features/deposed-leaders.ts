@@ -1,5 +1,5 @@
-import type { Act, WorkloadClient } from "../run/ensemble-workload.ts";
-import { type Feature, pick, type Stage } from "./feature.ts";
+import type { WorkloadClient } from "../run/ensemble-workload.ts";
+import { type Feature, pick, type SplitActs, type Stage } from "./feature.ts";
 
 /** The time for the two clients to get their sessions, before the cut. */
 const CONNECT_MS = 100;
@@ -7,12 +7,6 @@ const CONNECT_MS = 100;
 const WRITE_MS = 300;
 const READS_MS = [600, 750, 900];
 const CUT_MS = 1500;
-
-/** What two clients do while there may be two leaders: one writes through the new, one reads from the old. */
-export interface SplitActs {
-  readonly write: Act;
-  readonly read: Act;
-}
 
 /** A write and a sync. */
 export const SPLIT_ACTS: SplitActs = {

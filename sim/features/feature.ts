@@ -1,12 +1,17 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { PeerMutation } from "../observe/peer-hooks.ts";
-import type { WorkloadClient } from "../run/ensemble-workload.ts";
+import type { Act, WorkloadClient } from "../run/ensemble-workload.ts";
 import type { Shape } from "../shapes/shape.ts";
 import type { VirtualClock } from "../virtual/virtual-clock.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 import type { VirtualNetwork } from "../virtual/virtual-network.ts";
 import type { World } from "../world.ts";
-import type { SplitActs } from "./deposed-leaders.ts";
+
+/** What two clients do while there may be two leaders: one writes through the new, one reads from the old. */
+export interface SplitActs {
+  readonly write: Act;
+  readonly read: Act;
+}
 
 /** The parts of a run on which a feature acts. */
 export interface Stage {
