@@ -53,7 +53,13 @@ configuration() {
   setting maxClientCnxns ZOO_MAX_CLIENT_CNXNS 60
   setting standaloneEnabled ZOO_STANDALONE_ENABLED true
   setting admin.enableServer ZOO_ADMINSERVER_ENABLED true
-  : "${ZOO_SERVERS:=server.1=localhost:2888:3888;2181}"
+  [ -n "$ZOO_MEMBER_SEEDS" ] || : "${ZOO_SERVERS:=server.1=localhost:2888:3888;2181}"
+  local pair variable
+  for pair in seeds:SEEDS address:ADDRESS id:ID role:ROLE bootstrapUntil:BOOTSTRAP_UNTIL authFile:AUTH_FILE \
+    authScheme:AUTH_SCHEME tls:TLS; do
+    variable=ZOO_MEMBER_${pair#*:}
+    [ -z "${!variable}" ] || echo "member.${pair%:*}=${!variable}"
+  done
   settings_in ZOO_SERVERS "server.1=zoo1:2888:3888;2181"
   [ -z "$ZOO_4LW_COMMANDS_WHITELIST" ] || echo "4lw.commands.whitelist=$ZOO_4LW_COMMANDS_WHITELIST"
   settings_in ZOO_CFG_EXTRA snapCount=50000
@@ -81,7 +87,9 @@ if [ ! -f "$ZOO_CONF_DIR/zoo.cfg" ]; then
   write_once "$ZOO_CONF_DIR/zoo.cfg" "$text"
 fi
 
-if [ ! -f "$ZOO_DATA_DIR/myid" ]; then
+if [ -n "$ZOO_MEMBER_SEEDS" ] && [ -z "$ZOO_MY_ID" ]; then
+  : # The server takes its id from member.id. A default of 1 would let every server create an ensemble.
+elif [ ! -f "$ZOO_DATA_DIR/myid" ]; then
   [[ ${ZOO_MY_ID:-1} =~ ^\ *\+?[0-9]+\ *$ ]] ||
     warn "ZOO_MY_ID should be the N of a line server.N, not \"$ZOO_MY_ID\". After correcting it, delete $ZOO_DATA_DIR/myid."
   write_once "$ZOO_DATA_DIR/myid" "${ZOO_MY_ID:-1}"

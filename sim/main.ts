@@ -2,6 +2,7 @@ import { isMainThread } from "node:worker_threads";
 import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
 import { updateSeeds } from "./bugs/update-seeds.ts";
 import { runMatrix } from "./damage/matrix-command.ts";
+import { runJoiningSeeds } from "./joining/join-command.ts";
 import { runRecoveryMatrix } from "./recovery/recovery-command.ts";
 import type { EnsembleRun } from "./run/ensemble-run.ts";
 import {
@@ -116,6 +117,10 @@ async function main(): Promise<number> {
   if (values["update-seeds"])
     return (await updateSeeds(selectedBugs(), process.cwd(), console.log)) === 0 ? 0 : 1;
   if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
+  if (values["self-join"]) {
+    if (values.seed === undefined) return await runJoiningSeeds(number("from"), number("seeds"));
+    return await runJoiningSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
+  }
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await ringAll();
   if (values.seed !== undefined) return await runOne(number("seed"));

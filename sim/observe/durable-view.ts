@@ -8,7 +8,7 @@ import {
   payloadZxid,
   RECORD_HEAD_BYTES,
 } from "../../src/storage/log/log-format.ts";
-import { CONFIG_FILE } from "../virtual/virtual-config.ts";
+import { CONFIG_FILE, MEMBERS_FILE } from "../virtual/virtual-config.ts";
 import type { VirtualDisk } from "../virtual/virtual-disk.ts";
 import type { VirtualFile } from "../virtual/virtual-file.ts";
 
@@ -150,8 +150,12 @@ export class DurableView implements DurableState {
   }
 
   get configLines(): readonly string[] {
-    const path = /^dynamicConfigFile=(.*)$/m.exec(this.#durableText(CONFIG_FILE))?.[1];
+    const path = /^dynamicConfigFile=(.*)$/m.exec(this.#durableText(this.#configFile))?.[1];
     return path === undefined ? [] : this.#durableText(path).split("\n").sort();
+  }
+
+  get #configFile(): string {
+    return this.#disk.durableFiles.has(MEMBERS_FILE) ? MEMBERS_FILE : CONFIG_FILE;
   }
 
   #durableText(path: string): string {
@@ -160,7 +164,7 @@ export class DurableView implements DurableState {
   }
 
   get configVersion(): Zxid {
-    const file = this.#disk.durableFiles.get(CONFIG_FILE);
+    const file = this.#disk.durableFiles.get(this.#configFile);
     if (file === undefined) return ZXID_ZERO;
     if (this.#config?.file !== file || this.#config.version !== file.durableVersion) {
       const text = Buffer.from(file.durable.toBytes()).toString("latin1");

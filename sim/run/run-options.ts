@@ -31,6 +31,7 @@ export const USAGE = `npm run sim -- [options]
   --case NAME    only this case of --recovery, such as torn,lagging,wiped/late, with a readable trace
   --only REGEX   only the cases of --recovery whose names match
   --every N      only every Nth case of --recovery
+  --self-join    servers with member.seeds create an ensemble, grow, shrink and lose disks; with --seed or --seeds
   --quiet        --seed without its trace`;
 
 /** The checkers of outcomes that a user would notice or that cannot be repaired. */
@@ -74,6 +75,7 @@ export const { values } = parseArgs({
     bug: { type: "string" },
     matrix: { type: "boolean", default: false },
     recovery: { type: "boolean", default: false },
+    "self-join": { type: "boolean", default: false },
     only: { type: "string", default: "" },
     every: { type: "string", default: "1" },
     case: { type: "string" },

@@ -6,6 +6,9 @@ import type { VirtualDisk } from "./virtual-disk.ts";
 /** The path of a virtual server's zoo.cfg. A reconfig writes its files next to it. */
 export const CONFIG_FILE = "/conf/zoo.cfg";
 
+/** Where a server with `member.seeds` keeps its ensemble lines instead. */
+export const MEMBERS_FILE = "/data/members.cfg";
+
 /** Loads the configuration from a server's disk, including any files that it wrote itself. `flags` are `-D` flags. */
 export function configOn(disk: VirtualDisk, myid: number, flags: readonly string[] = []): Config {
   return resolveConfig({

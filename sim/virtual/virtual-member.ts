@@ -6,7 +6,10 @@ import type { Peer } from "../../src/core/zab/peer.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import type { FeedLimits } from "../../src/server/feed/limits.ts";
+import { awaitAdmission } from "../../src/server/joining/admission.ts";
+import { completeJoin } from "../../src/server/joining/promotion.ts";
 import { ServerRun } from "../../src/server/server-run.ts";
+import { virtualSeeds } from "../joining/virtual-seeds.ts";
 import { type QuorumRule, quorumRuleOf } from "../observe/quorum-rule.ts";
 import type { SlowWalks } from "../slow-walks.ts";
 import { hostOf, type World } from "../world.ts";
@@ -75,18 +78,23 @@ export class VirtualMember {
       elapsedMs: this.#rng.below(1_000_000_000),
       wallOffsetMs: this.#rng.below(20_000) - 10_000,
     });
-    this.#disk = new VirtualDisk({
+    this.#disk = this.#newDisk();
+    this.isWanted = options.config !== undefined;
+    if (options.config !== undefined) this.#write(options.config);
+    world.useDisk(sid, this.#disk);
+  }
+
+  #newDisk(): VirtualDisk {
+    const { sid, world, ended } = this.#options;
+    return new VirtualDisk({
       rng: this.#rng,
       delay: (operation) => this.#diskDelay(operation === "write" || operation === "sync"),
       onDurable: () => world.becameDurable(sid),
       onPowerOff: () => {
         this.powerFailed(this.#crash);
-        options.ended(this);
+        ended(this);
       },
     });
-    this.isWanted = options.config !== undefined;
-    if (options.config !== undefined) this.#write(options.config);
-    world.useDisk(sid, this.#disk);
   }
 
   get isOn(): boolean {
@@ -167,7 +175,8 @@ export class VirtualMember {
     const log = world.log(sid);
     void (async () => {
       try {
-        const server = await ServerRun.recover(this.#config(), {
+        const given = this.#config();
+        const system = {
           disk: wrapDisk(this.#disk),
           clock: process,
           timer: walks?.timer(process) ?? process,
@@ -179,10 +188,14 @@ export class VirtualMember {
           maintainsHistory: false,
           listen: listenOn(attached),
           fileDescriptors: () => null,
-        });
+        };
+        const joinPorts = given.joining && { ...system, seeds: virtualSeeds(attached, process, system.rng) };
+        const config = joinPorts === undefined ? given : await awaitAdmission(given, joinPorts);
+        const server = await ServerRun.recover(config, system);
         if (process.isDead) return;
         this.#server = server;
         await server.listen();
+        if (joinPorts !== undefined) void completeJoin(config, joinPorts, server);
         const failure = await server.ended;
         if (!process.isDead) this.#endedByItself(failure?.message ?? "it was closed");
       } catch (error) {
@@ -208,6 +221,14 @@ export class VirtualMember {
     this.#end();
     this.#options.network.powerFailed(this.host);
     this.#disk = this.#disk.reboot(kind, this.#rng);
+    this.#options.world.useDisk(this.sid, this.#disk);
+  }
+
+  /** Cuts the power, and replaces the disk by one that holds only the initial zoo.cfg. */
+  loseDisk(): void {
+    this.powerFailed("lost");
+    this.#disk = this.#newDisk();
+    this.#write(this.#options.config!);
     this.#options.world.useDisk(this.sid, this.#disk);
   }
 

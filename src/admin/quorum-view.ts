@@ -69,6 +69,8 @@ export interface QuorumStatus {
   readonly clientAddress: string;
   /** True if it is a voter at the addresses that the configuration names. */
   readonly isVoting: boolean;
+  /** True if it joins by itself, and is not listed in the role that it wants. */
+  readonly isJoining?: boolean;
   readonly zabState: ZabState;
   /** `orst`: counters of the observers' connections. */
   resetObserverStatistics(): void;

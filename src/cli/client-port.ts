@@ -41,16 +41,19 @@ export function locateClientPort(configFile: string): Located {
 }
 
 function fromServerLine(settings: FileSettings, lines: string[]): ClientPortAddress | undefined {
+  const own = clientPartOf(settings.get("member.address")?.value);
+  if (own !== undefined) return own;
   const myid = readMyid(settings.get("dataDir")?.value ?? "");
   if (myid === undefined) {
     lines.push("myid could not be determined, will not able to locate clientPort in the server configs.");
     return undefined;
   }
-  const inStatic = clientPartOf(settings, myid);
+  const inStatic = clientPartOf(settings.get(`server.${myid}`)?.value);
   if (inStatic !== undefined) return inStatic;
   lines.push("Client port not found in static config file. Looking in dynamic config file.");
   const dynamicFile = settings.get("dynamicConfigFile")?.value ?? "";
-  const inDynamic = existsSync(dynamicFile) ? clientPartOf(loadSettings(dynamicFile), myid) : undefined;
+  const dynamic = existsSync(dynamicFile) ? loadSettings(dynamicFile) : undefined;
+  const inDynamic = clientPartOf(dynamic?.get(`server.${myid}`)?.value);
   if (inDynamic === undefined) lines.push("Client port not found in the server configs");
   return inDynamic;
 }
@@ -61,9 +64,8 @@ function readMyid(dataDir: string): string | undefined {
   return /^[0-9]+$/.test(text) ? text : undefined;
 }
 
-function clientPartOf(settings: FileSettings, myid: string): ClientPortAddress | undefined {
-  const line = settings.get(`server.${myid}`)?.value;
-  const server = line === undefined ? null : serverOf(Number(myid), line);
+function clientPartOf(line: string | undefined): ClientPortAddress | undefined {
+  const server = line === undefined ? null : serverOf(line);
   const client = server?.client ?? server?.secureClient ?? null;
   if (client === null) return undefined;
   return {
@@ -74,9 +76,9 @@ function clientPartOf(settings: FileSettings, myid: string): ClientPortAddress |
 }
 
 /** Returns null for a line that the server would refuse. */
-function serverOf(id: number, line: string): ServerSpec | null {
+function serverOf(line: string): ServerSpec | null {
   try {
-    return parseServerLine(id, line, true);
+    return parseServerLine(0, line, true);
   } catch (error) {
     if (error instanceof MembershipError) return null;
     throw error;

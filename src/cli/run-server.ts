@@ -85,11 +85,17 @@ export async function serve(
   let failure: ServerFailure | undefined;
   try {
     log.info({ configFile: config.files.configFile ?? undefined }, "Reading configuration");
-    const started = await startServer(config, { log });
+    let isAnnounced = false;
+    const announce = (): void => {
+      if (!isAnnounced) announceReady(process.env);
+      isAnnounced = true;
+    };
+    // A script that starts the servers one by one must not wait for the first to be admitted.
+    const started = await startServer(config, { log, waiting: announce });
     server = started;
     // Scripts call the AdminServer right after `start`. A standalone server that could not open it is about to exit.
     void started.ready().then(() => {
-      if (config.ensemble.isDistributed || started.view.isServing()) announceReady(process.env);
+      if (config.ensemble.isDistributed || started.view.isServing()) announce();
     });
     watchParent(process.env, () => {
       log.info({}, "the process that started the server is gone: the server ends");

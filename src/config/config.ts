@@ -2,6 +2,7 @@ import type { EnsembleSettings } from "./config-ensemble.ts";
 import type { AdminConfig, AuditConfig, LogConfig, MetricsConfig } from "./config-operator.ts";
 import type { AuthConfig, TlsConfig } from "./config-security.ts";
 import type { ValuesOf } from "./option.ts";
+import type { JoiningConfig } from "./resolve-joining.ts";
 import type { backupOptions } from "./schema/backup-options.ts";
 import type { clientsOptions, throttleOptions } from "./schema/clients-options.ts";
 import type { filesOptions } from "./schema/files-options.ts";
@@ -29,6 +30,8 @@ export interface Config {
   readonly audit: AuditConfig;
   readonly log: LogConfig;
   readonly ensemble: EnsembleSettings;
+  /** Present if the server joins its ensemble by itself (`member.seeds`). */
+  readonly joining?: JoiningConfig;
   /**
    * What Apache would hold as Java system properties: `-D` words, then every pass-through key of the file as
    * `zookeeper.<key>`, values as written. Passwords and digests are replaced by `***`. Shown by the admin command

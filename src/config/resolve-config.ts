@@ -1,5 +1,6 @@
 import { parseDecimal } from "../base/decimal.ts";
 import { decodeText, firstLine, lineCount } from "../base/decode-text.ts";
+import type { ServerSpec } from "../core/quorum/membership.ts";
 import type { ClientsConfig, Config, ConfigNotice, SessionsConfig } from "./config.ts";
 import { ConfigError, type ConfigProblem, inFile } from "./config-error.ts";
 import type { LogConfig } from "./config-operator.ts";
@@ -11,6 +12,7 @@ import { OptionReader } from "./option-reader.ts";
 import { resolveAuth } from "./resolve-auth.ts";
 import { resolveClientPorts } from "./resolve-client-ports.ts";
 import { resolveEnsemble, type ServerId } from "./resolve-ensemble.ts";
+import { resolveJoining } from "./resolve-joining.ts";
 import { resolveQuorumSecurity } from "./resolve-quorum-security.ts";
 import { schema } from "./schema.ts";
 import type { FileSettings, JvmFlags } from "./settings.ts";
@@ -38,13 +40,14 @@ export function resolveConfig(sources: ConfigSources): Config {
   const reader = new OptionReader(settings, flags.properties);
   const { dataDir, dataLogDir, createsMissingDirectories } = reader.section(schema.files);
   if (dataDir === null) reader.missing("dataDir", NO_DATA_DIR);
-  const serverId = dataDir === null ? "invalid" : readServerId(dataDir, sources, reader);
+  const myid = dataDir === null ? "invalid" : readServerId(dataDir, sources, reader);
   const sessions = resolveSessions(reader);
-  const ensemble = resolveEnsemble(
-    { ...sources, dataDir, serverId, tickTimeMs: sessions.tickTimeMs },
-    reader,
-  );
-  const clients = resolveClients(reader, serverId, ensemble.membership);
+  const given = { ...sources, dataDir, serverId: myid, tickTimeMs: sessions.tickTimeMs };
+  const { joining, sources: ensembleSources } = resolveJoining(given, reader);
+  const { serverId } = ensembleSources;
+  const ensemble = resolveEnsemble(ensembleSources, reader);
+  const own = ensemble.membership?.servers.find(({ id }) => id === serverId) ?? joining?.own;
+  const clients = resolveClients(reader, own);
   const requests = reader.section(schema.requests);
   const storage = resolveStorage(reader);
   const admin = reader.section(schema.admin);
@@ -93,6 +96,7 @@ export function resolveConfig(sources: ConfigSources): Config {
     audit: reader.section(schema.audit),
     log: resolveLog(reader),
     ensemble,
+    ...(joining !== null && { joining }),
     systemProperties: systemProperties(settings, flags.properties),
     notices: [],
   };
@@ -165,13 +169,8 @@ function resolveStorage(reader: OptionReader): Config["storage"] {
   };
 }
 
-function resolveClients(
-  reader: OptionReader,
-  serverId: ServerId,
-  membership: Config["ensemble"]["membership"],
-): ClientsConfig {
+function resolveClients(reader: OptionReader, own: ServerSpec | undefined): ClientsConfig {
   const clients = reader.section(schema.clients);
-  const own = membership?.servers.find(({ id }) => id === serverId);
   return {
     ...clients,
     ...resolveClientPorts(clients, own, reader),

@@ -27,11 +27,15 @@ export interface EnsembleSources {
   readonly readFile: (path: string) => Uint8Array | undefined;
   /** As in `ConfigSources`. */
   readonly whyMissing?: (path: string) => string | undefined;
+  /** The options that `member.seeds` decides. */
+  readonly implied?: Partial<
+    Pick<EnsembleSettings, "allowsReconfig" | "allowsStandalone" | "dynamicConfigFile" | "bindRetries">
+  >;
 }
 
 /** Reads the ensemble's options and lines, with the checks of configuration 1.5. Mistakes go to `reader`. */
 export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader): EnsembleSettings {
-  const options = reader.section(schema.ensemble);
+  const options = { ...reader.section(schema.ensemble), ...sources.implied };
   const multiAddress = reader.section(schema.multiAddress);
   const sasl = reader.section(schema.quorumSasl);
   const { syncEnabled, observerSyncEnabled } = reader.section(schema.observersPersist);
@@ -42,7 +46,8 @@ export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader):
   const lastSeenMembership = options.dynamicConfigFile === null ? null : readLastSeen(sources, rules, reader);
   const voters = membership?.servers.filter(({ peerType }) => peerType === "participant").length ?? 0;
   const observers = (membership?.servers.length ?? 0) - voters;
-  if (isSound && !reader.hasRefused("standaloneEnabled"))
+  // An ensemble that grows by itself passes through sizes that would get a warning.
+  if (isSound && sources.implied === undefined && !reader.hasRefused("standaloneEnabled"))
     checkMembers(voters, observers, membership !== null, options.allowsStandalone, reader);
   const isDistributed = !options.allowsStandalone || voters > 1;
   if (isDistributed)
@@ -55,7 +60,7 @@ export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader):
     membership,
     lastSeenMembership,
     isDistributed,
-    peerType: resolvePeerType(options.peerType, membership, sources.serverId, reader),
+    peerType: resolvePeerType(options.peerType, membership, sources, reader),
     connectLimitTicks: options.connectLimitTicks === 0 ? options.initLimitTicks : options.connectLimitTicks,
     electionReadTimeoutMs: options.electionReadTimeoutMs < 0 ? syncLimitMs : options.electionReadTimeoutMs,
     waitForEpochMaxMs: options.waitForEpochMaxMs < 0 ? initLimitMs : options.waitForEpochMaxMs,
@@ -227,11 +232,11 @@ function portsOf({ addresses, client, secureClient }: ServerSpec): string[] {
 function resolvePeerType(
   configured: PeerType,
   membership: Membership | null,
-  serverId: ServerId,
+  { serverId, implied }: EnsembleSources,
   reader: OptionReader,
 ): PeerType {
   const listed = membership?.servers.find(({ id }) => id === serverId)?.peerType ?? "participant";
-  if (listed !== configured) {
+  if (listed !== configured && implied === undefined) {
     const roles = `(${listed.toUpperCase()}) doesn't match peerType (${configured.toUpperCase()})`;
     reader.warn("peerType", `Peer type from servers list ${roles}. Defaulting to servers list.`);
   }

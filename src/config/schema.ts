@@ -10,6 +10,7 @@ import {
 } from "./schema/ensemble-feature-options.ts";
 import { ensembleOptions } from "./schema/ensemble-options.ts";
 import { filesOptions } from "./schema/files-options.ts";
+import { joiningOptions } from "./schema/joining-options.ts";
 import { metricsOptions, pathStatsOptions } from "./schema/metrics-options.ts";
 import { adminOptions, auditOptions, logOptions, logThresholds } from "./schema/operator-options.ts";
 import { requestsOptions } from "./schema/requests-options.ts";
@@ -45,6 +46,7 @@ export const schema = {
   log: logOptions,
   logThresholds,
   ensemble: ensembleOptions,
+  joining: joiningOptions,
   observersPersist: observersPersistOptions,
   multiAddress: multiAddressOptions,
   quorumSasl: quorumSaslOptions,

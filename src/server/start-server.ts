@@ -24,6 +24,10 @@ export interface ServerPorts {
   readonly listen?: typeof listenForClients;
   /** Links to the other servers of an ensemble. */
   readonly network?: Network;
+  /** Aborts the start while a server with `member.seeds` waits to join. */
+  readonly signal?: AbortSignal;
+  /** Called if a server with `member.seeds` has to wait for its ensemble before it starts. */
+  readonly waiting?: () => void;
   /** Loads the plugin that is served at `/`. It is untyped here, so that users need no types of fastify. @internal */
   readonly dashboard?: () => Promise<unknown>;
 }
@@ -34,6 +38,8 @@ export const SILENT_LOG: Log = { debug() {}, info() {}, warn() {}, error() {}, f
  * Starts a server in this process. It locks and recovers its data, and then listens. When the promise resolves, a
  * standalone server serves clients, and a member of an ensemble is looking for the others. The AdminServer and the
  * purge task start right afterwards; see {@link RunningServer.ready}.
+ *
+ * A server with `member.seeds` and without data first waits until its ensemble admits it, however long that takes.
  *
  * The server installs no signal handlers, never exits the process, and writes only to its log.
  *
@@ -55,8 +61,14 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const system = { measureDisk, dashboard, disk, clock, timer, rng, log, network, listen, fileDescriptors };
     const { clientTls } = await prepareStart(config, system);
     const member = config.ensemble.isDistributed ? await import("./ensemble/member-start.ts") : undefined;
-    server = await ServerRun.recover(config, { ...system, prepareMember: member?.prepareMember });
+    const join = config.joining && (await import("./joining/index.ts"));
+    const joinPorts = join && { ...system, seeds: join.nodeSeeds(config, disk) };
+    const { signal, waiting } = ports;
+    const admitted =
+      (await join?.awaitAdmission(config, { ...joinPorts!, clientTls, signal, waiting })) ?? config;
+    server = await ServerRun.recover(admitted, { ...system, prepareMember: member?.prepareMember });
     await server.listen(clientTls);
+    void join?.completeJoin(admitted, joinPorts!, server);
     return server;
   } catch (error) {
     await server?.abandon();

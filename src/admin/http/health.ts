@@ -16,6 +16,7 @@ export const HEALTH_CHECKS: Readonly<Record<string, HealthCheck>> = {
 
 function whyNotReady(view: AdminView): string | undefined {
   if (view.isServing()) {
+    if (view.quorum()?.isJoining) return "The server has not finished joining, or was removed";
     return view.serverState() === "read-only" ? "The server has no quorum and serves reads only" : undefined;
   }
   const phase = view.quorum()?.zabState;

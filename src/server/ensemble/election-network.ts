@@ -13,6 +13,8 @@ import { dialableHost } from "./wildcard-hosts.ts";
 
 export interface ElectionNetworkOptions {
   readonly sid: number;
+  /** This server's line until a configuration lists it. */
+  readonly own?: ServerSpec | undefined;
   readonly network: Network;
   /** With TLS or SASL, makes the network to use instead. That network sends the initial message itself. */
   readonly secured?: ((initialMessage: () => Uint8Array) => Network) | undefined;
@@ -65,6 +67,7 @@ export class ElectionNetwork {
 
   constructor(options: ElectionNetworkOptions) {
     this.#options = options;
+    if (options.own !== undefined) this.#own = electionAddresses(options.own);
     this.#network = options.secured?.(() => this.#initialMessage()) ?? options.network;
     this.#listener = new PortListener({
       network: this.#network,

@@ -29,6 +29,7 @@ export function connectMemberClients(context: ServerContext, options: MemberClie
   const quorum = new MemberView({
     peer: machine,
     config: ensemble,
+    wantedRole: context.config.joining?.own.peerType,
     clientAddress: clients.port === null ? null : { host: clients.address ?? "0.0.0.0", port: clients.port },
     traffic: (link) => links.traffic(link),
   });

@@ -124,7 +124,9 @@ export class MemberNetwork {
     const { membership } = this.#config.ensemble;
     const sid = this.#config.files.serverId;
     const own =
-      memberOf(this.#view.committed, sid) ?? (membership === null ? undefined : memberOf(membership, sid));
+      memberOf(this.#view.committed, sid) ??
+      (membership === null ? undefined : memberOf(membership, sid)) ??
+      this.#config.joining?.own;
     invariant(own !== undefined, `server.${sid} is in no configuration`);
     return own;
   }
@@ -159,6 +161,7 @@ function createElectionNetwork(
   const { ensemble } = config;
   return new ElectionNetwork({
     sid: config.files.serverId,
+    own: config.joining?.own,
     network,
     secured: security?.electionNetwork.bind(security),
     timer,

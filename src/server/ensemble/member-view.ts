@@ -26,6 +26,8 @@ export interface MemberViewDeps {
   readonly config: Pick<Config["ensemble"], "initLimitTicks" | "syncLimitTicks" | "membership">;
   /** The client address to show if this server's `server.N` line has none. */
   readonly clientAddress: HostPort | null;
+  /** The role that a server with `member.seeds` wants. */
+  readonly wantedRole?: ServerSpec["peerType"] | undefined;
   readonly traffic: (link: LinkId) => LinkTraffic;
 }
 
@@ -121,6 +123,12 @@ export class MemberView implements QuorumStatus {
   get isVoting(): boolean {
     const { peer } = this.#deps;
     return memberOf(peer.view.committed, peer.sid)?.peerType === "participant";
+  }
+
+  get isJoining(): boolean {
+    const { peer, wantedRole } = this.#deps;
+    if (wantedRole === undefined) return false;
+    return !this.isVoting && memberOf(peer.view.committed, peer.sid)?.peerType !== wantedRole;
   }
 
   resetProposalSizes(): void {

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Disk } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
+import { escapeValue } from "../../config/properties.ts";
 import { type Membership, memberOf } from "../../core/quorum/membership.ts";
 import { memberLines } from "../../core/quorum/membership-text.ts";
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
@@ -13,7 +14,7 @@ import { editStaticConfig } from "./static-config-edit.ts";
  * The files beside the static configuration file that hold the ensemble's configuration (quorum-protocol 5.2): the
  * committed one in `<cfg>.dynamic.<version>`, to which the static file points, the proposed one in
  * `<cfg>.dynamic.next`. Every file is replaced as a whole and durable when a method resolves. Without
- * `reconfigEnabled`, or without a file, nothing is stored.
+ * `reconfigEnabled`, or without a file, nothing is stored. With `member.seeds`, the static file is `members.cfg`.
  */
 export class MembershipFiles {
   readonly #disk: Disk;
@@ -25,7 +26,7 @@ export class MembershipFiles {
 
   constructor(config: Config, disk: Disk) {
     const { files, ensemble } = config;
-    const path = ensemble.allowsReconfig ? files.configFile : null;
+    const path = config.joining?.membersFile ?? (ensemble.allowsReconfig ? files.configFile : null);
     const nameAt = path === null ? 0 : path.lastIndexOf("/") + 1;
     this.#disk = disk;
     this.#name = path?.slice(nameAt) ?? null;
@@ -55,6 +56,26 @@ export class MembershipFiles {
       await this.#activate(this.#name, committed);
       this.#stored = committed.version;
     }
+    await this.#storeProposed({ committed, lastSeen });
+  }
+
+  /** Writes `members.cfg` anew, whatever it held. Resolves with the path of the dynamic file, if there is one. */
+  async replace(view: QuorumView): Promise<string | null> {
+    const { committed } = view;
+    await this.#storeProposed(view);
+    const path = committed.version === 0 ? null : await this.#writeDynamic(committed);
+    const lines = path === null ? memberLines(committed) : [`dynamicConfigFile=${escapeValue(path)}`];
+    await writeAtomically(this.#disk, this.#directory, this.#name!, Buffer.from(`${lines.join("\n")}\n`));
+    return path;
+  }
+
+  async #writeDynamic(committed: Membership): Promise<string> {
+    const dynamic = `${this.#name}.dynamic.${zxidToHex(committed.version)}`;
+    await writeAtomically(this.#disk, this.#directory, dynamic, dynamicFile(memberLines(committed)));
+    return pathIn(this.#directory, dynamic);
+  }
+
+  async #storeProposed({ committed, lastSeen }: QuorumView): Promise<void> {
     const next = `${this.#name}.dynamic.next`;
     if (lastSeen !== null && lastSeen.version > committed.version) {
       const lines = [...memberLines(lastSeen), `version=${zxidToHex(lastSeen.version)}`];
@@ -67,11 +88,10 @@ export class MembershipFiles {
 
   /** Writes the dynamic file before the static file points to it. Older dynamic files are kept. */
   async #activate(name: string, committed: Membership): Promise<void> {
-    const dynamic = `${name}.dynamic.${zxidToHex(committed.version)}`;
-    await writeAtomically(this.#disk, this.#directory, dynamic, dynamicFile(memberLines(committed)));
+    const dynamicConfigFile = await this.#writeDynamic(committed);
     const before = await this.#disk.readFile(pathIn(this.#directory, name));
     const edited = editStaticConfig(before, {
-      dynamicConfigFile: pathIn(this.#directory, dynamic),
+      dynamicConfigFile,
       // If the `server.N` line has a client address, a later reconfig can change it, so the static file must not fix
       // it.
       hasClientAddress: (memberOf(committed, this.#serverId)?.client ?? null) !== null,

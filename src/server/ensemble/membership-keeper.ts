@@ -17,7 +17,7 @@ export class MembershipKeeper {
 
   constructor(config: Config, disk: Disk, log: Log) {
     this.#files = new MembershipFiles(config, disk);
-    this.#configFile = config.files.configFile ?? "";
+    this.#configFile = config.joining?.membersFile ?? config.files.configFile ?? "";
     this.#log = log;
   }
 

@@ -31,10 +31,11 @@ export async function prepareStart(
 
 /**
  * Checks that an ensemble member's own id is in its server list, as Apache does. A server that joins by reconfig is
- * already in its own list, though not yet in the other servers' lists.
+ * already in its own list, though not yet in the other servers' lists. One with `member.seeds` needs no line.
  * @throws {@link ServerFailure} if the id is not listed
  */
-export function refuseStranger({ ensemble, files }: Config): void {
+export function refuseStranger({ ensemble, files, joining }: Config): void {
+  if (joining !== undefined) return;
   const { membership, isDistributed, dynamicConfigFile } = ensemble;
   const { serverId: sid, dataDir, configFile } = files;
   if (!isDistributed || membership === null || memberOf(membership, sid) !== undefined) return;

@@ -22,6 +22,9 @@ export const TEMPORARY_SUFFIX = ".tmp";
 /** Marks a member that `menagerie recover` has emptied. It must not vote until a leader has sent it the data. */
 export const AWAITING_LEADER = "awaiting-leader";
 
+/** The file in `dataLogDir` with which an operator confirms that there is no data. */
+export const INITIALIZE_MARKER = "initialize";
+
 export function logName(zxid: Zxid): string {
   return `log.${zxidToHex(zxid)}`;
 }

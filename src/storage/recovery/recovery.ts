@@ -4,7 +4,14 @@ import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { epochOf, follows, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { writeAtomically } from "../directory/atomic-file.ts";
 import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
-import { AWAITING_LEADER, type LogName, logNames, pathIn, snapshotName } from "../directory/file-names.ts";
+import {
+  AWAITING_LEADER,
+  INITIALIZE_MARKER,
+  type LogName,
+  logNames,
+  pathIn,
+  snapshotName,
+} from "../directory/file-names.ts";
 import type { LogRecord } from "../log/log-format.ts";
 import { filesFrom, LogFileReader } from "../log/log-reader.ts";
 import { settleLog } from "../log/log-settle.ts";
@@ -67,8 +74,6 @@ export interface Recovered<T> {
   readonly notices: readonly string[];
 }
 
-/** A marker file in dataLogDir that lets a server start once with no data and still vote (storage-formats 3.7). */
-const INITIALIZE_MARKER = "initialize";
 const SLICE_BYTES = 256 * 1024;
 
 type Target = RecoveryTarget & { snapshotSource(): SnapshotSource };

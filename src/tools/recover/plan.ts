@@ -7,7 +7,7 @@ import { isLoss, lossOf } from "./losses.ts";
 import type { MemberReport } from "./member-report.ts";
 import { lossLines, missingIds } from "./report-text.ts";
 import { isCoveredBy, makeSeed } from "./seed.ts";
-import { ownVoterLine } from "./single-voter.ts";
+import { membersFileOf, ownVoterLine } from "./single-voter.ts";
 
 /** The members that a choice concerns. */
 export interface Situation {
@@ -99,7 +99,7 @@ export function planKeep(
   ];
   if (forceNewCluster) {
     lines.push(
-      `${kept.config!.files.configFile} is rewritten with server ${keep} as the only member.`,
+      `${membersFileOf(kept.config!)} is rewritten with server ${keep} as the only member.`,
       "The other members must never start with their old files: they could form a second ensemble.",
     );
     return { lines, seed: { database, members: [kept] }, discarded: others, singleVoter: kept };

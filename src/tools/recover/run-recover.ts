@@ -153,7 +153,8 @@ async function choose(
   else if (seed !== undefined) plan = planSeed(situation, await loadSeed(disk, seed));
   else plan = planDiscard(situation, discard);
   // A configuration is often mounted read-only. That must show before the data changes.
-  const configFile = plan.singleVoter?.config?.files.configFile;
+  const config = plan.singleVoter?.config;
+  const configFile = config?.joining === undefined ? config?.files.configFile : undefined;
   if (configFile) accessSync(dirname(realpathSync(configFile)), constants.W_OK);
   terminal.out(`${plan.lines.join("\n")}\n\n`);
   if (options.dryRun) {

@@ -13,9 +13,15 @@ import { pathIn } from "../../storage/directory/file-names.ts";
 
 const MEMBERSHIP_KEY = /^(server\.|group|weight|(peerType|dynamicConfigFile|standaloneEnabled|oraclePath)$)/;
 
+/** The file that lists the members, or that points to the dynamic file. */
+export function membersFileOf({ files, joining }: Config): string {
+  return joining?.membersFile ?? files.configFile!;
+}
+
 /** Returns this server's line as a voter, or undefined if it is not a member of an ensemble. */
-export function ownVoterLine({ ensemble, files }: Config): string | undefined {
-  const own = ensemble.membership === null ? undefined : memberOf(ensemble.membership, files.serverId);
+export function ownVoterLine({ ensemble, files, joining }: Config): string | undefined {
+  const listed = ensemble.membership === null ? undefined : memberOf(ensemble.membership, files.serverId);
+  const own = joining?.own ?? listed;
   if (own === undefined || !ensemble.isDistributed) return undefined;
   return `server.${own.id}=${formatServerLine({ ...own, peerType: "participant" })}`;
 }
@@ -31,7 +37,7 @@ export async function makeSingleVoter(
   epoch: number,
   prefix: string,
 ): Promise<void> {
-  const configFile = config.files.configFile!;
+  const configFile = membersFileOf(config);
   const [directory, name] = [dirname(configFile), basename(configFile)];
   let membership = ownVoterLine(config)!;
   if (config.ensemble.allowsReconfig) {
@@ -44,6 +50,8 @@ export async function makeSingleVoter(
     await disk.rename(pathIn(directory, next), pathIn(directory, prefix + next));
     await disk.syncDirectory(directory);
   }
+  if ((await disk.size(configFile)) === undefined)
+    await writeAtomically(disk, directory, name, new Uint8Array(0));
   // The file may be a link, and may hold passwords.
   const target = realpathSync(configFile);
   const mode = statSync(target).mode & 0o777;

@@ -26,7 +26,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   history: ["base", "protocol", "core", "storage"],
   backup: ["base", "protocol", "core", "storage", "history"],
   "http-api": ["base", "protocol", "admin", "client"],
-  server: [...BELOW_SERVER, "dashboard", "http-api"],
+  server: [...BELOW_SERVER, "dashboard", "http-api", "client"],
   tools: [...BELOW_SERVER, "server", "client", "recipes", "monitor"],
   monitor: ["base", "protocol", "core", "transport", "admin", "client"],
   dashboard: ["base", "protocol", "core", "transport", "admin", "client", "subtree", "monitor"],

@@ -1,0 +1,79 @@
+import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
+import { CONNECTION_FLAGS, DRY_RUN_FLAG, JSON_FLAG } from "../frame/flags.ts";
+import { wholeNumber } from "../frame/values.ts";
+import type { MemberFlags } from "../member/member-commands.ts";
+
+const load = () => import("../member/member-commands.ts");
+
+const CHANGE_FLAGS = [DRY_RUN_FLAG, JSON_FLAG, ...CONNECTION_FLAGS];
+
+const FORCE_FLAG: FlagDefinition = {
+  syntax: "--force",
+  description: "accept that the ensemble no longer survives the failure of a voter",
+};
+
+const list = defineCommand<MemberFlags>({
+  name: "list",
+  summary: "list the members, their states, and how many voters may fail",
+  flags: [JSON_FLAG, ...CONNECTION_FLAGS],
+  examples: ["menagerie member list --server zk1:2181"],
+  run: async (invocation) => (await load()).listMembers(invocation),
+});
+
+const add = defineCommand<MemberFlags>({
+  name: "add",
+  summary: "add a server as an observer",
+  args: [
+    { syntax: "<id>", description: "the id of the new server" },
+    { syntax: "<address>", description: "its address, such as 'zk4:2888:3888;2181'" },
+  ],
+  flags: CHANGE_FLAGS,
+  examples: ["menagerie member add 4 'zk4:2888:3888;2181' --auth-file admin.txt"],
+  run: async (invocation) => (await load()).addMember(invocation),
+});
+
+const promote = defineCommand<MemberFlags>({
+  name: "promote",
+  summary: "make an observer that has caught up a voter",
+  args: [{ syntax: "<id>", description: "the id of the observer" }],
+  flags: CHANGE_FLAGS,
+  examples: ["menagerie member promote 4 --dry-run"],
+  run: async (invocation) => (await load()).promoteMember(invocation),
+});
+
+const remove = defineCommand<MemberFlags>({
+  name: "remove",
+  summary: "remove servers in one step",
+  details: "Stop the servers afterwards. Ids that are not members are ignored.",
+  args: [{ syntax: "[ids...]", description: "the ids of the servers" }],
+  flags: [
+    { syntax: "--above <id>", description: "remove every server with a higher id", parse: wholeNumber(1) },
+    FORCE_FLAG,
+    ...CHANGE_FLAGS,
+  ],
+  examples: ["menagerie member remove 4 5", "menagerie member remove --above 3 --dry-run"],
+  run: async (invocation) => (await load()).removeMembers(invocation),
+});
+
+const replace = defineCommand<MemberFlags>({
+  name: "replace",
+  summary: "swap a member for an observer, or give a lost member's id a new address",
+  args: [
+    { syntax: "<id>", description: "the member to replace" },
+    { syntax: "<successor>", description: "the id of an observer that has caught up, or the new address" },
+  ],
+  flags: [FORCE_FLAG, ...CHANGE_FLAGS],
+  examples: ["menagerie member replace 2 4", "menagerie member replace 2 'zk2b:2888:3888;2181'"],
+  run: async (invocation) => (await load()).replaceMember(invocation),
+});
+
+/** `menagerie member`. */
+export const member = defineCommand({
+  name: "member",
+  group: "operate",
+  summary: "list, add, promote, remove and replace the servers of an ensemble",
+  details:
+    "A change that would endanger the quorum is rejected. Changes need write permission on /zookeeper/config.",
+  examples: ["menagerie member list", "menagerie member remove 5 --dry-run"],
+  subcommands: [list, add, promote, remove, replace],
+});

@@ -1,0 +1,205 @@
+import { sleep } from "../../base/real-time.ts";
+import { formatTable } from "../../base/table.ts";
+import { connect } from "../../client/connect.ts";
+import type { ServerAddress } from "../../client/connect-string.ts";
+import { KeeperError } from "../../client/errors.ts";
+import {
+  failuresTolerated,
+  isInSync,
+  type MemberRequest,
+  probeOf,
+  voterIds,
+} from "../../core/members/member-change.ts";
+import { isServingMember } from "../../core/members/member-status.ts";
+import { type Members, MembershipError, type ServerSpec } from "../../core/quorum/membership.ts";
+import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
+import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
+import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
+import { MemberEditor } from "../../server/joining/member-editor.ts";
+import { type SessionFlags, withPlainErrors } from "../data/session.ts";
+import { addressesOf } from "../frame/admin-discovery.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
+
+/** The flags of `menagerie member`. */
+export interface MemberFlags extends SessionFlags {
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+  readonly above?: number;
+}
+
+type MemberInvocation = Invocation<MemberFlags>;
+
+const PAUSE_MS = 200;
+const TIMEOUT_MS = 15_000;
+
+/** `menagerie member list`. */
+export function listMembers(invocation: MemberInvocation): Promise<number> {
+  return withEditor(invocation, async (editor) => {
+    const survey = await editor.survey();
+    const { membership } = survey;
+    const members = membership.servers.map((server) => {
+      const probe = probeOf(survey, server.id);
+      const zxid = probe.zxid === undefined ? null : zxidText(probe.zxid);
+      const isBehind = isServingMember(probe) && !isInSync(survey, server.id);
+      return { ...describe(server), state: probe.state, zxid, isBehind };
+    });
+    const version = zxidToHex(membership.version);
+    const voters = voterIds(membership).length;
+    const tolerates = failuresTolerated(survey, membership) ?? null;
+    const rows = members.map(({ id, role, state, isBehind, zxid, address }) => [
+      String(id),
+      role,
+      isBehind ? `${state}, behind` : state,
+      zxid ?? "-",
+      address,
+    ]);
+    const margin = tolerates === null ? "groups or weights decide" : `${tolerates} more may fail`;
+    print(invocation, { version, voters, tolerates, members }, [
+      ...formatTable([["ID", "ROLE", "STATE", "ZXID", "ADDRESS"], ...rows]),
+      `Configuration ${version}. Voters: ${voters}; ${margin}.`,
+    ]);
+  });
+}
+
+/** `menagerie member add`. */
+export function addMember(invocation: MemberInvocation): Promise<number> {
+  const [id, address] = invocation.args;
+  const server = parseServer(parseId(id!), address!);
+  return change(invocation, () => ({ kind: "add", server }));
+}
+
+/** `menagerie member promote`. */
+export function promoteMember(invocation: MemberInvocation): Promise<number> {
+  const id = parseId(invocation.args[0]!);
+  return change(invocation, () => ({ kind: "promote", id }));
+}
+
+/** `menagerie member remove`. */
+export function removeMembers(invocation: MemberInvocation): Promise<number> {
+  const { above } = invocation.flags;
+  const named = invocation.args.map(parseId);
+  if ((above === undefined) === (named.length === 0))
+    throw new CliError("Name the servers to remove either by their ids or with --above.");
+  return change(invocation, ({ servers }) => ({
+    kind: "remove",
+    ids: above === undefined ? named : servers.map(({ id }) => id).filter((id) => id > above),
+  }));
+}
+
+/** `menagerie member replace`. */
+export function replaceMember(invocation: MemberInvocation): Promise<number> {
+  const [id, successor] = [parseId(invocation.args[0]!), invocation.args[1]!];
+  const request: MemberRequest = successor.includes(":")
+    ? { kind: "move", server: parseServer(id, successor) }
+    : { kind: "replace", id, by: parseId(successor) };
+  return change(invocation, () => request);
+}
+
+function change(
+  invocation: MemberInvocation,
+  requestFor: (members: Members) => MemberRequest,
+): Promise<number> {
+  const { dryRun: isDryRun = false, force: isForced = false } = invocation.flags;
+  return withEditor(invocation, async (editor) => {
+    const outcome = await editor.change(requestFor, { isDryRun, isForced });
+    if (outcome.rejection !== undefined)
+      throw new CliError(`Rejected: ${outcome.rejection}.`, CliExit.failed, "REJECTED");
+    const { summary, isChange, members } = outcome;
+    const verdict = isChange ? (isDryRun ? "Would" : "Done:") : "Nothing to do:";
+    const json = { changed: isChange && !isDryRun, dryRun: isDryRun, summary };
+    print(invocation, { ...json, members: members.servers.map(describe) }, [
+      `${verdict} ${summary}. Voters${isChange ? " afterwards" : ""}: ${voterIds(members).join(", ")}.`,
+    ]);
+  });
+}
+
+function withEditor(
+  { flags, variables }: MemberInvocation,
+  work: (editor: MemberEditor) => Promise<void>,
+): Promise<number> {
+  return withPlainErrors(async () => {
+    const servers = serverOf(flags, variables);
+    const options = connectOptionsOf(flags, variables);
+    const given = addressesOf(servers);
+    // The configuration is outside of any chroot.
+    const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
+    const status = async (server: ServerSpec, members: Members): Promise<string> => {
+      const address = clientAddressOf(server, members, options.tls !== undefined, given[0]!.port);
+      return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
+    };
+    try {
+      await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }));
+      return CliExit.ok;
+    } catch (error) {
+      throw explained(error);
+    } finally {
+      await client.close();
+    }
+  });
+}
+
+/** A line without a client port is assumed to have the usual one, unless that could lead to another member. */
+function clientAddressOf(
+  server: ServerSpec,
+  { servers }: Members,
+  usesTls: boolean,
+  usualPort: number,
+): ServerAddress | undefined {
+  const { host } = server.addresses[0]!;
+  const listed = usesTls ? (server.secureClient ?? server.client) : server.client;
+  if (listed !== null && !isWildcardHost(listed.host)) return listed;
+  if (isWildcardHost(host)) return undefined;
+  if (listed !== null) return { host, port: listed.port };
+  const isShared = servers.some((other) => other !== server && other.addresses[0]!.host === host);
+  return isShared ? undefined : { host, port: usualPort };
+}
+
+const EXPLANATIONS: Readonly<Record<string, string>> = {
+  NOAUTH:
+    "This needs write permission on /zookeeper/config. Log in as a super user, such as with --auth-file.",
+  RECONFIGDISABLED: "The servers need reconfigEnabled=true.",
+  NEWCONFIGNOQUORUM: "The leader has no quorum of the new voters in sync. See menagerie member list.",
+  BADARGUMENTS:
+    "The leader rejects the new configuration, and logs why. Fewer than two voters need standaloneEnabled=false.",
+};
+
+function explained(error: unknown): unknown {
+  if (error instanceof MembershipError) return new CliError(`Cannot read the members: ${error.message}.`);
+  if (!(error instanceof KeeperError) || EXPLANATIONS[error.code] === undefined) return error;
+  return new CliError(EXPLANATIONS[error.code]!, CliExit.failed, error.code);
+}
+
+function describe(server: ServerSpec): { id: number; role: string; address: string } {
+  const address = formatServerLine(server)
+    .replace(`:${server.peerType};`, ";")
+    .replace(/:(participant|observer)$/, "");
+  return { id: server.id, role: server.peerType === "observer" ? "observer" : "voter", address };
+}
+
+function print({ flags, output }: MemberInvocation, json: object, lines: readonly string[]): void {
+  output.out(`${flags.json ? JSON.stringify(json) : lines.join("\n")}\n`);
+}
+
+function parseId(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new CliError(`"${text}" is not a server id. Write the N of server.N.`);
+}
+
+function parseServer(id: number, address: string): ServerSpec {
+  try {
+    const server = parseServerLine(id, address, true);
+    if (
+      /^[\w.:%|;[\]-]+$/.test(address) &&
+      server.addresses.every(({ host }) => host !== "" && !isWildcardHost(host))
+    )
+      return server;
+  } catch (error) {
+    if (!(error instanceof MembershipError)) throw error;
+  }
+  throw new CliError(
+    `"${address}" is not a server's address. Write it in quotes, like 'zk4:2888:3888;2181'.`,
+  );
+}

@@ -1,0 +1,34 @@
+import { type Zxid, zxidFromHex } from "../../protocol/zxid.ts";
+
+/** What a server is doing, as seen from outside. */
+export type MemberActivity = "leader" | "follower" | "observer" | "not serving" | "unreachable";
+
+/** What a server's answer to `srvr` says about it. */
+export interface MemberProbe {
+  readonly state: MemberActivity;
+  /** The last txn that it has applied. Only a serving member reports it. */
+  readonly zxid?: Zxid | undefined;
+  /** Set while it waits to join. It is `new` if it is empty and knows of no ensemble. */
+  readonly joining?: "new" | "returning" | undefined;
+}
+
+export const UNREACHABLE: MemberProbe = Object.freeze({ state: "unreachable" });
+
+/** The line that a waiting server adds to its answer to `srvr`. */
+export function joiningLine(isNew: boolean): string {
+  return `Joining: ${isNew ? "new" : "returning"}\n`;
+}
+
+/** Reads an answer to `srvr`. A standalone or read-only server does not serve as a member. */
+export function parseProbe(answer: string): MemberProbe {
+  if (answer === "") return UNREACHABLE;
+  const mode = /^Mode: (leader|follower|observer)$/m.exec(answer)?.[1] as MemberActivity | undefined;
+  if (mode !== undefined)
+    return { state: mode, zxid: zxidFromHex(/^Zxid: 0x([0-9a-f]+)$/m.exec(answer)?.[1] ?? "") };
+  const joining = /^Joining: (new|returning)\n/m.exec(answer)?.[1] as MemberProbe["joining"];
+  return { state: "not serving", joining };
+}
+
+export function isServingMember({ state }: MemberProbe): boolean {
+  return state !== "not serving" && state !== "unreachable";
+}

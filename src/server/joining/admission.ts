@@ -1,0 +1,130 @@
+import type { Client } from "../../client/client.ts";
+import type { Config } from "../../config/config.ts";
+import { admissionStep, foundingObstacle, showsEnsemble } from "../../core/members/join-rules.ts";
+import {
+  isServingMember,
+  type MemberProbe,
+  parseProbe,
+  UNREACHABLE,
+} from "../../core/members/member-status.ts";
+import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
+import { openDataDirectory } from "../../storage/directory/data-directory.ts";
+import { directoryOptionsOf } from "../disk/open-storage.ts";
+import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
+import { type CurrentMembers, readCurrentMembers, submitEdit } from "./ensemble-session.ts";
+import { JoinContext, type JoinPorts } from "./join-context.ts";
+import { type DiskContents, JoinFiles } from "./join-files.ts";
+import { WaitingPorts, type WaitingPortsOptions } from "./waiting-ports.ts";
+
+/** What a server needs until it is admitted. */
+export interface AdmissionPorts extends JoinPorts, WaitingPortsOptions {
+  /** Ends the wait. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called once if the server has to wait, when its client ports are open. */
+  readonly waiting?: (() => void) | undefined;
+}
+
+/**
+ * Resolves when a server with `member.seeds` may start, with the settings to start with (decision 45). A member that
+ * has its data needs nobody for that. Any other server waits until it has created the ensemble, or is listed in it and
+ * has seen it commit a txn. Until then it opens no port for other servers, so it neither votes nor acknowledges.
+ *
+ * @throws StartRejectedError, DiskError, the system's error if a client port is taken, or ServerFailure if aborted
+ */
+export async function awaitAdmission(config: Config, ports: AdmissionPorts): Promise<Config> {
+  const directory = await openDataDirectory(directoryOptionsOf(config, ports.disk));
+  try {
+    const files = new JoinFiles(config, ports.disk, directory);
+    const contents = await files.contents();
+    await files.writeId();
+    const { membersFrom } = config.joining!;
+    if (contents !== "data" || membersFrom === "none")
+      return await new Admission(config, ports, files, contents).run();
+    if (membersFrom === "members.cfg") return config;
+    const { membership, lastSeenMembership } = config.ensemble;
+    return await files.storeMembers({ committed: membership!, lastSeen: lastSeenMembership });
+  } finally {
+    await directory.release();
+  }
+}
+
+class Admission {
+  readonly #context: JoinContext;
+  readonly #ports: AdmissionPorts;
+  readonly #files: JoinFiles;
+  readonly #hasData: boolean;
+  #isNew: boolean;
+
+  constructor(config: Config, ports: AdmissionPorts, files: JoinFiles, contents: DiskContents) {
+    this.#context = new JoinContext(config, ports, ports.signal);
+    this.#ports = ports;
+    this.#files = files;
+    this.#hasData = contents === "data";
+    this.#isNew = contents === "nothing";
+  }
+
+  async run(): Promise<Config> {
+    const context = this.#context;
+    const waitingPorts = new WaitingPorts(context.config, this.#ports, () => this.#isNew);
+    try {
+      await waitingPorts.open();
+      this.#ports.waiting?.();
+      while (!context.isStopped) {
+        const config = await this.#try();
+        if (config !== undefined) return config;
+        await context.pause();
+      }
+      throw new ServerFailure(ExitCode.unexpected, "the start was aborted while the server waited to join");
+    } finally {
+      await waitingPorts.close();
+    }
+  }
+
+  async #try(): Promise<Config | undefined> {
+    const seeds = await this.#probeSeeds();
+    if ([...seeds.values()].some(showsEnsemble)) this.#isNew = false;
+    const serving = [...seeds].filter(([, probe]) => isServingMember(probe)).map(([seed]) => seed);
+    if (serving.length === 0) return await this.#tryToFound(seeds);
+    const current = await this.#context.attempt(serving, (client) => this.#enrol(client));
+    if (current === undefined) return undefined;
+    if (!this.#hasData) await this.#files.awaitLeader(epochOf(current.zxid));
+    this.#ports.log.info({}, "this server is listed in the ensemble, and takes its data from the leader");
+    return await this.#files.storeMembers({ committed: current.membership, lastSeen: null });
+  }
+
+  async #probeSeeds(): Promise<Map<string, MemberProbe>> {
+    const context = this.#context;
+    const probe = (seed: string): Promise<MemberProbe> =>
+      this.#ports.seeds.status(seed, context.timeoutMs).then(parseProbe, (error: NodeJS.ErrnoException) => {
+        context.explain(`the seed ${seed} does not answer: ${error.message || error.code}`);
+        return UNREACHABLE;
+      });
+    return new Map(
+      await Promise.all(context.joining.seeds.map(async (seed) => [seed, await probe(seed)] as const)),
+    );
+  }
+
+  /** Resolves with a configuration that lists this server, or undefined if it has to wait. */
+  async #enrol(client: Client): Promise<CurrentMembers | undefined> {
+    const current = await readCurrentMembers(client);
+    const step = admissionStep(this.#context.joining.own, current.membership);
+    if (step.kind === "wait") return void this.#context.explain(step.reason);
+    if (step.kind !== "edit") return current;
+    const membership = await submitEdit(client, current.membership, step.edit);
+    this.#ports.log.info({}, `this server is ${step.summary}`);
+    return { ...current, membership };
+  }
+
+  async #tryToFound(seeds: ReadonlyMap<string, MemberProbe>): Promise<Config | undefined> {
+    const { own, bootstrapUntilMs } = this.#context.joining;
+    const isInTime = bootstrapUntilMs !== null && this.#ports.clock.now().wallMs < bootstrapUntilMs;
+    const isPermitted = isInTime || (await this.#files.hasInitializeMarker());
+    const obstacle = foundingObstacle({ id: own.id, isPermitted, isNew: this.#isNew, seeds });
+    if (obstacle !== undefined) return void this.#context.explain(obstacle);
+    this.#ports.log.info({}, "every seed is empty: this server creates a new ensemble");
+    await this.#files.writeInitializeMarker();
+    const servers = [{ ...own, peerType: "participant" } as const];
+    const committed = { version: ZXID_ZERO, servers, hierarchy: null };
+    return await this.#files.storeMembers({ committed, lastSeen: null });
+  }
+}

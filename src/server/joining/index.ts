@@ -1,0 +1,3 @@
+export { awaitAdmission } from "./admission.ts";
+export { nodeSeeds } from "./node-seeds.ts";
+export { completeJoin } from "./promotion.ts";

@@ -1,0 +1,56 @@
+import { decodeText } from "../../base/decode-text.ts";
+import type { Disk } from "../../base/ports.ts";
+import { connect, dialOptions } from "../../client/connect.ts";
+import { parseConnectString } from "../../client/connect-string.ts";
+import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
+import type { Config } from "../../config/config.ts";
+import type { JoiningConfig } from "../../config/resolve-joining.ts";
+import { askFourLetterWord, askOverTls } from "../../transport/four-letter-client.ts";
+import type { SeedAccess } from "./join-context.ts";
+
+/** Reaches the seeds over TCP. Credentials are read for every connection, so they can be corrected or rotated. */
+export function nodeSeeds(config: Config, disk: Disk): SeedAccess {
+  const joining = config.joining!;
+  return {
+    async status(seed, timeoutMs) {
+      const { host, port } = parseConnectString(seed).servers[0]!;
+      if (!joining.usesTls) return askFourLetterWord(host, port, "srvr", timeoutMs);
+      return askOverTls({ host, port, tls: dialOptions(await tlsOf(config, disk)) }, "srvr", timeoutMs);
+    },
+    async connect(seeds, timeoutMs, signal) {
+      return connect(seeds.join(","), {
+        ...(await loginOf(joining, disk)),
+        ...(joining.usesTls && { tls: await tlsOf(config, disk) }),
+        sessionTimeoutMs: timeoutMs,
+        connectDeadlineMs: timeoutMs,
+        requestDeadlineMs: timeoutMs,
+        afterExpiry: "end",
+        signal,
+      });
+    },
+  };
+}
+
+async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Promise<ConnectOptions> {
+  if (authFile === null) return {};
+  const [line = ""] = decodeText(await disk.readFile(authFile)).split(/[\r\n]/, 1);
+  const colon = line.indexOf(":");
+  if (colon < 1) throw new Error(`the first line of ${authFile} (member.authFile) must be user:password`);
+  if (authScheme === "digest") return { auth: [{ scheme: "digest", auth: line }] };
+  return {
+    sasl: { mechanism: "DIGEST-MD5", username: line.slice(0, colon), password: line.slice(colon + 1) },
+  };
+}
+
+async function tlsOf({ tls: { client: stores } }: Config, disk: Disk): Promise<TlsOptions> {
+  const read = (path: string | null) => (path === null ? undefined : disk.readFile(path));
+  const password = async (path: string | null, given: string | undefined) =>
+    path === null ? given : decodeText(await disk.readFile(path)).trim();
+  return {
+    keyStore: await read(stores.keyStoreLocation),
+    passphrase: await password(stores.keyStorePasswordPath, stores.keyStorePassword?.reveal()),
+    trustStore: await read(stores.trustStoreLocation),
+    trustStorePassphrase: await password(stores.trustStorePasswordPath, stores.trustStorePassword?.reveal()),
+    server: stores.verifiesServerName ? "verified" : "anyName",
+  };
+}
