@@ -25,7 +25,7 @@ const TABLES = {
   admin: ["admin"],
   metrics: ["metrics", "pathStats", "audit"],
   log: ["log", "logThresholds"],
-  ensemble: ["ensemble", "observersPersist", "multiAddress", "quorumSasl"],
+  ensemble: ["ensemble", "joining", "observersPersist", "multiAddress", "quorumSasl"],
   tls: ["tls", "clientTls", "certificateIdentity", "quorumTls"],
 };
 

@@ -15,7 +15,7 @@ interface LostDisk {
   readonly latest: Zxid;
 }
 
-/** The usual checkers, adapted to disks that are lost, and the rules of decision 45. */
+/** The usual checkers, adapted to disks that are lost, and the rules of decision 50. */
 export class JoinCheckers {
   readonly #lost = new Map<number, LostDisk>();
   /** The checkers that remember what a disk held, for each disk. */

@@ -1,8 +1,8 @@
 import type { EnsembleSettings } from "./config-ensemble.ts";
+import type { JoiningConfig } from "./config-joining.ts";
 import type { AdminConfig, AuditConfig, LogConfig, MetricsConfig } from "./config-operator.ts";
 import type { AuthConfig, TlsConfig } from "./config-security.ts";
 import type { ValuesOf } from "./option.ts";
-import type { JoiningConfig } from "./resolve-joining.ts";
 import type { backupOptions } from "./schema/backup-options.ts";
 import type { clientsOptions, throttleOptions } from "./schema/clients-options.ts";
 import type { filesOptions } from "./schema/files-options.ts";

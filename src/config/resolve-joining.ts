@@ -1,5 +1,6 @@
 import { MembershipError, type ServerSpec } from "../core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../core/quorum/server-line.ts";
+import type { JoiningConfig } from "./config-joining.ts";
 import { fullPath } from "./full-path.ts";
 import type { ValuesOf } from "./option.ts";
 import { isEnsembleKey, type OptionReader } from "./option-reader.ts";
@@ -13,18 +14,6 @@ import { type FileSettings, readSettings } from "./settings.ts";
 const MEMBERS_FILE = "members.cfg";
 
 type JoiningValues = ValuesOf<typeof joiningOptions>;
-
-/** The settings of a server that joins by itself. */
-export interface JoiningConfig
-  extends Pick<JoiningValues, "seeds" | "bootstrapUntilMs" | "authFile" | "authScheme"> {
-  /** This server's line, with the role that it wants. */
-  readonly own: ServerSpec;
-  readonly usesTls: boolean;
-  /** The absolute path of `members.cfg`. */
-  readonly membersFile: string;
-  /** The origin of `ensemble.membership`. With `none`, that lists only this server, and must not be started with. */
-  readonly membersFrom: "members.cfg" | "zoo.cfg" | "none";
-}
 
 /** Reads the `member.*` keys. Returns the sources of the ensemble's settings as these keys change them. */
 export function resolveJoining(

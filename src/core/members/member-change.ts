@@ -36,7 +36,7 @@ export type MemberPlan =
   | { readonly edits?: undefined; readonly rejection: string };
 
 /**
- * Decides whether a change is safe, and how to make it (decision 45).
+ * Decides whether a change is safe, and how to make it (decision 50).
  *
  * @param isForced allows a change after which the ensemble no longer survives the failure of a voter
  */

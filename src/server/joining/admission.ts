@@ -25,7 +25,7 @@ export interface AdmissionPorts extends JoinPorts, WaitingPortsOptions {
 }
 
 /**
- * Resolves when a server with `member.seeds` may start, with the settings to start with (decision 45). A member that
+ * Resolves when a server with `member.seeds` may start, with the settings to start with (decision 50). A member that
  * has its data needs nobody for that. Any other server waits until it has created the ensemble, or is listed in it and
  * has seen it commit a txn. Until then it opens no port for other servers, so it neither votes nor acknowledges.
  *

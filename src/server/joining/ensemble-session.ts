@@ -15,7 +15,7 @@ export interface CurrentMembers {
 }
 
 /**
- * Reads the configuration after a txn that changes nothing. A sync would not do: decision 45 needs a txn that is on the
+ * Reads the configuration after a txn that changes nothing. A sync would not do: decision 50 needs a txn that is on the
  * disks of a quorum.
  *
  * @throws the client's errors, or MembershipError if the server is not part of an ensemble

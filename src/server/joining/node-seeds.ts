@@ -4,7 +4,7 @@ import { connect, dialOptions } from "../../client/connect.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Config } from "../../config/config.ts";
-import type { JoiningConfig } from "../../config/resolve-joining.ts";
+import type { JoiningConfig } from "../../config/config-joining.ts";
 import { askFourLetterWord, askOverTls } from "../../transport/four-letter-client.ts";
 import type { SeedAccess } from "./join-context.ts";
 

@@ -14,7 +14,7 @@ export interface JoiningServer {
 }
 
 /**
- * Brings a running server with `member.seeds` into the role that it wants (decision 45). It stores nothing: each step
+ * Brings a running server with `member.seeds` into the role that it wants (decision 50). It stores nothing: each step
  * follows from the ensemble's configuration. It resolves once the server has that role or has ended, so a server that
  * an operator removes stays out until it is restarted.
  */

@@ -1,0 +1,124 @@
+import { describe, expect, it } from "vitest";
+import { foundingObstacle, joinStep } from "../../../../src/core/members/join-rules.ts";
+import {
+  applyEdits,
+  type MemberRequest,
+  type MemberSurvey,
+  planMemberChange,
+} from "../../../../src/core/members/member-change.ts";
+import { type MemberProbe, parseProbe, UNREACHABLE } from "../../../../src/core/members/member-status.ts";
+import type { Members, ServerSpec } from "../../../../src/core/quorum/membership.ts";
+import { parseServerLine } from "../../../../src/core/quorum/server-line.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
+
+const NOW = 100 as Zxid;
+
+const server = (id: number, role = "participant", host = `zk${id}`): ServerSpec =>
+  parseServerLine(id, `${host}:2888:3888:${role};2181`, false);
+
+/** One letter for each server: a Voter or an Observer. In lower case it is down, and `b` is an observer that is behind. */
+function surveyOf(letters: string): MemberSurvey {
+  const servers = [...letters].map((letter, at) =>
+    server(at + 1, /v/i.test(letter) ? "participant" : "observer"),
+  );
+  const probeFor = (letter: string): MemberProbe =>
+    /[vo]/.test(letter) ? UNREACHABLE : { state: "follower", zxid: (letter === "b" ? NOW - 1 : NOW) as Zxid };
+  const probes = new Map([...letters].map((letter, at) => [at + 1, probeFor(letter)]));
+  return { membership: { version: 7 as Zxid, servers, hierarchy: null }, zxid: NOW, probes };
+}
+
+const rolesOf = ({ servers }: Members): string =>
+  servers.map(({ id, peerType }) => `${id}${peerType === "observer" ? "o" : ""}`).join(" ");
+
+function outcome(letters: string, request: MemberRequest, isForced = false): string {
+  const survey = surveyOf(letters);
+  const plan = planMemberChange(survey, request, isForced);
+  if (plan.edits === undefined) return plan.rejection;
+  return `${plan.edits.length} edits: ${rolesOf(applyEdits(survey.membership, plan.edits))}`;
+}
+
+describe("a change of the members", () => {
+  it.each<[string, MemberRequest, string]>([
+    ["VVv", { kind: "add", server: server(4) }, "1 edits: 1 2 3 4o"],
+    ["VVV", { kind: "add", server: server(3) }, "0 edits: 1 2 3"],
+    ["VVVO", { kind: "promote", id: 4 }, "1 edits: 1 2 3 4"],
+    ["VO", { kind: "promote", id: 2 }, "2 edits: 1 2"],
+    ["VVVVV", { kind: "remove", ids: [4, 5, 6] }, "1 edits: 1 2 3"],
+    ["VVVvv", { kind: "remove", ids: [4, 5] }, "1 edits: 1 2 3"],
+    ["VVv", { kind: "remove", ids: [3] }, "1 edits: 1 2"],
+    ["VVvO", { kind: "replace", id: 3, by: 4 }, "1 edits: 1 2 4"],
+    ["VVv", { kind: "move", server: server(3, "participant", "new") }, "1 edits: 1 2 3o"],
+  ])("is planned for %s: %j", (letters, request, expected) => {
+    expect(outcome(letters, request)).toBe(expected);
+  });
+
+  it.each<[string, MemberRequest, RegExp]>([
+    ["VVV", { kind: "add", server: server(3, "participant", "other") }, /at another address/],
+    ["VVV", { kind: "add", server: server(4, "participant", "zk2") }, /server 2 has the address/],
+    ["VVVb", { kind: "promote", id: 4 }, /server 4 is behind/],
+    ["VVVo", { kind: "promote", id: 4 }, /server 4 is unreachable/],
+    ["VVvO", { kind: "promote", id: 4 }, /needs 3 of the 4 .* only 2 .*server 3 is unreachable/],
+    ["VVV", { kind: "promote", id: 4 }, /not a member/],
+    ["VVv", { kind: "remove", ids: [2] }, /needs 2 of the 2 .*server 3 is unreachable/],
+    ["VVV", { kind: "remove", ids: [1, 2, 3] }, /no voter would remain/],
+    ["VVvO", { kind: "replace", id: 2, by: 4 }, /needs 2 of the 3/],
+    ["VVV", { kind: "move", server: server(3, "participant", "new") }, /still running/],
+  ])("is rejected even if forced for %s: %j", (letters, request, reason) => {
+    expect(outcome(letters, request, true)).toMatch(reason);
+  });
+
+  it.each(["VVV", "VVVVv"])("must be forced if %s would no longer survive a failure", (letters) => {
+    const request = { kind: "remove", ids: [1] } as const;
+    expect(outcome(letters, request)).toMatch(/--force/);
+    expect(outcome(letters, request, true)).toMatch(/^1 edits/);
+  });
+});
+
+describe("creating an ensemble", () => {
+  const empty = parseProbe("not serving\nJoining: new\n");
+  const facts = (other: MemberProbe) => ({
+    id: 1,
+    isPermitted: true,
+    isNew: true,
+    seeds: new Map(Object.entries({ a: empty, b: other })),
+  });
+
+  it("is allowed for server 1 with permission if every seed is new", () => {
+    expect(foundingObstacle(facts(empty))).toBeUndefined();
+  });
+
+  it.each([{ id: 2 }, { isPermitted: false }, { isNew: false }])("is not allowed with %j", (change) => {
+    expect(foundingObstacle({ ...facts(empty), ...change })).toBeDefined();
+  });
+
+  it.each(["", "not serving\n", "not serving\nJoining: returning\n", "Mode: standalone\n"])(
+    "is not allowed if a seed answers %j",
+    (answer) => expect(foundingObstacle(facts(parseProbe(answer)))).toBeDefined(),
+  );
+});
+
+describe("a joining server", () => {
+  const step = (letters: string, progress: object, own = server(4)) =>
+    joinStep(own, surveyOf(letters).membership, {
+      isCaughtUp: false,
+      isShutOut: false,
+      wasListed: false,
+      ...progress,
+    });
+  const entersAs = (peerType: string) => ({ edit: { joining: [{ id: 4, peerType }] } });
+
+  it("becomes a voter only when it has caught up", () => {
+    expect(step("VVVO", {}).kind).toBe("wait");
+    expect(step("VVV", {}).kind).toBe("wait");
+    expect(step("VVV", { isShutOut: true })).toMatchObject(entersAs("observer"));
+    expect(step("VVVO", { isCaughtUp: true })).toMatchObject(entersAs("participant"));
+  });
+
+  it("stays an observer if it wants to", () => {
+    expect(step("VVVO", { isCaughtUp: true }, server(4, "observer")).kind).toBe("done");
+  });
+
+  it("does not undo its removal", () => {
+    expect(step("VVV", { isCaughtUp: true, wasListed: true }).kind).toBe("removed");
+  });
+});
