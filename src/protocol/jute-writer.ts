@@ -54,6 +54,11 @@ export class JuteWriter {
     return at;
   }
 
+  /** Grows the buffer for `count` more bytes in one step, so that many small writes do not copy it again and again. */
+  makeRoom(count: number): void {
+    this.#at = this.#reserve(count);
+  }
+
   writeBoolean(value: boolean): void {
     const at = this.#reserve(1);
     this.#bytes[at] = value ? 1 : 0;

@@ -4,6 +4,7 @@ import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { ACL, Stat, StatPersisted } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclCache } from "./acl-cache.ts";
+import { CACHED_CHILDREN_MIN } from "./child-lists.ts";
 import { DoubleField, IntField, RowStat } from "./node-rows.ts";
 import type { OwnerRules } from "./owner.ts";
 import { NO_NODE, type NodeRef, type OwnerKind } from "./tree-types.ts";
@@ -19,6 +20,7 @@ export class ZnodeReader {
   protected readonly store: ZnodeStore;
   protected readonly acls: AclCache;
   protected readonly ownerRules: OwnerRules;
+  #visits = 0;
 
   constructor(store: ZnodeStore, acls: AclCache, ownerRules: OwnerRules) {
     this.store = store;
@@ -29,6 +31,11 @@ export class ZnodeReader {
   /** The number of znodes, including the root. Apache's four-letter words and JMX add one, counting both "" and "/". */
   get nodeCount(): number {
     return this.store.rows.count;
+  }
+
+  /** How many znodes lists and counts have walked over so far. The increase during a read measures its work. */
+  get visits(): number {
+    return this.#visits + this.store.lists.encoded;
   }
 
   /** Finds the znode at `path`. Both "" and "/" are the root. Returns NO_NODE (-1) for a missing or malformed path. */
@@ -151,7 +158,13 @@ export class ZnodeReader {
 
   /** Writes the names of the children as a jute vector, without creating strings. */
   writeChildNames(n: NodeRef, writer: JuteWriter): void {
-    writer.writeInt(this.numChildren(n));
+    const count = this.numChildren(n);
+    writer.writeInt(count);
+    if (count >= CACHED_CHILDREN_MIN) {
+      this.store.lists.write(n, writer);
+      return;
+    }
+    this.#visits += count;
     for (let row = this.store.firstChild(n); row !== NO_NODE; row = this.store.nextSibling(row)) {
       const name = this.store.nameView(row);
       writer.writeInt(name.length);
@@ -165,6 +178,7 @@ export class ZnodeReader {
   }
 
   nextSibling(n: NodeRef): NodeRef {
+    this.#visits++;
     return this.store.nextSibling(n);
   }
 
@@ -183,11 +197,15 @@ export class ZnodeReader {
     writer.writeBuffer(this.store.nameView(n));
   }
 
-  /** Counts the descendants of `n`, for getAllChildrenNumber. It walks the whole subtree unless `n` is the root. */
+  /** Counts the descendants of `n`, for getAllChildrenNumber. A large subtree is walked only the first time. */
   countDescendants(n: NodeRef): number {
     if (n === this.store.root) return this.nodeCount - 1;
+    const known = this.store.descendants.get(n);
+    if (known !== undefined) return known;
     let count = 0;
     for (let row = this.store.nextInWalk(n, n); row !== NO_NODE; row = this.store.nextInWalk(row, n)) count++;
+    this.#visits += count;
+    this.store.descendants.remember(n, count);
     return count;
   }
 

@@ -1,6 +1,8 @@
 import { invariant } from "../../base/invariant.ts";
 import { ChildIndex } from "./child-index.ts";
+import { ChildLists } from "./child-lists.ts";
 import { ChildOrder } from "./child-order.ts";
+import { DescendantCounts } from "./descendant-counts.ts";
 import { decodeName, nameBytes, writeName } from "./node-name.ts";
 import { DoubleField, IntField, NodeRows, type RowStat } from "./node-rows.ts";
 import { PayloadArena } from "./payload-arena.ts";
@@ -30,6 +32,8 @@ export class ZnodeStore {
   czxidMax = 0;
   readonly index: ChildIndex;
   readonly order: ChildOrder = new ChildOrder(this.rows);
+  readonly lists: ChildLists = new ChildLists(this.rows, this.arena);
+  readonly descendants: DescendantCounts = new DescendantCounts(this.rows);
   readonly #highCounterRows = new Set<NodeRef>();
   /** Observers are held weakly, because a snapshot that fails halfway may never unregister itself. */
   readonly #observers = new Set<WeakRef<RemovalObserver>>();
@@ -296,11 +300,15 @@ export class ZnodeStore {
     const count = rows.int(parent, IntField.numChildren) + 1;
     rows.setInt(parent, IntField.numChildren, count);
     this.order.linked(parent, row, count);
+    this.lists.changed(parent, row);
+    this.descendants.changed(parent, 1);
   }
 
   #unlink(row: NodeRef): void {
     const { rows } = this;
     const parent = rows.fixed(row, IntField.parent);
+    this.lists.changed(parent, row);
+    this.descendants.changed(parent, -1);
     const first = rows.int(parent, IntField.firstChild);
     const next = rows.fixed(row, IntField.nextSibling);
     const previous = rows.fixed(row, IntField.prevSibling);
