@@ -1,5 +1,6 @@
 import type { Clock, Instant, Timer } from "../base/ports.ts";
 import type { ConnectionOutput, Input, LogEntry, Ready, Tick } from "../core/ready.ts";
+import { OutputPacer } from "./output-pacer.ts";
 
 /** The state machine that the host drives: a standalone `ServerMachine`, or the `Peer` of an ensemble member. */
 export interface Machine<In = Input, Out extends Ready = Ready> {
@@ -54,6 +55,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #failed: (error: unknown) => void;
   readonly #observe: TurnObserver;
   readonly #late: ((delayMs: number) => void) | undefined;
+  readonly #outputs: OutputPacer;
   readonly #turn = (): void => this.#endTurn();
   #now: Instant | undefined;
   #inputCount = 0;
@@ -70,6 +72,9 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#failed = options.failed;
     this.#observe = options.observe;
     this.#late = options.late;
+    this.#outputs = new OutputPacer(options.timer, (output) => {
+      if (this.#handlers.send(output)) this.#machine.reuse(output);
+    });
   }
 
   /** Sends the first tick, which starts the machine's timers. Call it once, before the first input. */
@@ -97,6 +102,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   /** Stops passing inputs to the machine, and discards any output that has not been performed yet. */
   stop(): void {
     this.#isStopped = true;
+    this.#outputs.stop();
     this.#cancelTick?.();
   }
 
@@ -124,9 +130,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     // Packets for other servers go first, because their answers take longest.
     handlers.performMember?.(ready);
     if (ready.append.length > 0) handlers.append(ready.append);
-    for (const output of ready.output) {
-      if (handlers.send(output)) this.#machine.reuse(output);
-    }
+    this.#outputs.send(ready.output);
     for (const connection of ready.pauseReading) handlers.pauseReading(connection);
     for (const event of ready.events) handlers.report(event);
     // These come last because they can step the machine at once, which begins the next turn.

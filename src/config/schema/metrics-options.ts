@@ -4,7 +4,6 @@ import { className, list, orNull, ratio, secret, text } from "../text-type.ts";
 import { bool, integer, optionalPort, type ValueType } from "../value-type.ts";
 
 const BY_CONTENTS: Effect = { kind: "none", reason: "the contents of a store tell its format" };
-const PATH_STATS: Effect = { kind: "later", feature: "path statistics" };
 
 const metricsPath = (key: string): Option<string | null> =>
   named({
@@ -142,20 +141,19 @@ function pathStat<T>(key: string, type: ValueType<T>, value: NoInfer<T>, default
     default: value,
     importance: "rarely",
     since: "3.6",
-    effect: PATH_STATS,
     ...(defaultText === undefined ? {} : { defaultText }),
   });
 }
 
 /** Which paths are asked for most. */
 export const pathStatsOptions = {
-  /** Keep statistics of the top paths. */
+  /** Logs the paths that are read and written most, and gives Prometheus whole paths instead of their first level. */
   isEnabled: pathStat("enabled", bool(), false),
   /** How many time slots are kept. */
   slotCapacity: pathStat("slotCapacity", integer("slots", { min: 1 }), 60),
   /** Length of a slot. */
   slotDurationMs: pathStat("slotDuration", integer("s", { min: 1, scale: 1000 }), 15_000, "15"),
-  /** Paths are cut at this depth. */
+  /** Paths are cut at this depth, also in `top_traffic`. */
   depthMax: pathStat("maxDepth", integer("levels", { min: 1 }), 6),
   /** Share of requests that are counted. */
   sampleRate: pathStat("sampleRate", ratio(0, 1), 0.1),

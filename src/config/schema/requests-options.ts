@@ -1,3 +1,4 @@
+import { limitRules } from "../limit-rules-type.ts";
 import { ENSEMBLE, ENSEMBLE_LATER, type OptionSection, passThrough } from "../option.ts";
 import { bool, integer } from "../value-type.ts";
 
@@ -31,6 +32,31 @@ export const requestsOptions = {
     default: 1000,
     importance: "should",
     since: "3.0",
+  }),
+  /** The work that one client may cause before the others get their turn. 0 serves requests as they arrive. */
+  sliceMicros: passThrough({
+    key: "fairness.sliceMicros",
+    type: integer("µs", { min: 0 }),
+    default: 500,
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
+  /** Limits on requests, bytes, watches and ephemerals per identity, address or subtree. */
+  clientLimits: passThrough({
+    key: "clientLimits",
+    type: limitRules(),
+    default: "",
+    defaultText: "none",
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
+  /** A request that takes at least this long from its arrival to its reply is logged. 0 turns that off. */
+  slowRequestThresholdMs: passThrough({
+    key: "slowRequestThresholdMs",
+    type: integer("ms", { min: 0 }),
+    default: 1000,
+    importance: "rarely",
+    since: "Menagerie 0.2",
   }),
   /** The size at which a request counts as large. */
   largeRequestThresholdBytes: passThrough({
@@ -140,10 +166,7 @@ export const requestsOptions = {
     default: 400,
     importance: "rarely",
     since: "3.6",
-    effect: {
-      kind: "none",
-      reason: "replies are written straight from the tree's columns, there is nothing to cache",
-    },
+    effect: { kind: "none", reason: "large lists are always cached, in up to 64 MiB" },
   }),
   /** Serve reads to clients that allow it while the quorum is lost; also whitelists `isro`. */
   hasReadOnlyMode: passThrough({

@@ -54,3 +54,10 @@ export function mergeIds(ids: readonly AuthId[], more: readonly AuthId[]): reado
   }
   return merged;
 }
+
+/** Names an identity for operators, such as `digest:alice`. It has no secret, and is undefined for a mere address. */
+export function identityNameOf({ scheme, id }: AuthId): string | undefined {
+  if (scheme === "ip" || scheme === SUPER_SCHEME) return undefined;
+  if (scheme === "key") return scheme;
+  return `${scheme}:${scheme === "digest" ? id.split(":", 1)[0] : id}`;
+}

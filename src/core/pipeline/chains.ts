@@ -8,6 +8,7 @@ import { CheckLeader } from "./stages/check-leader.ts";
 import { CheckSession } from "./stages/check-session.ts";
 import { Enqueue } from "./stages/enqueue.ts";
 import { Forward } from "./stages/forward.ts";
+import { Limit } from "./stages/limit.ts";
 import { Prepare } from "./stages/prepare.ts";
 import { Propose } from "./stages/propose.ts";
 import { RecordMove } from "./stages/record-move.ts";
@@ -23,6 +24,7 @@ import { UpgradeSession } from "./stages/upgrade-session.ts";
 
 /** Followers and observers process their clients' requests in the same way. */
 const LEARNER: readonly StageClass[] = [
+  Limit, //          waits while its client is above a limit that the operator has set
   Throttle, //       waits while too much is in process
   CheckSession, //   keeps the session alive; drops the request if the session has ended
   CheckLeader, //    a bulk write is rejected unless the leader knows it
@@ -38,6 +40,7 @@ const LEARNER: readonly StageClass[] = [
 /** The stages of each role, in order. */
 export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
   standalone: [
+    Limit,
     Throttle,
     CheckSession,
     Enqueue,
@@ -48,6 +51,7 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
     Answer,
   ],
   leader: [
+    Limit,
     Throttle,
     CheckSession,
     RecordMove,
@@ -63,6 +67,7 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
   follower: LEARNER,
   observer: LEARNER,
   "read-only": [
+    Limit,
     Throttle,
     CheckSession,
     RejectWrites, //   there is no leader who could order them

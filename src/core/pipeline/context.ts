@@ -14,6 +14,8 @@ import type { Connection } from "./connections/connection.ts";
 import { Connections } from "./connections/connections.ts";
 import { type Confirm, SessionLeases } from "./connections/session-leases.ts";
 import { SessionQueues } from "./connections/session-queues.ts";
+import { ClientLimits } from "./fairness/client-limits.ts";
+import { FairShare } from "./fairness/fair-share.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import type { ServerOptions } from "./server-options.ts";
 import { Turn } from "./turn.ts";
@@ -47,6 +49,8 @@ export class Context {
   readonly leases: SessionLeases | undefined;
   /** Counts the requests in process, and pauses reading from connections when there are too many. */
   readonly pressure: BackPressure;
+  readonly fairShare: FairShare;
+  readonly clientLimits: ClientLimits;
 
   /** The changes of txns that are prepared but not yet applied. */
   readonly changes: OutstandingChanges;
@@ -93,6 +97,16 @@ export class Context {
       given.watches,
     );
     this.pressure = new BackPressure(server.limits, outbox);
+    const { tree } = database;
+    const { pressure, watchEvents } = this;
+    this.fairShare = new FairShare({ slice: server.limits.sliceMicros, tree, outbox, pressure, stats, turn });
+    this.clientLimits = new ClientLimits({
+      tree,
+      watches: watchEvents.watches,
+      connections: byId,
+      stats,
+      turn,
+    });
     this.connections = new Connections({
       byId,
       sessionlessTimeoutMs: server.sessionlessCnxnTimeoutMs,

@@ -15,7 +15,7 @@ import type { Connection } from "./connections/connection.ts";
 import { ConnectionThrottle } from "./connections/connection-throttle.ts";
 import type { Connections } from "./connections/connections.ts";
 import { Context } from "./context.ts";
-import { type ClientState, exportClients } from "./hold/client-state.ts";
+import { exportClients, type KeptClients } from "./hold/client-state.ts";
 import { resubmit } from "./hold/resubmit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import { Admission } from "./sources/admission.ts";
@@ -27,6 +27,7 @@ import { connectStages, type Stage } from "./stage.ts";
 import { AwaitEpoch } from "./stages/await-epoch.ts";
 import { AwaitTurn } from "./stages/await-turn.ts";
 import { CheckSession } from "./stages/check-session.ts";
+import { Limit } from "./stages/limit.ts";
 import { Throttle } from "./stages/throttle.ts";
 
 /**
@@ -40,6 +41,7 @@ export class ServerMachine {
   readonly learnerClients: LearnerClients;
 
   readonly #context: Context;
+  readonly #limit: Limit;
   readonly #throttle: Throttle;
   readonly #turns: AwaitTurn;
   /** The stage after `CheckSession`. */
@@ -71,6 +73,8 @@ export class ServerMachine {
     this.#epochs = stages.find((stage) => stage instanceof AwaitEpoch);
 
     const [first] = stages;
+    invariant(first instanceof Limit, "a chain that does not begin with the limits");
+    this.#limit = first;
     this.connectionThrottle = new ConnectionThrottle(server.connectionThrottle, rng, startedAt.elapsedMs);
     this.#handshakes = new Handshakes(context, this.connectionThrottle, first);
     this.#admission = new Admission(context, this.#handshakes, first);
@@ -130,6 +134,7 @@ export class ServerMachine {
         this.#admission.ticketChecked(input);
         break;
       case "tick":
+        this.#limit.tick();
         this.#housekeeping.tick();
         break;
       default:
@@ -195,11 +200,13 @@ export class ServerMachine {
   }
 
   /** Gives up the clients without closing their connections, when the role has ended. The machine is then unusable. */
-  handOver(): ClientState {
+  handOver(): KeptClients {
     const { broadcast, connections, makesTxns } = this.#context;
-    const throttled = this.#throttle.takeWaiting().map(({ connection, frame }) => {
-      return { kind: "frame", connection: connection!.id, bytes: frame } as const;
-    });
+    const throttled = [...this.#throttle.takeWaiting(), ...this.#limit.takeWaiting()].map(
+      ({ connection, frame }) => {
+        return { kind: "frame", connection: connection!.id, bytes: frame } as const;
+      },
+    );
     for (const { queue } of makesTxns ? connections.byId.values() : []) {
       // From here on, a leader's writes are matched with the history like those that a learner has forwarded.
       for (const request of queue) {
@@ -213,7 +220,7 @@ export class ServerMachine {
   }
 
   /** Takes over the clients of an earlier role, and continues their requests. Returns how many writes it resubmits. */
-  adopt(state: ClientState, now: Instant): number {
+  adopt(state: KeptClients, now: Instant): number {
     const writes = resubmit(this.#context, state, this.#checked);
     this.#goOn();
     for (const input of state.inputs) this.step(input, now);
@@ -232,7 +239,7 @@ export class ServerMachine {
 
   /** `Instant.elapsedMs` at which a tick is due; Infinity = none. */
   get nextDeadline(): number {
-    return this.#housekeeping.nextDeadline;
+    return Math.min(this.#housekeeping.nextDeadline, this.#limit.nextDeadline);
   }
 
   get role(): ServerRole {

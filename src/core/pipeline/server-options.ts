@@ -82,6 +82,8 @@ export interface AuthOptions {
 export interface LimitOptions {
   /** `globalOutstandingLimit`: above it, the server stops reading from connections that have outstanding requests. */
   readonly outstandingMax: number;
+  /** `fairness.sliceMicros`: the cost that one connection may cause before the others get their turn; 0 = off. */
+  readonly sliceMicros: number;
   /** `largeRequestMaxBytes`: the maximum total size of the large requests in flight. */
   readonly largeRequestsMaxBytes: number;
   /** `largeRequestThreshold`: a request whose frame exceeds this size counts as large; -1 = off. */

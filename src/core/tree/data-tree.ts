@@ -11,6 +11,7 @@ import { OwnerIndex } from "./owner-index.ts";
 import { CONFIG_PATH } from "./path.ts";
 import { QuotaRegistry } from "./quota.ts";
 import { type SnapshotParts, TreeSnapshotSource } from "./snapshot-source.ts";
+import type { SubtreeCounter } from "./subtree-counter.ts";
 import { plantSystemZnodes } from "./system-znodes.ts";
 import { TreeChanges } from "./tree-changes.ts";
 import { TreeLoader } from "./tree-loader.ts";
@@ -106,6 +107,14 @@ export class DataTree extends ZnodeReader {
   /** Paths of the session's ephemerals, in the order of their creation. */
   ephemeralsOf(session: SessionId): readonly string[] {
     return Array.from(this.#owners.ephemeralsOf(session), (row) => this.pathOf(row));
+  }
+
+  ephemeralCountOf(session: SessionId): number {
+    return this.#owners.ephemeralCountOf(session);
+  }
+
+  get ephemeralsBySubtree(): SubtreeCounter {
+    return this.#changes.ephemerals;
   }
 
   /** Sessions that own at least one ephemeral. */

@@ -71,6 +71,10 @@ export class OwnerIndex {
     return this.#sessions.get(session.key)?.rows ?? [];
   }
 
+  ephemeralCountOf(session: SessionId): number {
+    return this.#sessions.get(session.key)?.rows.size ?? 0;
+  }
+
   /** Sessions that own at least one znode. */
   *sessions(): Iterable<SessionId> {
     for (const { id } of this.#sessions.values()) yield id;

@@ -7,6 +7,7 @@ import type { OwnerIndex } from "./owner-index.ts";
 import { ROOT_PATH } from "./path.ts";
 import type { QuotaRegistry } from "./quota.ts";
 import { rowDigest } from "./row-digest.ts";
+import { SubtreeCounter } from "./subtree-counter.ts";
 import { type ChangeSink, NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
@@ -28,6 +29,7 @@ export type ChangeResult = NodeRef | typeof ErrorCode.NONODE | typeof ErrorCode.
  * fuzzy snapshot (storage-formats 3.6).
  */
 export class TreeChanges {
+  readonly ephemerals: SubtreeCounter = new SubtreeCounter(() => this.#ephemeralPaths());
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
   readonly #owners: OwnerIndex;
@@ -46,6 +48,11 @@ export class TreeChanges {
 
   get pathChars(): number {
     return this.#pathChars;
+  }
+
+  *#ephemeralPaths(): Iterable<string> {
+    for (const session of this.#owners.sessions())
+      for (const row of this.#owners.ephemeralsOf(session)) yield this.#store.path(row);
   }
 
   /** Adjusts {@link pathChars} for the loader, which writes to the store directly. */
@@ -87,7 +94,9 @@ export class TreeChanges {
     rows.setInt(row, IntField.ownerLo, ownerLo);
     this.#store.setData(row, data);
     this.#updateDigest(row, path, path.length);
+    const { ephemeralCount } = this.#owners;
     this.#owners.add(row, ownerHi, ownerLo);
+    this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);
     this.#pathChars += path.length;
     this.#quota.created(path, data === null ? 0 : data.length);
     sink.created(path, this.#aclIdOf(row));
@@ -203,7 +212,9 @@ export class TreeChanges {
     const { rows } = this.#store;
     const bytes = this.#store.dataLength(row);
     if (this.#digests.isEnabled) this.#digests.sum.subtract(rows.int(row, IntField.digest) >>> 0);
+    const { ephemeralCount } = this.#owners;
     this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo));
+    this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);
     this.#store.removeLeaf(row, path, path.lastIndexOf("/") + 1, path.length);
     this.#pathChars -= path.length;
     this.#quota.deleted(path, bytes);

@@ -1,4 +1,5 @@
 import type { ConnectionId } from "../connection-id.ts";
+import type { SubtreeCounter } from "../tree/subtree-counter.ts";
 import type { ChangeSink } from "../tree/tree-types.ts";
 import { CHILD_MODES, DATA_MODES, WatchMode, WatchTable } from "./watch-table.ts";
 import { type DeliverWatchEvent, WatchEventType, WatcherType } from "./watch-types.ts";
@@ -98,6 +99,21 @@ export class WatchManager implements ChangeSink {
   removeConnection(connection: ConnectionId): void {
     this.#table.removeConnection(connection);
     this.#listed.delete(connection);
+  }
+
+  /** Whether the connection watches exactly this path in any way. */
+  isWatching(connection: ConnectionId, path: string): boolean {
+    return this.#table.modes(connection, path) !== 0;
+  }
+
+  /** The number of paths that the connection watches. */
+  pathCountOf(connection: ConnectionId): number {
+    return this.#table.pathCountOf(connection);
+  }
+
+  /** Counts the pairs of connection and watched path. */
+  get bySubtree(): SubtreeCounter {
+    return this.#table.bySubtree;
   }
 
   /** The `watch_count` metric. Each pair of connection and path counts at most once for data and once for children. */

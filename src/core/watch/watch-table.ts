@@ -1,4 +1,5 @@
 import type { ConnectionId } from "../connection-id.ts";
+import { SubtreeCounter } from "../tree/subtree-counter.ts";
 import { type TextKey, textKeyOf } from "../tree/text-key.ts";
 
 /**
@@ -28,6 +29,8 @@ type Paths = TextKey | Set<TextKey>;
  * connection, for cleaning up on close. A path with one watcher, the common case, needs no object of its own.
  */
 export class WatchTable {
+  /** Counts pairs of connection and path. */
+  readonly bySubtree: SubtreeCounter = new SubtreeCounter(() => this.#watchedPaths());
   readonly #watchersOf = new Map<TextKey, Watchers>();
   readonly #pathsOf = new Map<ConnectionId, Paths>();
   /** The original paths of the keys that `textKeyOf` has hashed. */
@@ -66,6 +69,19 @@ export class WatchTable {
     return this.#pathsOf.has(connection);
   }
 
+  /** The number of paths that the connection watches. */
+  pathCountOf(connection: ConnectionId): number {
+    const paths = this.#pathsOf.get(connection);
+    return typeof paths === "string" ? 1 : (paths?.size ?? 0);
+  }
+
+  /** Each path once for each of its watchers. */
+  *#watchedPaths(): Iterable<string> {
+    for (const [key, watchers] of this.#watchersOf)
+      for (let left = typeof watchers === "number" ? 1 : watchers.size; left > 0; left--)
+        yield this.#pathOf(key);
+  }
+
   /** Returns the mode bits of the connection on the path, or 0 if it does not watch the path. */
   modes(connection: ConnectionId, path: string): number {
     return this.#modes(connection, textKeyOf(path));
@@ -83,7 +99,7 @@ export class WatchTable {
     const key = textKeyOf(path);
     const before = this.#modes(connection, key);
     if (before === modes) return;
-    this.#count(path.length, before, modes);
+    this.#count(path, before, modes);
     if (before === 0 && key !== path) this.#longPaths.set(key, path);
     if (modes === 0) this.#removeWatcher(connection, key);
     else this.#putWatcher(connection, key, modes);
@@ -118,7 +134,7 @@ export class WatchTable {
     for (const [connection, modes] of watchers) {
       if ((modes & mode) === 0) continue;
       const left = modes & ~mode;
-      this.#count(path.length, modes, left);
+      this.#count(path, modes, left);
       if (left !== 0) {
         watchers.set(connection, left);
       } else {
@@ -135,7 +151,7 @@ export class WatchTable {
     if (paths === undefined) return;
     this.#pathsOf.delete(connection);
     for (const key of typeof paths === "string" ? [paths] : paths) {
-      this.#count(this.#pathOf(key).length, this.#modes(connection, key), 0);
+      this.#count(this.#pathOf(key), this.#modes(connection, key), 0);
       this.#removeWatcher(connection, key);
     }
   }
@@ -209,7 +225,9 @@ export class WatchTable {
     return this.#longPaths.get(key) ?? key;
   }
 
-  #count(pathChars: number, before: number, after: number): void {
+  #count(path: string, before: number, after: number): void {
+    const pathChars = path.length;
+    this.bySubtree.changed(path, Math.sign(after) - Math.sign(before));
     this.#dataCount += has(after, DATA_MODES) - has(before, DATA_MODES);
     this.#childCount += has(after, CHILD_MODES) - has(before, CHILD_MODES);
     const recursive = has(after, WatchMode.recursive) - has(before, WatchMode.recursive);

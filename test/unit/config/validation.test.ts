@@ -421,10 +421,10 @@ const TOLD: readonly (readonly [
     "nobody can log in by SASL: there is no JAAS file, and sasl.passwordFile is not set",
   ],
   [
-    `${STANDALONE}pathStats.enabled=true\npathStats.maxDepth=3\n`,
+    `${STANDALONE}messageTracker.Enabled=true\nmessageTracker.BufferSize=3\n`,
     {},
     "warn",
-    "pathStats.enabled, pathStats.maxDepth have no effect: path statistics is not part of this release yet",
+    "messageTracker.Enabled, messageTracker.BufferSize have no effect: this part of ensembles is not part of this release yet",
   ],
   [
     `${ENSEMBLE}tickTime=2000\ntickTime=3000\n`,

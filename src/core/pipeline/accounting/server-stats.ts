@@ -1,6 +1,8 @@
 import { Summary } from "../../../base/summary.ts";
+import type { LimitRule } from "../fairness/limit-rules.ts";
 import type { RequestObserver } from "./request-observer.ts";
 import { newCounters, type ServerCounterName } from "./server-counters.ts";
+import type { UsageObserver } from "./usage-observer.ts";
 
 /**
  * The machine's own numbers, under ZooKeeper's metric names (operations 3). Plain fields that are counted up on the
@@ -11,6 +13,12 @@ export class ServerStats {
    * Set by a host that traces requests. It is kept here because it outlives the roles of a member, as the numbers do.
    */
   observer: RequestObserver | undefined;
+  /** Set by the host, like {@link observer}. */
+  usage: UsageObserver | undefined;
+  /** The rules of `clientLimits`. The host may replace them between steps. */
+  limitRules: readonly LimitRule[] = [];
+  /** Watch events since the start. It is never reset. */
+  watchEventsSent = 0;
   /** Packets since the start or the last reset; the host adds what it answers itself (four-letter words). */
   packetsReceived = 0;
   packetsSent = 0;

@@ -28,6 +28,8 @@ const READING_UNCHANGED = Object.freeze({ pauseReading: NONE, resumeReading: NON
  * from a pool.
  */
 export class Outbox {
+  /** The number of the current turn. A turn ends with {@link take}. */
+  turn = 0;
   #append: LogEntry[] = [];
   #connections: Connection[] = [];
   /** Connections whose reading was paused or resumed in this turn, perhaps both. */
@@ -140,9 +142,9 @@ export class Outbox {
   }
 
   /** Pauses a connection as if its output were full, until the host has sent the output of this turn. */
-  postpone(connection: Connection): void {
+  postpone(connection: Connection, wasServed = false): void {
     this.setReading(connection, true);
-    this.#postponed.push(connection.id);
+    (wasServed ? this.#full : this.#postponed).push(connection.id);
   }
 
   event(event: MachineEvent): void {
@@ -152,6 +154,8 @@ export class Outbox {
 
   /** Returns everything collected so far and empties the outbox. */
   take(): Ready {
+    this.turn++;
+    const isAnyWaiting = this.#largeBytes + this.#postponed.length + this.#full.length > 0;
     const append = this.#append;
     const connections = this.#withheldEvents === undefined ? this.#connections : NONE;
     const events = this.#events;
@@ -166,7 +170,7 @@ export class Outbox {
       output: connections.length > 0 || this.#refused.length > 0 ? this.#outputs(connections) : NONE,
       pauseReading,
       resumeReading,
-      reportTaken: this.#largeBytes > 0 ? this.#takeWaiting() : NONE,
+      reportTaken: isAnyWaiting ? this.#takeWaiting() : NONE,
       events: events.length > 0 ? events : NONE,
     };
   }
@@ -199,7 +203,8 @@ export class Outbox {
   reuse(output: ConnectionOutput): void {
     const lent = output as LentOutput;
     const { writer } = lent;
-    if (writer === null) return;
+    // The host may also have sent an output of its own making.
+    if (!writer) return;
     lent.writer = null;
     if (this.#keptBytes + writer.capacity > BYTES_KEPT_MAX || this.#writers.length >= WRITERS_KEPT_MAX)
       return;

@@ -80,6 +80,7 @@ export class Replies {
   notify(connection: Connection, frame: Uint8Array): void {
     this.#outbox.writer(connection).writeRaw(frame);
     this.#countPacket(connection);
+    this.#stats.watchEventsSent++;
     this.#stats.counters.watch_bytes += frame.length - LENGTH_BYTES;
     this.#stats.countResponse(frame.length - LENGTH_BYTES);
   }

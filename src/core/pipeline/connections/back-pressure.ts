@@ -149,8 +149,8 @@ export class BackPressure {
 
   /** Resumes reading from the connection unless a limit still applies to it. */
   recheck(connection: Connection): void {
-    if (connection.phase !== "open" || connection.isOutputFull || this.#isTooMuch(connection)) return;
-    this.#outbox.setReading(connection, false);
+    if (connection.phase !== "open" || connection.isOutputFull || connection.isLimited) return;
+    if (!this.#isTooMuch(connection)) this.#outbox.setReading(connection, false);
   }
 
   #add(request: Request): void {

@@ -18,6 +18,7 @@ import type { Expiring } from "../../session/expiry-buckets.ts";
 import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../../session/session-tracker.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
 import { ConnectionStats } from "../accounting/connection-stats.ts";
+import { Share } from "../fairness/share.ts";
 import { RequestLoad } from "./request-load.ts";
 
 /**
@@ -37,6 +38,7 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   readonly certificate: CertificateNames | undefined;
   readonly establishedWallMs: number;
   readonly stats = new ConnectionStats();
+  readonly share = new Share();
 
   phase: ConnectionPhase = "handshake";
   /** Whether its ConnectRequest had the readOnly byte, so that the answer has it too. */
@@ -64,8 +66,10 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   /** The output of this turn, or null if there is none yet. */
   output: JuteWriter | null = null;
   isClosing = false;
-  /** Whether so much output is unsent that further reads wait for the client to receive it. */
+  /** Whether further reads wait for `outputTaken`: much output is unsent, or others have their turn first. */
   isOutputFull = false;
+  /** Whether requests are waiting in the `Limit` stage. */
+  isLimited = false;
   /** The time of its expiry bucket: the connection is closed if it stays idle until then. */
   expiresAtMs = 0;
   /** The idle time after which it is closed: the session timeout, or the limit for connections without a session. */

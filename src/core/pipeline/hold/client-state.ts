@@ -5,7 +5,7 @@ import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 
 /** The clients of a member, as they pass from one role to the next (decision 45). */
-export interface ClientState {
+export interface KeptClients {
   /** Each has its identities and its queue of unanswered requests. */
   readonly connections: readonly Connection[];
   /** The sessions of those connections, and all local ones. */
@@ -17,7 +17,7 @@ export interface ClientState {
 }
 
 /** Takes the clients out of a context, which must not be used afterwards. */
-export function exportClients(context: Context, inputs: readonly Input[]): ClientState {
+export function exportClients(context: Context, inputs: readonly Input[]): KeptClients {
   const { connections, sessions, watchEvents, offersBulkWrites } = context;
   return {
     connections: [...connections.byId.values()],
@@ -29,7 +29,7 @@ export function exportClients(context: Context, inputs: readonly Input[]): Clien
 }
 
 /** Puts the clients into a context that was created with their watches. Their queued requests are not counted yet. */
-export function importClients(context: Context, state: ClientState): void {
+export function importClients(context: Context, state: KeptClients): void {
   for (const session of state.sessions) context.sessions.adopt(session, context.turn.elapsedMs);
   for (const connection of state.connections) context.connections.adopt(connection);
 }

@@ -18,7 +18,7 @@ import { isResultOf, LeaderCommits } from "../sources/leader-commits.ts";
 import { Answer } from "../stages/answer.ts";
 import { Apply } from "../stages/apply.ts";
 import { AwaitTurn } from "../stages/await-turn.ts";
-import { type ClientState, exportClients, importClients } from "./client-state.ts";
+import { exportClients, importClients, type KeptClients } from "./client-state.ts";
 
 // These two are fractions of the session's timeout.
 /** The longest hold. A client pings after a third of silence and gives up after two, so a longer one would not help. */
@@ -60,7 +60,7 @@ export class HeldClients {
   #inputBytes = 0;
   #txns = 0;
 
-  constructor(options: MachineOptions, state: ClientState) {
+  constructor(options: MachineOptions, state: KeptClients) {
     this.#startedMs = options.startedAt.elapsedMs;
     this.#pipeline = pipelineOf(options, state);
     for (const connection of state.connections) this.#keep(connection);
@@ -184,7 +184,7 @@ export class HeldClients {
   }
 
   /** Ends the hold, and returns the clients for the next role. */
-  handOver(): ClientState {
+  handOver(): KeptClients {
     this.#closeOverdue();
     return exportClients(this.#pipeline.context, this.#inputs);
   }
@@ -206,7 +206,7 @@ export class HeldClients {
   }
 }
 
-function pipelineOf(options: MachineOptions, state: ClientState): Pipeline {
+function pipelineOf(options: MachineOptions, state: KeptClients): Pipeline {
   const context = new Context({ ...options, role: "follower", watches: state.watches });
   context.offersBulkWrites = state.offersBulkWrites;
   importClients(context, state);

@@ -1,7 +1,7 @@
 import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
-import { type ClientState, importClients } from "./client-state.ts";
+import { importClients, type KeptClients } from "./client-state.ts";
 
 /**
  * Lets a new role take over the clients that were held, and submits their unanswered requests again, in order. The
@@ -10,7 +10,7 @@ import { type ClientState, importClients } from "./client-state.ts";
  * @param next the stage after `CheckSession`, which these requests have passed already
  * @returns the number of writes among them
  */
-export function resubmit(context: Context, state: ClientState, next: Stage): number {
+export function resubmit(context: Context, state: KeptClients, next: Stage): number {
   const { connections, leases, outbox } = context;
   importClients(context, state);
   let writes = 0;

@@ -6,26 +6,33 @@ import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { Reads } from "../answers/reads.ts";
 import { type Connection, REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { readCost, writeCost } from "../fairness/request-cost.ts";
 import type { Stage } from "../stage.ts";
 
 /** The last stage of every chain: it executes reads and writes replies. */
 export class Answer implements Stage {
   readonly #context: Context;
   readonly #reads: Reads;
+  /** `ServerStats.watchEventsSent` after the previous txn. */
+  #eventsSent: number;
 
   constructor(context: Context) {
     this.#context = context;
     this.#reads = new Reads(context);
+    this.#eventsSent = context.stats.watchEventsSent;
   }
 
   take(request: Request): void {
     const { connection, operation, rejection, txn } = request;
+    const events = txn === null ? 0 : this.#takeEvents();
     // There is no one to reply to: the request is internal or came from another server's client.
     if (connection === null) return;
-    const { stats } = this.#context;
+    const { database, stats } = this.#context;
+    const { visits } = database.tree;
     const isRefused = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
     if (!isRefused) stats.countOperation(operation);
-    if (connection.phase === "closed") stats.counters.stale_replies++;
+    const isClosed = connection.phase === "closed";
+    if (isClosed) stats.counters.stale_replies++;
     else if (txn !== null) this.#answerWrite(request, connection, txn, isRefused);
     else if (isRefused) this.#refuse(request, connection);
     else if (operation.kind === "read") {
@@ -33,7 +40,27 @@ export class Answer implements Stage {
       this.#context.answerCounts.answered(request, connection, false);
       if (this.#context.outbox.becameFull(connection)) this.#context.pressure.outputFull(connection);
     } else this.#closeLocal(request, connection);
+    const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
+    const cost =
+      txn === null
+        ? readCost(request, replyBytes, database.tree.visits - visits)
+        : writeCost(request, txn.body, events);
+    this.#charge(request, connection, replyBytes, cost);
     stats.observer?.reached("reply", request);
+  }
+
+  /** Returns the number of watch events that the latest txn has fired. */
+  #takeEvents(): number {
+    const before = this.#eventsSent;
+    this.#eventsSent = this.#context.stats.watchEventsSent;
+    return this.#eventsSent - before;
+  }
+
+  #charge(request: Request, connection: Connection, replyBytes: number, cost: number): void {
+    const { clientLimits, fairShare, stats, turn } = this.#context;
+    fairShare.charge(connection, cost, request.txn !== null);
+    clientLimits.answered(request, replyBytes);
+    stats.usage?.served(request, connection, request.frame.length + replyBytes, cost, turn.elapsedMs);
   }
 
   /** Replies to a write whose txn has been applied. */

@@ -10,7 +10,7 @@ import type { Stage } from "../stage.ts";
 /**
  * Releases committed txns one at a time, in zxid order. Each is applied and answered, and then the requests queued
  * behind it in its session run, with nothing else in between (client-protocol 5.5). Reads also wait here while their
- * connection's output is full.
+ * connection's output is full, or while it has used up its share of time.
  */
 export class AwaitTurn implements Stage {
   readonly #context: Context;
@@ -86,6 +86,7 @@ export class AwaitTurn implements Stage {
     const { session } = connection;
     if (session !== null && sessions.touch(session, turn.elapsedMs)) leases?.active(session);
     this.#runReady(connection.queue);
+    this.#context.fairShare.pauseIfInDebt(connection);
     pressure.recheck(connection);
   }
 
@@ -93,10 +94,15 @@ export class AwaitTurn implements Stage {
   #runReady(queue: Fifo<Request>): void {
     for (let next = queue.peek(); next !== undefined && !next.isPending; next = queue.peek()) {
       const { connection } = next;
-      if (connection?.phase === "open" && !this.#context.pressure.admitsRead(connection)) return;
+      if (connection?.phase === "open" && !this.#admitsRead(next, connection)) return;
       queue.shift();
       this.#run(next);
     }
+  }
+
+  #admitsRead(request: Request, connection: Connection): boolean {
+    const { fairShare, pressure } = this.#context;
+    return pressure.admitsRead(connection) && fairShare.admitsRead(request, connection);
   }
 
   /** Runs the reads queued ahead of a write. They must not see its effect, so they run even if the output is full. */

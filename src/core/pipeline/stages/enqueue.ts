@@ -4,7 +4,7 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
-import type { Request } from "../connections/connection.ts";
+import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
 
@@ -31,7 +31,7 @@ export class Enqueue implements Stage {
       pressure.accepted(kept);
       this.#enqueue(kept);
       this.#next.take(kept);
-    } else if (connection === null || (connection.queue.length === 0 && pressure.admitsRead(connection))) {
+    } else if (connection === null || this.#mayRunNow(request, connection)) {
       this.#next.take(request);
     } else {
       const kept = request.keep();
@@ -39,6 +39,15 @@ export class Enqueue implements Stage {
       kept.queue = connection.queue;
       connection.queue.push(kept);
     }
+  }
+
+  #mayRunNow(request: Request, connection: Connection): boolean {
+    const { fairShare, pressure } = this.#context;
+    return (
+      connection.queue.length === 0 &&
+      pressure.admitsRead(connection) &&
+      fairShare.admitsRead(request, connection)
+    );
   }
 
   /** Whether the request has to wait for its txn to commit or for the leader to answer a sync. */

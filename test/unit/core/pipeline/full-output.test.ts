@@ -13,8 +13,12 @@ const get = encode(ustring, "/", int, 0);
 const set = (byte: number) => encode(ustring, "/", buffer, new Uint8Array(DATA_BYTES).fill(byte), int, -1);
 
 /** A harness whose clients take nothing, with data on "/" and one client. */
-function start(server: object = {}): { harness: CoreHarness; client: Client } {
-  const harness = new CoreHarness({ server });
+function start(server: { limits?: object; sessionlessCnxnTimeoutMs?: number } = {}): {
+  harness: CoreHarness;
+  client: Client;
+} {
+  // The sharing of time is off, because it would make the reads wait before their output is full.
+  const harness = new CoreHarness({ server: { ...server, limits: { sliceMicros: 0, ...server.limits } } });
   harness.autoTake = false;
   const client = harness.connect(10_000);
   client.call(OpCode.setData, set(1));

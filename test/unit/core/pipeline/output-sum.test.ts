@@ -12,7 +12,8 @@ const MIB = 1024 * 1024;
 const read = (xid: number) => requestBytes(xid, OpCode.getData, GetDataRequest, { path: "/", watch: false });
 
 function withLargeRoot(): CoreHarness {
-  const harness = new CoreHarness();
+  // The sharing of time is off, because it would end a turn long before this bound.
+  const harness = new CoreHarness({ server: { limits: { sliceMicros: 0 } } });
   const data = new Uint8Array(1_000_000);
   harness.connect().callRecord(OpCode.setData, SetDataRequest, { path: "/", data, version: -1 });
   harness.autoTake = false;

@@ -1,0 +1,221 @@
+import { identityNameOf } from "../../auth/auth-scheme.ts";
+import { isInPrefix, parseIpAddress, parseIpPrefix } from "../../auth/ip-address.ts";
+import type { DataTree } from "../../tree/data-tree.ts";
+import { isInSubtree } from "../../tree/subtree-counter.ts";
+import type { WatchManager } from "../../watch/watch-manager.ts";
+import type { ServerStats } from "../accounting/server-stats.ts";
+import type { Connection, Request } from "../connections/connection.ts";
+import type { Turn } from "../turn.ts";
+import { Allowance } from "./allowance.ts";
+import type { LimitedResource, LimitRule } from "./limit-rules.ts";
+import { partsOfRequest, type RequestPart } from "./request-paths.ts";
+
+/** How often what closed connections have left behind is removed. */
+const SWEEP_MS = 1000;
+
+/** What a request takes from one allowance. */
+interface Claim {
+  readonly allowance: Allowance;
+  readonly requests: number;
+  readonly watches: number;
+  readonly ephemerals: number;
+}
+
+/** The limit that keeps a request from being admitted. */
+export interface Shortage {
+  readonly rule: LimitRule;
+  readonly resource: LimitedResource;
+}
+
+/** The dependencies of {@link ClientLimits}. */
+export interface ClientLimitsDeps {
+  readonly tree: DataTree;
+  readonly watches: WatchManager;
+  readonly connections: ReadonlyMap<number, Connection>;
+  readonly stats: ServerStats;
+  readonly turn: Turn;
+}
+
+/** Keeps the accounts of `clientLimits`. The stage `Limit` makes requests wait for them. */
+export class ClientLimits {
+  readonly #deps: ClientLimitsDeps;
+  #rules: readonly LimitRule[] = [];
+  #subtrees: Allowance[] = [];
+  /** Those of identities and addresses, by the rule's index and the name. */
+  readonly #allowances = new Map<string, Allowance>();
+  readonly #members = new Map<Connection, { readonly ids: Connection["ids"]; readonly of: Allowance[] }>();
+  /** The claims of waiting requests, so that a large multi is decoded only once. */
+  #waiting = new WeakMap<Request, readonly Claim[]>();
+  readonly #admitted = new Map<Request, readonly Claim[]>();
+  #sweepAtMs = 0;
+
+  constructor(deps: ClientLimitsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether there are any rules. It also picks up rules that the host has changed, so call it before the others. */
+  isActive(): boolean {
+    const { limitRules } = this.#deps.stats;
+    if (limitRules !== this.#rules) this.#adopt(limitRules);
+    return limitRules.length > 0;
+  }
+
+  #adopt(rules: readonly LimitRule[]): void {
+    const { connections, tree, turn, watches } = this.#deps;
+    this.#rules = rules;
+    const ofSubtrees = rules.filter(({ scope }) => scope === "subtree");
+    this.#subtrees = ofSubtrees.map((rule) => new Allowance(rule, turn.elapsedMs));
+    for (const counter of [tree.ephemeralsBySubtree, watches.bySubtree])
+      counter.keepOnly(ofSubtrees.map(({ name }) => name));
+    this.#allowances.clear();
+    this.#members.clear();
+    this.#admitted.clear();
+    this.#waiting = new WeakMap();
+    if (rules.length === 0) return;
+    for (const connection of connections.values()) if (connection.phase === "open") this.join(connection);
+  }
+
+  /** Makes the connection's watches and ephemerals count. Returns the allowances of its address and identities. */
+  join(connection: Connection): readonly Allowance[] {
+    const member = this.#members.get(connection);
+    if (member?.ids === connection.ids) return member.of;
+    if (member === undefined) this.#sweep();
+    const of = this.#rules.flatMap((rule, at) =>
+      namesUnder(rule, connection).map((name) => this.#allowance(rule, `${at} ${name}`)),
+    );
+    for (const allowance of of) {
+      allowance.connections.add(connection);
+      if (connection.session !== null) allowance.sessions.add(connection.session);
+    }
+    this.#members.set(connection, { ids: connection.ids, of });
+    return of;
+  }
+
+  #allowance(rule: LimitRule, key: string): Allowance {
+    const allowance = this.#allowances.get(key) ?? new Allowance(rule, this.#deps.turn.elapsedMs);
+    this.#allowances.set(key, allowance);
+    return allowance;
+  }
+
+  /** Takes what a kept request needs and returns undefined, or takes nothing and returns what is short. */
+  admit(request: Request, connection: Connection): Shortage | undefined {
+    this.#sweep();
+    const claims = this.#waiting.get(request) ?? this.#claimsOf(request, connection);
+    for (const claim of claims) {
+      const resource = this.#shortResource(claim);
+      if (resource === undefined) continue;
+      this.#waiting.set(request, claims);
+      return { rule: claim.allowance.rule, resource };
+    }
+    for (const { allowance, requests, watches, ephemerals } of claims) {
+      allowance.requests -= requests;
+      allowance.bytes -= request.frame.length;
+      allowance.reserved.watches += watches;
+      allowance.reserved.ephemerals += ephemerals;
+    }
+    if (claims.length > 0) this.#admitted.set(request, claims);
+    return undefined;
+  }
+
+  /** Charges the reply. The request's watches and ephemerals now exist, or never will. */
+  answered(request: Request, replyBytes: number): void {
+    const claims = this.#admitted.size === 0 ? undefined : this.#admitted.get(request);
+    if (claims === undefined) return;
+    this.#admitted.delete(request);
+    for (const { allowance, watches, ephemerals } of claims) {
+      allowance.bytes -= replyBytes;
+      allowance.reserved.watches -= watches;
+      allowance.reserved.ephemerals -= ephemerals;
+    }
+  }
+
+  #claimsOf(request: Request, connection: Connection): Claim[] {
+    const own = this.join(connection);
+    if (own.length + this.#subtrees.length === 0) return [];
+    const parts = partsOfRequest(request);
+    const claims = own.map((allowance) => this.#claim(allowance, parts, connection));
+    for (const allowance of this.#subtrees) {
+      const inside = parts.filter(({ path }) => path !== undefined && isInSubtree(path, allowance.rule.name));
+      if (inside.length > 0) claims.push(this.#claim(allowance, inside, connection));
+    }
+    return claims;
+  }
+
+  #claim(allowance: Allowance, parts: readonly RequestPart[], { id }: Connection): Claim {
+    const claim = { allowance, requests: parts.length, watches: 0, ephemerals: 0 };
+    for (const { path = "", adds } of parts) {
+      if (adds === "ephemerals") claim.ephemerals++;
+      else if (adds === "watches" && !this.#deps.watches.isWatching(id, path)) claim.watches++;
+    }
+    return claim;
+  }
+
+  #shortResource(claim: Claim): LimitedResource | undefined {
+    const { allowance } = claim;
+    allowance.refill(this.#deps.turn.elapsedMs);
+    if (allowance.requests < 1) return "requests";
+    if (allowance.bytes < 1) return "bytes";
+    if (!this.#hasRoom(claim, "watches")) return "watches";
+    return this.#hasRoom(claim, "ephemerals") ? undefined : "ephemerals";
+  }
+
+  #hasRoom(claim: Claim, resource: "watches" | "ephemerals"): boolean {
+    const { allowance } = claim;
+    const max = allowance.rule.max[resource];
+    if (claim[resource] === 0 || max === Number.POSITIVE_INFINITY) return true;
+    const used = resource === "watches" ? this.#watchesOf(allowance) : this.#ephemeralsOf(allowance);
+    return used + allowance.reserved[resource] + claim[resource] <= max;
+  }
+
+  #watchesOf({ rule, connections }: Allowance): number {
+    const { watches } = this.#deps;
+    let count = rule.scope === "subtree" ? watches.bySubtree.count(rule.name) : 0;
+    for (const { id } of connections) count += watches.pathCountOf(id);
+    return count;
+  }
+
+  #ephemeralsOf({ rule, sessions }: Allowance): number {
+    const { tree } = this.#deps;
+    let count = rule.scope === "subtree" ? tree.ephemeralsBySubtree.count(rule.name) : 0;
+    for (const { id } of sessions) count += tree.ephemeralCountOf(id);
+    return count;
+  }
+
+  #sweep(): void {
+    const { tree, turn } = this.#deps;
+    if (turn.elapsedMs < this.#sweepAtMs) return;
+    this.#sweepAtMs = turn.elapsedMs + SWEEP_MS;
+    for (const request of this.#admitted.keys())
+      if (request.connection?.phase === "closed") this.answered(request, 0);
+    for (const [connection, { of }] of this.#members) {
+      if (connection.phase !== "closed") continue;
+      this.#members.delete(connection);
+      for (const { connections } of of) connections.delete(connection);
+    }
+    for (const [key, allowance] of this.#allowances) {
+      // A session without a connection counts for as long as it has ephemerals, so a crash loop cannot pile them up.
+      for (const session of allowance.sessions)
+        if (session.connection === 0 && tree.ephemeralCountOf(session.id) === 0)
+          allowance.sessions.delete(session);
+      allowance.refill(turn.elapsedMs);
+      if (allowance.isUnused) this.#allowances.delete(key);
+    }
+  }
+}
+
+/**
+ * The names under which a rule counts a connection. That of an identity includes the hash of a digest password, because
+ * anybody may authenticate with another's user name and a wrong password, and must not use up that user's allowance.
+ */
+function namesUnder({ scope, name }: LimitRule, { ids, peerAddress }: Connection): string[] {
+  if (scope === "subtree") return [];
+  if (scope === "identity") {
+    const matching = ids.filter((id) =>
+      name === "*" ? identityNameOf(id) !== undefined : identityNameOf(id) === name,
+    );
+    return matching.map(({ scheme, id }) => `${scheme}:${id}`);
+  }
+  if (name === "*") return [peerAddress];
+  const address = parseIpAddress(peerAddress);
+  return address !== undefined && isInPrefix(address, parseIpPrefix(name)!) ? [name] : [];
+}

@@ -1,0 +1,119 @@
+import { OpCode } from "../../../protocol/opcode.ts";
+import type { DataTree } from "../../tree/data-tree.ts";
+import type { ServerStats } from "../accounting/server-stats.ts";
+import type { Outbox } from "../answers/outbox.ts";
+import type { BackPressure } from "../connections/back-pressure.ts";
+import type { Connection, Request } from "../connections/connection.ts";
+import type { Turn } from "../turn.ts";
+import { expectedCost } from "./request-cost.ts";
+import type { Share } from "./share.ts";
+
+// These three are multiples of the slice.
+/** A read of this cost is long. */
+const LONG_READ = 1 / 10;
+/** No long read starts in a turn in which the long reads of all clients have cost this much. */
+const LONG_READS_PER_TURN = 2;
+/** In a turn that has cost this much, each connection gets only one read. */
+const FULL_TURN = 40;
+
+/** However long the turns are, a debt is dropped this long after twice its own time. Clients time out on silence. */
+const DEBT_EXTRA_MS = 100;
+
+/** The dependencies of {@link FairShare}. */
+export interface FairShareDeps {
+  /** `fairness.sliceMicros`; 0 = off. */
+  readonly slice: number;
+  readonly tree: DataTree;
+  readonly outbox: Outbox;
+  readonly pressure: BackPressure;
+  readonly stats: ServerStats;
+  readonly turn: Turn;
+}
+
+/**
+ * Shares the server's time among connections by deficit round robin (docs/overload.md). Each may use one slice of cost
+ * in each turn of the host. One that has used more waits until later turns have paid that off, or until nobody else has
+ * work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
+ *
+ * A request is never split, so its result is atomic. A connection waits exactly as if its output were full: its reads
+ * stay in its queue, its socket is not read, and the host reports `outputTaken` after the turn.
+ */
+export class FairShare {
+  readonly #deps: FairShareDeps;
+  readonly #outbox: Outbox;
+  readonly #slice: number;
+  #turn = -1;
+  #turnCost = 0;
+  #longReadsCost = 0;
+  /** The first turn after the latest one without any work. Older debts are void. */
+  #busySince = 0;
+
+  constructor(deps: FairShareDeps) {
+    this.#deps = deps;
+    this.#outbox = deps.outbox;
+    this.#slice = deps.slice || Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether a read may run now. If not, its connection waits. */
+  admitsRead(request: Request, connection: Connection): boolean {
+    const { share } = connection;
+    this.#update(share);
+    const slice = this.#slice;
+    if (share.debt < slice && this.#turnCost < slice * LONG_READS_PER_TURN) return true;
+    if (request.operation.type === OpCode.ping || connection.phase !== "open") return true;
+    if (share.debt < slice && this.#hasRoomFor(request, share)) return true;
+    this.#wait(connection);
+    return false;
+  }
+
+  #hasRoomFor(request: Request, share: Share): boolean {
+    const slice = this.#slice;
+    if (this.#turnCost >= slice * FULL_TURN && share.servedTurn === this.#turn) return false;
+    if (this.#longReadsCost < slice * LONG_READS_PER_TURN) return true;
+    return expectedCost(request, this.#deps.tree) < slice * LONG_READ;
+  }
+
+  /** Records the cost of an answered request. */
+  charge(connection: Connection, cost: number, isWrite: boolean): void {
+    const { share } = connection;
+    this.#update(share);
+    share.debt += cost;
+    share.servedTurn = this.#turn;
+    share.servedAtMs = this.#deps.turn.elapsedMs;
+    this.#turnCost += cost;
+    // A write cannot wait once it has been read, so further ones are left in the socket.
+    if (isWrite) this.pauseIfInDebt(connection);
+    else if (cost >= this.#slice * LONG_READ) this.#longReadsCost += cost;
+  }
+
+  /** Makes the connection wait if it has used up its slice. */
+  pauseIfInDebt(connection: Connection): void {
+    this.#update(connection.share);
+    if (connection.share.debt >= this.#slice && connection.phase === "open" && !connection.isOutputFull)
+      this.#wait(connection);
+  }
+
+  #wait(connection: Connection): void {
+    const { pressure } = this.#deps;
+    this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn);
+    pressure.outputFull(connection);
+  }
+
+  #update(share: Share): void {
+    const { turn } = this.#outbox;
+    if (turn !== this.#turn) this.#begin(turn);
+    if (share.turn === turn) return;
+    const turns = turn - share.turn;
+    share.turn = turn;
+    const isVoid =
+      share.servedTurn < this.#busySince ||
+      this.#deps.turn.elapsedMs - share.servedAtMs > DEBT_EXTRA_MS + (2 * share.debt) / 1000;
+    share.debt = isVoid ? 0 : Math.max(0, share.debt - turns * this.#slice);
+  }
+
+  #begin(turn: number): void {
+    if (this.#turnCost === 0 || turn > this.#turn + 1) this.#busySince = turn;
+    this.#turn = turn;
+    this.#turnCost = this.#longReadsCost = 0;
+  }
+}

@@ -1,0 +1,145 @@
+import { leadersOf, sumBy, type TopTraffic, type TrafficUsage, totalOf } from "../../../admin/top-traffic.ts";
+import type { Clock, Log, Timer } from "../../../base/ports.ts";
+import type { Config } from "../../../config/config.ts";
+import type { UsageObserver } from "../../../core/pipeline/accounting/usage-observer.ts";
+import type { Connection, Request } from "../../../core/pipeline/connections/connection.ts";
+import { OpCode, opName } from "../../../protocol/opcode.ts";
+import { CostSampler } from "./cost-sampler.ts";
+import { PathStats } from "./path-stats.ts";
+import { coarserPath, identityLabel, pathLabel } from "./request-labels.ts";
+import { TimeSlots } from "./time-slots.ts";
+import { type UsageRow, UsageTable } from "./usage-table.ts";
+
+const SLOTS = 6;
+const SLOT_MS = 10_000;
+/** After a request of this cost, the time of the turn's start is too old to tell how long the request took. */
+const COST_TO_READ_CLOCK = 100;
+/** When the disk stalls, every write is slow. The log gets this many lines a second, and the number of the others. */
+const SLOW_LINES_MAX = 10;
+
+/** The usage during one slot of time. */
+class Slot {
+  total: TrafficUsage = totalOf([]);
+  readonly clients = new UsageTable<{ address: string; identity: string }>();
+  readonly sessions = new UsageTable<{ session: string; address: string; port: number; identity: string }>();
+  readonly paths = new UsageTable(coarserPath);
+}
+
+interface MeterPorts {
+  readonly clock: Clock;
+  readonly timer: Timer;
+  readonly log: Log;
+}
+
+/** Finds the clients and paths that cause the most load, and logs slow requests (docs/overload.md). */
+export class TrafficMeter implements UsageObserver {
+  readonly #ports: MeterPorts;
+  readonly #pathOptions: Config["metrics"]["pathStats"];
+  readonly #slowMs: number;
+  readonly #startedMs: number;
+  readonly #sampler = new CostSampler();
+  readonly #slots = new TimeSlots(SLOTS, SLOT_MS, () => new Slot());
+  readonly #pathStats: PathStats | undefined;
+  #slowSecond = 0;
+  #slowLines = 0;
+  #slowOmitted = 0;
+
+  constructor({ metrics, requests }: Pick<Config, "metrics" | "requests">, ports: MeterPorts) {
+    this.#ports = ports;
+    this.#pathOptions = metrics.pathStats;
+    this.#slowMs = requests.slowRequestThresholdMs || Number.POSITIVE_INFINITY;
+    this.#startedMs = ports.clock.now().elapsedMs;
+    this.#pathStats = metrics.pathStats.isEnabled ? new PathStats(metrics.pathStats) : undefined;
+  }
+
+  served(request: Request, connection: Connection, bytes: number, cost: number, nowMs: number): void {
+    const weight = this.#sampler.weightOf(cost, nowMs);
+    if (weight > 0) {
+      const usage = { requests: weight, bytes: weight * bytes, time_ms: (weight * cost) / 1000 };
+      this.#count(request, connection, usage, this.#slots.at(nowMs));
+    }
+    this.#pathStats?.count(request, nowMs);
+    const endMs = cost < COST_TO_READ_CLOCK ? nowMs : this.#ports.clock.now().elapsedMs;
+    if (endMs - request.receivedAtMs >= this.#slowMs) this.#logSlow(request, connection, bytes, cost, endMs);
+  }
+
+  #count(request: Request, connection: Connection, usage: TrafficUsage, slot: Slot): void {
+    const { peerAddress: address, peerPort: port } = connection;
+    const identity = identityLabel(connection.ids);
+    const session = String(connection.sessionId);
+    slot.total = totalOf([slot.total, usage]);
+    slot.clients.add(`${address} ${identity}`, { address, identity }, usage);
+    slot.sessions.add(`${session} ${identity}`, { session, address, port, identity }, usage);
+    const path = pathLabel(request, this.#pathOptions.depthMax);
+    if (path !== undefined) slot.paths.add(path, undefined, usage);
+  }
+
+  #logSlow(request: Request, connection: Connection, bytes: number, cost: number, endMs: number): void {
+    const { type } = request.operation;
+    // A ping is slow only because of the request before it.
+    if (type === OpCode.ping) return;
+    const second = Math.floor(endMs / 1000);
+    if (second > this.#slowSecond) this.#slowLines = 0;
+    this.#slowSecond = Math.max(second, this.#slowSecond);
+    if (++this.#slowLines > SLOW_LINES_MAX) {
+      this.#slowOmitted++;
+      return;
+    }
+    const fields = {
+      session: String(connection.sessionId),
+      peer: `${connection.peerAddress}:${connection.peerPort}`,
+      identity: identityLabel(request.ids) || undefined,
+      operation: opName(type),
+      path: pathLabel(request, Number.POSITIVE_INFINITY),
+      bytes,
+      elapsedMs: Math.round(endMs - request.receivedAtMs),
+      workMs: Math.round(cost) / 1000,
+      omitted: this.#slowOmitted || undefined,
+    };
+    this.#slowOmitted = 0;
+    this.#ports.log.info(fields, "slow request");
+  }
+
+  /** The `limit` top entries by each measure, during the last 50 to 60 seconds. */
+  top(limit: number): TopTraffic {
+    const nowMs = this.#ports.clock.now().elapsedMs;
+    const slots = this.#slots.values(nowMs);
+    const leaders = <Label>(rows: UsageRow<Label>[], keyOf = ({ key }: UsageRow<Label>) => key) =>
+      leadersOf(sumBy(rows, keyOf), limit);
+    const clients = leaders(slots.flatMap((slot) => [...slot.clients.rows]));
+    // A session that has logged in meanwhile has two rows. The later one has its identity.
+    const sessions = leaders(
+      slots.flatMap((slot) => [...slot.sessions.rows]),
+      ({ label }) => label.session,
+    );
+    const paths = leaders(slots.flatMap((slot) => [...slot.paths.rows]));
+    return {
+      window_ms: Math.max(1, Math.round(nowMs - Math.max(this.#startedMs, this.#slots.startMs(nowMs)))),
+      total: rounded(totalOf(slots.map(({ total }) => total))),
+      clients: clients.map((row) => ({ ...row.label, ...rounded(row) })),
+      sessions: sessions.map((row) => ({ ...row.label, ...rounded(row) })),
+      paths: paths.map((row) => ({ path: row.key, ...rounded(row) })),
+    };
+  }
+
+  /** Starts the reports of `pathStats.enabled`, if that is set. Returns a function that stops them. */
+  startReports(): () => void {
+    const { clock, timer, log } = this.#ports;
+    const stats = this.#pathStats;
+    if (stats === undefined) return () => {};
+    const report = (): void => {
+      stats.report(log, clock.now().elapsedMs);
+      cancel = timer.after(this.#pathOptions.delayMs, report);
+    };
+    let cancel = timer.after(this.#pathOptions.initialDelayMs, report);
+    return () => cancel();
+  }
+}
+
+function rounded({ requests, bytes, time_ms }: TrafficUsage): TrafficUsage {
+  return {
+    requests: Math.round(requests),
+    bytes: Math.round(bytes),
+    time_ms: Math.round(time_ms * 1000) / 1000,
+  };
+}
