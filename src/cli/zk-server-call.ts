@@ -37,10 +37,25 @@ export async function callZkServer(
   args: readonly string[],
   variables: Variables,
   output: Output,
+  caller: "script" | "menagerie" = "script",
 ): Promise<number> {
   const call = parseCall(args);
   const environment = scriptEnvironment(call, variables);
-  for (const line of [...environment.jmxLines, `Using config: ${environment.configFile}`])
+  if (
+    caller === "menagerie" &&
+    !NEEDS_NO_CONFIG.has(call.verb ?? "") &&
+    !existsSync(environment.configFile)
+  ) {
+    const other = call.verb === "status" ? " To query a running server, use: menagerie status" : "";
+    output.err(
+      `${environment.configFile}: no such file. Name one, as in: menagerie server ${call.verb} ./zoo.cfg.${other}\n`,
+    );
+    return 1;
+  }
+  for (const line of [
+    ...(caller === "script" ? environment.jmxLines : []),
+    `Using config: ${environment.configFile}`,
+  ])
     output.err(`${line}\n`);
   const load = isServerVerb(call.verb) ? VERBS[call.verb ?? ""] : undefined;
   if (load === undefined) {

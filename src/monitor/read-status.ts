@@ -53,6 +53,11 @@ export async function readByCommands(member: Member): Promise<Reading> {
   };
 }
 
+/** The number of znodes. The servers report one more, because Apache counts the root twice. */
+export function znodeCountOf(numbers: Readonly<Record<string, number>> | undefined): number | undefined {
+  return numbers?.znode_count === undefined ? undefined : numbers.znode_count - 1;
+}
+
 /** Reads a member through four-letter words. `srvr` is enough, which is the only word that servers allow by default. */
 export async function readByWords(member: Member): Promise<Reading> {
   const text = await askWord(member, "srvr").catch((error: Error) => error);

@@ -78,17 +78,26 @@ export function parseExport(text: string, name: string): SubtreeExport {
     throw new ImportError(`${name}: unreadable must be a number`);
   const paths = new Set<string>();
   for (const [index, znode] of znodes.entries()) {
-    const fault = issueOf(znode ?? {}) ?? (paths.has(znode.path) ? "the path occurs twice" : undefined);
-    const path = typeof znode?.path === "string" ? ` (${JSON.stringify(znode.path)})` : "";
+    const fault =
+      issueOf(znode ?? {}, foreign?.aclRule) ?? (paths.has(znode.path) ? "the path occurs twice" : undefined);
+    const path =
+      typeof znode?.path === "string"
+        ? ` (${JSON.stringify(foreign ? absolutePath(root, znode.path) : znode.path)})`
+        : "";
     if (fault !== undefined) throw new ImportError(`${name}, znode ${index + 1}${path}: ${fault}`);
     paths.add(znode.path);
   }
   return { root, unreadable, znodes: sortedByPath(znodes) };
 }
 
-function issueOf({ path, data, dataBase64, acl }: Record<string, unknown>): string | undefined {
+function issueOf(
+  { path, data, dataBase64, acl }: Record<string, unknown>,
+  aclRule?: string,
+): string | undefined {
   if (typeof path !== "string" || path === "/") return 'path must be "" for the root, or a path below it';
-  return (path === "" ? undefined : validatePath(path)) ?? dataIssue(data, dataBase64) ?? aclIssue(acl);
+  return (
+    (path === "" ? undefined : validatePath(path)) ?? dataIssue(data, dataBase64) ?? aclIssue(acl, aclRule)
+  );
 }
 
 /** Says why the data fields of a znode cannot be decoded without loss, or returns undefined if they can. */
@@ -103,9 +112,11 @@ export function dataIssue(data: unknown, dataBase64: unknown): string | undefine
   return data !== null && /\p{Surrogate}/u.test(data) ? "data has an unpaired surrogate" : undefined;
 }
 
-function aclIssue(acl: unknown): string | undefined {
+function aclIssue(
+  acl: unknown,
+  wanted = "acl must be a list of scheme:id:perms, with perms from cdrwa",
+): string | undefined {
   if (acl === undefined) return undefined;
-  const wanted = "acl must be a list of scheme:id:perms, with perms from cdrwa";
   if (!Array.isArray(acl) || acl.length === 0) return wanted;
   const wrong = acl.findIndex((entry) => typeof entry !== "string" || splitAclEntry(entry) === undefined);
   return wrong < 0 ? undefined : `${wanted}, and entry ${wrong + 1} is not`;

@@ -8,17 +8,31 @@ interface Converted {
   readonly acl: unknown;
 }
 
+interface ForeignExport {
+  readonly root: string;
+  readonly znodes: Converted[];
+  /** What that tool's ACLs look like, for messages. */
+  readonly aclRule: string;
+}
+
+const ZOONAVIGATOR_ACL = "acl must be a list of objects with scheme, id and a list of permissions";
+const ZK_SHELL_ACL = "acls must be a list of objects with perms from 0 to 31, and an id with scheme and id";
+
 type Json = Readonly<Record<string, unknown>>;
 
 /** The permissions in the order of their bits. */
 const PERMISSIONS = ["read", "write", "create", "delete", "admin"];
 
 /** Converts an export of ZooNavigator or zk-shell. Returns undefined for any other value. */
-export function convertForeignExport(value: unknown): { root: string; znodes: Converted[] } | undefined {
+export function convertForeignExport(value: unknown): ForeignExport | undefined {
   if (Array.isArray(value))
-    return value.some((tree) => isObject(tree) && "h" in tree) ? rooted(fromZooNavigator(value)) : undefined;
+    return value.some((tree) => isObject(tree) && "h" in tree)
+      ? { ...rooted(fromZooNavigator(value)), aclRule: ZOONAVIGATOR_ACL }
+      : undefined;
   if (!isObject(value) || "format" in value) return undefined;
-  return Object.keys(value).some((key) => key.startsWith("/")) ? rooted(fromZkShell(value)) : undefined;
+  return Object.keys(value).some((key) => key.startsWith("/"))
+    ? { ...rooted(fromZkShell(value)), aclRule: ZK_SHELL_ACL }
+    : undefined;
 }
 
 /** A list of trees. Each has its znode in `h` and its subtrees in `t`. */

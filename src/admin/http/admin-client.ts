@@ -60,7 +60,7 @@ export async function fetchCommand(
     response?.destroy();
     const { message, code } = error as NodeJS.ErrnoException;
     const reason = signal.aborted ? `no answer within ${timeoutMs} ms` : message || code;
-    throw new Error(`The AdminServer at ${url.origin} cannot be asked: ${reason}`, { cause: error });
+    throw new Error(`The AdminServer at ${url.origin} did not respond: ${reason}`, { cause: error });
   } finally {
     tcp?.destroy();
   }

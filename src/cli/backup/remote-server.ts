@@ -9,7 +9,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 
 const JSON_BYTES_MAX = 1024 * 1024;
 const NAME_THE_SERVER =
-  "Name an AdminServer (not a client port) with --admin, or a directory with --data-dir";
+  "Name a client port with --server, an AdminServer with --admin, or a directory with --data-dir";
 const CHECK_TLS = "Check --ca, --cert and --key, and that the server's certificate names this host";
 const OUTCOME_UNKNOWN = "The restore may still have taken effect: check that with --dry-run";
 
@@ -95,7 +95,7 @@ export class RemoteServer implements Source {
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
       const advice = /CERT|SSL|TLS|SIGNATURE/.test(code ?? "") ? CHECK_TLS : NAME_THE_SERVER;
-      throw this.#refused(`cannot be asked (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : advice}`);
+      throw this.#refused(`did not respond (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : advice}`);
     }
   }
 

@@ -7,7 +7,8 @@ export function serverSettings(folder: string): string {
   const stores = (prefix: string) =>
     `${prefix}.keyStore.location=${folder}/keystore.pem\n${prefix}.trustStore.location=${folder}/truststore.pem\n`;
   return `secureClientPort=${SECURE_PORT}
-${stores("ssl")}${stores("ssl.quorum")}# Apache's servers need these two, too:
+${stores("ssl")}# In production, take these two from a second CA (certs init --dir), so that no client can join the ensemble:
+${stores("ssl.quorum")}# Apache's servers need these two, too:
 authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider
 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory`;
 }

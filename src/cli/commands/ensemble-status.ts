@@ -1,5 +1,6 @@
 import { formatTable } from "../../base/table.ts";
 import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
+import { znodeCountOf } from "../../monitor/read-status.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
@@ -30,7 +31,7 @@ export function ensembleStatus({
         serverId,
         role,
         zxid,
-        numbers.znode_count,
+        znodeCountOf(numbers),
         numbers.num_alive_connections,
         version?.replace(/,.*/, ""),
       ].map((cell) => printable(String(cell ?? "-"))),

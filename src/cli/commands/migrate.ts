@@ -1,5 +1,6 @@
 import { basename, dirname, resolve } from "node:path";
 import { performance, sleep, wallMs } from "../../base/real-time.ts";
+import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
 import { BadInputError } from "../../tools/doctor/check.ts";
@@ -50,8 +51,9 @@ export function migratePlan(
     const observed = await observeServers(members, () => sleep(1000).then(() => 1));
     const states = await fleetOf(members, client).read();
     const assessment = makePlan({ states, observed, files, templates: options, accepted });
+    const hasSteps = observed.some((server) => isApache(server));
     const isPossible = assessment.blockers.length === 0;
-    const ending = isPossible ? await save(assessment.plan, options) : ["No plan was saved."];
+    const ending = isPossible ? await save(assessment.plan, options, hasSteps) : ["No plan was saved."];
     output.out(
       options.json
         ? `${JSON.stringify(assessment)}\n`
@@ -92,9 +94,13 @@ export function migrateRun(
   });
 }
 
-async function save(plan: Plan, { out, admin, clientConfiguration }: PlanOptions): Promise<string[]> {
+async function save(
+  plan: Plan,
+  { out, admin, clientConfiguration }: PlanOptions,
+  hasSteps: boolean,
+): Promise<string[]> {
   if (out === undefined)
-    return ["To have these steps taken for you, give the commands and --out. See --help."];
+    return hasSteps ? ["To have these steps taken for you, give the commands and --out. See --help."] : [];
   await new PlanDirectory(resolve(out)).create({
     ...plan,
     admin,

@@ -37,7 +37,8 @@ async function purgeAsAsked(args: readonly string[], variables: Variables, outpu
   const operands = [...configuredDirectories(configFile), ...given];
   const refused = (message = ""): number => {
     output.err(message);
-    output.out(USAGE);
+    if (variables.ZOOSCRIPT) output.out(USAGE);
+    else output.err("Usage: menagerie purge [--config DIR] [DATA_LOG_DIR [DATA_DIR]] -n COUNT\n");
     return 1;
   };
   if (operands.length < 3 && !existsSync(configFile))

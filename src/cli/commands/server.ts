@@ -42,7 +42,7 @@ export async function server(
   const properties = options.define.map((property) => `-D${property}`);
   if (isServerVerb(args[0])) {
     const flags = [variables.JVMFLAGS ?? "", ...properties].join(" ");
-    return callZkServer(args, { ...variables, JVMFLAGS: flags }, output);
+    return callZkServer(args, { ...variables, JVMFLAGS: flags }, output, "menagerie");
   }
   const flags = [...splitFlags(variables.SERVER_JVMFLAGS), ...splitFlags(variables.JVMFLAGS), ...properties];
   return isQuickstart ? quickstart(options, flags, output) : runServer(flags, args, output);

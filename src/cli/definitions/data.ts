@@ -1,6 +1,6 @@
 import type { SessionFlags } from "../data/session.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
-import { POINT_IN_TIME } from "../frame/flags.ts";
+import { CONNECTION_FLAGS, POINT_IN_TIME } from "../frame/flags.ts";
 import { wholeNumber } from "../frame/values.ts";
 import { historyCommand } from "./history.ts";
 import { acl, copy, create, importTree, PATH, remove, SESSION_FLAGS, set } from "./writes.ts";
@@ -12,6 +12,11 @@ const ROOT: ArgumentDefinition = {
 };
 const AT_FLAG: FlagDefinition = { syntax: "--at <time>", description: `read the past, at ${POINT_IN_TIME}` };
 const STAT_FLAG: FlagDefinition = { syntax: "-s, --stat", description: "also print the Stat" };
+const LINEARIZABLE_FLAG: FlagDefinition = {
+  syntax: "--linearizable",
+  description: "include every write that was acknowledged before, on any server",
+  conflicts: ["at"],
+};
 const RELEASED_WATCH_FLAG: FlagDefinition = {
   syntax: "-w",
   description: "has no effect, because the session ends with the command",
@@ -29,12 +34,13 @@ const get = historyCommand(
       STAT_FLAG,
       { syntax: "-b, --base64", description: "print the data as base64" },
       { syntax: "-x, --hex", description: "print the data as a hex dump" },
+      LINEARIZABLE_FLAG,
       RELEASED_WATCH_FLAG,
       AT_FLAG,
     ],
     examples: ["menagerie get /config/app", 'menagerie get /config/app --at "1h ago" --json'],
   },
-  ({ stat, base64, hex, at }) => ({ s: stat, b: base64, x: hex, at }),
+  ({ stat, base64, hex, at, linearizable }) => ({ l: linearizable, s: stat, b: base64, x: hex, at }),
 );
 
 const ls = historyCommand(
@@ -47,12 +53,13 @@ const ls = historyCommand(
     flags: [
       STAT_FLAG,
       { syntax: "-R, --recursive", description: "list the whole subtree, one path per line" },
+      LINEARIZABLE_FLAG,
       RELEASED_WATCH_FLAG,
       AT_FLAG,
     ],
     examples: ["menagerie ls /", "menagerie ls -R /config"],
   },
-  ({ stat, recursive, at }) => ({ s: stat, R: recursive, at }),
+  ({ stat, recursive, at, linearizable }) => ({ l: linearizable, s: stat, R: recursive, at }),
 );
 
 const tree = historyCommand(
@@ -137,25 +144,13 @@ const cli = defineCommand({
     },
   ],
   flags: [
-    {
-      syntax: "--server <servers>",
-      description: "client addresses (default: $MENAGERIE_SERVER or localhost:2181)",
-    },
+    ...CONNECTION_FLAGS,
     { syntax: "--timeout <ms>", description: "the session timeout (default: 30000)" },
-    {
-      syntax: "--client-configuration <file>",
-      description: "client properties for TLS and SASL",
-      complete: "file",
-    },
     { syntax: "-r", description: "accept a read-only server" },
     { syntax: "--json", description: "print JSON, one value per line" },
   ],
   examples: ["menagerie cli --server zk1:2181", "menagerie cli listquota /app"],
-  async run({ args, variables }) {
-    // Of several -server options the last one counts.
-    const server = variables.MENAGERIE_SERVER ? ["-server", variables.MENAGERIE_SERVER] : [];
-    return (await import("../shell/run-zk-cli.ts")).runZkCli([...server, ...args], variables);
-  },
+  run: async (invocation) => (await import("../data/shell-command.ts")).shellCommand(invocation),
 });
 
 /** The commands that read and write znodes. */

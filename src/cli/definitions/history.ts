@@ -69,6 +69,11 @@ const history = historyCommand(
       { syntax: "-R, --recursive", description: "include the znodes below it" },
       ...RANGE_FLAGS,
       { syntax: "--last <count>", description: "only the newest changes", parse: wholeNumber(0) },
+      {
+        syntax: "--all",
+        description: "on a terminal, list more than the newest 100 changes",
+        conflicts: ["last"],
+      },
     ],
     examples: ["menagerie history /config/app --last 20", 'menagerie history / -R --from "1h ago"'],
   },

@@ -51,7 +51,7 @@ function textOf(line: HistoryLine, paint: Painter): string[] {
     case "range": {
       const since = line.fromTime === undefined ? line.from : `${line.from} (${localTime(line.fromTime)})`;
       return [
-        `This covers the txns ${line.from === "0x0" ? "from the very first" : `after ${since}`} up to ${line.to}.`,
+        `Searched the transactions ${line.from === "0x0" ? "from the beginning" : `after ${since}`} up to ${line.to}.`,
       ];
     }
     case "znode":

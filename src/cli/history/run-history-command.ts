@@ -8,15 +8,22 @@ import {
 } from "../data/session.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
+import type { Output } from "../output.ts";
 import { plainConsole } from "../shell/output/console.ts";
 import { painter } from "../shell/output/painter.ts";
+import type { QueryHistory } from "./historical-context.ts";
 import { askFiles, type FileFlags } from "./query-files.ts";
 import { askServer } from "./query-server.ts";
 import { READS, runHistorical } from "./run-historical.ts";
 import type { HistoryCommandName } from "./usage.ts";
 
 /** The flags that say where a command reads the past. */
-export interface HistoryFlags extends SessionFlags, Partial<FileFlags> {}
+export interface HistoryFlags extends SessionFlags, Partial<FileFlags> {
+  readonly all?: boolean;
+}
+
+/** How many changes `history` lists on a terminal by default. A pipe gets all, as scripts expect. */
+const TERMINAL_CHANGES_MAX = 100;
 
 /**
  * Runs `history`, `diff`, `undo`, `get`, `ls`, `tree` or `export`, on a server or on its files.
@@ -30,6 +37,13 @@ export async function runHistoryCommand(
 ): Promise<number> {
   const { args, flags, variables, output } = invocation;
   const files = filesOf(name, flags);
+  const isLimited =
+    name === "history" &&
+    process.stdout.isTTY === true &&
+    !flags.json &&
+    !flags.all &&
+    (options.from ?? options.last) === undefined;
+  const limited = (ask: QueryHistory): QueryHistory => (isLimited ? newestOnly(ask, output) : ask);
   const shellArgs = [...Object.entries(options).flatMap(optionArgs), "--", ...args];
   const terminal = {
     console: plainConsole(output),
@@ -41,7 +55,12 @@ export async function runHistoryCommand(
   if (files !== undefined && flags.server === undefined)
     return withPlainErrors(async () => {
       const { signal } = new AbortController();
-      await runHistorical(name, shellArgs, { ...terminal, ask: askFiles(files), client: undefined, signal });
+      await runHistorical(name, shellArgs, {
+        ...terminal,
+        ask: limited(askFiles(files)),
+        client: undefined,
+        signal,
+      });
       return CliExit.ok;
     });
   return withSession(invocation, (context) => {
@@ -54,8 +73,20 @@ export async function runHistoryCommand(
     if (files !== undefined && parseConnectString(connection.connectString).chroot !== "")
       throw new CliError("The files have full paths, so --server must have no chroot");
     const ask = files === undefined ? askServer(connection.client, client, signal) : askFiles(files);
-    return runHistorical(name, shellArgs, { ...terminal, ask, client, signal });
+    return runHistorical(name, shellArgs, { ...terminal, ask: limited(ask), client, signal });
   });
+}
+
+function newestOnly(ask: QueryHistory, output: Output): QueryHistory {
+  return async function* (query) {
+    let count = 0;
+    for await (const line of ask({ ...query, last: TERMINAL_CHANGES_MAX })) {
+      if (line.type === "change") count++;
+      yield line;
+    }
+    if (count >= TERMINAL_CHANGES_MAX)
+      output.err(`These are the newest ${count} changes. For more, add --all, --last or --from.\n`);
+  };
 }
 
 function filesOf(name: HistoryCommandName, flags: HistoryFlags): FileFlags | undefined {

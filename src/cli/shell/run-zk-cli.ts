@@ -1,5 +1,6 @@
 import { connectLazily } from "../../client/connect.ts";
 import { ZooKeeperError } from "../../client/errors.ts";
+import type { ConnectOptions } from "../../client/options.ts";
 import { type Output, processOutput } from "../output.ts";
 import { CommandError, ShellExit } from "./command-error.ts";
 import { plainConsole } from "./output/console.ts";
@@ -13,6 +14,9 @@ import { Shell, type ShellOptions } from "./shell.ts";
 import { terminalPrompt } from "./terminal/terminal-prompt.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
+
+/** What `menagerie cli` adds to the client properties. */
+type ShellAccess = Pick<ConnectOptions, "tls" | "auth">;
 
 /** The shell's input and output. */
 export interface ShellStreams {
@@ -43,11 +47,12 @@ export async function runZkCli(
   args: readonly string[],
   variables: Variables,
   streams: ShellStreams = processStreams(),
+  access: ShellAccess = {},
 ): Promise<number> {
   const parsed = readArguments(args);
   try {
     if (parsed.isHelp) return await showHelp(streams.output);
-    return await runShell(parsed, variables, streams);
+    return await runShell(parsed, variables, streams, access);
   } catch (error) {
     if (!(error instanceof CommandError || error instanceof ZooKeeperError)) throw error;
     streams.output.err(`${error.message}\n`);
@@ -65,6 +70,7 @@ async function runShell(
   parsed: ProgramArguments,
   variables: Variables,
   streams: ShellStreams,
+  { tls, auth }: ShellAccess,
 ): Promise<number> {
   const { output } = streams;
   if (!parsed.isJson) output.out(`Connecting to ${parsed.server}\n`);
@@ -76,7 +82,14 @@ async function runShell(
   };
   const ignore = (key: string): void => output.err(`Ignored: ${key}\n`);
   const { options, timeoutMs } = await clientSettings(parsed, variables, ignore, continueWithoutSasl);
-  const open: OpenClient = (connectString, log) => connectLazily(connectString, { ...options, log });
+  const open: OpenClient = (connectString, log) =>
+    connectLazily(connectString, {
+      ...options,
+      ...(tls && { tls: { ...options.tls, ...tls } }),
+      // The credentials are meant for these servers, and not for those of a later `connect`.
+      ...(connectString === parsed.server && { auth }),
+      log,
+    });
   const base = {
     server: parsed.server,
     timeoutMs,

@@ -162,7 +162,7 @@ export class BackupService implements Backups {
     metrics.registry.counter(`${command}_rate_limited_count`).add(1);
     if (waitS <= 0)
       throw new BackupError(429, `A ${this.#running} is in progress: try again when it is done`, 1);
-    const limit = `admin.rateLimiterIntervalInMS allows one ${command} in ${config.admin.rateLimiterIntervalMs} ms`;
+    const limit = `admin.rateLimiterIntervalInMS allows one ${command} every ${config.admin.rateLimiterIntervalMs / 1000} seconds`;
     throw new BackupError(429, `${limit}: try again in ${waitS} s`, waitS);
   }
 }

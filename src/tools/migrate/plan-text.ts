@@ -1,4 +1,5 @@
 import { isServing } from "../../monitor/health-rules.ts";
+import { znodeCountOf } from "../../monitor/read-status.ts";
 import { releaseOf, type ServerReport } from "../../monitor/server-state.ts";
 import type { Assessment } from "./make-plan.ts";
 import type { PlannedServer } from "./plan.ts";
@@ -27,7 +28,7 @@ export function planLines({ plan, blockers, notes }: Assessment, states: readonl
 function serverText(state: ServerReport): string {
   const { name, role, numbers } = state;
   if (!isServing(state)) return `${name}: ${role}`;
-  return `${name}: ${role}, ${releaseOf(state)}, ${numbers.znode_count} znodes, zxid ${state.zxid}`;
+  return `${name}: ${role}, ${releaseOf(state)}, ${znodeCountOf(numbers)} znodes, zxid ${state.zxid}`;
 }
 
 function stepLines({ address, commands }: PlannedServer, { role }: ServerReport): string[] {

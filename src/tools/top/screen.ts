@@ -1,5 +1,6 @@
 import { formatTable } from "../../base/table.ts";
 import { hexOf } from "../../monitor/commands.ts";
+import { znodeCountOf } from "../../monitor/read-status.ts";
 import { releaseOf } from "../../monitor/server-state.ts";
 import type { MemberStatus } from "../../monitor/types.ts";
 import { printable } from "../printable.ts";
@@ -71,7 +72,7 @@ function summaryOf({ time, members, clients, unlisted }: TopSample): string {
   return [
     new Date(time).toTimeString().slice(0, 8),
     `serving: ${serving.length} of ${members.length}`,
-    `znodes: ${numbers?.znode_count ?? "-"}`,
+    `znodes: ${znodeCountOf(numbers) ?? "-"}`,
     `sessions: ${unlisted.length > 0 ? "-" : clients.length}`,
     `zxid: ${zxid}`,
   ].join("  ");

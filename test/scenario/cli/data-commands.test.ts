@@ -102,7 +102,7 @@ describe("import", () => {
   test.each([
     ["base64", JSON.stringify([tree("/bad", "", [tree("/bad/a", "not base64!")])])],
     ["acl must be", JSON.stringify([{ h: { path: "/bad", data: "" }, t: [] }])],
-    ["acl must be", JSON.stringify({ "/bad": { content: "", acls: [{ perms: 64, id: acls[0]!.id }] } })],
+    ["acls must be", JSON.stringify({ "/bad": { content: "", acls: [{ perms: 64, id: acls[0]!.id }] } })],
     ["damaged gzip", gzipSync(JSON.stringify([tree("/bad", "")])).subarray(0, 30)],
     ["not an export", "[]"],
   ])("names the cause (%s) and writes nothing", async (cause, file) => {
@@ -118,6 +118,12 @@ test("the shell understands --server=, and makes no write after an unknown optio
   const input = Readable.from(["create /wrong\n"]);
   await runZkCli(["-server", address, "--sever=x"], {}, { ...streams, input });
   expect([await zk.exists("/right"), await zk.exists("/wrong")]).toEqual([expect.anything(), null]);
+});
+
+test("the shell of menagerie cli takes the shared variables and flags", async () => {
+  await run("create /private --acl auth::cdrwa --auth ann:s3cr3t");
+  expect((await run("cli --json set /private x")).code).toBe(1);
+  expect((await run("cli --json --auth ann:s3cr3t --timeout 9000 set /private x")).code).toBe(0);
 });
 
 test("completion offers commands, flags and znode paths, and quotes them for bash", async () => {

@@ -53,7 +53,7 @@ describe.each([
       `0x3  setData /config\n  by session ${zk.session!.id}, user alice, from 127.0.0.1\n    a=1\n  - b=2\n  + b=3\n`,
     );
     expect(out).toContain("+ \\x1b[2J");
-    expect(err).toContain("from the very first");
+    expect(err).toContain("from the beginning");
     expect(jsonLines((await run("history /config --last 1 --json")).out)).toMatchObject([
       { zxid: "0x4", kind: "delete", after: null },
     ]);

@@ -30,6 +30,13 @@ export const SHELL_ROWS: readonly Difference[] = [
     check: "shell",
   },
   {
+    case: "an unknown option before the command",
+    apache: "is ignored",
+    menagerie: "reads run, writes fail with exit code 1; `--server` is understood",
+    why: "the option may have named another server",
+    check: "shell",
+  },
+  {
     case: "`help`",
     apache: "unknown command, exit code 127",
     menagerie: "prints help to stdout, exit code 0",
