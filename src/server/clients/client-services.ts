@@ -15,6 +15,7 @@ import type { ServerContext } from "../server-context.ts";
 import { AdminBeacon } from "./admin-beacon.ts";
 import { commandAnswers } from "./command-answers.ts";
 import { Gateway } from "./gateway.ts";
+import { HoldGate, type HoldSource } from "./hold-gate.ts";
 import { TicketChecker } from "./ticket-checker.ts";
 
 /** The length of a four-letter word. */
@@ -31,6 +32,8 @@ export interface ClientServices {
   readonly feed: Lazy<ServerFeed>;
   readonly history: Lazy<HistoryService>;
   readonly timeline: Timeline;
+  /** Undefined on a standalone server. */
+  readonly hold: HoldGate | undefined;
   /** The current machine. Each role and each restore has a new one. */
   readonly machine: ServerViewDeps["machine"];
 }
@@ -40,6 +43,7 @@ export interface ClientServicesContext
   extends Omit<ServerContext, "clientsMoved" | "failed">,
     Pick<ServerViewDeps, "machine" | "serverState" | "quorum" | "snapshots" | "transfers"> {
   readonly stats: ServerStats;
+  readonly hold?: HoldSource;
   readonly step: (input: Input) => void;
 }
 
@@ -73,13 +77,21 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     uptimeMs: () => view.uptimeMs(),
     fileDescriptors: context.fileDescriptors,
   });
+  const hold = context.hold && new HoldGate(context.hold, timer);
   const modules = modulesOf(ports);
   const history = new Lazy(async () => {
     const { HistoryService } = await modules.history();
-    return new HistoryService({ config, ports, storage, view, machine, gateway, audit });
+    return new HistoryService({ config, ports, storage, view, hold, machine, gateway, audit });
   });
   const feed = new Lazy(async () =>
-    (await modules.feed()).startFeed({ config, ports, gateway, machine, history: await history.load() }),
+    (await modules.feed()).startFeed({
+      config,
+      ports,
+      gateway,
+      hold,
+      machine,
+      history: await history.load(),
+    }),
   );
   return {
     gateway,
@@ -91,13 +103,14 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     tickets: new TicketChecker(config.auth, step),
     audit,
     timeline: context.timeline,
+    hold,
     machine,
   };
 }
 
 /** Returns the functions that send a Ready's output to clients and report its events. */
 export function clientHandlers(
-  { gateway, audit, tickets, feed, history, timeline }: ClientServices,
+  { gateway, audit, tickets, feed, history, hold, timeline }: ClientServices,
   log: Log,
 ): Omit<IoHandlers, "append"> {
   /** Passes a request to a service that may not be loaded yet. A malformed request closes the connection. */
@@ -108,7 +121,10 @@ export function clientHandlers(
   ): void => {
     service
       .load()
-      .then(({ wire }) => wire.answer(connection, body))
+      .then(async ({ wire }) => {
+        while (hold?.isHolding) await hold.passed();
+        await wire.answer(connection, body);
+      })
       .catch(({ message }: Error) => {
         log.warn({ connection }, `closing the connection after a request for ${what}: ${message}`);
         gateway.closeConnection(connection);

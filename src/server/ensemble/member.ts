@@ -91,8 +91,9 @@ export function connectMember(context: ServerContext, start: MemberStart): Assem
     log.warn({}, `the last committed txn cannot be recorded: ${(error as Error).message}`),
   );
   const transfers = new LeaderTransfers(machine, step);
-  const withTransfers = { ...context, transfers };
-  const clients = connectMemberClients(withTransfers, {
+  const hold = { isHolding: () => context.isServing() && machine.isHolding, stats: machine.peerStats.holds };
+  const clientContext = { ...context, transfers, hold };
+  const clients = connectMemberClients(clientContext, {
     machine,
     startedAt,
     links: network.links,

@@ -47,4 +47,16 @@ it("Curator on our follower does not notice that one Apache leader replaces anot
     "missed events 0",
   ]);
   expect(ensemble.member(1).log()).toMatch(/kept \d+ client connections/);
+
+  // Apache's leader accepts the txn that records the move of a session.
+  const first = await connect(ensemble.member(2).address, { sessionTimeoutMs: 30_000 });
+  const { session } = first;
+  await first.close({ session: "keep" });
+  await using moved = await connect(ensemble.member(1).address, { session: session! });
+  await moved.sync("/");
+  const before = await ensemble.member(1).zxid();
+  await moved.close({ session: "keep" });
+  await using again = await connect(ensemble.member(1).address, { session: session! });
+  await again.sync("/");
+  expect(await ensemble.member(1).zxid()).toBe(before + 1n);
 });
