@@ -37,7 +37,7 @@ export async function ensemble(
 ): Promise<number> {
   let processes: MemberProcess[];
   try {
-    if (dir === "") throw new LocalEnsembleError("--dir is empty: name a directory");
+    if (dir === "") throw new LocalEnsembleError("--data-dir is empty: name a directory");
     const size = numberIn(sizeText, 1, SIZE_MAX, "the number of servers");
     const port =
       basePort === undefined ? undefined : numberIn(basePort, 1, PORT_MAX - 1707 - SIZE_MAX, "--base-port");
@@ -46,7 +46,7 @@ export async function ensemble(
     const [first] = members;
     if (port !== undefined && first?.clientPort !== port) {
       throw new LocalEnsembleError(
-        `the ensemble in ${dir} is on port ${first?.clientPort}: leave --base-port out, or make another one with --dir`,
+        `the ensemble in ${dir} is on port ${first?.clientPort}: leave --base-port out, or make another one with --data-dir`,
       );
     }
     if (found !== undefined) await requireFree(dir, found);
@@ -65,7 +65,7 @@ export async function ensemble(
 function problemIn(error: unknown, dir: string): string {
   if (error instanceof LocalEnsembleError || error instanceof ConfigError) return error.message;
   if (error instanceof Error && "syscall" in error)
-    return `the ensemble cannot be kept in ${dir}: ${error.message}. Choose another --dir`;
+    return `the ensemble cannot be kept in ${dir}: ${error.message}. Choose another --data-dir`;
   throw error;
 }
 

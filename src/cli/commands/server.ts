@@ -53,7 +53,7 @@ function givenOptions({ port, address, data, adminPort }: ServerFlags): (readonl
   const told = [
     ["--port", port, "clientPort"],
     ["--address", address, "clientPortAddress"],
-    ["--data", data, "dataDir"],
+    ["--data-dir", data, "dataDir"],
     ["--admin-port", adminPort, "admin.serverPort"],
   ] as const;
   return told.flatMap(([option, value, key]) => (value === undefined ? [] : [[option, key] as const]));

@@ -40,7 +40,7 @@ export async function requireFree(root: string, members: readonly LocalMember[])
     if (await isFree(clientPort)) continue;
     throw new LocalEnsembleError(
       `port ${clientPort} of 127.0.0.1 is in use: the ensemble in ${resolve(root)} runs already, or something else uses its port; ` +
-        "stop that, or make another one with --dir",
+        "stop that, or make another one with --data-dir",
     );
   }
 }

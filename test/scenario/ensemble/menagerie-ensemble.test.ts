@@ -122,7 +122,7 @@ describe("menagerie ensemble", () => {
   test.each([
     [["0"], 'the number of servers is "0": it must be 1 to 9'],
     [["three"], 'the number of servers is "three": it must be 1 to 9'],
-    [["3", "--dir", ""], "--dir is empty: name a directory"],
+    [["3", "--dir", ""], "--data-dir is empty: name a directory"],
     [["3", "--dir", "bin/zkServer.sh"], "the ensemble cannot be kept in bin/zkServer.sh: ENOTDIR"],
     [["3", "--base-port", "70000"], '--base-port is "70000": it must be 1 to'],
   ])("refuses %j", async (words, told) => {
