@@ -16,6 +16,9 @@ import { JoinContext, type JoinPorts } from "./join-context.ts";
 import { type DiskContents, JoinFiles } from "./join-files.ts";
 import { WaitingPorts, type WaitingPortsOptions } from "./waiting-ports.ts";
 
+/** A silent seed delays every attempt by this long. */
+const PROBE_MS_MAX = 3000;
+
 /** What a server needs until it is admitted. */
 export interface AdmissionPorts extends JoinPorts, WaitingPortsOptions {
   /** Ends the wait. */
@@ -95,7 +98,7 @@ class Admission {
   async #probeSeeds(): Promise<Map<string, MemberProbe>> {
     const context = this.#context;
     const probe = (seed: string): Promise<MemberProbe> =>
-      this.#ports.seeds.status(seed, context.timeoutMs).then(parseProbe, (error: NodeJS.ErrnoException) => {
+      this.#ports.seeds.status(seed, Math.min(context.timeoutMs, PROBE_MS_MAX)).then(parseProbe, (error: NodeJS.ErrnoException) => {
         context.explain(`the seed ${seed} does not answer: ${error.message || error.code}`);
         return UNREACHABLE;
       });
