@@ -58,6 +58,10 @@ ln -s . menagerie
       "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
     ),
   },
+  "docs/cli.md": {
+    hosts: { "prod:2181": "localhost:2181", "staging:2181": "localhost:2182" },
+    text: `${serverOf("prod", 2181)}${serverOf("staging", 2182)}`,
+  },
   "docs/recovery.md": { text: serverOf("zookeeper", 2181) },
   "docs/tools.md": { text: serverOf("zookeeper", 2181) },
   "docs/shell.md": {

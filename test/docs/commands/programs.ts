@@ -53,6 +53,7 @@ export function ownPrograms(
   const client = ports.get("2181");
   return {
     menagerie: `#!/bin/sh
+export MENAGERIE_SERVER=localhost:${client}
 case "$*" in
   "server --quickstart") ${run("menagerie")} "$@" --port ${client} --admin-port ${ports.get("8080")} ;;
   certs*) (${run("menagerie")} "$@") | sed "s/2281/${ports.get("2281")}/" ;;
