@@ -3,6 +3,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import type { Config } from "../../src/config/config.ts";
 import type { Database } from "../../src/core/tree/database.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
+import type { TransferResult } from "../../src/core/zab/transfer/transfer-result.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import type { FeedLimits } from "../../src/server/feed/limits.ts";
@@ -62,6 +63,7 @@ export class VirtualMember {
   peer: Peer | undefined;
   #server: ServerRun | undefined;
   #isExcused = false;
+  #isStopping = false;
   #crash: CrashKind = "torn";
   #lives = 0;
   readonly #rng: Rng;
@@ -168,6 +170,7 @@ export class VirtualMember {
     this.#process = process;
     // The new process is still allowed to fail if the disk is still full or broken.
     this.#isExcused = this.#disk.isFailing;
+    this.#isStopping = false;
     this.#lives++;
     world.see({ kind: "started", server: sid });
     const attached = network.attach(this.host, process);
@@ -197,7 +200,8 @@ export class VirtualMember {
         await server.listen();
         if (joinPorts !== undefined) void completeJoin(config, joinPorts, server);
         const failure = await server.ended;
-        if (!process.isDead) this.#endedByItself(failure?.message ?? "it was closed");
+        if (!process.isDead)
+          this.#endedByItself(failure?.message ?? (this.#isStopping ? undefined : "it was closed"));
       } catch (error) {
         if (process.isDead) return;
         const reason = error instanceof Error ? error.message : String(error);
@@ -207,6 +211,17 @@ export class VirtualMember {
         this.#endedByItself(undefined);
       }
     })();
+  }
+
+  /** Stops the server as SIGTERM does. It then ends by itself. */
+  stop(): void {
+    this.#isStopping = true;
+    this.#process?.enter(() => void this.#server?.close());
+  }
+
+  /** Requests a change of leader as the admin command does. Undefined if the server does not run. */
+  transferLeadership(successor: number | undefined): Promise<TransferResult> | undefined {
+    return this.#server?.view.transferLeadership(successor);
   }
 
   /** Kills the process but leaves the machine running. */

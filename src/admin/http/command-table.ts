@@ -19,6 +19,7 @@ import { dump } from "./commands/sessions.ts";
 import { shedConnections } from "./commands/shed-connections.ts";
 import { serverStats, statReset, stats } from "./commands/statistics.ts";
 import { getTraceMask, setTraceMask } from "./commands/trace-mask.ts";
+import { transferLeadership } from "./commands/transfer-leadership.ts";
 import { watches, watchesByPath, watchSummary } from "./commands/watches.ts";
 
 /** All admin commands by primary name, in the order of the index page. */
@@ -54,6 +55,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   stats,
   system_properties: systemProperties,
   timeline,
+  transfer_leadership: transferLeadership,
   voting_view: votingView,
   watch_summary: watchSummary,
   watches,

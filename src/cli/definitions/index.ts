@@ -7,6 +7,8 @@ import { COORDINATION_COMMANDS } from "./coordination.ts";
 import { DATA_COMMANDS } from "./data.ts";
 import { FILE_COMMANDS } from "./files.ts";
 import { HISTORY_COMMAND_DEFINITIONS } from "./history.ts";
+import { leader } from "./leader.ts";
+import { member } from "./member.ts";
 import { migrate } from "./migrate.ts";
 import { MONITOR_COMMANDS } from "./monitor.ts";
 import { SECURITY_COMMANDS } from "./security.ts";
@@ -44,7 +46,9 @@ export const PROGRAM: CommandDefinition = {
     ...SERVER_COMMANDS,
     ...MONITOR_COMMANDS,
     ...BACKUP_COMMANDS,
+    leader,
     migrate,
+    member,
     ...SECURITY_COMMANDS,
     ...FILE_COMMANDS,
     completionCommand(() => PROGRAM),

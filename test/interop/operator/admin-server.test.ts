@@ -126,6 +126,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
       "settings",
       "shed_connections",
       "timeline",
+      "transfer_leadership",
     ]);
   });
 

@@ -105,7 +105,7 @@ describe("visitors", () => {
 
   test("cannot write before signing in, after signing out, or on a read-only dashboard", async () => {
     const { api } = await start();
-    for (const name of ["create", "set", "setAcl", "setQuota", "import"] as const)
+    for (const name of ["create", "set", "setAcl", "setQuota", "import", "transferLeadership"] as const)
       await expect(api.call(name)).rejects.toThrow("SIGNEDOUT");
     await expect(api.pieces("delete", {})).rejects.toThrow("SIGNEDOUT");
     await api.signIn(ANN);

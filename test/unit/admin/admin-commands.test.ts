@@ -220,6 +220,7 @@ describe("every GET command of a standalone server", () => {
       "members",
       "settings",
       "timeline",
+      "transfer_leadership",
     ];
     expect(Object.keys(ADMIN_COMMANDS).sort()).toEqual([...Object.keys(STANDALONE), ...own].sort());
   });
@@ -404,6 +405,44 @@ describe("a server that does not serve", () => {
       "timeline",
       "zabstate",
     ]);
+  });
+});
+
+describe("transfer_leadership", () => {
+  const post = (payload: string, query = "", headers: object = { authorization: "digest admin:s3cr3t" }) =>
+    app.inject({
+      method: "POST",
+      url: `/commands/transfer_leadership${query}`,
+      payload,
+      headers: { ...headers },
+    });
+
+  it.each([
+    ["", undefined],
+    ['{"server_id": 2}', 2],
+  ])("takes the body %j", async (payload, id) => {
+    expect((await post(payload)).json()).toMatchObject({
+      outcome: "handedOver",
+      leader_id: id ?? 1,
+      error: null,
+    });
+    expect(view.calls).toEqual(["authorize 31 /", `transfer ${id}`, "audit transferLeadership true"]);
+  });
+
+  it.each([["2"], ["{"], ['{"id": 2}'], ['{"server_id": "2"}'], ['{"server_id": -1}'], ["", "?server_id=2"]])(
+    "rejects %j %s",
+    async (payload, query = "") => {
+      expect((await post(payload, query)).statusCode).toBe(400);
+      expect(view.calls).toEqual(["authorize 31 /", "audit transferLeadership false"]);
+    },
+  );
+
+  it("denies a caller without permission, and audits that", async () => {
+    expect((await post("", "", {})).statusCode).toBe(401);
+    view.authorization = "unauthorized";
+    expect((await post("")).statusCode).toBe(403);
+    const denied = "audit transferLeadership false";
+    expect(view.calls).toEqual([denied, "authorize 31 /", denied]);
   });
 });
 

@@ -57,6 +57,13 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
+    case: "a server is stopped with SIGTERM",
+    apache: "drops the requests in flight; for a leader, an election follows",
+    menagerie: "answers them, and [a leader hands over](planned-changes.md) first",
+    why: "a planned stop leaves no write with an unknown outcome",
+    check: "always",
+  },
+  {
     case: "which ACK counts for NEWLEADER",
     apache: "the first one",
     menagerie: "only the ACK for zxid (epoch, 0) (ZOOKEEPER-4685)",

@@ -1,0 +1,30 @@
+import { type Feature, pick, type Stage } from "./feature.ts";
+
+/** An operator who transfers the leadership and stops servers gracefully, without regard to the faults. */
+export class PlannedChanges implements Feature {
+  readonly weight = 8;
+  readonly #stage: Stage;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+  }
+
+  strike(): void {
+    const { members, rng, say, count } = this.#stage;
+    const serving = members.filter(({ peer, isPaused }) => peer?.isServing && !isPaused);
+    const leader = serving.find(({ peer }) => peer?.state === "leading");
+    const member = (rng.below(2) === 0 && leader) || pick(serving, rng);
+    if (member === undefined) return;
+    if (rng.below(3) === 0) {
+      say("OPERATOR", `${member.host} is stopped gracefully`);
+      count(member === leader ? "graceful stops of the leader" : "graceful stops of others");
+      member.stop();
+      return;
+    }
+    const successor = rng.below(2) === 0 ? pick(members, rng)!.sid : undefined;
+    say("OPERATOR", `${member.host} is asked to transfer the leadership to ${successor ?? "any follower"}`);
+    void member.transferLeadership(successor)?.then(({ outcome }) => count(`transfers ${outcome}`));
+  }
+
+  async finish(): Promise<void> {}
+}
