@@ -1,6 +1,7 @@
 import type { FastifyPluginAsync } from "fastify";
 import type { Log } from "../base/ports.ts";
 import type { FeedPage, FeedScope, FeedStart } from "../protocol/feed.ts";
+import type { SessionId } from "../protocol/session-id.ts";
 import type { LocalAccess } from "./dashboard-host.ts";
 
 /** A reader of the change feed. */
@@ -24,6 +25,11 @@ export interface ApiAccess extends Pick<LocalAccess, "requestBytesMax" | "reject
   isServing(): boolean;
   /** Resolves when the server is not holding its clients for a new leader, which is usually at once. */
   afterElection(): Promise<void>;
+  /** Reads a session without renewing it. Undefined if it has ended or the password is wrong. */
+  sessionState(
+    id: SessionId,
+    password: Uint8Array,
+  ): { readonly timeoutMs: number; readonly ephemerals: readonly string[] } | undefined;
   /**
    * Opens the change feed with the present identities of a session on a connection from {@link connect}.
    *

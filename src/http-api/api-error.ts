@@ -22,11 +22,14 @@ export function badRequest(message: string): ApiError {
 
 /** The status for each of ZooKeeper's codes, and a message if the client's own one would not fit HTTP. */
 const KEEPER_ERRORS: Readonly<Record<string, readonly [status: number, text?: string]>> = {
-  NOAUTH: [403, "is protected by an ACL. Send an Authorization header of a user who has the permission."],
+  NOAUTH: [
+    403,
+    "is protected by an ACL. Send the credentials of a user who has the permission, as with curl -u USER:PASSWORD.",
+  ],
   NONODE: [404, "or its parent does not exist."],
   NODEEXISTS: [409, "already exists."],
   BADVERSION: [409, "has a different version. Read it again."],
-  NOTEMPTY: [409, "has children. Delete them first."],
+  NOTEMPTY: [409, "has children. Delete them first, or use DELETE with ?recursive."],
   NOCHILDRENFOREPHEMERALS: [409],
   QUOTAEXCEEDED: [409],
   SESSIONMOVED: [503],

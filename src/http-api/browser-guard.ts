@@ -24,6 +24,7 @@ export function guardAgainstOtherSites(
       "access-control-allow-credentials": "true",
       "access-control-allow-methods": "GET, PUT, POST, DELETE",
       "access-control-allow-headers": "Authorization, Content-Type, Last-Event-ID",
+      "access-control-expose-headers": "Znode-Version",
     });
     return;
   }

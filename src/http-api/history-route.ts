@@ -4,7 +4,8 @@ import { setIdleTimeout } from "../admin/http/request-body.ts";
 import { sendHistoryQuery } from "../client/feed/send-history-query.ts";
 import { type ClosingLine, HistoryError, type HistoryLine, type HistoryQuery } from "../protocol/history.ts";
 import type { ApiCall } from "./api-call.ts";
-import { ApiError } from "./api-error.ts";
+import { ApiError, badRequest } from "./api-error.ts";
+import { inWatchFormat } from "./watch-format.ts";
 
 const JSON_LINES = "application/x-ndjson";
 /** A server that has to rebuild its index may be silent for minutes. */
@@ -17,13 +18,12 @@ const STATUS: Readonly<Record<HistoryError["code"], number>> = {
   UNAVAILABLE: 503,
 };
 
-/** `GET /v1/history/:ask`: the answer to a question about the past, as one JSON object a line. */
+/** `GET /v1/history/:ask`: the answer to a query about the past, as one JSON object a line. */
 export function history({ request, reply, withClient }: ApiCall): Promise<void> {
-  const query = {
-    path: "/",
-    ...(request.query as object),
-    ...(request.params as object),
-  } as HistoryQuery;
+  const { format, ...parameters } = request.query as { format?: unknown };
+  if (format !== undefined && format !== "watch") throw badRequest('format must be "watch", or be left out.');
+  const shown = format === undefined ? (line: HistoryLine) => line : inWatchFormat;
+  const query = { path: "/", ...parameters, ...(request.params as object) } as HistoryQuery;
   const gone = new AbortController();
   reply.raw.once("close", () => gone.abort());
   setIdleTimeout(request.raw, SILENCE_MS_MAX);
@@ -34,7 +34,7 @@ export function history({ request, reply, withClient }: ApiCall): Promise<void> 
       const first = await lines.next();
       reply.type(JSON_LINES).hijack();
       reply.raw.writeHead(200, reply.getHeaders() as OutgoingHttpHeaders);
-      await pipeline(textOf(first.value, lines), reply.raw);
+      await pipeline(textOf(first.value, lines, shown), reply.raw);
     } catch (error) {
       if (error instanceof HistoryError) throw new ApiError(STATUS[error.code], error.code, error.message);
       if (!gone.signal.aborted) throw error;
@@ -42,11 +42,15 @@ export function history({ request, reply, withClient }: ApiCall): Promise<void> 
   });
 }
 
-async function* textOf(first: HistoryLine, rest: AsyncIterable<HistoryLine>): AsyncGenerator<string> {
+async function* textOf(
+  first: HistoryLine,
+  rest: AsyncIterable<HistoryLine>,
+  shown: (line: HistoryLine) => object,
+): AsyncGenerator<string> {
   let closing: ClosingLine = { type: "end" };
-  yield `${JSON.stringify(first)}\n`;
+  yield `${JSON.stringify(shown(first))}\n`;
   try {
-    for await (const line of rest) yield `${JSON.stringify(line)}\n`;
+    for await (const line of rest) yield `${JSON.stringify(shown(line))}\n`;
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     closing = { type: "error", code: error.code, message: error.message };

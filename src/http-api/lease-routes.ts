@@ -1,6 +1,7 @@
 import { integer, strictOptions } from "../base/arguments/index.ts";
+import { isCode } from "../protocol/is-code.ts";
 import type { ApiCall } from "./api-call.ts";
-import { type ApiLease, leaseOf } from "./leases.ts";
+import { type ApiLease, type LeaseState, leaseOf } from "./leases.ts";
 
 const GRANT = strictOptions({ ttlMs: integer({ from: 1, to: 0x7fff_ffff, unit: "ms" }).default(30_000) });
 
@@ -8,6 +9,20 @@ const GRANT = strictOptions({ ttlMs: integer({ from: 1, to: 0x7fff_ffff, unit: "
 export function grantLease({ request, reply, leases, caller }: ApiCall): Promise<ApiLease> {
   reply.code(201);
   return leases.grant(caller, GRANT.read(request.body, "The body").ttlMs);
+}
+
+/** `GET /v1/leases/{lease}` */
+export function readLease(call: ApiCall): Promise<LeaseState> {
+  strictOptions({}).given(call.request.query, "The query");
+  return call.withClient(async (client) => {
+    // Another server may have granted or ended the lease a moment ago.
+    await client.exists("/", { linearizable: true }).catch(unlessDenied);
+    return call.leases.read(nameOf(call));
+  });
+}
+
+function unlessDenied(error: unknown): void {
+  if (!isCode(error, "NOAUTH")) throw error;
 }
 
 /** `PUT /v1/leases/{lease}` */

@@ -11,6 +11,11 @@ export interface ApiLease {
   readonly ttlMs: number;
 }
 
+/** A lease with the paths of its znodes. */
+export interface LeaseState extends ApiLease {
+  readonly znodes: readonly string[];
+}
+
 /** Describes the session of a client as a lease. */
 export function leaseOf(client: Client): ApiLease {
   const { id, password, timeoutMs } = client.session!;
@@ -35,6 +40,14 @@ export class Leases {
     return this.#visit(caller, { sessionTimeoutMs: ttlMs }, async (client) => leaseOf(client));
   }
 
+  /** Describes a lease without resuming its session, so that a reader does not keep it alive. */
+  read(lease: string): LeaseState {
+    const { id, password } = optionsOf(lease).session;
+    const state = this.#host.sessionState(id, password);
+    if (state === undefined) throw leaseEnded();
+    return { lease, session: String(id), ttlMs: state.timeoutMs, znodes: state.ephemerals.toSorted() };
+  }
+
   /** Runs `work` in the lease's session, with the caller's identities. This also renews the lease. */
   async use<T>(caller: ApiCaller, lease: string, work: (client: Client) => Promise<T>): Promise<T> {
     const options = optionsOf(lease);
@@ -45,11 +58,7 @@ export class Leases {
       return await use;
     } catch (error) {
       if (!(error instanceof SessionExpiredError) || error.outcome === "unknown") throw error;
-      throw new ApiError(
-        410,
-        "SESSIONEXPIRED",
-        "The lease has ended, and its znodes are deleted. Get a new one.",
-      );
+      throw leaseEnded();
     } finally {
       if (this.#lastUses.get(lease) === use) this.#lastUses.delete(lease);
     }
@@ -78,7 +87,15 @@ export class Leases {
   }
 }
 
-function optionsOf(lease: string): ConnectOptions {
+function leaseEnded(): ApiError {
+  return new ApiError(
+    410,
+    "SESSIONEXPIRED",
+    "The lease has ended, and its znodes are deleted. Get a new one.",
+  );
+}
+
+function optionsOf(lease: string) {
   const [, id, password, ttlMs] = /^(0x[\da-f]{1,16})-([\da-f]{32})-(\d{1,10})$/.exec(lease) ?? [];
   if (id === undefined || Number(id) === 0)
     throw badRequest('This is not a lease. Use the field "lease" from the answer of POST /v1/leases.');

@@ -21,6 +21,10 @@ const hex = { type: "string", pattern: "^0x[0-9a-f]+$" };
 const time = { type: "integer", format: "int64", description: "Milliseconds since 1970." };
 const path = text("The path of a znode.");
 const data = { type: ["string", "null"], description: "Text, or base64 if `encoding` says so." };
+const newData = {
+  description:
+    "Text, base64 if `encoding` says so, or null. Any other JSON value is stored as the text that was sent for it.",
+};
 const encoding = { ...oneOf("utf8", "base64"), default: "utf8" };
 const version = { type: "integer", description: "The version that the znode must have." };
 const parents = { type: "boolean", description: "Also creates missing ancestors." };
@@ -28,7 +32,7 @@ const lease = text("The name of a lease.");
 const stat = ref("Stat");
 const message = text("What has happened and what to do, for people.");
 const newZnode = {
-  data,
+  data: newData,
   encoding,
   acl: text("`scheme:id:perms,…` as in the shell. The default is `world:anyone:cdrwa`."),
   mode: oneOf(...CREATE_MODES),
@@ -50,14 +54,22 @@ export const SCHEMAS = {
     dataLength: count,
     numChildren: count,
   }),
-  Znode: object({ path, data, encoding, stat }, { children: listOf({ type: "string" }) }),
-  Put: object({ data }, { encoding, version, parents }),
+  Znode: object(
+    { path, data, encoding, stat },
+    {
+      children: listOf({ type: "string" }),
+      cursor: text("Continues a paged list of children. The last page has none."),
+      descendants: listOf(object({ path, data, encoding, stat })),
+      denied: { ...listOf(path), description: "The descendants that the caller may not read." },
+    },
+  ),
+  Put: object({ data: newData }, { encoding, version, parents }),
   Create: object({}, { ...newZnode, lease, parents }),
   Written: object({ path, stat }),
   Operation: {
     oneOf: [
       object({ op: oneOf("create"), path }, newZnode),
-      object({ op: oneOf("set"), path, data }, { encoding, version }),
+      object({ op: oneOf("set"), path, data: newData }, { encoding, version }),
       object({ op: oneOf("delete", "check"), path }, { version }),
     ],
   },
@@ -71,6 +83,7 @@ export const SCHEMAS = {
     session: hex,
     ttlMs: { ...count, description: "The time that the server has granted." },
   }),
+  LeaseState: object({ lease, session: hex, ttlMs: count, znodes: listOf(path) }),
   Event: object(
     {
       id: text("The `from` that continues after this event."),
@@ -85,6 +98,7 @@ export const SCHEMAS = {
     },
     { reason: text("Why there is a reset.") },
   ),
+  Position: object({ from: text("Where the stream begins.") }),
   End: object({
     code: text("`TOOSLOW`, `BEHIND`, `UNAVAILABLE`, `BUSY` or `NOAUTH`."),
     message,

@@ -1,4 +1,5 @@
 import { ref, SCHEMAS } from "./open-api-schemas.ts";
+import { SUBTREE_LIMITS } from "./subtrees.ts";
 
 const json = (name: string) => ({ content: { "application/json": { schema: ref(name) } } });
 const answer = (description: string, name: string) => ({ description, ...json(name) });
@@ -22,10 +23,33 @@ const WRITE_ERRORS = {
   ...ERRORS,
   ...NO_ZNODE,
   409: failure("The write conflicts with the state of the znode."),
-  413: failure("The body is too large."),
+  413: failure("The body or the subtree is too large."),
 };
 const version = parameter("query", "version", "integer", "The version that the znode must have.");
 const created = answer("The znode was created.", "Written");
+const RAW = { "application/octet-stream": { schema: { description: "The data itself, with `raw`." } } };
+const { readZnodes, readBytes, deletedZnodes } = SUBTREE_LIMITS;
+const READ = {
+  parameters: [
+    parameter("query", "raw", "boolean", "Returns only the data."),
+    parameter("query", "children", "boolean", "Also lists the children."),
+    parameter("query", "pageSize", "integer", "With `children`: lists about so many, oldest first."),
+    parameter("query", "cursor", "string", "With `children`: the `cursor` of the previous page."),
+    parameter("query", "recursive", "boolean", "Also returns all descendants."),
+    parameter("query", "linearizable", "boolean", "Sees every write that was completed before."),
+    parameter("query", "sync", "boolean", "Another name for `linearizable`."),
+  ],
+  responses: {
+    200: {
+      description: "The znode.",
+      headers: { "Znode-Version": { description: "With `raw`: its version.", schema: { type: "integer" } } },
+      content: { ...json("Znode").content, ...RAW },
+    },
+    413: failure(`There are more than ${readZnodes} descendants, or they have more than ${readBytes} bytes.`),
+    ...NO_ZNODE,
+    ...ERRORS,
+  },
+};
 
 /** The description of the API that `/v1/openapi.json` serves. */
 export const OPEN_API = {
@@ -38,25 +62,21 @@ export const OPEN_API = {
     securitySchemes: { password: { type: "http", scheme: "basic" }, certificate: { type: "mutualTLS" } },
   },
   paths: {
+    "/v1/znodes": { get: { operationId: "getRoot", summary: "Read the root", ...READ } },
     "/v1/znodes/{path}": {
       parameters: [
         parameter("path", "path", "string", "The path without its first slash. Slashes may be escaped."),
       ],
-      get: {
-        operationId: "getZnode",
-        summary: "Read a znode",
-        parameters: [
-          parameter("query", "children", "boolean", "Also lists the children."),
-          parameter("query", "linearizable", "boolean", "Sees every write that was completed before."),
-          parameter("query", "sync", "boolean", "Another name for `linearizable`."),
-        ],
-        responses: { 200: answer("The znode.", "Znode"), ...NO_ZNODE, ...ERRORS },
-      },
+      get: { operationId: "getZnode", summary: "Read a znode", ...READ },
       put: {
         operationId: "putZnode",
         summary: "Set a znode's data; without a version, create the znode if it is missing",
-        parameters: [version],
-        requestBody: { required: true, ...json("Put") },
+        parameters: [
+          version,
+          parameter("query", "raw", "boolean", "The body is the data, whatever it looks like."),
+          parameter("query", "parents", "boolean", "Also creates missing ancestors."),
+        ],
+        requestBody: { required: true, content: { ...json("Put").content, ...RAW } },
         responses: { 200: answer("The data was set.", "Written"), 201: created, ...WRITE_ERRORS },
       },
       post: {
@@ -67,8 +87,16 @@ export const OPEN_API = {
       },
       delete: {
         operationId: "deleteZnode",
-        summary: "Delete a znode without children",
-        parameters: [version],
+        summary: "Delete a znode",
+        parameters: [
+          version,
+          parameter(
+            "query",
+            "recursive",
+            "boolean",
+            `Also deletes up to ${deletedZnodes} descendants. It is not atomic.`,
+          ),
+        ],
         responses: { 204: { description: "The znode was deleted." }, ...WRITE_ERRORS },
       },
     },
@@ -90,6 +118,11 @@ export const OPEN_API = {
     },
     "/v1/leases/{lease}": {
       parameters: [parameter("path", "lease", "string", "The name of the lease.")],
+      get: {
+        operationId: "readLease",
+        summary: "Read a lease without renewing it",
+        responses: { 200: answer("The lease and its znodes.", "LeaseState"), ...NO_LEASE, ...ERRORS },
+      },
       put: {
         operationId: "renewLease",
         summary: "Renew a lease",
@@ -117,8 +150,10 @@ export const OPEN_API = {
         responses: {
           200: {
             description:
-              "Server-sent events. The data of a message is an Event, and that of the event `end` is an End.",
-            content: { "text/event-stream": { schema: { oneOf: [ref("Event"), ref("End")] } } },
+              "Server-sent events. The data of a message is an Event, that of the event `position` a Position, and that of `end` an End.",
+            content: {
+              "text/event-stream": { schema: { oneOf: [ref("Event"), ref("Position"), ref("End")] } },
+            },
           },
           ...ERRORS,
         },
@@ -140,6 +175,7 @@ export const OPEN_API = {
           parameter("query", "zxid", "string", "For `undo`: one txn instead of a range."),
           parameter("query", "last", "integer", "For `changes`: only so many of the newest."),
           parameter("query", "dataBytesMax", "integer", "Cuts longer data to this many bytes."),
+          parameter("query", "format", "string", "`watch`: the kinds, times, data and Stat of an Event."),
         ],
         responses: {
           200: {

@@ -3,25 +3,28 @@ import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from 
 import type { ApiHost, ApiPlugin } from "../admin/api-host.ts";
 import { callerOf } from "../admin/http/http-caller.ts";
 import { isLocal, SECURITY_HEADERS } from "../admin/http/request-origin.ts";
-import { type ApiCall, parseBody } from "./api-call.ts";
+import type { ApiCall } from "./api-call.ts";
 import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
 import { guardAgainstOtherSites } from "./browser-guard.ts";
 import { history } from "./history-route.ts";
-import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
+import { grantLease, readLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { Leases } from "./leases.ts";
 import { OPEN_API } from "./open-api.ts";
+import { parseBody } from "./request-bodies.ts";
 import { type ApiCaller, SharedSessions } from "./sessions.ts";
 import { watch } from "./watch-route.ts";
 import { createZnode, deleteZnode, getZnode, multi, putZnode } from "./znode-routes.ts";
 
 /** Every route of the API. `open-api.ts` describes them, and a test compares the two. */
 export const ROUTES: readonly (readonly [HTTPMethods, string, (call: ApiCall) => Promise<unknown>])[] = [
+  ["GET", "/v1/znodes", getZnode],
   ["GET", "/v1/znodes/*", getZnode],
   ["PUT", "/v1/znodes/*", putZnode],
   ["POST", "/v1/znodes/*", createZnode],
   ["DELETE", "/v1/znodes/*", deleteZnode],
   ["POST", "/v1/multi", multi],
   ["POST", "/v1/leases", grantLease],
+  ["GET", "/v1/leases/:lease", readLease],
   ["PUT", "/v1/leases/:lease", renewLease],
   ["DELETE", "/v1/leases/:lease", revokeLease],
   ["GET", "/v1/watch", watch],
@@ -47,8 +50,9 @@ export const apiPlugin: ApiPlugin = async (app, { host }) => {
     return undefined;
   });
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser("*", { parseAs: "buffer" }, async (_request: FastifyRequest, body: Buffer) =>
-    parseBody(body),
+  // Only a PUT may have a body that is not JSON, because the form of another site cannot send one.
+  app.addContentTypeParser("*", { parseAs: "buffer" }, async (request: FastifyRequest, body: Buffer) =>
+    request.method === "PUT" && request.routeOptions.url === "/v1/znodes/*" ? body : parseBody(body),
   );
   addErrors(app, host);
   for (const [method, url, run] of ROUTES) {
@@ -83,7 +87,7 @@ async function admitWrite(request: FastifyRequest, host: ApiHost, sessions: Shar
   if (host.mode === "readOnly")
     throw new ApiError(403, "READONLY", "The HTTP API is read-only. See admin.httpApi.");
   if (request.method === "POST" && Object.keys(request.query as object).length > 0)
-    throw badRequest("A POST takes no query. Put the parameters into its JSON body.");
+    throw badRequest("A POST takes no query. Put the parameters into its JSON body, or use PUT for ?raw.");
   // Ignoring a condition would overwrite what the caller wanted to protect.
   const condition = CONDITION_HEADERS.find((name) => name.toLowerCase() in request.headers);
   if (condition !== undefined)

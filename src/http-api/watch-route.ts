@@ -41,16 +41,23 @@ export async function watch(call: ApiCall): Promise<void> {
       return host.follow(String(client.session?.id), { path, isRecursive: isSet(recursive) }, start);
     });
     const first = await feed.next();
-    if (!request.raw.socket.destroyed) await stream(feed, first, beginStream(call));
+    if (request.raw.socket.destroyed) return;
+    const response = beginStream(call);
+    if (start === "now" && isEventSource(call) && first.events.length === 0)
+      response.write(positionText(first.from));
+    await stream(feed, first, response);
   } catch (error) {
     const failure = apiErrorOf(error);
     // An EventSource gives up for good after any status but 200, so it hears of passing trouble inside a stream.
-    if (failure?.status !== 503 || reply.sent || !request.headers.accept?.includes("text/event-stream"))
-      throw error;
+    if (failure?.status !== 503 || reply.sent || !isEventSource(call)) throw error;
     beginStream(call).end(endText(failure, feedStartText(start)));
   } finally {
     feed?.close();
   }
+}
+
+function isEventSource({ request }: ApiCall): boolean {
+  return request.headers.accept?.includes("text/event-stream") === true;
 }
 
 /** The client counts a sync as a write, but one that is lost has changed nothing. */
@@ -87,6 +94,14 @@ async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse)
 /** An id without data is no event, but it moves the position that an EventSource comes back with. */
 function pageText({ events, from }: FeedPage): string {
   return events.map(eventText).join("") + (events.at(-1)?.id === from ? "" : `id: ${from}\n\n`);
+}
+
+/**
+ * Some implementations of EventSource ignore an id without data, and would reconnect with `from=now` and miss changes.
+ * This event has a name, so it does not reach their `onmessage`.
+ */
+function positionText(from: string): string {
+  return `event: position\nid: ${from}\ndata: ${JSON.stringify({ from })}\n\n`;
 }
 
 function endText({ code, message }: { code: string; message: string }, from: string): string {

@@ -1,3 +1,5 @@
+import { Buffer } from "node:buffer";
+import { setIdleTimeout } from "../admin/http/request-body.ts";
 import {
   boolean,
   listOf,
@@ -8,11 +10,21 @@ import {
   string,
 } from "../base/arguments/index.ts";
 import { ZNODE } from "../client/call-options.ts";
-import { type Client, type GetResult, KeeperError, op, parseAcl, type WriteOp } from "../client/index.ts";
+import {
+  type Client,
+  type CreateOptions,
+  type GetResult,
+  KeeperError,
+  op,
+  parseAcl,
+  type WriteOp,
+} from "../client/index.ts";
 import { version, znodePath } from "../protocol/argument-schemas.ts";
 import { type ApiCall, flag, isSet } from "./api-call.ts";
 import { badRequest } from "./api-error.ts";
 import { dataFromJson, dataToJson, statToJson } from "./json-forms.ts";
+import { parsePutBody, rawBody } from "./request-bodies.ts";
+import { deleteSubtree, readDescendants } from "./subtrees.ts";
 
 const ATOMIC_CHILDREN_MAX = 100_000;
 
@@ -25,8 +37,17 @@ const NEW_ZNODE = strictOptions({
   mode: ZNODE.fields.mode,
   ttlMs: ZNODE.fields.ttlMs,
 });
-const READ = strictOptions({ children: flag, sync: flag, linearizable: flag });
-const VERSION_QUERY = strictOptions({ version: string });
+const READ = strictOptions({
+  children: flag,
+  pageSize: string,
+  cursor: string,
+  recursive: flag,
+  raw: flag,
+  sync: flag,
+  linearizable: flag,
+});
+const PUT_QUERY = strictOptions({ version: string, raw: flag, parents: flag });
+const DELETE_QUERY = strictOptions({ version: string, recursive: flag });
 const PUT = strictOptions({ data: data.required(), encoding, version, parents: boolean });
 const CREATE = strictOptions({ ...NEW_ZNODE.fields, lease: string, parents: boolean });
 
@@ -36,18 +57,45 @@ const CREATE_OPERATION = strictOptions({ ...OPERATION, ...NEW_ZNODE.fields });
 const SET_OPERATION = strictOptions({ ...OPERATION, data: data.required(), encoding, version });
 const VERSION_OPERATION = strictOptions({ ...OPERATION, version });
 
+/** The data is a user's bytes, so a browser must save it and never show it as a page of the dashboard's origin. */
+const RAW_HEADERS = {
+  "content-type": "application/octet-stream",
+  "content-disposition": "attachment",
+  "content-security-policy": "default-src 'none'; frame-ancestors 'none'; sandbox",
+};
+/** A recursive delete sends nothing until it is done. */
+const DELETE_SILENCE_MS = 600_000;
+
 /** `GET /v1/znodes/{path}` */
 export function getZnode(call: ApiCall) {
   const path = pathOf(call);
   znodePath.check(path, "The URL", "path");
   const query = READ.read(call.request.query, "The query");
+  const [isRaw, isListed, isRecursive] = [query.raw, query.children, query.recursive].map(isSet);
+  const isPaged = (query.pageSize ?? query.cursor) !== undefined;
+  if (isRaw && (isListed || isRecursive))
+    throw badRequest("?raw returns the data of one znode. Leave out ?children and ?recursive.");
+  if (isPaged && (!isListed || isRecursive))
+    throw badRequest("pageSize and cursor need ?children, and do not work with ?recursive.");
   return call.withClient(async (client) => {
     const linearizable = isSet(query.linearizable) || isSet(query.sync);
     const znode = await client.get(path, { linearizable });
-    const { data, stat, children } = isSet(query.children)
-      ? await withChildren(client, path, znode)
-      : { ...znode, children: undefined };
-    return { path, ...dataToJson(data), stat: statToJson(stat), children: children?.sort() };
+    if (isRaw) {
+      call.reply.headers({ ...RAW_HEADERS, "znode-version": znode.stat.version });
+      return Buffer.from(znode.data ?? []);
+    }
+    const { data, stat, children } =
+      isListed && !isPaged ? await withChildren(client, path, znode) : { ...znode, children: undefined };
+    const pageOptions = { cursor: query.cursor, pageSize: numberOf(query.pageSize) as number | undefined };
+    const page = isPaged ? await client.childrenPage(path, pageOptions) : undefined;
+    return {
+      path,
+      ...dataToJson(data),
+      stat: statToJson(stat),
+      children: page?.children ?? children?.sort(),
+      cursor: page?.cursor,
+      ...(isRecursive && (await readDescendants(client, path, call.host.requestBytesMax))),
+    };
   });
 }
 
@@ -72,8 +120,12 @@ async function withChildren(
 /** `PUT /v1/znodes/{path}`: sets the data. Without a version it also creates a missing znode. */
 export function putZnode(call: ApiCall) {
   const path = pathOf(call);
-  const body = PUT.given(call.request.body, "The body");
-  const [bytes, expected] = [dataFromJson(body), versionOf(call, body.version)];
+  const { headers, body: sent = Buffer.alloc(0) } = call.request;
+  const query = PUT_QUERY.read(call.request.query, "The query");
+  const body = isSet(query.raw) ? undefined : PUT.given(parsePutBody(sent as Buffer, headers), "The body");
+  const bytes = body === undefined ? rawBody(sent as Buffer, headers) : dataFromJson(body);
+  const expected = versionOf(query.version, body?.version);
+  const hasParents = body?.parents ?? isSet(query.parents);
   return call.withClient(async (client) => {
     const set = async () => ({
       path,
@@ -81,7 +133,8 @@ export function putZnode(call: ApiCall) {
     });
     if (expected !== undefined) return set();
     // Somebody else can create the znode between our two requests.
-    return set().catch(on("NONODE", () => create(call, client, body).catch(on("NODEEXISTS", set))));
+    const add = () => create(call, client, { data: bytes }, hasParents).catch(on("NODEEXISTS", set));
+    return set().catch(on("NONODE", add));
   });
 }
 
@@ -89,13 +142,24 @@ export function putZnode(call: ApiCall) {
 export function createZnode(call: ApiCall) {
   const body = CREATE.given(call.request.body, "The body");
   const { lease, mode = lease === undefined ? "persistent" : "ephemeral" } = body;
-  return call.withClient((client) => create(call, client, { ...body, mode }), lease);
+  const options = creationOf({ ...body, mode }, lease);
+  return call.withClient((client) => create(call, client, options, body.parents), lease);
 }
 
 /** `DELETE /v1/znodes/{path}` */
 export async function deleteZnode(call: ApiCall): Promise<void> {
-  const expected = versionOf(call, strictOptions({ version }).given(call.request.body, "The body").version);
-  await call.withClient((client) => client.delete(pathOf(call), { version: expected }));
+  const { request } = call;
+  const query = DELETE_QUERY.read(request.query, "The query");
+  const expected = versionOf(
+    query.version,
+    strictOptions({ version }).given(request.body, "The body").version,
+  );
+  if (isSet(query.recursive)) {
+    if (expected !== undefined)
+      throw badRequest("A recursive delete is not atomic, so it takes no version. Use POST /v1/multi.");
+    setIdleTimeout(request.raw, DELETE_SILENCE_MS);
+    await call.withClient((client) => deleteSubtree(client, pathOf(call)));
+  } else await call.withClient((client) => client.delete(pathOf(call), { version: expected }));
   call.reply.code(204);
 }
 
@@ -125,11 +189,8 @@ function writeOf(
   return op[type](path, { version: VERSION_OPERATION.given(given, name).version });
 }
 
-async function create(call: ApiCall, client: Client, body: OptionsOf<typeof CREATE>) {
-  const { path, stat } = await client[body.parents ? "createAll" : "create"](
-    pathOf(call),
-    creationOf(body, body.lease),
-  );
+async function create(call: ApiCall, client: Client, options: CreateOptions, hasParents = false) {
+  const { path, stat } = await client[hasParents ? "createAll" : "create"](pathOf(call), options);
   call.reply.code(201);
   return { path, stat: statToJson(stat) };
 }
@@ -146,13 +207,17 @@ function pathOf({ request }: ApiCall): string {
 }
 
 /** The expected version, which can be in the query or in the body. */
-function versionOf({ request }: ApiCall, inBody: number | undefined): number | undefined {
-  const text = VERSION_QUERY.given(request.query, "The query").version;
+function versionOf(text: string | undefined, inBody: number | undefined): number | undefined {
   if (text === undefined) return inBody;
   if (inBody !== undefined) throw badRequest("Give the version in the query or in the body, not in both.");
-  const value = /^-?\d+$/.test(text) ? Number(text) : text;
+  const value = numberOf(text);
   version.check(value, "The query", "version");
   return value;
+}
+
+/** Anything but a whole number stays as it is, for the error message of its schema. */
+function numberOf(text: string | undefined): number | string | undefined {
+  return text !== undefined && /^-?\d+$/.test(text) ? Number(text) : text;
 }
 
 /** For `catch`: runs `next` after one of ZooKeeper's codes, and throws every other error. */

@@ -1,4 +1,5 @@
 import type { ApiAccess } from "../../admin/api-host.ts";
+import { isSessionPassword } from "../../core/session/session-password.ts";
 import { FeedEndedError } from "../../protocol/feed.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { localSessions } from "./local-sessions.ts";
@@ -17,6 +18,12 @@ export function apiAccess(context: AdminContext, memberHosts: () => readonly str
     allowedHosts: () => [...dashboardHosts, ...memberHosts()],
     isServing: () => isRunning() && machine().role !== "read-only",
     afterElection: async () => await context.hold?.passed(),
+    sessionState(id, password) {
+      const { sessions, database } = machine();
+      const session = sessions.get(id) ?? database.sessions.get(id.key);
+      if (session === undefined || !isSessionPassword(id, password)) return undefined;
+      return { timeoutMs: session.timeoutMs, ephemerals: database.tree.ephemeralsOf(id) };
+    },
     follow(session, scope, start) {
       const ids = idsOf(session);
       if (ids === undefined)

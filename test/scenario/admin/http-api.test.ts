@@ -20,7 +20,7 @@ async function start(entries: Record<string, string> = {}, ports: ServerPorts = 
       `http://127.0.0.1:${port}/v1/watch?${query}`,
       headers,
     )) {
-      if (data === undefined) continue;
+      if (data === undefined || event === "position") continue;
       const value = JSON.parse(data);
       expectDescribed(value, "components", "schemas", event === "end" ? "End" : "Event");
       expect(value.id ?? value.from).toBe(id);
@@ -81,6 +81,96 @@ test("znodes are read, written by version and deleted, and no byte changes", asy
   expect([...(await (await client()).get(`/${name}`)).data!]).toEqual([255, 0]);
 });
 
+test("raw data keeps every byte, and a browser never gets it as a page", async () => {
+  const { api, http } = await start();
+  for (const text of ['{"data": "x"}', "<script>alert(1)</script>", "\xff\0\r\n", ""]) {
+    const body = Buffer.from(text, "latin1");
+    const headers = { "content-type": "application/json" };
+    expect((await http("/v1/znodes/a/b?raw&parents", { method: "PUT", body, headers })).ok).toBe(true);
+    expect(Buffer.from(await (await http("/v1/znodes/a/b?raw")).arrayBuffer())).toEqual(body);
+  }
+  expect(Object.fromEntries((await http("/v1/znodes/a/b?raw")).headers)).toMatchObject({
+    "content-type": "application/octet-stream",
+    "content-disposition": "attachment",
+    "content-security-policy": expect.stringContaining("sandbox"),
+    "x-content-type-options": "nosniff",
+    "znode-version": "3",
+  });
+  const put = (headers: Record<string, string>) => api("PUT /v1/znodes/a/b?raw", "x", headers);
+  expect(await put({ "content-type": "multipart/form-data; boundary=x" })).toMatchObject({ status: 400 });
+  expect(await put({ "content-encoding": "gzip" })).toMatchObject({ status: 400 });
+  expect(await put({ origin: "https://other.example" })).toMatchObject({ code: "FOREIGN" });
+  expect(await api("PUT /v1/znodes/a/b?raw&version=2", "x")).toMatchObject({ code: "BADVERSION" });
+});
+
+test("simple text and JSON values are stored as they were written", async () => {
+  const { api } = await start();
+  const stored = async () => (await api("GET /v1/znodes/a")).data;
+  for (const text of ["blue", "1.50", "db.example:5432\n"]) {
+    await api("PUT /v1/znodes/a", text);
+    expect(await stored()).toBe(text);
+  }
+  for (const text of ['{"2": 12345678901234567890, "1": "\\"},:", "data": [{}]}', "[1.0, 1e999]", "false"]) {
+    await api("PUT /v1/znodes/a", `{"data": 1, "d\\u0061ta" : ${text} , "parents": true}`);
+    expect(await stored()).toBe(text);
+    const set = (data: string) => `{"op": "set", "path": "/a", "data": ${data}}`;
+    await api("POST /v1/multi", `{"operations": [${set('"]"')}, ${set(`[${text}]`)}]}`);
+    expect(await stored()).toBe(`[${text}]`);
+  }
+});
+
+test("a subtree is paged, read and deleted, within the ACLs and the limits", async () => {
+  const { api, client } = await start();
+  const zk = await client();
+  for (const path of ["/t", "/t/b", "/t/a", "/t/a/x"]) await zk.create(path, { data: path });
+  await api("POST /v1/znodes/t/c", { acl: "auth::cdrwa" }, AS_ROOT);
+  expect(await api("GET /v1/znodes?children")).toMatchObject({ children: ["t", "zookeeper"] });
+  const { children, cursor } = await api("GET /v1/znodes/t?children&pageSize=2");
+  const last = await api(`GET /v1/znodes/t?children&cursor=${cursor}`);
+  expect([children, last.children, last.cursor]).toEqual([["b", "a"], ["c"], undefined]);
+  expect(await api("GET /v1/znodes/t?recursive")).toMatchObject({
+    descendants: ["/t/a", "/t/a/x", "/t/b"].map((path) => ({ path, data: path })),
+    denied: ["/t/c"],
+  });
+  for (let at = 0; at < 17; at++) await zk.create(`/t/a/${at}`, { data: new Uint8Array(1_000_000) });
+  expect(await api("GET /v1/znodes/t?recursive")).toMatchObject({ status: 413, code: "TOOLARGE" });
+  expect(await api("DELETE /v1/znodes/t")).toMatchObject({ code: "NOTEMPTY" });
+  expect(await api("DELETE /v1/znodes/t?recursive")).toEqual({ status: 204 });
+  expect(await api("DELETE /v1/znodes/t?recursive")).toMatchObject({ status: 404 });
+});
+
+test("history has the events of a watch with format=watch, and its own form without", async () => {
+  const { watch, client, http } = await start();
+  const zk = await client();
+  await zk.create("/a", { data: Uint8Array.of(255) });
+  await zk.set("/a", "text");
+  await zk.setAcl("/a", [{ perms: 15, id: { scheme: "world", id: "anyone" } }]);
+  await zk.delete("/a");
+  const changes = async (query: string) =>
+    (await (await http(`/v1/history/changes?path=/a${query}`)).text())
+      .split("\n", 4)
+      .map((line) => JSON.parse(line));
+  const events = (await take(watch("path=/a&from=0"), 4)).map(({ id: _, more: __, stat, ...fields }) => ({
+    ...fields,
+    stat: stat && { ...stat, pzxid: undefined, cversion: undefined, numChildren: undefined },
+  }));
+  expect(await changes("&format=watch")).toMatchObject(JSON.parse(JSON.stringify(events)));
+  expect((await changes(""))[0]).toMatchObject({ kind: "create", time: expect.any(String) });
+});
+
+test("a reader that keeps only the ids of events with data misses nothing before its first change", async () => {
+  const { server, watch, client } = await start();
+  const stream = eventStream(`http://127.0.0.1:${server.adminPort}/v1/watch?path=/a`);
+  const [first] = await take(stream, 1);
+  await stream.return();
+  expect(first!.event).toBe("position");
+  expectDescribed(JSON.parse(first!.data!), "components", "schemas", "Position");
+  await (await client()).create("/a");
+  expect(await take(watch("path=/a", { "last-event-id": first!.id }), 1)).toMatchObject([
+    { kind: "created" },
+  ]);
+});
+
 test("a multi does all or nothing", async () => {
   const { api } = await start();
   const operations = [
@@ -108,19 +198,48 @@ test("a lease owns ephemerals until it is revoked", async () => {
   ]);
   expect([created.stat.ephemeralOwner, renewed.lease]).toEqual([session, lease]);
   const wrongPassword = lease.replace(/-\w+-/, `-${"0".repeat(32)}-`);
+  expect(await api(`GET /v1/leases/${lease}`)).toEqual({
+    status: 200,
+    lease,
+    session,
+    ttlMs,
+    znodes: ["/e"],
+  });
+  expect((await api(`GET /v1/leases/${wrongPassword}`)).status).toBe(410);
   expect((await api(`DELETE /v1/leases/${wrongPassword}`)).status).toBe(410);
   expect((await api("GET /v1/znodes/e")).status).toBe(200);
   expect((await api(`DELETE /v1/leases/${lease}`)).status).toBe(204);
   expect((await api("GET /v1/znodes/e")).status).toBe(404);
   expect((await api(`PUT /v1/leases/${lease}`)).status).toBe(410);
+  expect((await api(`GET /v1/leases/${lease}`)).status).toBe(410);
 });
 
 test("wrong requests are explained and change nothing", async () => {
   const { api } = await start({ "jute.maxbuffer": "2000" });
   for (const [line, body, text] of [
-    ["PUT /v1/znodes/a", "hello", "must be JSON"],
+    ...[
+      '{"data": "x"',
+      "'{data: x}'",
+      "data=x",
+      "a+b",
+      '"x"',
+      "null",
+      "[1]",
+      " ",
+      "@file",
+      '{"pool": 1}',
+    ].map((text) => ["PUT /v1/znodes/a", text, "?raw"] as const),
+    ["POST /v1/znodes/a", "hello", "must be JSON"],
+    ["POST /v1/znodes/a?raw", "hello", "takes no query"],
     ["PUT /v1/znodes/a", undefined, "data must be"],
-    ["PUT /v1/znodes/a", { data: {} }, "data must be"],
+    ["PUT /v1/znodes/a", { data: 1234, encoding: "base64" }, "must be a string"],
+    ["GET /v1/znodes/?raw&children", undefined, "one znode"],
+    ["GET /v1/znodes/?pageSize=1", undefined, "need ?children"],
+    ["GET /v1/znodes/?children&pageSize=0", undefined, "pageSize must be"],
+    ["GET /v1/znodes/?children&cursor=x", undefined, "cursor must be"],
+    ["DELETE /v1/znodes/?recursive", undefined, "cannot be deleted"],
+    ["DELETE /v1/znodes/zookeeper?recursive", undefined, "cannot be deleted"],
+    ["DELETE /v1/znodes/a?recursive&version=0", undefined, "takes no version"],
     ["PUT /v1/znodes/a", { data: "", verison: 1 }, 'did you mean "version"'],
     ["PUT /v1/znodes/a?verison=1", { data: "" }, 'did you mean "version"'],
     ["PUT /v1/znodes/a?version=", { data: "" }, "version must be"],

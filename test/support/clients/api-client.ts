@@ -34,7 +34,8 @@ export function apiClient(port: number) {
     const schema = ["content", "application/json", "schema"];
     if (status === 204) expect(OPEN_API).toHaveProperty([...operation, "responses", 204]);
     else expectDescribed(answer, ...operation, "responses", status, ...schema);
-    if (status < 300 && body !== undefined) expectDescribed(body, ...operation, "requestBody", ...schema);
+    if (status < 300 && typeof body === "object")
+      expectDescribed(body, ...operation, "requestBody", ...schema);
     return { status, ...answer, ...answer.error };
   };
 }
