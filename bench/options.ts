@@ -1,5 +1,5 @@
 /** The first word of the command line. */
-export type SuiteName = "standalone" | "ensemble" | "growth" | "client" | "bulk" | "tls";
+export type SuiteName = "standalone" | "ensemble" | "growth" | "scale" | "client" | "bulk" | "tls";
 
 export type SubjectName = "apache" | "menagerie";
 

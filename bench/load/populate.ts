@@ -1,6 +1,8 @@
+import { writeMultiRequest } from "../../src/protocol/multi.ts";
+import { OpCode } from "../../src/protocol/opcode.ts";
 import type { TreeJob } from "./jobs.ts";
 import { SetupClient } from "./setup-client.ts";
-import { createTemplate, taggedData } from "./templates.ts";
+import { createTemplate, encodeFrame, OPEN_ACL, taggedData } from "./templates.ts";
 
 export const TREE_DATA_BYTES = 100;
 const TREE_ROOT = "/tree";
@@ -63,6 +65,23 @@ export async function populate(job: TreeJob): Promise<void> {
     create(treePath(i), taggedData(i, TREE_DATA_BYTES), i),
   );
   await Promise.all(clients.map((client) => client.close()));
+}
+
+/** Creates the same tree as {@link populate} in multis of 1,000 znodes, which is several times faster. */
+export async function fillInMultis(port: number, znodes: number): Promise<void> {
+  const client = await SetupClient.connect(port);
+  const remaining = treeZnodes(znodes);
+  await inParallel(Math.ceil(znodes / CHILDREN_PER_DIRECTORY) + 1, CONNECTIONS, () => {
+    const ops = Array.from({ length: CHILDREN_PER_DIRECTORY }, () => remaining.next().value).flatMap(
+      (znode) =>
+        znode ? { type: OpCode.create, path: znode.path, data: znode.data, acl: OPEN_ACL, flags: 0 } : [],
+    );
+    return client.demand(
+      encodeFrame(OpCode.multi, (writer) => writeMultiRequest(writer, ops)),
+      "a multi",
+    );
+  });
+  await client.close();
 }
 
 /** Throws unless the server holds the tree: its number of znodes, and the data of every 997th. */

@@ -18,7 +18,7 @@ export const LENGTH = 4;
 /** Offset of the xid in a frame: behind its length. */
 export const XID_AT = 4;
 
-const OPEN_ACL = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
+export const OPEN_ACL = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
 /**
  * A request that is encoded once and sent many times, with what its reply must look like. A reply with another length

@@ -7,6 +7,7 @@ import { ENSEMBLE_WORKLOADS } from "./ensemble.ts";
 import { GROWTH_WORKLOADS } from "./growth.ts";
 import { steadyLoads } from "./loads.ts";
 import { MEMORY_WORKLOADS } from "./memory.ts";
+import { SCALE_WORKLOADS } from "./scale.ts";
 import { steadyWorkload } from "./steady.ts";
 import { tailWorkloads } from "./tails.ts";
 
@@ -19,6 +20,7 @@ export const SUITES = {
   ],
   ensemble: ENSEMBLE_WORKLOADS,
   growth: GROWTH_WORKLOADS,
+  scale: SCALE_WORKLOADS,
   client: CLIENT_WORKLOADS,
   bulk: BULK_WORKLOADS,
   tls: TLS_WORKLOADS,

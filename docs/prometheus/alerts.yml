@@ -98,6 +98,20 @@ groups:
           summary: "/{{ $labels.key }} uses more than 90 % of its quota"
           description: Delete znodes that are no longer needed, or raise the quota with setquota.
 
+      - alert: MenagerieTreeMemoryLow
+        expr: tree_memory_bytes / (tree_memory_limit_bytes > 0) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: "The tree on {{ $labels.instance }} takes more than 80 % of its memory limit"
+          description: At the limit, writes that grow the tree fail. Delete znodes, or give all members more memory.
+
+      - alert: MenagerieTreeFull
+        expr: increase(tree_memory_rejected_writes[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} rejects writes because the tree has reached its memory limit"
+          description: Creates fail with APIERROR. Delete znodes, or give all members more memory.
+
       - alert: MenagerieSequenceCounterNearEnd
         expr: menagerie_high_sequence_counter > 2000000000
         labels: { severity: warning }

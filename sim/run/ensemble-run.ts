@@ -7,6 +7,7 @@ import type { Feature, SplitActs, Stage } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
 import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
 import { foreignLearners } from "../foreign-learners.ts";
+import { hogMemory } from "../memory-hog.ts";
 import { type Mode, type ModeName, modeFlags } from "../modes/mode.ts";
 import { modeActs, takesReadOnly } from "../modes/mode-acts.ts";
 import { modeCheckers } from "../modes/mode-checkers.ts";
@@ -47,6 +48,8 @@ export interface EnsembleRunOptions {
   readonly hasLogDirectory?: boolean;
   /** Lets every server put snapshots off with `snapshot.minInterval`. */
   readonly hasSnapshotInterval?: boolean;
+  /** Gives every server a small `treeMemoryLimit`, and lets one client fill and empty the tree. */
+  readonly hasMemoryLimit?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
@@ -336,7 +339,11 @@ class Run {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       thinkMs: THINK_MS,
       takesReadOnly: takesReadOnly(this.#mode, name),
-      acts: [...modeActs(this.#mode), ...(this.#options.acts?.(name) ?? [])],
+      acts: [
+        ...modeActs(this.#mode),
+        ...(this.#options.hasMemoryLimit && name === "c1" ? [hogMemory, hogMemory] : []),
+        ...(this.#options.acts?.(name) ?? []),
+      ],
       clock: this.#clock,
       network: this.#network,
       world: this.#world,

@@ -21,6 +21,7 @@ export const USAGE = `npm run sim -- [options]
   --foreign      leaders take all learners for servers of Apache
   --log-dir      servers keep their logs in a dataLogDir of their own
   --rest         servers put snapshots off, as with snapshot.minInterval
+  --memory       servers have a small treeMemoryLimit, and a client fills and empties the tree
   --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
   --bug all      each of them at its known seed, or else at the first of --seeds seeds at which a checker fails
   --update-seeds replaces the known seeds that no longer detect their bugs, in the sources; with --bug, only that one
@@ -81,6 +82,7 @@ export const { values } = parseArgs({
     case: { type: "string" },
     foreign: { type: "boolean", default: false },
     "log-dir": { type: "boolean", default: false },
+    memory: { type: "boolean", default: false },
     rest: { type: "boolean", default: false },
     outcomes: { type: "boolean", default: false },
     "update-seeds": { type: "boolean", default: false },
@@ -152,6 +154,7 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     isForeign: values.foreign,
     hasLogDirectory: values["log-dir"],
     hasSnapshotInterval: values.rest,
+    hasMemoryLimit: values.memory,
     ...(values.outcomes ? { checks: (name: string) => OUTCOMES.has(name) } : {}),
     ...(values.mode === undefined ? {} : { mode: modeNamed(values.mode) }),
     ...(bug === undefined ? {} : { bug: bugOf(bug) }),

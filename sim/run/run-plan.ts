@@ -1,3 +1,4 @@
+import { TREE_BYTES_MAX } from "../memory-hog.ts";
 import { type Mode, type ModeName, modeOf, modeSettings } from "../modes/mode.ts";
 import { type Shape, type ShapeName, shapeOf } from "../shapes/shape.ts";
 
@@ -14,6 +15,7 @@ interface PlanOptions {
   readonly isForeign?: boolean;
   readonly hasLogDirectory?: boolean;
   readonly hasSnapshotInterval?: boolean;
+  readonly hasMemoryLimit?: boolean;
 }
 
 /** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
@@ -29,5 +31,6 @@ export function planOf(options: PlanOptions): { readonly mode: Mode; readonly sh
       : shapeOf(seed, servers, options.shape);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
   if (options.hasSnapshotInterval) settings.push(`snapshot.minInterval=${SNAPSHOT_MIN_INTERVAL_MS}`);
+  if (options.hasMemoryLimit) settings.push(`treeMemoryLimit=${TREE_BYTES_MAX}`);
   return { mode, shape: { ...shape, settings, hasLogDirectory } };
 }

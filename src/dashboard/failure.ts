@@ -25,6 +25,7 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
   BADVERSION: (path) => `Somebody else has changed ${path} in the meantime. Your change was not made.`,
   NOTEMPTY: (path) => `${path} has new children. Look at them, then delete it again.`,
   INVALIDACL: (path) => `The server does not accept this ACL for ${path}. Check each scheme and id.`,
+  APIERROR: (path) => `${path} does not fit into the memory of the servers. Delete something first.`,
   QUOTAEXCEEDED: (path) => `${path} would exceed a hard quota. Delete something or raise the quota.`,
 };
 

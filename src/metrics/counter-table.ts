@@ -25,6 +25,10 @@ export const COUNTERS = {
   outstanding_changes_queued: { fedBy: "machine", help: "changes recorded between prep and apply" },
   outstanding_changes_removed: { fedBy: "machine", help: "recorded changes removed after apply" },
   sync_processor_request_queued: { fedBy: "host", help: "txns handed to the log worker" },
+  tree_memory_rejected_writes: {
+    fedBy: "machine",
+    help: "writes rejected because the tree is full (leader)",
+  },
   throttled_ops: { fedBy: "machine", help: "requests answered with THROTTLEDOP" },
   request_throttle_wait_count: { fedBy: "machine", help: "times a request waited in the throttler" },
   stale_requests: { fedBy: "machine", help: "requests found stale in the throttler" },

@@ -33,6 +33,8 @@ export const SERVER_GAUGES = {
     help: "connections from other hosts without a certificate",
   },
   non_mtls_local_conn_count: { fedBy: "transport", help: "connections from this host without a certificate" },
+  tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree takes" },
+  tree_memory_limit_bytes: { fedBy: "machine", help: "the size at which the tree stops growing; 0 = none" },
 } as const satisfies Record<string, GaugeRow>;
 
 /** Gauges that only a quorum member has; registered when its role begins. */

@@ -2,6 +2,7 @@ import type { AdminView } from "../admin/admin-view.ts";
 import { decodeText } from "../base/decode-text.ts";
 import { DiskError, type Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
+import type { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { diskAdvice } from "../storage/disk-advice.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
@@ -32,6 +33,8 @@ export interface ServerSystem extends StoragePorts, BackgroundPorts, ModulePorts
   /** Binds a client port. */
   readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
   readonly fileDescriptors: ServerContext["fileDescriptors"];
+  /** What the client ports count for the Prometheus exporter. */
+  readonly oversizeMetrics?: OversizeMetrics;
 }
 
 /** How long a failed server may take to release its resources, in ms. */
@@ -189,6 +192,7 @@ export class ServerRun implements RunningServer {
       registry: this.#metrics.registry,
       view: this.view,
       highSequenceCounter: () => this.#metrics.highSequenceCounter(),
+      holds: this.#server.hold?.stats,
     };
     this.#metrics.observeRequests(await this.#observability.open(observed));
     await ensemble?.begin();

@@ -1,11 +1,13 @@
 import type { Clock, Disk, Log, Network, Rng, Timer } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
+import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { BacklogBudget, defaultBacklogBytes } from "../transport/backlog-budget.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
 import { SocketBudget } from "../transport/socket-budget.ts";
 import type { AdminPorts } from "./admin/admin-context.ts";
+import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
 import { ServerRun } from "./server-run.ts";
@@ -50,11 +52,18 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
   const disk = ports.disk ?? createNodeDisk(log);
   for (const { level, key, message } of config.notices) log[level](key === undefined ? {} : { key }, message);
   let server: ServerRun | undefined;
+  const memory = processMemory();
+  const budget = new ProcessBudget(config.tree.memoryBytesMax, memory);
   try {
     const sockets = new SocketBudget(fileDescriptors()?.max ?? -1);
-    const backlogs = new BacklogBudget(config.clients.backlogBytesMax ?? defaultBacklogBytes());
+    const backlogs = new BacklogBudget(config.clients.backlogBytesMax ?? defaultBacklogBytes(memory.bytes));
+    const oversizeMetrics = new OversizeMetrics();
+    const oversize = {
+      isAnswered: config.clients.answersOversizeRequests,
+      count: oversizeMetrics.count.bind(oversizeMetrics),
+    };
     const bind = ports.listen ?? listenForClients;
-    const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs });
+    const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs, oversize });
     const network = ports.network ?? createNodeNetwork();
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
     const dashboard = ports.dashboard as AdminPorts["dashboard"];
@@ -66,11 +75,18 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const { signal, waiting } = ports;
     const admitted =
       (await join?.awaitAdmission(config, { ...joinPorts!, clientTls, signal, waiting })) ?? config;
-    server = await ServerRun.recover(admitted, { ...system, prepareMember: member?.prepareMember });
+    server = await ServerRun.recover(admitted, {
+      ...system,
+      budget,
+      oversizeMetrics,
+      prepareMember: member?.prepareMember,
+    });
+    void server.ended.then(() => budget.release());
     await server.listen(clientTls);
     void join?.completeJoin(admitted, joinPorts!, server);
     return server;
   } catch (error) {
+    budget.release();
     await server?.abandon();
     throw startFailure(error, config);
   }

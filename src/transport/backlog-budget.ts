@@ -1,5 +1,3 @@
-import { totalmem } from "node:os";
-
 /** A connection that holds unread output or an incomplete request in the server's memory. */
 export interface BacklogHolder {
   /** Closes the connection at once, and logs the reason. */
@@ -7,8 +5,8 @@ export interface BacklogHolder {
 }
 
 /** The default of `maxClientBacklogBytes`: a quarter of the memory of the machine, or of the container. */
-export function defaultBacklogBytes(): number {
-  return Math.floor(Math.min(totalmem(), process.constrainedMemory?.() || Number.POSITIVE_INFINITY) / 4);
+export function defaultBacklogBytes(memoryBytes: number): number {
+  return Math.floor(memoryBytes / 4);
 }
 
 /**

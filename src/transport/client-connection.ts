@@ -9,6 +9,7 @@ import type { ClientSocket } from "./client-socket.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
 import { FrameRecords } from "./frame-records.ts";
 import type { LeanSocket } from "./lean-socket.ts";
+import { OversizeFrame, type OversizePolicy } from "./oversize-frame.ts";
 import { readRejectionNote } from "./tls/rejection-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
@@ -68,6 +69,7 @@ export interface ListenerContext {
   readonly outputBytesMax: number;
   /** Shared with the server's other listeners. */
   readonly backlogs?: BacklogBudget | undefined;
+  readonly oversize?: OversizePolicy | undefined;
 }
 
 /** How a connection is encrypted, and with whom. */
@@ -103,6 +105,10 @@ export class ClientConnection implements BacklogHolder {
   /** Set while an encrypted connection needs a TLS record for each frame. */
   #records: FrameRecords | undefined;
   #state: State = "greeting";
+  /** Whether the first frame, which is the handshake, has been delivered. */
+  #hasHandshake = false;
+  /** Set while the bytes of a request above the limit arrive. */
+  #oversize: OversizeFrame | undefined;
   #pauses = 0;
   #wasClosedHere = false;
   /** Whether the budget counts bytes of this connection. */
@@ -323,15 +329,41 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #nextFrame(): Buffer | undefined {
+    if (this.#oversize !== undefined) return this.#skip(this.#oversize);
     try {
-      return this.#frames.next();
+      const frame = this.#frames.next();
+      if (frame !== undefined) this.#hasHandshake = true;
+      return frame;
     } catch (error) {
       if (!(error instanceof FrameLengthError)) throw error;
+      if (this.#hasHandshake && error.length > 0) return this.#skip(this.#beginOversize(error.length));
       const fields = { length: error.length, limitBytes: this.#context.frameBytesMax };
       this.#log("warn", fields, `closing the connection: ${error.message}`);
       this.destroy();
       return undefined;
     }
+  }
+
+  #beginOversize(length: number): OversizeFrame {
+    const { frameBytesMax, oversize: policy, timer } = this.#context;
+    this.#oversize = new OversizeFrame(length, {
+      frameBytesMax,
+      peerAddress: this.peerAddress,
+      policy,
+      after: (delayMs, callback) => timer.after(delayMs, callback),
+      warn: (fields, message) => this.#log("warn", fields, message),
+      destroy: () => this.destroy(),
+    });
+    return this.#oversize;
+  }
+
+  /** Discards what has arrived of an oversize request. At its end, returns the frame that replaces it. */
+  #skip(oversize: OversizeFrame): Buffer | undefined {
+    const end = oversize.take(this.#frames.takeRest());
+    if (end === undefined) return undefined;
+    this.#oversize = undefined;
+    this.#frames.push(end.rest);
+    return end.standIn;
   }
 
   #pause(reason: number): void {
@@ -382,6 +414,7 @@ export class ClientConnection implements BacklogHolder {
 
   #closed(): void {
     this.#state = "closed";
+    this.#oversize?.abandon();
     this.#cancelGrace?.();
     if (this.#hasBacklog) this.#countBacklog();
     this.#context.handler.closed(this);

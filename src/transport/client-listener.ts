@@ -113,6 +113,7 @@ function contextOf(options: ClientListenerOptions, counts: ConnectionCounts): Li
     frameBytesMax: options.frameBytesMax,
     words: options.words,
     backlogs: options.backlogs,
+    oversize: options.oversize,
     outputBytesMax: options.outputBytesMax ?? OUTPUT_BYTES_MAX,
   };
 }

@@ -76,6 +76,7 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": adminPort ?? (isAdminPortFree ? ADMIN_PORT : "0"),
     "log.threshold": "WARN",
+    answerOversizeRequests: "true",
   };
   // An entry overrides a system property, as in zoo.cfg, so leave out the defaults that the user has set with -D.
   const isProperty = (key: string) => flags.some((flag) => flag.startsWith(`-Dzookeeper.${key}=`));

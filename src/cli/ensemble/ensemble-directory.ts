@@ -85,6 +85,7 @@ function configText(directory: string, lines: readonly string[]): string {
     `dataDir=${escapeValue(directory)}`,
     // Run even a single server as an ensemble, so that more servers can be added later.
     "standaloneEnabled=false",
+    "answerOversizeRequests=true",
     "4lw.commands.whitelist=*",
     "admin.enableServer=false",
   ];

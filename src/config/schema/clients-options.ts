@@ -74,6 +74,14 @@ export const clientsOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
+  /** Skips a request above `jute.maxbuffer` and answers it with BADARGUMENTS, instead of closing the connection. */
+  answersOversizeRequests: passThrough({
+    key: "answerOversizeRequests",
+    type: bool(),
+    default: false,
+    importance: "should",
+    since: "Menagerie 0.2",
+  }),
   /** TCP keep-alive on client sockets. */
   hasTcpKeepAlive: passThrough({
     key: "clientTcpKeepAlive",

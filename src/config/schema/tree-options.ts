@@ -62,4 +62,13 @@ export const treeOptions = {
     importance: "should",
     since: "3.7",
   }),
+  /** The memory of the tree at which writes that grow it fail; 0 means no limit. */
+  memoryBytesMax: passThrough<number | null>({
+    key: "treeMemoryLimit",
+    type: integer("bytes", { min: 0, bits: 64 }),
+    default: null,
+    defaultText: "three quarters of the memory, less 160 MiB",
+    importance: "should",
+    since: "Menagerie 0.2",
+  }),
 } satisfies OptionSection;

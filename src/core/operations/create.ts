@@ -8,6 +8,7 @@ import { ACL } from "../../protocol/records/data.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
+import { TREE_FULL } from "../memory/txn-growth.ts";
 import type { ChangeRecord } from "../pipeline/txns/outstanding-changes.ts";
 import { hasSlashAndNoNul, sequenceSuffix, validatePath } from "../tree/path.ts";
 import { checkCreateFlags, isEphemeralFlags, isSequentialFlags } from "./create-flags.ts";
@@ -71,8 +72,10 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
     const markerErr = checkMarkerWrite(context, path, create.data, isPersistent);
     if (markerErr !== ErrorCode.OK) return markerErr;
   }
-  if (context.exceedsQuota(path, 1, create.data === null ? 0 : create.data.length))
-    return ErrorCode.QUOTAEXCEEDED;
+  const dataLength = create.data === null ? 0 : create.data.length;
+  if (context.exceedsQuota(path, 1, dataLength)) return ErrorCode.QUOTAEXCEEDED;
+  if (!context.growth.affordsCreate(path, dataLength, fixed.acl, !ownerOf(context, create).isZero()))
+    return TREE_FULL;
   const body = createTxn(create, path, fixed.acl, nextSequence(context, parent, path));
   recordCreate(context, parent, create, path, fixed.acl);
   return body;

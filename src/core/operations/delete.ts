@@ -46,7 +46,8 @@ export function recordDelete(context: PrepareContext, parent: ChangeRecord, node
 }
 
 /** Records that `node` will not exist. This is enough if the same txn deletes its parent too. */
-export function recordGone({ changes }: PrepareContext, node: ChangeRecord): void {
+export function recordGone({ changes, growth }: PrepareContext, node: ChangeRecord): void {
+  growth.frees(node);
   changes.change(node);
   node.exists = false;
   node.data = null;

@@ -20,6 +20,7 @@ import { getEphemerals } from "./get-ephemerals.ts";
 import { multi } from "./multi.ts";
 import { multiRead } from "./multi-read.ts";
 import type { ServerOperation } from "./operation.ts";
+import { oversize } from "./oversize.ts";
 import { ping } from "./ping.ts";
 import { reconfig } from "./reconfig.ts";
 import { removeWatches } from "./remove-watches.ts";
@@ -81,7 +82,9 @@ const served = new Map<number, ServerOperation>(
   Object.values(SERVED_OPERATIONS).map((each) => [each.type, each]),
 );
 
+const servedOf = byOpcode(({ opcode }) => served.get(opcode));
+
 /** The operation of an opcode; undefined when clients may not send it. */
-export const operationOf: (opcode: number) => ServerOperation | undefined = byOpcode(({ opcode }) =>
-  served.get(opcode),
-);
+export function operationOf(opcode: number): ServerOperation | undefined {
+  return servedOf(opcode) ?? (opcode === oversize.type ? oversize : undefined);
+}

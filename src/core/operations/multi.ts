@@ -5,6 +5,7 @@ import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { type MultiOp, writeMultiEnd, writePartHeader } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
+import { TREE_FULL } from "../memory/txn-growth.ts";
 import type { TxnResult } from "../tree/tree-types.ts";
 import { noEffect, prepareBulkCheck } from "./bulk/checks.ts";
 import { prepareCreateIfNotExists, prepareTryRemove } from "./bulk/conditional-writes.ts";
@@ -82,6 +83,11 @@ function preparePart(context: PrepareContext, part: Part): TxnBody | ErrorCode {
   }
 }
 
+function rollBack({ changes, growth }: PrepareContext): void {
+  changes.rollback();
+  growth.reset();
+}
+
 function errorPart(err: ErrorCode): TxnBody {
   return { type: OpCode.error, err };
 }
@@ -98,6 +104,9 @@ export const multi = writeOperation("multi", {
     const txns: TxnBody[] = [];
     let hasFailed = false;
     context.changes.begin();
+    context.growth.beginMulti();
+    /** The first operation after which the multi has grown the tree. */
+    let grownAt = -1;
     for (const part of parts) {
       if (hasFailed) {
         txns.push(errorPart(ErrorCode.RUNTIMEINCONSISTENCY));
@@ -105,12 +114,18 @@ export const multi = writeOperation("multi", {
       }
       const prepared = preparePart(context, part);
       if (typeof prepared === "number") {
-        context.changes.rollback();
+        rollBack(context);
         hasFailed = true;
         txns.push(errorPart(prepared));
       } else {
+        if (grownAt < 0 && context.growth.bytes > 0) grownAt = txns.length;
         txns.push(asLogged(prepared));
       }
+    }
+    if (!hasFailed && !context.growth.affordsMulti()) {
+      rollBack(context);
+      hasFailed = true;
+      txns.fill(errorPart(ErrorCode.RUNTIMEINCONSISTENCY), grownAt)[grownAt] = errorPart(TREE_FULL);
     }
     if (!hasFailed) context.changes.commit();
     if (!txns.some(({ type }) => type === OpCode.multi)) return { type: OpCode.multi, txns };

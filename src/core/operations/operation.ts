@@ -8,6 +8,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclAuthority } from "../auth/acl.ts";
 import type { AuthId, AuthPeer } from "../auth/auth-scheme.ts";
 import type { ConnectionId } from "../connection-id.ts";
+import type { TxnGrowth } from "../memory/txn-growth.ts";
 import type { ServerCounterName } from "../pipeline/accounting/server-counters.ts";
 import type { ServerOptions } from "../pipeline/server-options.ts";
 import type { OutstandingChanges } from "../pipeline/txns/outstanding-changes.ts";
@@ -115,6 +116,8 @@ export interface PrepareContext {
   readonly listsEphemeralsInCloseSession: boolean;
   /** How large the txn may become. */
   readonly budget: TxnBudget;
+  /** How much the txn grows the tree. An operation must charge it before it records a change. */
+  readonly growth: TxnGrowth;
   /** Handles reconfigs. It is undefined on a standalone server, which has no members to change. */
   readonly reconfigHandler: ReconfigHandler | undefined;
   /** Checks that the session exists, is not closing and has not moved to another server (client-protocol 7.3). */

@@ -2,6 +2,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { SetACLRequest } from "../../protocol/records/proto.ts";
 import { Perms } from "../auth/perms.ts";
+import { TREE_FULL } from "../memory/txn-growth.ts";
 import { validatePath } from "../tree/path.ts";
 import { writeOperation } from "./define.ts";
 import { writeStat } from "./stat-writer.ts";
@@ -20,6 +21,7 @@ export const setACL = writeOperation("setACL", {
     if (node === undefined) return ErrorCode.NONODE;
     if (!context.authority.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
     if (!isExpectedVersion(version, node.aversion)) return ErrorCode.BADVERSION;
+    if (!context.growth.affordsAcl(node, fixed.acl)) return TREE_FULL;
     const { changes } = context;
     changes.change(node);
     node.acl = fixed.acl;

@@ -3,6 +3,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { checkMarkerWrite, isRedactionPath } from "../access/redactions.ts";
 import { Perms } from "../auth/perms.ts";
+import { TREE_FULL } from "../memory/txn-growth.ts";
 import { validatePath } from "../tree/path.ts";
 import { writeOperation } from "./define.ts";
 import type { PrepareContext } from "./operation.ts";
@@ -30,6 +31,7 @@ export function prepareSetData(
   const bytesDelta = dataLength - node.dataLength;
   if (bytesDelta !== 0 && context.exceedsQuota(path, 0, bytesDelta)) return ErrorCode.QUOTAEXCEEDED;
   if (!isExpectedVersion(version, node.version)) return ErrorCode.BADVERSION;
+  if (!context.growth.affordsData(node, dataLength)) return TREE_FULL;
   const { changes } = context;
   changes.change(node);
   node.data = data;

@@ -1,6 +1,7 @@
 import { AclAuthority } from "../auth/acl.ts";
 import { authSchemes } from "../auth/auth-schemes.ts";
 import type { ConnectionId } from "../connection-id.ts";
+import { MemoryGuard } from "../memory/memory-guard.ts";
 import { SessionTracker, type TrackedSession } from "../session/session-tracker.ts";
 import type { Database } from "../tree/database.ts";
 import { AnswerCounts } from "./accounting/answer-counts.ts";
@@ -40,6 +41,8 @@ export class Context {
   readonly outbox: Outbox;
 
   readonly database: Database;
+  /** Keeps the tree within the memory of all members. */
+  readonly memory: MemoryGuard = new MemoryGuard(this);
   /** Checks identities against ACLs. */
   readonly authority: AclAuthority;
   readonly sessions: SessionTracker;
@@ -76,6 +79,7 @@ export class Context {
     const { stats, outbox, turn } = this;
 
     this.database = database;
+    database.budget.serves(database.tree);
     this.authority = new AclAuthority(
       authSchemes(server.auth, stats.counters, database.tree),
       server.auth.skipsAcl,
@@ -96,7 +100,7 @@ export class Context {
       stats,
       given.watches,
     );
-    this.pressure = new BackPressure(server.limits, outbox);
+    this.pressure = new BackPressure(server.limits, outbox, database.budget.bufferBytesMax);
     const { tree } = database;
     const { pressure, watchEvents } = this;
     this.fairShare = new FairShare({ slice: server.limits.sliceMicros, tree, outbox, pressure, stats, turn });

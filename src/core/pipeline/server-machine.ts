@@ -5,6 +5,7 @@ import type { LoggedTxn } from "../../protocol/txn.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
 import type { AclAuthority } from "../auth/acl.ts";
 import type { ConnectionId } from "../connection-id.ts";
+import type { MemoryGuard } from "../memory/memory-guard.ts";
 import type { ConnectionOutput, Input, LogEntry, Ready } from "../ready.ts";
 import type { SessionTracker } from "../session/session-tracker.ts";
 import type { Database } from "../tree/database.ts";
@@ -248,6 +249,10 @@ export class ServerMachine {
 
   get database(): Database {
     return this.#context.database;
+  }
+
+  get memory(): MemoryGuard {
+    return this.#context.memory;
   }
 
   get sessions(): SessionTracker {

@@ -1,5 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import type { ACL } from "../../protocol/records/data.ts";
+import { aclBytes } from "./memory-costs.ts";
 import { type TextKey, textKeyOf } from "./text-key.ts";
 
 /** The slot of the built-in ACL world:anyone:cdrwa, which has no entry. Its id is also -1 (storage-formats 3.1). */
@@ -43,12 +44,25 @@ export class AclCache {
   readonly #slotByKey = new Map<TextKey, number>();
   readonly #slotById = new Map<number, number>();
   #idMax = 0;
+  #bytes = 0;
   /** The most recently acquired slot. It is checked first, because consecutive creates usually have the same ACL. */
   #recentSlot = OPEN_ACL_SLOT;
 
   /** The number of distinct ACLs in use, excluding the built-in one. */
   get size(): number {
     return this.#slotByKey.size;
+  }
+
+  /** The estimated memory of all ACLs. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The memory that {@link acquire} would add. */
+  addedBytes(acl: readonly ACL[]): number {
+    const recent = this.#entries[this.#recentSlot];
+    if (recent !== undefined && isSameAcl(recent.acl, acl)) return 0;
+    return this.#slotByKey.has(keyOf(acl)) ? 0 : aclBytes(acl);
   }
 
   /** Adds a reference to `acl` and returns its slot. Null stands for the open ACL. */
@@ -145,6 +159,7 @@ export class AclCache {
     this.#unusedSlots.length = 0;
     this.#slotByKey.clear();
     this.#slotById.clear();
+    this.#bytes = 0;
     this.#idMax = 0;
     this.#recentSlot = OPEN_ACL_SLOT;
   }
@@ -153,6 +168,7 @@ export class AclCache {
     const slot = this.#unusedSlots.pop() ?? this.#entries.length;
     this.#entries[slot] = { id, acl, key, references: 0 };
     this.#slotByKey.set(key, slot);
+    this.#bytes += aclBytes(acl);
     this.#slotById.set(id, slot);
     this.#idMax = Math.max(this.#idMax, id);
     return slot;
@@ -161,6 +177,7 @@ export class AclCache {
   #addUnknown(id: number): number {
     const slot = this.#unusedSlots.pop() ?? this.#entries.length;
     this.#entries[slot] = { id, acl: UNKNOWN_ACL, key: "", references: 0 };
+    this.#bytes += aclBytes(UNKNOWN_ACL);
     this.#slotById.set(id, slot);
     // A new ACL must not get this id, or the znodes that refer to it would silently get that ACL.
     this.#idMax = Math.max(this.#idMax, id);
@@ -170,6 +187,7 @@ export class AclCache {
   #remove(slot: number, entry: AclEntry): void {
     this.#entries[slot] = undefined;
     this.#unusedSlots.push(slot);
+    this.#bytes -= aclBytes(entry.acl);
     if (this.#slotByKey.get(entry.key) === slot) this.#slotByKey.delete(entry.key);
     this.#slotById.delete(entry.id);
     if (this.#recentSlot === slot) this.#recentSlot = OPEN_ACL_SLOT;

@@ -44,6 +44,7 @@ export class ChildIndex {
   /** The slots that the last split has left over. */
   #spare: Int32Array = new Int32Array(0);
   #count = 0;
+  #slotCount = SLOTS;
   #depth = 0;
   #depthMask = 0;
   /** Meaningless. It is stored only so that the compiler cannot drop the reads of {@link prefetch}. */
@@ -58,7 +59,7 @@ export class ChildIndex {
 
   /** The bytes of all slots. */
   get bytes(): number {
-    return [...new Set(this.#directory)].reduce((sum, { slots }) => sum + slots.byteLength, 0);
+    return this.#slotCount * 8;
   }
 
   /** The child of `parent` named `path[start … end)`. Allocates nothing. */
@@ -111,7 +112,7 @@ export class ChildIndex {
     let segment = this.#segmentOf(hash);
     while (segment.used >= (segment.mask + 1) * LOAD_MAX) {
       if (this.#mayDivide(segment)) this.#divide(segment, hash);
-      else resize(segment, (segment.mask + 1) * 2);
+      else this.#resize(segment, (segment.mask + 1) * 2);
       segment = this.#segmentOf(hash);
     }
     put(segment, hash, row);
@@ -133,7 +134,12 @@ export class ChildIndex {
     closeGap(slots, mask, hole);
     // The only segment of a small tree keeps its size, so that bursts of creates and deletes do not resize it.
     if (segment.depth > 0 && segment.used < mask * LOAD_MIN && mask >= SLOTS_MIN)
-      resize(segment, (mask + 1) >> 1);
+      this.#resize(segment, (mask + 1) >> 1);
+  }
+
+  #resize(segment: Segment, slotCount: number): void {
+    this.#slotCount += slotCount - (segment.mask + 1);
+    resize(segment, slotCount);
   }
 
   #segmentOf(hash: number): Segment {
@@ -164,6 +170,7 @@ export class ChildIndex {
     }
     const bit = 1 << segment.depth;
     const upper = newSegment(++segment.depth, segment.mask + 1);
+    this.#slotCount += segment.mask + 1;
     // The segment stays as the lower half. Discarding it would leave as much garbage as the index is large.
     if (this.#spare.length !== segment.slots.length) this.#spare = new Int32Array(segment.slots.length);
     const old = segment.slots;

@@ -1,6 +1,7 @@
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 
 const BLOCK_BYTES = 16 * 1024;
+const EMPTY = new Uint8Array(0);
 
 /** A committed txn in its serialized log form. */
 export interface CommittedTxn {
@@ -17,15 +18,21 @@ export class CommittedLog {
   readonly #payloads: Uint8Array[] = [];
   /** Apart from the payloads, because reading the zxid from the oldest object would miss the cache at every append. */
   readonly #zxids: Float64Array;
+  readonly #sizes: Int32Array;
   #before: Zxid | undefined;
   /** Copies share a block, because an allocation outside the heap for each txn slows down the replay of the log. */
   #block = new Uint8Array(0);
   #blockUsed = 0;
   #start = 0;
   #count = 0;
+  #bytes = 0;
+  readonly #bytesMax: number;
 
-  constructor(capacity: number) {
+  /** @param bytesMax older txns are dropped above this size, so that large writes do not stay in memory twice */
+  constructor(capacity: number, bytesMax = Number.POSITIVE_INFINITY) {
+    this.#bytesMax = bytesMax;
     this.#zxids = new Float64Array(Math.max(1, capacity));
+    this.#sizes = new Int32Array(this.#zxids.length);
   }
 
   get count(): number {
@@ -62,16 +69,21 @@ export class CommittedLog {
   /** Appends without copying, so `bytes` must not be modified afterwards. `previous` is the preceding txn's zxid. */
   appendOwned(zxid: Zxid, bytes: Uint8Array, previous: Zxid): void {
     if (this.#count > 0 && zxid <= this.zxidMax) return;
-    const slot = this.#slotOf(this.#count);
     if (this.#count === 0) this.#before = previous;
-    if (this.#count < this.#zxids.length) {
-      this.#count++;
-    } else {
-      this.#before = this.zxidMin;
-      this.#start = this.#slotOf(1);
-    }
+    if (this.#count === this.#zxids.length) this.#dropOldest();
+    const slot = this.#slotOf(this.#count++);
     this.#zxids[slot] = zxid;
     this.#payloads[slot] = bytes;
+    this.#bytes += this.#sizes[slot] = bytes.length;
+    while (this.#bytes > this.#bytesMax && this.#count > 1) this.#dropOldest();
+  }
+
+  #dropOldest(): void {
+    this.#before = this.zxidMin;
+    this.#bytes -= this.#sizes[this.#start]!;
+    this.#payloads[this.#start] = EMPTY;
+    this.#start = this.#slotOf(1);
+    this.#count--;
   }
 
   /** Iterates over the txns, oldest first. */

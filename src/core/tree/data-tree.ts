@@ -1,11 +1,14 @@
 import type { Int64 } from "../../protocol/int64.ts";
+import type { ACL } from "../../protocol/records/data.ts";
 import type { TxnDigest, TxnHeader } from "../../protocol/records/txn.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import type { TreeMemory } from "../memory/memory-budget.ts";
 import { AclCache } from "./acl-cache.ts";
 import { TxnApplier } from "./apply-txn.ts";
 import { DigestTracker } from "./digest-tracker.ts";
+import { INDEX_ENTRY_BYTES, SET_ENTRIES_MAX } from "./memory-costs.ts";
 import { OwnerRules } from "./owner.ts";
 import { OwnerIndex } from "./owner-index.ts";
 import { CONFIG_PATH } from "./path.ts";
@@ -66,6 +69,28 @@ export class DataTree extends ZnodeReader {
   /** The total length of all paths (in characters) and data (in bytes), for the `approximate_data_size` metric. */
   get approximateDataBytes(): number {
     return this.#changes.pathChars + this.store.dataBytes;
+  }
+
+  /** Measures the memory of the tree, in constant time. */
+  memory(): TreeMemory {
+    const { arena, index, rows } = this.store;
+    const owners = this.#owners;
+    const heapBytes = arena.heapBytes + this.acls.bytes + owners.bytes;
+    // The size of the index depends on the hash seed, and its segments split at nearly the same time. Counting its
+    // largest size gives all members the same smooth figure.
+    const indexBytes = rows.count * INDEX_ENTRY_BYTES;
+    const entries = Math.max(owners.ephemeralCount, owners.containers.size, owners.ttls.size, this.acls.size);
+    return {
+      usedBytes: arena.bytesUsed + rows.bytesUsed + indexBytes + heapBytes,
+      reservedBytes: arena.bytesReserved + rows.bytes + index.bytes + heapBytes,
+      heapBytes,
+      structureFullness: Math.max(arena.slabFullness, entries / SET_ENTRIES_MAX),
+    };
+  }
+
+  /** The memory that the first znode with this ACL needs for it. It is 0 if the ACL is in use. */
+  addedAclBytes(acl: readonly ACL[]): number {
+    return this.acls.addedBytes(acl);
   }
 
   /** The highest sequence counter of any znode, or 0 while all are below 1,000,000,000. */

@@ -4,6 +4,7 @@ import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
 import { CommittedLog } from "./committed-log.ts";
 import { DataTree } from "./data-tree.ts";
 import { DIGEST_VERSION } from "./digest.ts";
@@ -27,6 +28,8 @@ export interface DatabaseOptions extends DataTreeOptions {
    * server would reject its own log.
    */
   readonly fieldBytesMax?: number;
+  /** The memory that the database may take. By default there is no limit. */
+  readonly budget?: MemoryBudget;
 }
 
 /** The replicated state of a global session. */
@@ -56,6 +59,7 @@ const COMMIT_LOG_COUNT = 500;
 export class Database {
   readonly tree: DataTree;
   readonly committed: CommittedLog;
+  readonly budget: MemoryBudget;
   /** Empty unless an operator is watching changes or taking a backup. */
   readonly observers = new Set<TxnObserver>();
   readonly #fieldBytesMax: number | undefined;
@@ -69,7 +73,8 @@ export class Database {
 
   constructor(options: DatabaseOptions) {
     this.tree = new DataTree(options);
-    this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT);
+    this.budget = options.budget ?? fixedBudget(Number.POSITIVE_INFINITY);
+    this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT, this.budget.bufferBytesMax);
     this.#fieldBytesMax = options.fieldBytesMax;
     this.#isStandalone = options.isStandalone ?? false;
   }

@@ -93,6 +93,11 @@ export class NodeRows {
     return this.#rows.bytes + this.#extensions.bytes;
   }
 
+  /** The bytes of the rows and extensions that are in use. */
+  get bytesUsed(): number {
+    return this.#rows.bytesUsed + this.#extensions.bytesUsed;
+  }
+
   /** Allocates a row with no links, null data, the open ACL, and 0 in all other fields. */
   allocate(): NodeRef {
     const row = this.#rows.allocate();

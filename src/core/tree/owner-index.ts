@@ -1,5 +1,6 @@
 import { Int64 } from "../../protocol/int64.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
+import { OWNER_ENTRY_BYTES, OWNING_SESSION_BYTES } from "./memory-costs.ts";
 import type { OwnerRules } from "./owner.ts";
 import type { NodeRef } from "./tree-types.ts";
 
@@ -25,6 +26,12 @@ export class OwnerIndex {
 
   get ephemeralCount(): number {
     return this.#ephemeralCount;
+  }
+
+  /** The estimated memory of this index. */
+  get bytes(): number {
+    const entries = this.#ephemeralCount + this.#containers.size + this.#ttls.size;
+    return entries * OWNER_ENTRY_BYTES + this.#sessions.size * OWNING_SESSION_BYTES;
   }
 
   /** The rows of all containers. Like any Set, it can be iterated while rows are added and removed. */

@@ -1,5 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import { bytesAt, copyBytes } from "./copy-bytes.ts";
+import { LARGE_PAYLOAD_BYTES } from "./memory-costs.ts";
 import { CLASS_COUNT, classOfLength, SLOT_BYTES_MAX, slotBytesOf } from "./size-class.ts";
 
 /** An opaque handle to a payload: a slot in a slab if >= 0, or a separately allocated block if < 0. */
@@ -46,10 +47,26 @@ export class PayloadArena {
   readonly #large: (Uint8Array | undefined)[] = [];
   readonly #unusedLarge: number[] = [];
   #bytesReserved = 0;
+  /** The bytes of all slots and large payloads that are in use. */
+  #bytesUsed = 0;
 
   /** The total memory allocated, in bytes, including free slots. */
   get bytesReserved(): number {
     return this.#bytesReserved;
+  }
+
+  get bytesUsed(): number {
+    return this.#bytesUsed;
+  }
+
+  /** The estimated size of the objects that describe the large payloads. */
+  get heapBytes(): number {
+    return (this.#large.length - this.#unusedLarge.length) * LARGE_PAYLOAD_BYTES;
+  }
+
+  /** The share of the slab numbers that is in use. It leaves a margin for members whose slabs are less full. */
+  get slabFullness(): number {
+    return (this.#slabs.length - this.#unusedSlabNumbers.length) / (SLABS_MAX * 0.875);
   }
 
   /** Allocates `length` bytes, which must be more than 0. The contents are not initialized. */
@@ -60,6 +77,7 @@ export class PayloadArena {
     const number = room.length > 0 ? room[room.length - 1]! : this.#addSlab(sizeClass);
     const slab = this.#slabs[number]!;
     const slot = takeSlot(slab);
+    this.#bytesUsed += slab.slotBytes;
     if (slab.used === slab.slots) {
       room.pop();
       slab.roomAt = NONE;
@@ -89,6 +107,7 @@ export class PayloadArena {
     const slab = this.#slabs[number];
     invariant(slab !== undefined, () => `payload ${ref} is in no slab`);
     putSlot(slab, ref & SLOT_MASK);
+    this.#bytesUsed -= slab.slotBytes;
     const room = this.#withRoom[slab.sizeClass]!;
     if (slab.roomAt === NONE) {
       slab.roomAt = room.length;
@@ -133,6 +152,7 @@ export class PayloadArena {
     const index = this.#unusedLarge.pop() ?? this.#large.length;
     this.#large[index] = new Uint8Array(length);
     this.#bytesReserved += length;
+    this.#bytesUsed += length;
     return ~index;
   }
 
@@ -140,6 +160,7 @@ export class PayloadArena {
     const block = this.#large[index];
     invariant(block !== undefined, `large payload ${index} is freed twice`);
     this.#bytesReserved -= block.length;
+    this.#bytesUsed -= block.length;
     this.#large[index] = undefined;
     this.#unusedLarge.push(index);
   }

@@ -33,6 +33,8 @@ export class RowTable {
   readonly #withRoom: ChunkUse[] = [];
   /** The chunk that became empty last. It is kept, or one znode that comes and goes could cost a chunk every time. */
   #spare: ChunkUse | undefined;
+  #rowsUsed = 0;
+  #rowsFresh = 0;
 
   constructor(doublesPerRow: number, intsPerRow: number) {
     this.#doublesPerRow = doublesPerRow;
@@ -41,8 +43,12 @@ export class RowTable {
 
   /** The bytes of all rows that are in use or wait to be reused. */
   get bytes(): number {
-    const rows = this.#chunks.reduce((sum, chunk) => sum + (chunk?.fresh ?? 0), 0);
-    return rows * (this.#doublesPerRow * 8 + this.#intsPerRow * 4);
+    return this.#rowsFresh * (this.#doublesPerRow * 8 + this.#intsPerRow * 4);
+  }
+
+  /** The bytes of the rows that are in use. */
+  get bytesUsed(): number {
+    return this.#rowsUsed * (this.#doublesPerRow * 8 + this.#intsPerRow * 4);
   }
 
   /** Whether the row is in use or waits to be reused. */
@@ -56,8 +62,11 @@ export class RowTable {
     const chunk = room.length > 0 ? room[room.length - 1]! : this.#addChunk();
     if (++chunk.used === chunk.rows) room.pop();
     let index = chunk.freeHead;
-    if (index === NONE) index = chunk.fresh++;
-    else chunk.freeHead = this.ints[chunk.number]![index * this.#intsPerRow]!;
+    this.#rowsUsed++;
+    if (index === NONE) {
+      index = chunk.fresh++;
+      this.#rowsFresh++;
+    } else chunk.freeHead = this.ints[chunk.number]![index * this.#intsPerRow]!;
     return (chunk.number << CHUNK_BITS) | index;
   }
 
@@ -66,6 +75,7 @@ export class RowTable {
     const chunk = this.#chunks[row >> CHUNK_BITS]!;
     this.ints[chunk.number]![(row & CHUNK_MASK) * this.#intsPerRow] = chunk.freeHead;
     chunk.freeHead = row & CHUNK_MASK;
+    this.#rowsUsed--;
     if (chunk.used-- === chunk.rows) this.#withRoom.push(chunk);
     if (chunk.used > 0 || chunk === this.#spare) return;
     if (this.#spare?.used === 0) this.#release(this.#spare);
@@ -85,6 +95,7 @@ export class RowTable {
 
   #release(chunk: ChunkUse): void {
     const { number } = chunk;
+    this.#rowsFresh -= chunk.fresh;
     this.#withRoom.splice(this.#withRoom.indexOf(chunk), 1);
     this.#chunks[number] = this.doubles[number] = this.ints[number] = undefined;
     this.#releasedNumbers.push(number);

@@ -1,6 +1,7 @@
 import type { Clock, Disk, Log, Rng, Timer } from "../../base/ports.ts";
 import { Summary } from "../../base/summary.ts";
 import type { Config } from "../../config/config.ts";
+import { fixedBudget, type MemoryBudget } from "../../core/memory/memory-budget.ts";
 import { Database, type DatabaseOptions } from "../../core/tree/database.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
@@ -18,6 +19,8 @@ export interface StoragePorts {
   readonly timer: Timer;
   readonly rng: Rng;
   readonly log: Log;
+  /** The memory of a real machine. Without it, only a configured `treeMemoryLimit` applies. */
+  readonly budget?: MemoryBudget;
 }
 
 /** Receives the measurements of the storage for the metrics. */
@@ -188,6 +191,7 @@ export class StorageFactory {
       commitLogCount: storage.commitLogCount,
       isStandalone: !ensemble.isDistributed,
       fieldBytesMax: this.fieldBytesMax,
+      budget: this.#ports.budget ?? fixedBudget(tree.memoryBytesMax || Number.POSITIVE_INFINITY),
       onDigestMismatch: (mismatch) => {
         this.#observer.digestMismatch();
         reportDigestMismatch(mismatch, log);

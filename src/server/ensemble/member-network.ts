@@ -147,7 +147,7 @@ function createLearnerLinks(
     hasTcpKeepAlive: config.ensemble.hasTcpKeepAlive,
     createDatabase: () => storageFactory.createDatabase(),
     fieldBytesMax: storageFactory.fieldBytesMax,
-    bytesMax: LEARNER_BYTES_MAX,
+    bytesMax: Math.min(LEARNER_BYTES_MAX, 8 * (ports.budget?.bufferBytesMax ?? LEARNER_BYTES_MAX)),
     readLog: (after, through) => storageManager.readLog(after, through),
     logFailed: (through) => storageManager.logFailed(through),
   });

@@ -24,3 +24,18 @@ export const FEED_LIMITS = {
 
 /** Tests and the simulator use smaller limits. */
 export type FeedLimits = Readonly<typeof FEED_LIMITS>;
+
+/** The buffer size of a machine with 2 GiB (`MemoryBudget.bufferBytesMax`), from which on the full limits apply. */
+const FULL_BUFFER_BYTES = 32 * MIB;
+
+/** Returns the limits for a machine with this buffer size. */
+export function feedLimitsFor(bufferBytesMax = FULL_BUFFER_BYTES): FeedLimits {
+  const scaled = (bytes: number) => Math.floor(bytes * Math.min(1, bufferBytesMax / FULL_BUFFER_BYTES));
+  return {
+    ...FEED_LIMITS,
+    recentBytesMax: scaled(FEED_LIMITS.recentBytesMax),
+    historicalReadBytesMax: scaled(FEED_LIMITS.historicalReadBytesMax),
+    historicalBytesMax: scaled(FEED_LIMITS.historicalBytesMax),
+    walkBytesMax: scaled(FEED_LIMITS.walkBytesMax),
+  };
+}

@@ -1,6 +1,6 @@
 import type { FeedContext } from "./feed-context.ts";
 import { FeedHub } from "./feed-hub.ts";
-import { FEED_LIMITS, type FeedLimits } from "./limits.ts";
+import { type FeedLimits, feedLimitsFor } from "./limits.ts";
 import { loggedChanges } from "./logged-changes.ts";
 import { WireFeeds } from "./wire-feeds.ts";
 
@@ -11,7 +11,10 @@ export interface ServerFeed {
 }
 
 /** Connects the feed to a server. Nothing runs until there is a reader. */
-export function startFeed(context: FeedContext, limits: FeedLimits = FEED_LIMITS): ServerFeed {
+export function startFeed(
+  context: FeedContext,
+  limits: FeedLimits = feedLimitsFor(context.machine().database.budget.bufferBytesMax),
+): ServerFeed {
   const { config, ports, machine, history } = context;
   const hub = new FeedHub({
     machine,

@@ -8,6 +8,7 @@ import type { Config } from "../../config/config.ts";
 import { type MetricsPorts, metricsPorts } from "../../config/metrics-ports.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { apacheMetric } from "../../metrics/prometheus/apache-metrics.ts";
+import type { OversizeMetrics } from "../../metrics/prometheus/oversize-metrics.ts";
 import { type OwnReadings, ownMetrics } from "../../metrics/prometheus/own-metrics.ts";
 import { processMetrics } from "../../metrics/prometheus/process-metrics.ts";
 import {
@@ -30,7 +31,8 @@ const SAMPLE_MS = 100;
 /** What the exporter reads from its server. */
 export interface ExportedServer {
   readonly config: Config;
-  readonly system: StoragePorts & Pick<GaugeSources, "fileDescriptors">;
+  readonly system: StoragePorts &
+    Pick<GaugeSources, "fileDescriptors"> & { readonly oversizeMetrics?: OversizeMetrics };
   readonly registry: MetricsRegistry;
   readonly view: Pick<AdminView, "isServing" | "serverState">;
   readonly highSequenceCounter: () => number;
@@ -117,6 +119,7 @@ export class PrometheusExporter {
       batchTxns: registry.summary("sync_processor_batch_size"),
       stageTimesUs: this.stageTimes.series(),
     });
+    yield* system.oversizeMetrics?.exported() ?? [];
     if (config.metrics.exportsProcess) yield* processMetrics(system.fileDescriptors());
   }
 }

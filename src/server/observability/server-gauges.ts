@@ -51,5 +51,10 @@ export function serverGauges(
     auth_failed_count: () => stats.authFailedCount,
     non_mtls_remote_conn_count: () => sources.locality().remote,
     non_mtls_local_conn_count: () => sources.locality().local,
+    tree_memory_bytes: () => current().memory.read().bytes,
+    tree_memory_limit_bytes() {
+      const { limitBytes } = current().memory.read();
+      return Number.isFinite(limitBytes) ? limitBytes : 0;
+    },
   };
 }

@@ -177,6 +177,16 @@ it("an alert fires for a sequence counter near its end", async () => {
   );
 });
 
+it("alerts fire for a tree that fills its memory", async () => {
+  const { server, port } = await startInProcessServer({ ...EXPORTER, treeMemoryLimit: "100000" });
+  const zk = await client(`127.0.0.1:${port}`);
+  const { fires, scrapes } = await watchAlerts([server.metricsPort!]);
+  await scrapes();
+  const data = Buffer.alloc(85_000);
+  await fires("TreeMemoryLow", () => zk.create("/first", { data }));
+  await fires("TreeFull", () => expect(zk.create("/second", { data })).rejects.toThrow("APIERROR"));
+});
+
 it("every rule has been made to fire", () => {
   expect(fired).toEqual(new Set([...RULES.matchAll(/alert: Menagerie(\w+)/g)].map(([, name]) => name)));
 });

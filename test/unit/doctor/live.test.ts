@@ -264,6 +264,7 @@ const EDITED: Faults = {
     zk_open_file_descriptor_count: 1000,
     zk_max_file_descriptor_count: 1024,
   }),
+  "tree-memory-low": edited("follower", { zk_tree_memory_bytes: 9e8, zk_tree_memory_limit_bytes: 1e9 }),
   "heap-too-small releases-differ": edited("follower", {
     ...APACHE,
     zk_approximate_data_size: 6e8,

@@ -31,7 +31,8 @@ describe("names", () => {
       ...Object.keys({ ...SUMMARIES, ...PERCENTILE_SUMMARIES, ...SUMMARY_SETS, ...PERCENTILE_SUMMARY_SETS }),
       ...Object.keys(OMITTED_METRICS),
     ].sort();
-    expect(names).toEqual(REFERENCE_NAMES.trim().split(/\s+/).sort());
+    const own = ["tree_memory_bytes", "tree_memory_limit_bytes", "tree_memory_rejected_writes"];
+    expect(names).toEqual([...REFERENCE_NAMES.trim().split(/\s+/), ...own].sort());
   });
 });
 

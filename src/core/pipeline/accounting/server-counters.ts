@@ -20,6 +20,7 @@ export function newCounters() {
     stale_requests_dropped: 0,
     stale_replies: 0,
     large_requests_rejected: 0,
+    tree_memory_rejected_writes: 0,
     /** The host counts this one, in the database's `onDigestMismatch`. */
     digest_mismatches_count: 0,
     ttl_node_created_count: 0,

@@ -39,8 +39,11 @@ export class BackPressure {
   /** The number of requests waiting in the `Throttle` stage. */
   #throttled = 0;
   #foreign = 0;
+  readonly #bytesMax: number;
 
-  constructor(limits: LimitOptions, outbox: Outbox) {
+  /** @param bufferBytesMax lowers {@link REQUEST_BYTES_MAX} on a machine with little memory */
+  constructor(limits: LimitOptions, outbox: Outbox, bufferBytesMax = REQUEST_BYTES_MAX) {
+    this.#bytesMax = Math.min(bufferBytesMax, REQUEST_BYTES_MAX);
     this.#limits = limits;
     this.#outbox = outbox;
   }
@@ -178,7 +181,7 @@ export class BackPressure {
   #isTooMuch(connection: Connection): boolean {
     const isMany = this.#all.count - this.#untaken.count > this.#limits.outstandingMax;
     if (isMany && connection.outstanding > 0) return true;
-    return this.#all.bytes - this.#untaken.bytes > REQUEST_BYTES_MAX && connection.requestBytes > 0;
+    return this.#all.bytes - this.#untaken.bytes > this.#bytesMax && connection.requestBytes > 0;
   }
 
   #largeBytesOf({ frame }: Request): number {

@@ -50,6 +50,7 @@ export class Housekeeping {
     const { sessions, connections, leases, turn } = this.#context;
     for (const session of sessions.takeExpired(turn.elapsedMs)) this.#expire(session);
     connections.closeSilent();
+    this.#context.memory.check();
     leases?.tick();
     const reaper = this.#reaper;
     if (reaper === undefined || turn.elapsedMs < reaper.nextDeadline) return;

@@ -1,5 +1,6 @@
 // Input: queued requests, on a standalone server or a leader.
 // Output: every request goes to `Propose`. Each write that needs a txn now carries it.
+
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
@@ -10,6 +11,7 @@ import { type TxnBody, writeTxn } from "../../../protocol/txn.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { AclAuthority } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
+import { TxnGrowth } from "../../memory/txn-growth.ts";
 import type { PrepareContext, ReconfigHandler, WriteOperation } from "../../operations/operation.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { DIGEST_VERSION } from "../../tree/digest.ts";
@@ -35,6 +37,7 @@ export class Prepare implements Stage, PrepareContext {
   readonly isReconfigEnabled: boolean;
   readonly listsEphemeralsInCloseSession: boolean;
   readonly budget: TxnBudget;
+  readonly growth: TxnGrowth;
   readonly reconfigHandler: ReconfigHandler | undefined;
   readonly #context: Context;
   readonly #next: Stage;
@@ -52,6 +55,7 @@ export class Prepare implements Stage, PrepareContext {
     this.isReconfigEnabled = options.allowsReconfig;
     this.listsEphemeralsInCloseSession = options.listsEphemeralsInCloseSession;
     this.budget = new TxnBudget(options.fieldBytesMax);
+    this.growth = new TxnGrowth(context.memory, database.tree);
     this.reconfigHandler = given.reconfigHandler;
     this.#context = context;
     this.#next = next;
@@ -85,10 +89,12 @@ export class Prepare implements Stage, PrepareContext {
     this.#request = request;
     this.#quotaPath = undefined;
     this.budget.start(request.frame.length);
+    this.growth.reset();
     const zxid = nextZxid(broadcast.proposed);
     this.#zxid = zxid;
     const changesBefore = this.changes.length;
     const body = this.#body(request, operation);
+    if (body.type !== OpCode.error) this.#context.memory.prepared(zxid, this.growth.bytes);
     const header = {
       clientId: request.sessionId,
       cxid: request.xid,

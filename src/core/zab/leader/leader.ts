@@ -4,6 +4,7 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { LogEntry } from "../../ready.ts";
+import { readMemoryReport } from "../memory-report.ts";
 import { PacketType, requireData } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
@@ -250,6 +251,7 @@ export class Leader implements Role {
         break;
       case PacketType.PING:
         this.#requests.touched(data);
+        readMemoryReport(data, learner.sid, this.#context.server?.memory);
         this.#syncs.pingAnswered(learner, zxid);
         break;
       case PacketType.REQUEST:

@@ -6,6 +6,7 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { Request } from "../../pipeline/connections/connection.ts";
 import type { LeaderAccess } from "../../pipeline/machine-options.ts";
+import { writeMemoryReport } from "../memory-report.ts";
 import { encodeClientRequest, encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { ObserverMaster } from "../serving-learners/observer-master.ts";
@@ -112,7 +113,9 @@ export class ClientRelay implements LeaderAccess {
   ping(zxid: Zxid): void {
     this.#pingedZxid = zxid;
     const body = new JuteWriter(64);
-    const touched = this.#context.server?.sessions.takeTouched() ?? [];
+    const { server } = this.#context;
+    if (server !== null && this.#link.isLeaderOurs) writeMemoryReport(body, server.memory);
+    const touched = server?.sessions.takeTouched() ?? [];
     for (const { id, timeoutMs, isClosing } of touched) {
       if (isClosing) continue;
       if (body.length >= PING_BYTES_MAX) {

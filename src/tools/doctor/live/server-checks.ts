@@ -1,3 +1,4 @@
+import { WARNING_FULLNESS } from "../../../core/memory/memory-guard.ts";
 import {
   hasDigestMismatch,
   hasRequestBacklog,
@@ -91,6 +92,17 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: (server) =>
       isShortOfDescriptors(server) &&
       `It uses ${server.numbers.open_file_descriptor_count} of ${server.numbers.max_file_descriptor_count} descriptors.`,
+  },
+  {
+    id: "tree-memory-low",
+    level: "warning",
+    when: "The tree of a Menagerie server takes over 80 % of its memory limit.",
+    meaning: "At the limit, creates and other writes that grow the tree fail with APIERROR.",
+    remedy: "Delete znodes, or give all members more memory and raise treeMemoryLimit if it is set.",
+    find: ({ numbers: { tree_memory_bytes: bytes = 0, tree_memory_limit_bytes: limit = 0 } }) =>
+      limit > 0 &&
+      bytes > WARNING_FULLNESS * limit &&
+      `Its tree takes ${mebibytes(bytes)} of ${mebibytes(limit)}.`,
   },
   {
     id: "heap-too-small",

@@ -1,0 +1,34 @@
+import { expect, it } from "vitest";
+import { cgroupLimitBytes } from "../../../src/server/memory/machine-memory.ts";
+import { defaultTreeBytes, ProcessBudget } from "../../../src/server/memory/process-budget.ts";
+
+const MIB = 1024 * 1024;
+
+it.each<[string, string | undefined, Record<string, string>, number]>([
+  ["version 2 in a container", "0::/\n", { "memory.max": "500\n" }, 500],
+  ["version 2 below a slice", "0::/a/b\n", { "a/b/memory.max": "max\n", "a/memory.max": "700\n" }, 700],
+  ["version 1 mounted at its root", "5:cpu:/x\n4:memory:/x\n", { "memory/memory.limit_in_bytes": "9\n" }, 9],
+  ["version 2 without a limit", "0::/\n", { "memory.max": "max\n" }, Number.POSITIVE_INFINITY],
+  ["a system without cgroups", undefined, {}, Number.POSITIVE_INFINITY],
+])("finds the memory limit of %s", (_, own, files, limit) => {
+  const read = (path: string) =>
+    path === "/proc/self/cgroup" ? own : files[path.replace("/sys/fs/cgroup/", "")];
+  expect(cgroupLimitBytes(read)).toBe(limit);
+});
+
+it("the default leaves room for the rest of the process", () => {
+  const limits = [128, 512, 1024, 8192].map((mib) => defaultTreeBytes(mib * MIB) / MIB);
+  expect(limits).toEqual([16, 224, 608, 5984]);
+});
+
+it("servers in one process share the default until they end", () => {
+  const memory = { bytes: 1024 * MIB, heapBytes: 1024 * MIB, servers: new Set<ProcessBudget>() };
+  const [first, second, own] = [null, null, 5].map((limit) => new ProcessBudget(limit, memory));
+  const tree = {
+    memory: () => ({ usedBytes: 100 * MIB, reservedBytes: 0, heapBytes: 0, structureFullness: 0 }),
+  };
+  first!.serves(tree);
+  expect([first, second, own].map((each) => each!.treeBytesMax())).toEqual([608 * MIB, 508 * MIB, 5]);
+  first!.release();
+  expect(second!.treeBytesMax()).toBe(608 * MIB);
+});
