@@ -35,7 +35,7 @@ export function findEnsemble(root: string, size: number): LocalMember[] | undefi
   if (found === 0) return undefined;
   if (found !== size) {
     throw new LocalEnsembleError(
-      `${fullPath(root)} holds an ensemble of ${found}: start it with "menagerie ensemble ${found}", or make another one with --dir`,
+      `${fullPath(root)} holds an ensemble of ${found}: start it with "menagerie ensemble ${found}", or make another one with --data-dir`,
     );
   }
   return sidsOf(size).map((sid) => {

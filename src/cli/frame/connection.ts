@@ -75,6 +75,6 @@ function readFile(name: string, flag: string): Buffer {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "ENOENT" ? "there is no such file" : code;
-    throw new CliError(`Cannot read ${name} (${flag}): ${reason}`, CliExit.badConfiguration);
+    throw new CliError(`${name} (${flag}) cannot be read: ${reason}`, CliExit.badConfiguration);
   }
 }
