@@ -7,6 +7,10 @@ import { membershipTextOf, shapeOf } from "../../sim/shapes/shape.ts";
 import { zooCfgOf } from "../../sim/shapes/zoo-cfg.ts";
 import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 import { createPrng } from "../../src/base/prng.ts";
+import { PacketType } from "../../src/core/zab/packets.ts";
+import type { Peer } from "../../src/core/zab/peer.ts";
+import type { PeerInput } from "../../src/core/zab/peer-io.ts";
+import { epochOf, makeZxid } from "../../src/protocol/zxid.ts";
 import { expectQuiet } from "../support/core/expect-quiet.ts";
 
 describe("the liveness checker", { timeout: 120_000 }, () => {
@@ -30,7 +34,16 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
 
   it("F52: lets the operator restart a leader of Apache learners for a server with a higher epoch", async () => {
     const lines: string[] = [];
-    await expectQuiet({ seed: 96485, faultsMs: 10_000, isForeign: true, write: (line) => lines.push(line) });
+    let isOffered = false;
+    // Server 1 accepts an epoch that never begins.
+    const step = (input: PeerInput, { sid }: Peer): PeerInput[] => {
+      if (isOffered || sid !== 1 || input.kind !== "packet" || input.packet.type !== PacketType.LEADERINFO)
+        return [input];
+      isOffered = true;
+      return [{ ...input, packet: { ...input.packet, zxid: makeZxid(epochOf(input.packet.zxid) + 1, 0) } }];
+    };
+    const run = { seed: 1, shape: "plain", faultsMs: 0, isForeign: true } as const;
+    await expectQuiet({ ...run, bug: { mutate: () => ({ step }) }, write: (line) => lines.push(line) });
     expect(lines.filter((line) => /OPERATOR the leader .* is restarted/.test(line))).toHaveLength(1);
   });
 
