@@ -119,4 +119,6 @@ it("feed readers, HTTP requests and new clients wait for the next leader", { tim
     expect(done, text).toBe(false);
     text += value;
   }
+  const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+  expect(metrics).toMatch(/^menagerie_hold_kept_connections_total [1-9]/m);
 });
