@@ -275,6 +275,13 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    case: "the opcodes 71 and 500 to 507",
+    apache: "UNIMPLEMENTED, and closes the connection",
+    menagerie: "serves them as [bulk operations](bulk-operations.md)",
+    why: "large subtrees need pages and recursive deletes",
+    check: "requests",
+  },
+  {
     case: "many large requests in progress",
     apache: "limits their number, not their total size",
     menagerie: "above 64 MiB in total, pauses reading from their connections",
