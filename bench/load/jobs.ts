@@ -41,8 +41,14 @@ interface ConnectLoad {
   readonly concurrency: number;
 }
 
+/** One client that lists a large parent whose children keep changing, or pipelines large reads. */
+interface GreedyLoad {
+  readonly kind: "greedy";
+  readonly asksFor: "list" | "data";
+}
+
 /** What clients do during a measured interval. */
-export type Load = ThroughputLoad | WatchersLoad | ConnectLoad;
+export type Load = GreedyLoad | ThroughputLoad | WatchersLoad | ConnectLoad;
 
 /** Where a load goes, and for how long. */
 interface Placement {
@@ -55,6 +61,7 @@ interface Placement {
 
 export type ThroughputJob = ThroughputLoad & Placement;
 export type WatchersJob = WatchersLoad & Placement;
+export type GreedyJob = GreedyLoad & Placement;
 export type ConnectJob = ConnectLoad & Placement;
 
 /** `begin` is answered when the measurement has begun. It goes on until `end`, which is answered with the result. */
@@ -121,7 +128,7 @@ export interface StormResult {
 }
 
 /** Jobs that measure an interval. */
-export type MeasuringJob = ThroughputJob | WatchersJob | ConnectJob;
+export type MeasuringJob = GreedyJob | ThroughputJob | WatchersJob | ConnectJob;
 
 export type LoadJob =
   | MeasuringJob

@@ -1,6 +1,7 @@
 import { prepareTree } from "./bench-tree.ts";
 import { runConnectClose } from "./connect-close.ts";
 import { runFailover } from "./failover.ts";
+import { runGreedy } from "./greedy.ts";
 import { Herd } from "./herd.ts";
 import type { JobResult, LoadJob, LoadReply } from "./jobs.ts";
 import { securePort } from "./load-socket.ts";
@@ -32,6 +33,8 @@ async function run(job: LoadJob): Promise<JobResult> {
     case "pingCrowd":
       await herd.pingAll();
       return undefined;
+    case "greedy":
+      return runGreedy(job);
     case "watchers":
       return runWatchers(job);
     case "connect":

@@ -4,6 +4,7 @@ import { TLS_WORKLOADS } from "../tls/workloads.ts";
 import type { Workload } from "../workloads.ts";
 import { BULK_WORKLOADS } from "./bulk.ts";
 import { ENSEMBLE_WORKLOADS } from "./ensemble.ts";
+import { FAIRNESS_WORKLOADS } from "./fairness.ts";
 import { GROWTH_WORKLOADS } from "./growth.ts";
 import { steadyLoads } from "./loads.ts";
 import { MEMORY_WORKLOADS } from "./memory.ts";
@@ -16,6 +17,7 @@ export const SUITES = {
   standalone: [
     ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),
     ...tailWorkloads(1),
+    ...FAIRNESS_WORKLOADS,
     ...MEMORY_WORKLOADS,
   ],
   ensemble: ENSEMBLE_WORKLOADS,
