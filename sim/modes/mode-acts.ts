@@ -2,9 +2,11 @@ import { op } from "../../src/client/operations.ts";
 import type { Act } from "../run/ensemble-workload.ts";
 import { bulkAct } from "./bulk-acts.ts";
 import type { Mode } from "./mode.ts";
+import { pipelinedMix } from "./overload.ts";
 
 /** Returns the additional client actions for a mode. */
 export function modeActs({ name: mode, sessions }: Mode): readonly Act[] {
+  if (mode === "overload") return [pipelinedMix, pipelinedMix];
   if (sessions === "global") return [];
   return [
     (self) => self.create("ephemeral-sequential"),

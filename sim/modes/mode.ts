@@ -1,6 +1,7 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { ORACLE_FILE } from "../features/oracle-operator.ts";
 import { SASL_FLAG, SASL_SETTINGS } from "../features/sasl.ts";
+import { OVERLOAD_SETTINGS } from "./overload.ts";
 
 /** The modes, each of which selects a set of optional features. */
 export const MODE_NAMES = [
@@ -13,6 +14,7 @@ export const MODE_NAMES = [
   "sasl",
   "restore",
   "oracle",
+  "overload",
 ] as const;
 export type ModeName = (typeof MODE_NAMES)[number];
 
@@ -68,6 +70,7 @@ export function modeOf(seed: number, name?: ModeName): Mode {
 /** Returns the mode's lines for zoo.cfg. */
 export function modeSettings({ name, sessions }: Mode): readonly string[] {
   if (name === "sasl") return SASL_SETTINGS;
+  if (name === "overload") return OVERLOAD_SETTINGS;
   if (name === "oracle") return [`oraclePath=${ORACLE_FILE}`];
   if (sessions === "global") return [];
   return ["localSessionsEnabled=true", `localSessionsUpgradingEnabled=${sessions === "upgrading"}`];

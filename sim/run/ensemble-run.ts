@@ -13,6 +13,7 @@ import { modeActs, takesReadOnly } from "../modes/mode-acts.ts";
 import { modeCheckers } from "../modes/mode-checkers.ts";
 import { ModeCounts } from "../modes/mode-counts.ts";
 import { ModeFaults } from "../modes/mode-faults.ts";
+import { countOverload } from "../modes/overload.ts";
 import { Visitors } from "../modes/visitors.ts";
 import { Nemesis } from "../nemesis.ts";
 import { hookPeers, type PeerMutation } from "../observe/peer-hooks.ts";
@@ -244,6 +245,7 @@ class Run {
     await this.#underFaults();
     if (this.#world.violation === undefined) await this.#afterFaults();
     const { history, violation } = this.#world;
+    if (this.#mode.name === "overload") countOverload(this.#members, this.#modeCounts.counts);
     for (const member of this.#members) member.kill();
     for (const client of [...this.#clients, this.#idle, this.#operator]) client.kill();
     return {

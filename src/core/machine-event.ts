@@ -97,6 +97,14 @@ export type AuthEvent =
     };
 
 export type ThrottleEvent =
+  /** A request was rejected by a rule of `clientLimits`. There is at most one such event a second. */
+  | {
+      readonly kind: "limitExceeded";
+      readonly peerAddress: string;
+      readonly session: SessionId;
+      readonly rule: string;
+      readonly resource: string;
+    }
   | { readonly kind: "largeRequestRejected"; readonly connection: ConnectionId; readonly reason: string }
   | { readonly kind: "staleRequestDropped"; readonly connection: ConnectionId; readonly reason: string };
 

@@ -14,6 +14,12 @@ import { readRejectionNote } from "./tls/rejection-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
 const FRAMES_PER_TURN_MAX = 64;
+/**
+ * After a read that fills its buffer, Node reads the same socket again at once, up to 32 times. So such a read counts
+ * as this many frames, and the count carries over to the next one.
+ */
+const FULL_READ_BYTES = 64 * 1024;
+const FULL_READ_FRAMES = 16;
 
 /** Reading from a client pauses while more than this many bytes wait to be sent to it. */
 const OUTPUT_BYTES_TO_PAUSE = 1024 * 1024;
@@ -110,6 +116,7 @@ export class ClientConnection implements BacklogHolder {
   /** Set while the bytes of a request above the limit arrive. */
   #oversize: OversizeFrame | undefined;
   #pauses = 0;
+  #framesLeft = FRAMES_PER_TURN_MAX;
   #wasClosedHere = false;
   /** Whether the budget counts bytes of this connection. */
   #hasBacklog = false;
@@ -277,6 +284,9 @@ export class ClientConnection implements BacklogHolder {
     this.#frames.push(bytes);
     if (this.#state === "greeting" && (this.#isTlsMismatch(bytes) || !this.#greet())) return;
     this.#deliver();
+    this.#framesLeft =
+      bytes.length < FULL_READ_BYTES ? FRAMES_PER_TURN_MAX : this.#framesLeft - FULL_READ_FRAMES;
+    if (this.#framesLeft <= 0 && this.isOpen) this.#waitForTurn();
     // Copy the undelivered bytes out of the shared buffer.
     if (this.#pauses !== 0 && this.isOpen) this.#frames.push(this.#frames.takeRest());
     if (this.#hasBacklog || this.#frames.pendingBytes > UNCOUNTED_BYTES_MAX) this.#countBacklog();
@@ -315,15 +325,17 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #deliver(): void {
-    for (let left = FRAMES_PER_TURN_MAX; this.#pauses === 0 && this.#state === "frames"; left--) {
+    while (this.#pauses === 0 && this.#state === "frames") {
       const frame = this.#nextFrame();
       if (frame === undefined) return;
       this.#context.handler.frame(this, frame);
-      if (left === 1 && this.#frames.pendingBytes > 0) this.#waitForTurn();
+      if (--this.#framesLeft <= 0 && this.#frames.pendingBytes > 0) this.#waitForTurn();
     }
   }
 
   #waitForTurn(): void {
+    this.#framesLeft = FRAMES_PER_TURN_MAX;
+    if ((this.#pauses & Pause.turn) !== 0) return;
     this.#pause(Pause.turn);
     this.#context.timer.soon(() => this.#resume(Pause.turn));
   }

@@ -83,6 +83,12 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
         `closing the connection: large request rejected: ${event.reason}`,
       );
       return;
+    case "limitExceeded":
+      log.warn(
+        { peer: event.peerAddress, session: String(event.session), rule: event.rule },
+        `request rejected: the client is above its limit of ${event.resource}`,
+      );
+      return;
     case "staleRequestDropped":
       log.warn({ connection: event.connection }, `stale request dropped: ${event.reason}`);
       return;

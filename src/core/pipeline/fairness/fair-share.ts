@@ -94,7 +94,8 @@ export class FairShare {
   }
 
   #wait(connection: Connection): void {
-    const { pressure } = this.#deps;
+    const { pressure, stats } = this.#deps;
+    stats.counters.fair_share_waits++;
     this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn);
     pressure.outputFull(connection);
   }

@@ -15,6 +15,7 @@ import type { Stage } from "../stage.ts";
  */
 const WAIT_MAX = 1 / 6;
 const RETRY_MS = 10;
+const REPORT_INTERVAL_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Slows down clients that exceed a limit. While requests of a connection wait, its socket is not read. */
@@ -25,6 +26,7 @@ export class Limit implements Stage {
   /** The connection that was served last comes last, so that those that share a limit take turns. */
   readonly #waiting = new Map<Connection, Fifo<Request>>();
   #retryAtMs = NEVER;
+  #reportAtMs = 0;
 
   constructor(context: Context, next: Stage) {
     this.#context = context;
@@ -43,12 +45,13 @@ export class Limit implements Stage {
   }
 
   #admitOrHold(request: Request, connection: Connection): void {
-    const { outbox, turn } = this.#context;
+    const { outbox, stats, turn } = this.#context;
     const queue = this.#waiting.get(connection) ?? new Fifo();
     if (queue.length === 0 && this.#shortageOf(request, connection) === undefined) {
       this.#next.take(request);
       return;
     }
+    stats.counters.client_limit_delays++;
     queue.push(request);
     this.#waiting.set(connection, queue);
     connection.isLimited = true;
@@ -83,11 +86,20 @@ export class Limit implements Stage {
     if (shortage !== undefined) {
       const waitedMs = this.#context.turn.elapsedMs - request.receivedAtMs;
       if (waitedMs < connection.sessionTimeoutMs * WAIT_MAX) return false;
-      request.rejection = ErrorCode.THROTTLEDOP;
+      this.#reject(request, connection, shortage);
     }
     queue.shift();
     this.#next.take(request);
     return true;
+  }
+
+  #reject(request: Request, { peerAddress, sessionId }: Connection, { rule, resource }: Shortage): void {
+    const { outbox, stats, turn } = this.#context;
+    request.rejection = ErrorCode.THROTTLEDOP;
+    stats.counters.client_limit_rejections++;
+    if (turn.elapsedMs < this.#reportAtMs) return;
+    this.#reportAtMs = turn.elapsedMs + REPORT_INTERVAL_MS;
+    outbox.event({ kind: "limitExceeded", peerAddress, session: sessionId, rule: rule.text, resource });
   }
 
   #resume(connection: Connection): void {

@@ -41,8 +41,8 @@ export class UsageTable<Label = undefined> {
   }
 
   #shrink(): void {
-    const leaders = new Set(leadersOf([...this.#rows.values()], LEADERS_KEPT));
     do {
+      const leaders = new Set(leadersOf([...this.#rows.values()], LEADERS_KEPT));
       const rows = this.#rows;
       this.#rows = new Map([...leaders].map((row) => [row.key, row]));
       if (this.#coarser === undefined) return;

@@ -1,0 +1,200 @@
+import { describe, expect, it } from "vitest";
+import { parseLimitRules } from "../../../../src/core/pipeline/fairness/limit-rules.ts";
+import { ErrorCode } from "../../../../src/protocol/error-code.ts";
+import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
+import { AuthPacket, GetDataRequest, SetWatches } from "../../../../src/protocol/records/proto.ts";
+import { bytes, zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness, OPEN_ACL } from "../../../support/core/core-harness.ts";
+
+const { OK, NONODE, THROTTLEDOP } = ErrorCode;
+const TIMEOUT_MS = 30_000;
+const WAIT_MAX_MS = TIMEOUT_MS / 6;
+const EPHEMERAL = { flags: 1 };
+
+function start(rules: string) {
+  const harness = new CoreHarness();
+  const setup = harness.connect(TIMEOUT_MS, { peerAddress: "192.0.2.200" });
+  for (const path of ["/app", "/apple"]) zk.create(setup, path, { data: new Uint8Array(10_000) });
+  const limit = (text: string) => {
+    harness.machine.stats.limitRules = parseLimitRules(text);
+  };
+  limit(rules);
+  const from = (peerAddress = "192.0.2.1") => harness.connect(TIMEOUT_MS, { peerAddress });
+  return { harness, from, limit };
+}
+
+function read(client: Client, path: string, count = 1, watch = false): void {
+  for (let i = 0; i < count; i++) client.request(OpCode.getData, GetDataRequest.encode({ path, watch }));
+}
+const watch = (client: Client, path: string) =>
+  client.request(OpCode.exists, GetDataRequest.encode({ path, watch: true }));
+const createEphemeral = (client: Client, path: string) =>
+  client.request(OpCode.create, zk.createBody(path, EPHEMERAL));
+const errors = (client: Client) => Array.from({ length: client.frames.length }, () => client.reply().err);
+
+describe("a limit on a rate", () => {
+  it("slows a client down without an error, in order, and stops reading from it meanwhile", () => {
+    const { harness, from } = start("address * requests=10");
+    const [client, other] = [from(), from("192.0.2.2")];
+    read(client, "/", 30);
+    read(other, "/", 10);
+    expect([client.frames.length, other.frames.length]).toEqual([10, 10]);
+    expect([...harness.paused]).toEqual([client.id]);
+    harness.advance(1050);
+    expect(client.frames).toHaveLength(20);
+    harness.advance(1000);
+    const replies = Array.from({ length: 30 }, () => client.reply());
+    expect(replies.map(({ xid, err }) => [xid, err])).toEqual(replies.map((_, at) => [at + 1, OK]));
+    expect([...harness.paused]).toEqual([]);
+  });
+
+  it("rejects what has waited a sixth of the session's timeout, without any effect, and answers pings", () => {
+    const { harness, from } = start("address * bytes=100");
+    const client = from();
+    read(client, "/app");
+    client.request(OpCode.create, zk.createBody("/rejected"));
+    client.request(OpCode.ping, undefined, Xid.ping);
+    harness.advance(WAIT_MAX_MS - 20);
+    expect(errors(client)).toEqual([OK]);
+    harness.advance(40);
+    expect(errors(client)).toEqual([THROTTLEDOP, OK]);
+    expect(harness.machine.database.tree.lookup("/rejected")).toBe(-1);
+    expect(harness.eventsOf("limitExceeded")).toMatchObject([
+      { rule: "address * bytes=100", resource: "bytes" },
+    ]);
+    expect(harness.machine.stats.counters).toMatchObject({
+      client_limit_delays: 2,
+      client_limit_rejections: 1,
+    });
+    expect(client.isClosed).toBe(false);
+  });
+
+  it("is shared in turns by the addresses of a range", () => {
+    const { harness, from } = start("address 192.0.2.0/28 requests=10");
+    const clients = [from("192.0.2.1"), from("192.0.2.2"), from("192.0.2.16")];
+    for (const client of clients) read(client, "/", 30);
+    harness.advance(2050);
+    expect(clients.map(({ frames }) => frames.length)).toEqual([20, 10, 30]);
+  });
+
+  it("follows an identity over addresses, and is not used up with a wrong password", () => {
+    const { from } = start("identity digest:ann requests=5");
+    const clients = ["ann:wrong-s3cr3t", "ann:s3cr3t", "ann:s3cr3t", "bob:s3cr3t"].map((login, at) => {
+      const client = from(`192.0.2.${at}`);
+      client.callRecord(OpCode.auth, AuthPacket, { type: 0, scheme: "digest", auth: bytes(login) }, Xid.auth);
+      read(client, "/", 8);
+      return client;
+    });
+    expect(clients.map(({ frames }) => frames.length)).toEqual([5, 5, 0, 8]);
+  });
+
+  it("covers a subtree and each operation of a multi in it, but no sibling with a longer name", () => {
+    const { from } = start("subtree /app requests=3");
+    const client = from();
+    const check = (path: string) => ({ type: OpCode.check, path, version: -1 });
+    zk.multi(client, [check("/apple"), check("/app"), check("/app/x")]);
+    read(client, "/apple", 10);
+    read(client, "/app", 2);
+    expect(client.frames).toHaveLength(11);
+  });
+
+  it("ends at once when its rule is removed", () => {
+    const { harness, from, limit } = start("address * requests=1");
+    const client = from();
+    read(client, "/", 5);
+    limit("");
+    read(client, "/missing");
+    harness.advance(10);
+    expect(errors(client)).toEqual([OK, OK, OK, OK, OK, NONODE]);
+  });
+
+  it("drops the waiting requests of a connection that closes", () => {
+    const { harness, from } = start("address * requests=1");
+    const client = from();
+    read(client, "/");
+    client.request(OpCode.create, zk.createBody("/dropped"));
+    harness.drop(client.id);
+    harness.advance(2000);
+    expect(harness.machine.database.tree.lookup("/dropped")).toBe(-1);
+  });
+});
+
+describe.each(["address 192.0.2.1", "subtree /app"])("a limit on counts of %s", (scope) => {
+  it("counts existing and pipelined ephemerals, and admits a waiting create when one is deleted", () => {
+    const { harness, from, limit } = start("");
+    const [client, other] = [from(), from()];
+    zk.create(other, "/app/old", EPHEMERAL);
+    limit(`${scope} ephemerals=3`);
+    harness.autoPersist = false;
+    for (const name of "abcd") createEphemeral(client, `/app/${name}`);
+    harness.autoPersist = true;
+    harness.advance(100);
+    expect(errors(client)).toEqual([OK, OK]);
+    expect(zk.delete(other, "/app/old")).toBe(OK);
+    harness.advance(WAIT_MAX_MS);
+    expect(errors(client)).toEqual([OK, THROTTLEDOP]);
+    expect(zk.create(client, "/app/persistent")).toBe(OK);
+  });
+
+  it("counts the ephemerals of a multi, and those of a session that has lost its connection", () => {
+    const { harness, from } = start(`${scope} ephemerals=2`);
+    const crashed = from();
+    const create = (path: string) => ({ type: OpCode.create, path, data: null, acl: OPEN_ACL, flags: 1 });
+    zk.multi(crashed, [create("/app/a"), create("/app/b")]);
+    harness.drop(crashed.id);
+    harness.advance(2000);
+    const client = from();
+    createEphemeral(client, "/app/c");
+    harness.advance(WAIT_MAX_MS + 10);
+    expect(errors(client)).toEqual([THROTTLEDOP]);
+    harness.advance(TIMEOUT_MS - WAIT_MAX_MS);
+    expect(zk.create(from(), "/app/c", EPHEMERAL)).toBe(OK);
+  });
+
+  it("counts a watched path once, and frees it when the watch fires or its connection closes", () => {
+    const { harness, from } = start(`${scope} watches=2`);
+    const [client, other] = [from(), from()];
+    for (const path of ["/app/a", "/app/b", "/app/a"]) watch(client, path);
+    expect(errors(client)).toEqual([NONODE, NONODE, NONODE]);
+    for (const path of ["/app/c", "/app/d"]) watch(other, path);
+    harness.advance(100);
+    expect(errors(other)).toEqual([]);
+    zk.create(from("192.0.2.9"), "/app/a");
+    harness.advance(100);
+    expect(errors(other)).toEqual([NONODE]);
+    harness.drop(client.id);
+    harness.advance(100);
+    expect(errors(other)).toEqual([NONODE]);
+  });
+
+  it("restores all watches after a reconnect", () => {
+    const { harness, from } = start(`${scope} watches=1`);
+    const lists = { relativeZxid: 0, dataWatches: [], existWatches: ["/app/a", "/app/b"], childWatches: [] };
+    expect(from().callRecord(OpCode.setWatches, SetWatches, lists as never, Xid.setWatches).err).toBe(OK);
+    expect(harness.machine.watches.watchCount).toBe(2);
+  });
+});
+
+describe("the rules", () => {
+  it("may have escapes in names, and blank rules between them", () => {
+    expect(parseLimitRules(" ; identity x509:CN=a%20b  bytes=5\nsubtree / watches=0;")).toMatchObject([
+      { name: "x509:CN=a b", max: { bytes: 5, requests: Number.POSITIVE_INFINITY } },
+      { name: "/", max: { watches: 0 }, text: "subtree / watches=0" },
+    ]);
+  });
+
+  it.each([
+    ["user ann requests=1", "must begin with"],
+    ["identity ann requests=1", "digest:USER"],
+    ["address example requests=1", "an IP address"],
+    ["subtree app/ requests=1", "needs a path"],
+    ["subtree /100% requests=1", "%25"],
+    ["address *", "has no limit"],
+    ["address * requests=1k", "whole numbers"],
+    ["address * requests=0", "the lowest is 1"],
+    ["address * bytes=1 bytes=2", "bytes twice"],
+    ["address * bytes=1;".repeat(101), "at most 100"],
+  ])("are rejected with a reason (%#)", (text, reason) => {
+    expect(() => parseLimitRules(text)).toThrow(reason);
+  });
+});

@@ -1,0 +1,123 @@
+import { describe, expect, it } from "vitest";
+import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
+import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
+import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { type Client, CoreHarness } from "../../../support/core/core-harness.ts";
+
+/** A read of /large costs a little more than one slice. */
+const LARGE_BYTES = 20_480;
+const SLICE = 10;
+
+const get = (path: string) => GetDataRequest.encode({ path, watch: false });
+const set = (path: string, bytes: number) =>
+  SetDataRequest.encode({ path, data: new Uint8Array(bytes), version: -1 });
+
+function start(sliceMicros = SLICE) {
+  const harness = new CoreHarness({ server: { limits: { sliceMicros } } });
+  const setup = harness.connect(4000);
+  zk.create(setup, "/large", { data: new Uint8Array(LARGE_BYTES) });
+  zk.create(setup, "/huge", { data: new Uint8Array(5 * LARGE_BYTES) });
+  harness.autoTake = false;
+  /** Delivers requests without ending the turn. */
+  const send = (client: Client, type: number, body: Uint8Array, count = 1, xid = 1) => {
+    const frame = new JuteWriter();
+    frame.writeInt(xid);
+    frame.writeInt(type);
+    frame.writeRaw(body);
+    for (let i = 0; i < count; i++)
+      harness.machine.step({ kind: "frame", connection: client.id, bytes: frame.bytes() }, harness.now);
+  };
+  /** Ends the turn, and begins the next as a host does whose sockets take everything at once. */
+  const endTurn = () => {
+    harness.collect();
+    const waiting = [...harness.full];
+    harness.full.clear();
+    for (const connection of waiting) harness.machine.step({ kind: "outputTaken", connection }, harness.now);
+  };
+  return { harness, send, endTurn };
+}
+
+const counts = (clients: readonly Client[]) => clients.map(({ frames }) => frames.length);
+
+describe("the sharing of time", () => {
+  it("answers a small read in the turn in which another client pipelines large ones", () => {
+    const { harness, send, endTurn } = start();
+    const [greedy, other] = [harness.connect(), harness.connect()];
+    send(greedy, OpCode.getData, get("/large"), 30);
+    send(other, OpCode.getData, get("/"));
+    endTurn();
+    expect(counts([greedy, other])).toEqual([1, 1]);
+    expect([...harness.paused]).toEqual([greedy.id]);
+    for (let turn = 0; turn < 60; turn++) endTurn();
+    expect(counts([greedy])).toEqual([30]);
+    expect([...harness.paused]).toEqual([]);
+  });
+
+  it("is off with a slice of 0", () => {
+    const { harness, send, endTurn } = start(0);
+    const greedy = harness.connect();
+    send(greedy, OpCode.getData, get("/large"), 30);
+    endTurn();
+    expect(counts([greedy])).toEqual([30]);
+  });
+
+  it("gives busy clients equal cost, not equal numbers of requests", () => {
+    const { harness, send, endTurn } = start();
+    const [cheap, costly] = [harness.connect(), harness.connect()];
+    send(cheap, OpCode.getData, get("/"), 2000);
+    send(costly, OpCode.getData, get("/huge"), 100);
+    for (let turn = 0; turn < 100; turn++) endTurn();
+    const [small, huge] = counts([cheap, costly]) as [number, number];
+    expect(small).toBeLessThan(2000);
+    expect((huge * 51) / small).toBeGreaterThan(0.7);
+    expect((huge * 51) / small).toBeLessThan(1.5);
+  });
+
+  it("serves a crowd with long reads in rotation, and lets pings and short reads pass it", () => {
+    const { harness, send, endTurn } = start(15);
+    const crowd = Array.from({ length: 12 }, () => harness.connect());
+    const other = harness.connect();
+    for (const client of crowd) send(client, OpCode.getData, get("/large"), 5);
+    send(other, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
+    send(other, OpCode.getData, get("/"));
+    endTurn();
+    expect(counts([other])).toEqual([2]);
+    expect(counts(crowd).filter((count) => count > 0)).toHaveLength(2);
+    for (let turn = 0; turn < 6; turn++) endTurn();
+    expect(Math.min(...counts(crowd))).toBeGreaterThan(0);
+  });
+
+  it("stops reading from a client whose writes have used up its slice", () => {
+    const { harness, send, endTurn } = start();
+    const writer = harness.connect();
+    send(writer, OpCode.setData, set("/", 1), 20);
+    harness.persist();
+    expect(counts([writer])).toEqual([20]);
+    expect([...harness.paused]).toEqual([writer.id]);
+    for (let turn = 0; turn < 3; turn++) endTurn();
+    expect([...harness.paused]).toEqual([]);
+  });
+
+  it("does not let waiting reads see a later write of their session", () => {
+    const { harness, send } = start();
+    const client = harness.connect();
+    send(client, OpCode.getData, get("/large"), 5);
+    send(client, OpCode.setData, set("/large", 1));
+    harness.persist();
+    for (let i = 0; i < 5; i++) expect(GetDataResponse.read(client.reply().body).stat.version).toBe(0);
+    expect(client.reply().err).toBe(0);
+  });
+
+  it("keeps the session of a client alive that only waits for its turn", () => {
+    const { harness, send, endTurn } = start();
+    const client = harness.connect(4000);
+    send(client, OpCode.getData, get("/large"), 100);
+    for (let second = 0; second < 20; second++) {
+      harness.advance(1000);
+      endTurn();
+    }
+    expect(client.frames.length).toBeLessThan(100);
+    expect(harness.machine.sessions.get(client.sessionId)).toBeDefined();
+  });
+});
