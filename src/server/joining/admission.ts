@@ -98,10 +98,12 @@ class Admission {
   async #probeSeeds(): Promise<Map<string, MemberProbe>> {
     const context = this.#context;
     const probe = (seed: string): Promise<MemberProbe> =>
-      this.#ports.seeds.status(seed, Math.min(context.timeoutMs, PROBE_MS_MAX)).then(parseProbe, (error: NodeJS.ErrnoException) => {
-        context.explain(`the seed ${seed} does not answer: ${error.message || error.code}`);
-        return UNREACHABLE;
-      });
+      this.#ports.seeds
+        .status(seed, Math.min(context.timeoutMs, PROBE_MS_MAX))
+        .then(parseProbe, (error: NodeJS.ErrnoException) => {
+          context.explain(`the seed ${seed} does not answer: ${error.message || error.code}`);
+          return UNREACHABLE;
+        });
     return new Map(
       await Promise.all(context.joining.seeds.map(async (seed) => [seed, await probe(seed)] as const)),
     );

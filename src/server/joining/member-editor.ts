@@ -37,7 +37,7 @@ export type MemberOutcome =
     };
 
 /** How often a serving member is probed before it counts as being behind. */
-const PROBES_MAX = 5;
+const PROBES_MAX = 15;
 const ATTEMPTS_MAX = 50;
 
 /** Examines and changes the members of an ensemble for an operator. */
