@@ -48,7 +48,7 @@ export interface BackupAnswer {
 /** Performs the commands `snapshot`, `restore` and `backup`. All reject with {@link BackupError}. */
 export interface Backups {
   /** Why a caller whom the ACL of `/` allows everything still must not copy or replace the data; else undefined. */
-  rejection(credential: AdminCredential): string | undefined;
+  rejection(credential: AdminCredential, isLocalProgram: boolean): string | undefined;
   read(caller: HttpCaller, query: BackupQuery): Promise<BackupAnswer>;
   snapshot(caller: HttpCaller): Promise<TakenSnapshot>;
   restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored>;

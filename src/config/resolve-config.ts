@@ -6,6 +6,7 @@ import { ConfigError, type ConfigProblem, inFile } from "./config-error.ts";
 import type { LogConfig } from "./config-operator.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { fullPath } from "./full-path.ts";
+import { noticesAboutInactiveOptions } from "./inactive-options.ts";
 import { JVM_TLS_PROPERTIES, readTlsStores } from "./jvm-tls.ts";
 import { noticesAboutKeys, noticesAboutNoEffect } from "./key-notices.ts";
 import { OptionReader } from "./option-reader.ts";
@@ -104,6 +105,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   checkClientTls(config, reader);
   const notices = [
     ...reader.notices,
+    ...noticesAboutInactiveOptions(config, reader),
     ...noticesAboutKeys(settings, reader.usedKeys),
     ...noticesAboutFlags(flags),
     ...noticesAboutNoEffect(settings, [...flags.properties.keys()].filter(isOurs)),

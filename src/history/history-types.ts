@@ -29,6 +29,8 @@ export interface HistoricalChange {
   readonly kind: "create" | "delete" | "setData" | "setACL";
   /** Present unless a client asked for exactly this change. `expiry` is the removal of a container or a TTL znode. */
   readonly cause?: "sessionEnd" | "expiry" | "reconfig";
+  /** Present with the cause `sessionEnd`. */
+  readonly sessionEnd?: "expired" | "closed";
   readonly before: HistoricalZnode | undefined;
   readonly after: HistoricalZnode | undefined;
   /** Those within the scope that was asked about are all there. */

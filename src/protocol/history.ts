@@ -58,6 +58,8 @@ export interface ChangeLine extends BeforeAndAfter {
   readonly time: string;
   readonly kind: "create" | "delete" | "setData" | "setACL";
   readonly cause?: "sessionEnd" | "expiry" | "reconfig";
+  /** With the cause `sessionEnd`: whether the session expired, or its client closed it. */
+  readonly sessionEnd?: "expired" | "closed";
   readonly session: string;
   /** The names and addresses under which the audit trail has seen the session. Absent if it has not seen it. */
   readonly users?: readonly string[];

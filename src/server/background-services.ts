@@ -16,7 +16,7 @@ export interface BackgroundPorts extends AdminPorts {
 
 interface BackgroundContext
   extends Pick<ServerContext, "config" | "storage" | "metrics" | "failed">,
-    Pick<AdminContext, "endpoints" | "isRunning">,
+    Pick<AdminContext, "endpoints" | "isRunning" | "metricsPage">,
     Omit<AssembledServer, "replica" | "worker" | "audit" | "tickets"> {
   readonly ports: ServerContext["ports"] & BackgroundPorts;
 }

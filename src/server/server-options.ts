@@ -24,7 +24,7 @@ export function serverOptionsOf(config: Config): ServerOptions {
     // Local sessions exist in an ensemble only (client-protocol 7.4).
     hasLocalSessions: false,
     upgradesLocalSessions: false,
-    auditEnabled: config.audit.isEnabled,
+    auditEnabled: config.audit.isEnabled || config.audit.recordsClients,
     auth: authOptionsOf(config),
     limits: requests,
     connectionThrottle: clients.throttle,

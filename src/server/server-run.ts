@@ -140,6 +140,7 @@ export class ServerRun implements RunningServer {
       storage,
       metrics,
       endpoints: () => this.#endpoints(),
+      metricsPage: () => this.#observability.page(),
       isRunning: () => this.#state === "serving",
       failed: (exitCode, what, error) => this.#fail(exitCode, what, error),
     });

@@ -85,10 +85,12 @@ function Kind({ kind }: { kind: ChangeLine["kind"] | undefined }) {
   return kind ? <Badge tone={KINDS[kind][0]}>{KINDS[kind][1]}</Badge> : null;
 }
 
-function authorOf({ session, cause, users = [], addresses = [] }: ChangeLine): string {
+function authorOf({ session, cause, sessionEnd, users = [], addresses = [] }: ChangeLine): string {
   if (session === "0x0") return "by the server";
   const who = [`session ${session}`, ...users, ...addresses].join(" · ");
-  return cause === "sessionEnd" ? `at the end of ${who}` : `by ${who}`;
+  return cause === "sessionEnd"
+    ? `at the ${sessionEnd === "expired" ? "expiry" : "end"} of ${who}`
+    : `by ${who}`;
 }
 
 function textOf(znode: HistoricalZnodeJson | null): string {

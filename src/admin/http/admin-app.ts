@@ -15,6 +15,7 @@ import { JsonMap, type JsonValue, jsonPieces } from "./json.ts";
 import { ADMIN_LIMITS_DEFAULT, type AdminLimits } from "./limits.ts";
 import { mountLazily } from "./mount-lazily.ts";
 import { limitBodyTime, setIdleTimeout, uploadOf } from "./request-body.ts";
+import { isLocalProgram } from "./request-origin.ts";
 import { type CommandCall, runCommand } from "./run-command.ts";
 
 /** What the HTTP application is built from. */
@@ -23,6 +24,8 @@ export interface AdminAppOptions extends AdminServices {
   readonly tls?: AdminTls | undefined;
   readonly dashboard?: Dashboard | undefined;
   readonly api?: Api | undefined;
+  /** Renders the page `/metrics` for Prometheus. */
+  readonly metricsPage?: (() => Promise<{ contentType: string; text: string }>) | undefined;
   readonly log: Log;
   /** `admin.commandURL`: begins with a slash. */
   readonly commandUrl: string;
@@ -123,6 +126,13 @@ function addRoutes(app: FastifyInstance, options: AdminAppOptions): void {
     app.route({ method, url: `${root}/`, handler: index });
     app.route({ method, url: `${root}/*`, handler: command });
   }
+  const { metricsPage } = options;
+  if (metricsPage !== undefined && root !== "/metrics") {
+    app.get("/metrics", async (_request, reply) => {
+      const { contentType, text } = await metricsPage();
+      return reply.headers({ "content-type": contentType, "x-content-type-options": "nosniff" }).send(text);
+    });
+  }
   for (const [url, check] of Object.entries(HEALTH_CHECKS)) {
     app.get(url, async (_request, reply) => {
       const { status, body } = check(options.view);
@@ -185,6 +195,7 @@ async function runRoute(
     stream: uploadOf(raw, options.idleTimeoutMs),
     authorization: request.headers.authorization ?? null,
     caller: callerOf(raw, options.trustsForwardedFor),
+    isLocalProgram: isLocalProgram(raw),
   };
   // A caller who waits for a large snapshot or restore is not idle.
   setIdleTimeout(raw, 0);

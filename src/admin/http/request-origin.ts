@@ -41,6 +41,15 @@ export function isLocal(request: IncomingMessage): boolean {
   );
 }
 
+/**
+ * Whether a program on this machine sent the request, and not a page in a browser. A page can send `Authorization` to
+ * another origin only with `Origin`, and one that has rebound its own name to this machine fails {@link isLocal}.
+ */
+export function isLocalProgram(request: IncomingMessage): boolean {
+  const { origin, "sec-fetch-site": site } = request.headers;
+  return isLocal(request) && origin === undefined && site === undefined;
+}
+
 /** The name in the Host header, in lower case and without the port. */
 export function hostNameOf(request: IncomingMessage): string {
   return (request.headers.host ?? "").toLowerCase().replace(/\.?(:\d+)?$/, "");

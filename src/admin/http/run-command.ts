@@ -13,6 +13,8 @@ export interface CommandCall extends CommandInput {
   readonly method: "GET" | "POST";
   /** The Authorization header, or null if there is none. */
   readonly authorization: string | null;
+  /** True if the caller is on this machine, and is neither a browser nor a proxy. */
+  readonly isLocalProgram?: boolean;
 }
 
 /** The complete answer: its fields include `command` and `error`. */
@@ -64,18 +66,18 @@ async function execute(
 }
 
 function authorize(
-  { name, authorization, caller }: CommandCall,
+  { name, authorization, caller, isLocalProgram = false }: CommandCall,
   { requires }: AdminCommand,
   { view, backups }: AdminServices,
 ): CommandOutcome | null {
   if (requires === undefined) return null;
-  if (authorization === null) return refused(name, 401, "Auth info is missing for the command");
+  if (authorization === null) return denied(name, 401, "Auth info is missing for the command");
   const credential = credentialOf(authorization, caller);
-  if (credential === null) return refused(name, 401, "Not authenticated");
+  if (credential === null) return denied(name, 401, "Not authenticated");
   const result = view.authorize(credential, requires.permissions, requires.path);
-  if (result === "unauthenticated") return refused(name, 401, "Not authenticated");
-  if (result === "unauthorized") return refused(name, 403, "Not authorized");
-  const rejection = requires.reachesData ? backups.rejection(credential) : undefined;
+  if (result === "unauthenticated") return denied(name, 401, "Not authenticated");
+  if (result === "unauthorized") return denied(name, 403, "Not authorized");
+  const rejection = requires.reachesData ? backups.rejection(credential, isLocalProgram) : undefined;
   return rejection === undefined ? null : refused(name, 403, `Not authorized. ${rejection}`);
 }
 
@@ -90,6 +92,13 @@ function credentialOf(header: string, { address, encryption }: HttpCaller): Admi
   if (scheme.toLowerCase() !== "basic") return { scheme, credential, ...peer };
   const decoded = Buffer.from(credential ?? "", "base64").toString();
   return decoded.includes(":") ? { scheme: "digest", credential: decoded, ...peer } : null;
+}
+
+/** The body is exactly Apache's, so the next step is in a header. */
+function denied(command: string, status: number, error: string): CommandOutcome {
+  const hint =
+    "Call as an administrator, as with curl -u USER:PASSWORD. If there is none yet, run: menagerie init-admin USER";
+  return { ...refused(command, status, error), headers: { Hint: hint } };
 }
 
 function refused(command: string, status: number, error: string): CommandOutcome {

@@ -1,13 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigError } from "../../config/config-error.ts";
-import { choosePorts, requireFree } from "../ensemble/choose-ports.ts";
+import { chooseAdminPort, choosePorts, requireFree } from "../ensemble/choose-ports.ts";
 import {
+  adminUrlOf,
   connectStringOf,
   findEnsemble,
   LocalEnsembleError,
+  type LocalMember,
   makeEnsemble,
 } from "../ensemble/ensemble-directory.ts";
 import { MemberProcess } from "../ensemble/member-process.ts";
+import { serverVariableHint } from "../local-settings.ts";
 import type { Output } from "../output.ts";
 import { SERVER_MAIN, serverProgram, serverScript } from "../server-command.ts";
 
@@ -42,7 +45,7 @@ export async function ensemble(
     const port =
       basePort === undefined ? undefined : numberIn(basePort, 1, PORT_MAX - 1707 - SIZE_MAX, "--base-port");
     const found = findEnsemble(dir, size);
-    const members = found ?? makeEnsemble(dir, size, await choosePorts(size, port));
+    const members = found ?? (await newEnsemble(dir, size, port));
     const [first] = members;
     if (port !== undefined && first?.clientPort !== port) {
       throw new LocalEnsembleError(
@@ -56,6 +59,15 @@ export async function ensemble(
     return 2;
   }
   return run(processes, output);
+}
+
+async function newEnsemble(
+  dir: string,
+  size: number,
+  clientPort: number | undefined,
+): Promise<LocalMember[]> {
+  const ports = await choosePorts(size, clientPort);
+  return makeEnsemble(dir, size, ports, await chooseAdminPort(size, ports));
 }
 
 /**
@@ -82,7 +94,13 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
   for (const { member, pid } of processes) {
     output.out(`server ${member.sid}: process ${pid}, everything in ${member.directory}\n`);
   }
-  output.out(`To see it in a browser: menagerie dashboard ${connectStringOf(members)}\n`);
+  const dashboards = members.flatMap(({ adminPort }) => (adminPort ? `${adminUrlOf(adminPort)}/` : []));
+  output.out(
+    dashboards.length > 0
+      ? `Dashboard: ${dashboards.join(" or ")}\n`
+      : `To see it in a browser: menagerie dashboard ${connectStringOf(members)}\n`,
+  );
+  output.out(serverVariableHint(connectStringOf(members)));
   output.out("Ctrl-C stops all of them.\n");
   const end = { isAsked: false, isOver: false };
   const stopped = new Promise<void>((resolve) => {

@@ -6,6 +6,7 @@ import type { RunningServer } from "../../server/running-server.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { openPortsLine } from "../../server/startup/open-ports.ts";
 import { isFree } from "../free-port.ts";
+import { LOCAL_SETTINGS, serverVariableHint } from "../local-settings.ts";
 import type { Output } from "../output.ts";
 import { runServer, serve } from "../run-server.ts";
 import type { Variables } from "../script-environment.ts";
@@ -76,6 +77,7 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": adminPort ?? (isAdminPortFree ? ADMIN_PORT : "0"),
     "log.threshold": "WARN",
+    ...(/^(localhost|127(\.\d+){3}|::1)$/.test(address) && LOCAL_SETTINGS),
     answerOversizeRequests: "true",
   };
   // An entry overrides a system property, as in zoo.cfg, so leave out the defaults that the user has set with -D.
@@ -95,7 +97,9 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
     return await serve(config, async (started) => {
       await started.ready();
       const isEnding = config.admin.isEnabled && started.adminPort === null;
-      return isEnding ? "" : `${greeting(config, started)}\n${openPortsLine(config, started)}\n`;
+      if (isEnding) return "";
+      const hint = address === "localhost" ? serverVariableHint(`127.0.0.1:${started.clientPort}`) : "";
+      return `${greeting(config, started)}\n${openPortsLine(config, started)}\n${hint}`;
     });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -65,12 +65,16 @@ const doctor = defineCommand<DoctorOptions & { dataDir?: string }>({
     "menagerie doctor conf/zoo.cfg --advice",
   ],
   async run({ args, flags, variables, output }) {
-    const [{ doctor }, { adminListOf, doctorTarget }] = await Promise.all([
+    const [{ doctor }, { adminListOf, completedServers, doctorTarget }] = await Promise.all([
       import("../commands/doctor.ts"),
       import("../frame/members.ts"),
     ]);
-    const { target, isServers } = doctorTarget(args[0], flags, variables);
-    const admin = isServers && !flags.list ? await adminListOf(target, flags, variables) : flags.admin;
+    const named = doctorTarget(args[0], flags, variables);
+    const isLive = named.isServers && !flags.list;
+    const target = isLive
+      ? await completedServers(named.target, args[0] ?? flags.dataDir, flags, variables)
+      : named.target;
+    const admin = isLive ? await adminListOf(target, flags, variables) : flags.admin;
     return doctor(target, { ...flags, admin }, variables, output);
   },
 });
@@ -113,8 +117,8 @@ const top = defineCommand<TopOptions>({
   ],
   examples: ["menagerie top", "menagerie top --server zk1:2181,zk2:2181,zk3:2181 --once"],
   async run({ args, flags, variables, output }) {
-    const { adminListOf, serversOf } = await import("../frame/members.ts");
-    const servers = serversOf(args[0], flags, variables);
+    const { adminListOf, completedServers, serversOf } = await import("../frame/members.ts");
+    const servers = await completedServers(serversOf(args[0], flags, variables), args[0], flags, variables);
     const admin = await adminListOf(servers, flags, variables);
     return (await import("../commands/top.ts")).top(servers, { ...flags, admin }, variables, output);
   },
@@ -143,8 +147,8 @@ const dashboard = defineCommand<DashboardOptions>({
   ],
   examples: ["menagerie dashboard --server zk1:2181,zk2:2181,zk3:2181"],
   async run({ args, flags, variables, output }) {
-    const { adminListOf, serversOf } = await import("../frame/members.ts");
-    const servers = serversOf(args[0], flags, variables);
+    const { adminListOf, completedServers, serversOf } = await import("../frame/members.ts");
+    const servers = await completedServers(serversOf(args[0], flags, variables), args[0], flags, variables);
     const admin = await adminListOf(servers, flags, variables, 8080);
     return (await import("../commands/dashboard.ts")).dashboard(
       servers,

@@ -2,6 +2,7 @@ import type { CertsOptions, CertsVerb } from "../commands/certs.ts";
 import type { PasswdOptions } from "../commands/passwd.ts";
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { JSON_FLAG } from "../frame/flags.ts";
+import { initAdminCommand } from "./init-admin.ts";
 
 const AT_FLAG: FlagDefinition = {
   syntax: "--at <directory>",
@@ -115,4 +116,4 @@ const passwd = defineCommand<PasswdOptions>({
 });
 
 /** The commands that manage certificates and users. */
-export const SECURITY_COMMANDS = [certs, passwd];
+export const SECURITY_COMMANDS = [initAdminCommand, certs, passwd];

@@ -4,6 +4,7 @@ import { fullPath } from "../../config/full-path.ts";
 import { loadConfig } from "../../config/load.ts";
 import { escapeValue } from "../../config/properties.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
+import { LOCAL_SETTINGS } from "../local-settings.ts";
 
 /** One server of a local ensemble, with its files and client port. */
 export interface LocalMember {
@@ -12,11 +13,18 @@ export interface LocalMember {
   readonly directory: string;
   readonly configFile: string;
   readonly clientPort: number;
+  /** Present if it has a dashboard for the whole ensemble. The files of earlier releases turn the AdminServer off. */
+  readonly adminPort?: number | undefined;
 }
 
 /** Returns the connect string that lists all members. */
 export function connectStringOf(members: readonly LocalMember[]): string {
   return members.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(",");
+}
+
+/** The URL of the AdminServer of a member. */
+export function adminUrlOf(adminPort: number): string {
+  return `http://127.0.0.1:${adminPort}`;
 }
 
 /** The ensemble cannot be made or used; the message says why and what to do. */
@@ -40,10 +48,13 @@ export function findEnsemble(root: string, size: number): LocalMember[] | undefi
   }
   return sidsOf(size).map((sid) => {
     const configFile = configFileOf(root, sid);
-    const { port } = loadConfig(configFile).clients;
+    const { clients, admin } = loadConfig(configFile);
+    const { port } = clients;
     if (port === null)
       throw new LocalEnsembleError(`${configFile} names no client port: set clientPort, or remove ${root}`);
-    return { sid, directory: directoryOf(root, sid), configFile, clientPort: port };
+    const isListed = admin.isEnabled && admin.memberUrls?.[sid] === adminUrlOf(admin.port);
+    const adminPort = isListed ? admin.port : undefined;
+    return { sid, directory: directoryOf(root, sid), configFile, clientPort: port, adminPort };
   });
 }
 
@@ -60,7 +71,13 @@ export function portsFrom(clientPort: number): BasePorts {
 }
 
 /** Writes directories, `myid` and `zoo.cfg` of a new ensemble. */
-export function makeEnsemble(root: string, size: number, ports: BasePorts): LocalMember[] {
+export function makeEnsemble(
+  root: string,
+  size: number,
+  ports: BasePorts,
+  firstAdminPort: number,
+): LocalMember[] {
+  const memberUrls = sidsOf(size).map((sid) => `${sid}=${adminUrlOf(firstAdminPort + sid - 1)}`);
   const lines = sidsOf(size).map((sid) => {
     const at = sid - 1;
     return `server.${sid}=127.0.0.1:${ports.quorum + at}:${ports.election + at};127.0.0.1:${ports.client + at}`;
@@ -70,8 +87,10 @@ export function makeEnsemble(root: string, size: number, ports: BasePorts): Loca
     makeDirectory(directory);
     writeFileSync(join(directory, "myid"), `${sid}\n`);
     const configFile = configFileOf(root, sid);
-    writeFileSync(configFile, configText(directory, lines));
-    return { sid, directory, configFile, clientPort: ports.client + sid - 1 };
+    const adminPort = firstAdminPort + sid - 1;
+    const adminLines = [`admin.serverPort=${adminPort}`, `admin.memberUrls=${memberUrls.join(",")}`];
+    writeFileSync(configFile, configText(directory, [...adminLines, ...lines]));
+    return { sid, directory, configFile, clientPort: ports.client + sid - 1, adminPort };
   });
 }
 
@@ -87,7 +106,9 @@ function configText(directory: string, lines: readonly string[]): string {
     "standaloneEnabled=false",
     "answerOversizeRequests=true",
     "4lw.commands.whitelist=*",
-    "admin.enableServer=false",
+    ...Object.entries(LOCAL_SETTINGS).map(([key, value]) => `${key}=${value}`),
+    "admin.enableServer=true",
+    "admin.serverAddress=127.0.0.1",
   ];
   return `${[...settings, ...lines].join("\n")}\n`;
 }

@@ -59,8 +59,15 @@ function textOf(line: HistoryLine, paint: Painter): string[] {
   }
 }
 
-function heading({ time, zxid, kind, path, cause }: ChangeLine, paint: Painter): string {
-  return `${localTime(time)}  ${paint.yellow(zxid)}  ${paint.bold(`${kind} ${path}`)}${cause ? ` (${CAUSES[cause]})` : ""}`;
+function heading(line: ChangeLine, paint: Painter): string {
+  const { time, zxid, kind, path, cause } = line;
+  return `${localTime(time)}  ${paint.yellow(zxid)}  ${paint.bold(`${kind} ${path}`)}${cause ? ` (${causeText(line) ?? CAUSES[cause]})` : ""}`;
+}
+
+function causeText({ cause, sessionEnd, before }: ChangeLine): string | undefined {
+  if (sessionEnd !== undefined)
+    return sessionEnd === "expired" ? "its session expired" : "its session was closed";
+  return cause === "expiry" && before?.mode === "container" ? "the container was empty" : undefined;
 }
 
 function author({ session, users = [], addresses = [] }: ChangeLine): string {

@@ -16,6 +16,9 @@ import { type LongOptions, takeLongOptions } from "./long-options.ts";
 import { undo } from "./undo.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName } from "./usage.ts";
 
+const NO_ORIGIN =
+  "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
+
 /** The commands that read the present too. */
 export const READS = { get, ls, tree, export: exportTree };
 
@@ -109,12 +112,15 @@ async function runRead(
 
 async function printAnswer(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
   let isEmpty = true;
+  let lacksOrigin = false;
   for await (const line of context.ask(query)) {
     if (line.type === "range" && isEmpty && !context.isJson) context.console.out(ifEmpty);
     // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
     isEmpty = false;
+    if (line.type === "change") lacksOrigin ||= line.session !== "0x0" && !line.addresses?.length;
     printLine(line, context);
   }
+  if (lacksOrigin && !context.isJson) context.console.err(NO_ORIGIN);
 }
 
 function parse(

@@ -7,11 +7,13 @@ import {
   withSession,
 } from "../data/session.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
+import { connectOptionsOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { Output } from "../output.ts";
 import { plainConsole } from "../shell/output/console.ts";
 import { painter } from "../shell/output/painter.ts";
 import type { QueryHistory } from "./historical-context.ts";
+import { withOrigins } from "./other-members.ts";
 import { askFiles, type FileFlags } from "./query-files.ts";
 import { askServer } from "./query-server.ts";
 import { READS, runHistorical } from "./run-historical.ts";
@@ -72,7 +74,15 @@ export async function runHistoryCommand(
     }
     if (files !== undefined && parseConnectString(connection.connectString).chroot !== "")
       throw new CliError("The files have full paths, so --server must have no chroot");
-    const ask = files === undefined ? askServer(connection.client, client, signal) : askFiles(files);
+    const ask =
+      files === undefined
+        ? withOrigins(
+            askServer(connection.client, client, signal),
+            connection.connectString,
+            connectOptionsOf(flags, variables),
+            signal,
+          )
+        : askFiles(files);
     return runHistorical(name, shellArgs, { ...terminal, ask: limited(ask), client, signal });
   });
 }

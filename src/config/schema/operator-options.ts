@@ -161,6 +161,14 @@ export const adminOptions = {
     importance: "rarely",
     since: "Menagerie 0.2",
   }),
+  /** Lets programs on this machine, but no web page or proxy, back up and restore while `/` is open to everybody. */
+  trustsLocalCallers: passThrough({
+    key: "admin.trustLocalCallers",
+    type: bool(),
+    default: false,
+    importance: "rarely",
+    since: "Menagerie 0.2",
+  }),
   /** The AdminServers of the members, for the dashboard: `1=http://zk1:8081,2=http://zk2:8082`. */
   memberUrls: passThrough({
     key: "admin.memberUrls",
@@ -180,6 +188,14 @@ export const auditOptions = {
     default: false,
     importance: "should",
     since: "3.6",
+  }),
+  /** Records the user and address of each session that writes, for `history`. `audit.enable` does that too. */
+  recordsClients: passThrough({
+    key: "history.recordClients",
+    type: bool(),
+    default: false,
+    importance: "rarely",
+    since: "Menagerie 0.2",
   }),
 } satisfies OptionSection;
 

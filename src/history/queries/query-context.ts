@@ -23,7 +23,7 @@ export interface QueryContext {
 export function notAllowed(): HistoryError {
   return new HistoryError(
     "NOAUTH",
-    "Insufficient permission: the ACL of the znode must let you read it, both then and now",
+    "Insufficient permission: the ACL of the znode must let you read it, both then and now. Log in as a user whom it names",
   );
 }
 

@@ -97,7 +97,20 @@ export class PartialTree {
       if (!isShown) continue;
       const { zxid, time: timeMs, clientId: session } = header;
       const ancestorAcls = ancestorAclsOf(this.#tree, path);
-      changes.push({ zxid, timeMs, session, path, ...effect, before, after: this.znode(path), ancestorAcls });
+      // A server's own requests have the xid 0, here and in Apache. Clients count theirs from 1.
+      const end =
+        effect.cause === "sessionEnd" && ({ sessionEnd: header.cxid === 0 ? "expired" : "closed" } as const);
+      changes.push({
+        zxid,
+        timeMs,
+        session,
+        path,
+        ...effect,
+        ...end,
+        before,
+        after: this.znode(path),
+        ancestorAcls,
+      });
     }
     this.#checkSize();
     return changes;

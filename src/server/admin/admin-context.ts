@@ -33,6 +33,7 @@ export interface AdminContext {
   readonly timeline: Timeline;
   readonly hub: FeedHub;
   readonly backups: Backups;
+  readonly metricsPage: () => Promise<{ contentType: string; text: string }>;
   readonly endpoints: () => readonly ClientEndpoint[];
   /** False once the server has begun to stop. */
   readonly isRunning: () => boolean;

@@ -33,6 +33,7 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer> {
       access: apiAccess(context, () => insights.members().map(({ host }) => host)),
       readersMax: config.admin.feedReadersMax,
     },
+    metricsPage: context.metricsPage,
     tls,
     log: ports.log,
     address,

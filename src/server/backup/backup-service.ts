@@ -34,15 +34,18 @@ export class BackupService implements Backups {
    * These commands bypass the ACLs of all znodes, and any made-up password counts as `world:anyone`. So the default ACL
    * of `/` is not enough, unless the operator says so.
    */
-  rejection(credential: AdminCredential): string | undefined {
+  rejection(credential: AdminCredential, isLocalProgram: boolean): string | undefined {
     const { config, machine } = this.#context;
     if (isNamedAdministrator(credential, machine())) return undefined;
     const { requiredSchemes } = config.auth;
     if (!hasRequiredLogin(requiredSchemes, [credential])) {
-      return `Clients must authenticate by ${requiredSchemes.join(" or ")}. Call as a super user, or as a user named in the ACL of /`;
+      return `Clients must authenticate by ${requiredSchemes.join(" or ")}. Call as a super user, or as the administrator that \`menagerie init-admin USER\` creates`;
     }
-    if (config.admin.admitsAllCallers) return undefined;
-    return "world:anyone is not enough. Call as a super user or as a user named in the ACL of /, or set admin.admitAllCallers=true";
+    if (config.admin.admitsAllCallers || (config.admin.trustsLocalCallers && isLocalProgram))
+      return undefined;
+    if (config.auth.skipsAcl)
+      return "With skipACL=yes no user can be verified. Remove that setting, or set admin.trustLocalCallers=true and call from the server's machine";
+    return "world:anyone is not enough. Create an administrator with `menagerie init-admin USER`, and call as that user";
   }
 
   snapshot(caller: HttpCaller): Promise<TakenSnapshot> {

@@ -50,7 +50,7 @@ export interface ClientServicesContext
 export function createClientServices(context: ClientServicesContext): ClientServices {
   const { config, ports, storage, metrics, machine, stats, step } = context;
   const { timer, log } = ports;
-  const audit = new AuditLog(log);
+  const audit = new AuditLog(config.audit.isEnabled ? log : undefined);
   const gateway: Gateway = new Gateway({
     step,
     answerCommand: (word, argument, connection) => commands.answer(word, argument, connection),

@@ -27,12 +27,13 @@ export function startHistoryMaintenance(
   const stopIndex = repeat(ports, INDEX_INTERVAL_MS, () => {
     if (machine().database.lastProcessedZxid > 0) void run((maintenance) => maintenance.updateIndex());
   });
-  const stopJournal = config.audit.isEnabled
+  const hasJournal = config.audit.isEnabled || config.audit.recordsClients;
+  const stopJournal = hasJournal
     ? repeat(ports, JOURNAL_INTERVAL_MS, () => void run((maintenance) => maintenance.saveWriters()))
     : undefined;
   return async () => {
     stopIndex();
     stopJournal?.();
-    if (loading !== undefined || config.audit.isEnabled) await run((maintenance) => maintenance.stop());
+    if (loading !== undefined || hasJournal) await run((maintenance) => maintenance.stop());
   };
 }

@@ -8,12 +8,13 @@ const WRITERS_MAX = 100_000;
 
 /** Writes the audit log (`audit.enable`, operations 4.1): lines of the server's log, marked with `audit`. */
 export class AuditLog {
-  readonly #log: Log;
+  readonly #log: Log | undefined;
   /** The user recorded for the server's own actions: the system account that runs the process. */
   readonly #serverUser: string;
   #writers = new Map<string, string>();
 
-  constructor(log: Log) {
+  /** Without a log, it only remembers the writers for history (`history.recordClients`). */
+  constructor(log: Log | undefined) {
     this.#log = log;
     this.#serverUser = accountName();
   }
@@ -46,7 +47,7 @@ export class AuditLog {
   }
 
   #write(record: AuditRecord): void {
-    this.#log[auditLevel(record.result)]({ audit: true }, auditLine(record));
+    this.#log?.[auditLevel(record.result)]({ audit: true }, auditLine(record));
   }
 }
 

@@ -9,10 +9,13 @@ export class Observability {
   /** The bound ports of the exporter. */
   ports: MetricsPorts = { http: null, https: null };
   #exporter: PrometheusExporter | undefined;
+  #server: ExportedServer | undefined;
+  #isClosed = false;
 
   /** Starts the exporter, and returns the observer to which the core should report requests. */
   async open(server: ExportedServer): Promise<RequestObserver> {
     const { metrics, files } = server.config;
+    this.#server = server;
     if (metrics.provider === "prometheus") {
       const { PrometheusExporter } = await import("./prometheus-exporter.ts");
       this.#exporter = new PrometheusExporter(server);
@@ -21,7 +24,18 @@ export class Observability {
     return new RequestTracing(files.serverId, registeredTracer(), this.#exporter?.stageTimes);
   }
 
+  /** The metrics for the admin port. Without a configured exporter, sampling begins at the first call. */
+  async page(): Promise<{ contentType: string; text: string }> {
+    const { PrometheusExporter } = await import("./prometheus-exporter.ts");
+    if (this.#exporter === undefined) {
+      this.#exporter = new PrometheusExporter(this.#server!);
+      if (!this.#isClosed) this.#exporter.startSampling();
+    }
+    return this.#exporter.page();
+  }
+
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#exporter?.close();
   }
 }

@@ -44,7 +44,7 @@ export class PrometheusExporter {
   readonly stageTimes = new StageTimes(performance.now);
   readonly #server: ExportedServer;
   readonly #eventLoopLagMs = new Summary();
-  readonly #page = createMetricsPage(PROMETHEUS_CONTENT_TYPE, () => prometheusText(this.#metrics()));
+  readonly #page = createMetricsPage(PROMETHEUS_CONTENT_TYPE, () => this.page().text);
   readonly #closers: (() => unknown)[] = [() => this.#page.close()];
 
   constructor(server: ExportedServer) {
@@ -56,21 +56,32 @@ export class PrometheusExporter {
    * @throws {@link ServerFailure} if a port or a key store cannot be used
    */
   async open(): Promise<MetricsPorts> {
-    const { config, system, registry } = this.#server;
+    const { config, system } = this.#server;
     const tls = await openMetricsTls(config.metrics, system);
+    this.#closers.push(() => tls?.close());
+    this.startSampling();
+    const { http, https } = metricsPorts(config.metrics);
+    return {
+      http: http === null ? null : await this.#listen("metricsProvider.httpPort", http, undefined),
+      https: https === null ? null : await this.#listen("metricsProvider.httpsPort", https, tls),
+    };
+  }
+
+  /** Starts the timers behind the quantiles and the lag of the event loop. {@link open} does that too. */
+  startSampling(): void {
+    const { config, system, registry } = this.#server;
     this.#closers.push(
-      () => tls?.close(),
       repeat(system, config.metrics.summaryRotateIntervalMs, () => registry.rotate()),
       repeat(system, SAMPLE_MS, (lateMs) => {
         this.#eventLoopLagMs.add(lateMs);
         this.stageTimes.sampleNext();
       }),
     );
-    const { http, https } = metricsPorts(config.metrics);
-    return {
-      http: http === null ? null : await this.#listen("metricsProvider.httpPort", http, undefined),
-      https: https === null ? null : await this.#listen("metricsProvider.httpsPort", https, tls),
-    };
+  }
+
+  /** The current metrics in the text format. */
+  page(): { contentType: string; text: string } {
+    return { contentType: PROMETHEUS_CONTENT_TYPE, text: prometheusText(this.#metrics()) };
   }
 
   async close(): Promise<void> {

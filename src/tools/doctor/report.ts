@@ -27,11 +27,16 @@ export function reportOf(
   const lines = [
     ...shown.flatMap(linesOf),
     ...gaps.map((gap) => `Not examined: ${gap}`),
-    `${exitCode === 0 ? "No problems found" : `Found ${counts}`} in ${target}.`,
+    exitCode === 0 ? verdictOf(target, gaps.length) : `Found ${counts} in ${target}.`,
   ];
   if (!options.advice && advice.length > 0)
     lines.push(`--advice shows ${counted(advice.length, "suggestion")}.`);
   return { text: lines.map((line) => `${printable(shortened(line))}\n`).join(""), exitCode };
+}
+
+function verdictOf(target: string, gapCount: number): string {
+  if (gapCount === 0) return `No problems found in ${target}.`;
+  return `Incomplete: ${counted(gapCount, "part")} of ${target} could not be examined. The rest showed no error or warning.`;
 }
 
 function linesOf({ id, level, problems, meaning, remedy }: Finding): string[] {

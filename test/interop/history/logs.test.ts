@@ -110,7 +110,11 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
       after: { data: Buffer.from((await zk.get("/zookeeper/config")).data!).toString() },
     });
     expect((await run(`undo ${change.zxid}`)).out).toContain("only reconfig can");
-    expect((await run("history /box -R")).out.match(/\(it expired\)\n {2}by the server/g)).toHaveLength(2);
+    expect(
+      (await run("history /box -R")).out.match(
+        /\((it expired|the container was empty)\)\n {2}by the server/g,
+      ),
+    ).toHaveLength(2);
   });
 
   test("history, states, diff and undo equal the model, and a command writes nothing", async () => {

@@ -54,10 +54,11 @@ describe("--quickstart", () => {
   test("serves this machine, says how to connect, and ends on Ctrl-C", async () => {
     const [port, adminPort] = [await freePort(), await freePort()];
     const child = menagerie("server", "--quickstart", "--port", `${port}`, "--admin-port", `${adminPort}`);
-    expect(await firstLines(child, 3)).toBe(
+    expect(await firstLines(child, 4)).toBe(
       `Ready: connect ZooKeeper clients to 127.0.0.1:${port}, look at http://127.0.0.1:${adminPort}/; data in ${checkout.path("data")}, Ctrl-C stops.
 Only this machine can connect. To let others in: npm start -- --address 0.0.0.0
 open ports: client localhost:${port} (this machine, plain, no authentication); admin 127.0.0.1:${adminPort} (this machine, plain, no authentication)
+For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
 `,
     );
     expect(await askFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");

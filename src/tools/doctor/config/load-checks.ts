@@ -120,6 +120,14 @@ const NOTICES: readonly Explanation[] = [
     remedy: "Remove the line if nothing needs it.",
   },
   {
+    id: "option-inactive",
+    level: "advice",
+    pattern: /no effect without/,
+    when: "An option is set, but the feature that it belongs to is off.",
+    meaning: "The line has no effect.",
+    remedy: "Add the setting that the message names, or remove the line.",
+  },
+  {
     id: "key-repeated",
     level: "warning",
     pattern: /is set twice/,

@@ -1,0 +1,62 @@
+import type { Secret } from "../../base/secret.ts";
+import { type ACL, CREATOR_ACL, Perms } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { CliError } from "../frame/cli-error.ts";
+import type { ShellClient } from "../shell/session/shell-client.ts";
+
+const HAS_ADMINISTRATOR =
+  "There is an administrator already, and nothing was changed. To add a user, run `menagerie acl set / ACL` with the administrator's --auth-file.";
+
+/** @throws CliError if an ACL or the shell's notation for one could not hold this name */
+export function checkUserName(user: string): void {
+  if (!/^[^\s:,\p{Cc}]+$/u.test(user))
+    throw new CliError(
+      "A user name has no colon, comma, space or control character. The password is read separately.",
+    );
+}
+
+/**
+ * Makes a digest user the first administrator: it gets all permissions on `/`, and `world:anyone` loses only the
+ * permission to change that ACL. Resolves with false if the user was the administrator already.
+ *
+ * The server computes the hash, and the user's entry is confirmed before anybody loses a permission. So neither another
+ * digest algorithm nor an interruption can lock everybody out. Both writes depend on the version of the ACL.
+ */
+export async function initAdmin(
+  client: Pick<ShellClient, "addAuth" | "getAcl" | "setAcl">,
+  user: string,
+  password: Secret,
+): Promise<boolean> {
+  const isUsers = ({ id }: ACL): boolean => id.scheme === "digest" && (id.id ?? "").startsWith(`${user}:`);
+  const isWorld = ({ id }: ACL): boolean => id.scheme === "world";
+  const administers = ({ perms }: ACL): boolean => (perms & Perms.admin) !== 0;
+  await client.addAuth("digest", `${user}:${password.reveal()}`);
+  try {
+    const { acl, stat } = await client.getAcl("/");
+    if (!acl.some((entry) => isWorld(entry) && administers(entry))) {
+      // The server hides the hashes from anybody who is not an administrator.
+      if (acl.some((entry) => isUsers(entry) && administers(entry) && !entry.id.id?.endsWith(":x")))
+        return false;
+      throw new CliError(HAS_ADMINISTRATOR, 1, "NOAUTH");
+    }
+    const others = acl.filter((entry) => !isUsers(entry));
+    const { aversion } = await client.setAcl("/", [...others, ...CREATOR_ACL], { aversion: stat.aversion });
+    // `auth` stands for every identity of this session, but only the named user is to stay.
+    const own = (await client.getAcl("/")).acl.filter(isUsers);
+    if (own.length !== 1)
+      throw new CliError(`The server did not add ${user} to the ACL of /. It is still open.`);
+    const restricted = others
+      .map((entry) => (isWorld(entry) ? { ...entry, perms: entry.perms & ~Perms.admin } : entry))
+      .filter(({ perms }) => perms !== 0);
+    await client.setAcl("/", [...own, ...restricted], { aversion });
+    return true;
+  } catch (error) {
+    if (isCode(error, "NOAUTH")) throw new CliError(HAS_ADMINISTRATOR, 1, "NOAUTH");
+    if (!isCode(error, "BADVERSION")) throw error;
+    throw new CliError(
+      "Somebody else changed the ACL of / meanwhile. Run the command again.",
+      1,
+      "BADVERSION",
+    );
+  }
+}

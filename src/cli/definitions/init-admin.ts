@@ -1,0 +1,44 @@
+import type { SessionFlags } from "../data/session.ts";
+import { CliError } from "../frame/cli-error.ts";
+import { defineCommand } from "../frame/definition.ts";
+import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
+
+/** `menagerie init-admin USER` */
+export const initAdminCommand = defineCommand<SessionFlags>({
+  name: "init-admin",
+  group: "security",
+  summary: "create the first administrator, who may back up and restore",
+  details:
+    "The user gets all permissions on /. Other clients lose only the permission to change the ACL of /. " +
+    "It fails if there is an administrator already. The password is read from the terminal, or from the first line " +
+    "of standard input.",
+  args: [{ syntax: "<user>", description: "the name of a digest user" }],
+  flags: [...SERVER_FLAGS, JSON_FLAG],
+  examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181 < password.txt"],
+  async run(invocation) {
+    const { args, flags, variables, output, readInput } = invocation;
+    const [{ checkUserName, initAdmin }, { withSession }, { serverOf }, { askNewPassword }, { Readable }] =
+      await Promise.all([
+        import("../commands/init-admin.ts"),
+        import("../data/session.ts"),
+        import("../frame/connection.ts"),
+        import("../ask-password.ts"),
+        import("node:stream"),
+      ]);
+    const user = args[0]!;
+    checkUserName(user);
+    if (/\/./.test(serverOf(flags, variables)))
+      throw new CliError("The administrator belongs to the real root, so --server must have no chroot");
+    const input = process.stdin.isTTY ? process.stdin : Readable.from([await readInput()]);
+    const password = await askNewPassword(input, `New password of ${user}`, output.err);
+    if (password === undefined) throw new CliError("No password was given, and nothing was changed.");
+    // Credentials from the environment would be further identities of the session.
+    const own = { ...variables, MENAGERIE_AUTH: undefined, MENAGERIE_AUTH_FILE: undefined };
+    return withSession({ ...invocation, variables: own }, async ({ client, out }) => {
+      const isNew = await initAdmin(client, user, password);
+      out(`${user} is the administrator ${isNew ? "now" : "already"}.`);
+      out(`Save ${user}:PASSWORD in a private file, and pass that with --auth-file or MENAGERIE_AUTH_FILE.`);
+      return { user, created: isNew };
+    });
+  },
+});

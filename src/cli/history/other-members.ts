@@ -1,0 +1,111 @@
+import type { Client } from "../../client/client.ts";
+import { connectLazily } from "../../client/connect.ts";
+import { formatAddress } from "../../client/connect-string.ts";
+import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
+import type { ConnectOptions } from "../../client/options.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
+import type { ChangeLine } from "../../protocol/history.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { addressesOf } from "../frame/admin-discovery.ts";
+import { withLocalMembers } from "../frame/local-members.ts";
+import type { QueryHistory } from "./historical-context.ts";
+
+type Origin = Pick<ChangeLine, "users" | "addresses">;
+
+const QUERY_MS = 10_000;
+/** The most sessions that one command looks up, and the most in a row that may be unknown everywhere. */
+const LOOKUPS_MAX = 200;
+const MISSES_MAX = 10;
+
+/**
+ * Adds the users and addresses that the queried server lacks. Only the member that served a client knows them, so the
+ * other servers of the connect string, or of an ensemble on this machine, are queried for each such session.
+ */
+export function withOrigins(
+  ask: QueryHistory,
+  connectString: string,
+  options: ConnectOptions,
+  signal: AbortSignal,
+): QueryHistory {
+  return async function* (query) {
+    const origins = new Map<string, Origin | undefined>();
+    let members: Members | undefined;
+    let misses = 0;
+    try {
+      for await (const line of ask(query)) {
+        if (line.type !== "change" || line.session === "0x0" || line.addresses?.length) {
+          yield line;
+          continue;
+        }
+        if (!origins.has(line.session) && origins.size < LOOKUPS_MAX && misses < MISSES_MAX) {
+          members ??= new Members(await connectToEach(connectString, options), signal);
+          const origin = await members.originOf(line);
+          origins.set(line.session, origin);
+          misses = origin === undefined ? misses + 1 : 0;
+        }
+        yield { ...line, ...origins.get(line.session) };
+      }
+    } finally {
+      await members?.close();
+    }
+  };
+}
+
+/** Opens a session on each server that is running, or none if there is only the one that has been queried. */
+async function connectToEach(connectString: string, options: ConnectOptions): Promise<Client[]> {
+  const servers = addressesOf(await withLocalMembers(connectString, options));
+  if (servers.length < 2) return [];
+  const states = await Promise.all(
+    servers.map((server) =>
+      memberAt({ ...server, adminUrl: undefined }, options)
+        .word("srvr")
+        .catch(() => ""),
+    ),
+  );
+  const chroot = connectString.replace(/^[^/]*/, "");
+  return servers
+    .filter((_, at) => states[at]!.includes("Mode: "))
+    .map((server) => connectLazily(formatAddress(server) + chroot, options));
+}
+
+/** A session on each server. A server that fails is left out from then on. */
+class Members {
+  readonly #clients: Client[];
+  readonly #failed = new Set<Client>();
+  readonly #signal: AbortSignal;
+
+  constructor(clients: Client[], signal: AbortSignal) {
+    this.#clients = clients;
+    this.#signal = signal;
+  }
+
+  async originOf(change: ChangeLine): Promise<Origin | undefined> {
+    const working = this.#clients.filter((client) => !this.#failed.has(client));
+    const found = await Promise.all(working.map((client) => this.#lookUp(client, change)));
+    return found.find((origin) => origin !== undefined);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close()));
+  }
+
+  async #lookUp(client: Client, { path, zxid }: ChangeLine): Promise<Origin | undefined> {
+    const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(QUERY_MS)]);
+    const from = zxidText((Number(zxid) - 1) as Zxid);
+    let origin: Origin | undefined;
+    try {
+      await client.sync("/", { signal });
+      for await (const line of sendHistoryQuery(
+        client,
+        { ask: "changes", path, from, to: zxid, dataBytesMax: 0 },
+        signal,
+      ))
+        if (line.type === "change" && line.addresses?.length)
+          origin = { users: line.users ?? [], addresses: line.addresses };
+    } catch {
+      // The change itself is known, and the command says that its origin is not.
+      this.#failed.add(client);
+    }
+    return origin;
+  }
+}

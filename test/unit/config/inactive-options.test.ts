@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { configFromEntries } from "../../../src/config/load.ts";
+
+function noticesOf(entries: Record<string, string>) {
+  const { notices } = configFromEntries(
+    { dataDir: "/data", clientPort: "0", ...entries },
+    [],
+    () => undefined,
+  );
+  return notices.filter(({ message }) => message.includes("no effect without"));
+}
+
+const PROMETHEUS = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+
+test.each([
+  ["admin.serverPort", "8081", "admin.enableServer", "true"],
+  ["metricsProvider.httpPort", "7001", "metricsProvider.className", PROMETHEUS],
+  ["backup.interval", "2h", "backup.to", "/backups"],
+  ["jvm.pause.sleep.time.ms", "100", "jvm.pause.monitor", "true"],
+  ["ssl.clientAuth", "none", "client.portUnification", "true"],
+  ["localSessionsUpgradingEnabled", "true", "localSessionsEnabled", "true"],
+  ["emulate353TTLNodes", "true", "extendedTypesEnabled", "true"],
+  ["autopurge.snapRetainCount", "5", "autopurge.purgeInterval", "1"],
+  ["connection_throttle_fill_count", "2", "connection_throttle_tokens", "10"],
+])("%s=%s gets a warning that names %s, until that is set", (key, value, needed, neededValue) => {
+  expect(noticesOf({ [key]: value })).toEqual([
+    { level: "warn", key, message: expect.stringContaining(needed) },
+  ]);
+  expect(noticesOf({ [key]: value, [needed]: neededValue }).map((notice) => notice.key)).not.toContain(key);
+});
+
+test("a feature that was turned off on purpose gets one notice, which is no warning", () => {
+  expect(
+    noticesOf({ "admin.enableServer": "false", "admin.serverPort": "8081", "admin.needClientAuth": "true" }),
+  ).toMatchObject([
+    { level: "info", message: expect.stringContaining("admin.serverPort, admin.needClientAuth") },
+  ]);
+});
+
+test("the lines of a sample file, and lines that turn something off, get no notice", () => {
+  expect(noticesOf({ initLimit: "10", syncLimit: "5", "admin.restore.enabled": "false" })).toEqual([]);
+});
