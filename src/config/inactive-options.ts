@@ -16,7 +16,14 @@ interface Dependency {
 }
 
 /** The first two are in every sample file. The others act on a standalone server too, or have a notice of their own. */
-const NOT_ENSEMBLE_ONLY = ["initLimit", "syncLimit", "standaloneEnabled", "dynamicConfigFile", "sslQuorumReloadCertFiles", "peerType"];
+const NOT_ENSEMBLE_ONLY = [
+  "initLimit",
+  "syncLimit",
+  "standaloneEnabled",
+  "dynamicConfigFile",
+  "sslQuorumReloadCertFiles",
+  "peerType",
+];
 
 /** Returns a notice for each feature that is off although some of its options are set. */
 export function noticesAboutInactiveOptions(config: Config, reader: OptionReader): ConfigNotice[] {

@@ -88,7 +88,10 @@ describe("values that are taken", () => {
     const [key, text, read, value, warning] = row;
     const config = configFromEntries({ dataDir: "/nonexistent", [key]: text });
     expect(read(config)).toEqual(value);
-    const warnings = config.notices.filter(({ message }) => !message.includes("no effect without") && !message.includes("not part of this release"));
+    const warnings = config.notices.filter(
+      ({ message }) =>
+        !message.includes("no effect without") && !message.includes("not part of this release"),
+    );
     expect(warnings.map(({ message }) => message)).toEqual(warning === undefined ? [] : [warning]);
   });
 });
