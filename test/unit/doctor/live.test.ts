@@ -57,8 +57,9 @@ beforeAll(async () => {
   ]);
   await (await healthy.connect()).close();
   await weakened.stop(sidsOf(weakened, "follower")[0]!);
+  // A leader that is stopped would hand over, and the last server might be its successor.
   for (const ensemble of [lost, readOnly])
-    for (const sid of [await ensemble.leader(), sidsOf(ensemble, "follower")[0]!]) await ensemble.stop(sid);
+    for (const sid of [await ensemble.leader(), sidsOf(ensemble, "follower")[0]!]) await ensemble.kill(sid);
   await until(
     "read-only mode",
     () => readOnly.advanceClock(2000).then(() => sidsOf(readOnly, "read-only").length > 0),
