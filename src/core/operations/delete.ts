@@ -35,7 +35,7 @@ export function isDeletablePath(path: string): boolean {
   return hasSlashAndNoNul(path) && !isSystemPath(path);
 }
 
-/** Records the deletion of `node` in the outstanding changes. Shared by delete, deleteContainer and closeSession. */
+/** Records the deletion of `node` in the outstanding changes. Shared by delete and deleteContainer. */
 export function recordDelete(context: PrepareContext, parent: ChangeRecord, node: ChangeRecord): void {
   const { changes } = context;
   changes.change(parent);

@@ -131,7 +131,16 @@ export class DataTree extends ZnodeReader {
 
   /** Paths of the session's ephemerals, in the order of their creation. */
   ephemeralsOf(session: SessionId): readonly string[] {
-    return Array.from(this.#owners.ephemeralsOf(session), (row) => this.pathOf(row));
+    // Most are siblings, so the path of their parent is built once.
+    let parent = this.store.root;
+    let prefix = "";
+    return Array.from(this.#owners.ephemeralsOf(session), (row) => {
+      if (this.parent(row) !== parent) {
+        parent = this.parent(row);
+        prefix = parent === this.store.root ? "" : this.pathOf(parent);
+      }
+      return `${prefix}/${this.nameOf(row)}`;
+    });
   }
 
   ephemeralCountOf(session: SessionId): number {
