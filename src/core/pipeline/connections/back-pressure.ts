@@ -19,6 +19,9 @@ const TURN_OUTPUT_BYTES_FULL = 32 * 1024 * 1024;
 const FORCED_OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
 const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
 
+/** Below this many requests in flight, one connection's batch of commits is too short to delay the others. */
+const FLOOD_REQUESTS_MIN = 500;
+
 /**
  * Counts the requests in flight and pauses connections when there are too many.
  *
@@ -30,6 +33,8 @@ const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
  * client, so they count towards no limit. Otherwise one slow client could stall all others indefinitely.
  */
 export class BackPressure {
+  /** Whether several clients are busy. Then none may have more than half of `globalOutstandingLimit`. */
+  isContended = false;
   readonly #limits: LimitOptions;
   readonly #outbox: Outbox;
   /** All requests in flight from this server's own clients. */
@@ -179,6 +184,8 @@ export class BackPressure {
    * requests in flight must never be paused.
    */
   #isTooMuch(connection: Connection): boolean {
+    const isFlood = connection.outstanding > Math.max(FLOOD_REQUESTS_MIN, this.#limits.outstandingMax / 2);
+    if (isFlood && this.isContended) return true;
     const isMany = this.#all.count - this.#untaken.count > this.#limits.outstandingMax;
     if (isMany && connection.outstanding > 0) return true;
     return this.#all.bytes - this.#untaken.bytes > this.#bytesMax && connection.requestBytes > 0;

@@ -18,6 +18,8 @@ const FULL_TURN = 40;
 
 /** However long the turns are, a debt is dropped this long after twice its own time. Clients time out on silence. */
 const DEBT_EXTRA_MS = 100;
+/** The server is contended while it has served two different connections within this time. */
+const CONTENTION_MS = 100;
 
 /** The dependencies of {@link FairShare}. */
 export interface FairShareDeps {
@@ -47,6 +49,8 @@ export class FairShare {
   #longReadsCost = 0;
   /** The first turn after the latest one without any work. Older debts are void. */
   #busySince = 0;
+  #lastServed = 0;
+  #contendedUntilMs = 0;
 
   constructor(deps: FairShareDeps) {
     this.#deps = deps;
@@ -74,15 +78,19 @@ export class FairShare {
   }
 
   /** Records the cost of an answered request. */
-  charge(connection: Connection, cost: number, isWrite: boolean): void {
+  charge({ operation, txn }: Request, connection: Connection, cost: number): void {
     const { share } = connection;
     this.#update(share);
     share.debt += cost;
     share.servedTurn = this.#turn;
     share.servedAtMs = this.#deps.turn.elapsedMs;
     this.#turnCost += cost;
+    if (connection.id !== this.#lastServed && operation.type !== OpCode.ping) {
+      this.#lastServed = connection.id;
+      this.#contendedUntilMs = share.servedAtMs + CONTENTION_MS;
+    }
     // A write cannot wait once it has been read, so further ones are left in the socket.
-    if (isWrite) this.pauseIfInDebt(connection);
+    if (txn !== null) this.pauseIfInDebt(connection);
     else if (cost >= this.#slice * LONG_READ) this.#longReadsCost += cost;
   }
 
@@ -115,6 +123,8 @@ export class FairShare {
   #begin(turn: number): void {
     if (this.#turnCost === 0 || turn > this.#turn + 1) this.#busySince = turn;
     this.#turn = turn;
+    const { pressure, slice } = this.#deps;
+    pressure.isContended = slice > 0 && this.#deps.turn.elapsedMs < this.#contendedUntilMs;
     this.#turnCost = this.#longReadsCost = 0;
   }
 }

@@ -58,7 +58,7 @@ export class Answer implements Stage {
 
   #charge(request: Request, connection: Connection, replyBytes: number, cost: number): void {
     const { clientLimits, fairShare, stats, turn } = this.#context;
-    fairShare.charge(connection, cost, request.txn !== null);
+    fairShare.charge(request, connection, cost);
     clientLimits.answered(request, replyBytes);
     stats.usage?.served(request, connection, request.frame.length + replyBytes, cost, turn.elapsedMs);
   }

@@ -99,6 +99,21 @@ describe("the sharing of time", () => {
     expect([...harness.paused]).toEqual([]);
   });
 
+  it.each([
+    ["half of globalOutstandingLimit while another client is busy", true],
+    ["all of globalOutstandingLimit while it is alone", false],
+  ])("gives a writer %s", (_, isShared) => {
+    const { harness, send, endTurn } = start();
+    const [other, writer] = [harness.connect(), harness.connect()];
+    harness.advance(1000);
+    send(isShared ? other : writer, OpCode.getData, get("/"));
+    endTurn();
+    send(writer, OpCode.getData, get("/"));
+    send(writer, OpCode.setData, set("/", 1), 600);
+    endTurn();
+    expect(harness.paused.has(writer.id)).toBe(isShared);
+  });
+
   it("does not let waiting reads see a later write of their session", () => {
     const { harness, send } = start();
     const client = harness.connect();
