@@ -1,7 +1,12 @@
 import type { AuditEvent } from "../core/machine-event.ts";
 
 /** Operations of the audit log (operations 4.1). Reads are never audited. */
-export type AuditOperation = AuditEvent["operation"] | "serverStart" | "serverStop" | "transferLeadership";
+export type AuditOperation =
+  | AuditEvent["operation"]
+  | "serverStart"
+  | "serverStop"
+  | "setClientLimits"
+  | "transferLeadership";
 
 /** The stop of a server is logged as `invoked`, because the server cannot know how it will end. */
 export type AuditResult = AuditEvent["result"] | "invoked";

@@ -3,6 +3,8 @@
  * `timeline`, `history`, `settings` and `members`, which is why their fields are in snake case.
  */
 
+import type { TopTraffic } from "./top-traffic.ts";
+
 /** What a {@link TimelineEvent} is about. */
 export type TimelineKind =
   | "start"
@@ -99,6 +101,8 @@ export interface Insights {
   notices(): readonly { readonly level: string; readonly key: string | null; readonly message: string }[];
   /** Empty on a standalone server. */
   members(): readonly MemberLocation[];
+  /** The `limit` top clients, sessions and paths by each measure. */
+  topTraffic(limit: number): TopTraffic;
 }
 
 /** The time between two samples of the history. */

@@ -45,6 +45,7 @@ export class BackgroundServices {
     this.#stoppers.push(startPurges(config.storage, ports, storage.directory));
     if (ports.maintainsHistory !== false)
       this.#stoppers.push(startHistoryMaintenance(this.#context, history));
+    this.#stoppers.push(this.#context.traffic.startReports());
     if (config.log.watchesStalls) this.#stoppers.push(this.#watchStalls());
     if (config.backup.location !== null) {
       const { startBackupSchedule } = await import("./backup/backup-schedule.ts");

@@ -192,6 +192,7 @@ export class ServerRun implements RunningServer {
       system: this.#system,
       registry: this.#metrics.registry,
       view: this.view,
+      traffic: this.#server.traffic,
       highSequenceCounter: () => this.#metrics.highSequenceCounter(),
       holds: this.#server.hold?.stats,
     };

@@ -1,5 +1,6 @@
 import type { AdminCommand } from "./command.ts";
 import { backup, restore, snapshot } from "./commands/backup.ts";
+import { clientLimits, setClientLimits } from "./commands/client-limits.ts";
 import { connectionStatReset, connections } from "./commands/connections.ts";
 import { loadSamples, members, settings, timeline } from "./commands/insights.ts";
 import { monitor } from "./commands/monitor.ts";
@@ -18,6 +19,7 @@ import {
 import { dump } from "./commands/sessions.ts";
 import { shedConnections } from "./commands/shed-connections.ts";
 import { serverStats, statReset, stats } from "./commands/statistics.ts";
+import { topTraffic } from "./commands/top-traffic.ts";
 import { getTraceMask, setTraceMask } from "./commands/trace-mask.ts";
 import { transferLeadership } from "./commands/transfer-leadership.ts";
 import { watches, watchesByPath, watchSummary } from "./commands/watches.ts";
@@ -25,6 +27,7 @@ import { watches, watchesByPath, watchSummary } from "./commands/watches.ts";
 /** All admin commands by primary name, in the order of the index page. */
 export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   backup,
+  client_limits: clientLimits,
   configuration,
   connection_stat_reset: connectionStatReset,
   connections,
@@ -47,6 +50,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   restore,
   ruok,
   server_stats: serverStats,
+  set_client_limits: setClientLimits,
   set_trace_mask: setTraceMask,
   settings,
   shed_connections: shedConnections,
@@ -55,6 +59,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   stats,
   system_properties: systemProperties,
   timeline,
+  top_traffic: topTraffic,
   transfer_leadership: transferLeadership,
   voting_view: votingView,
   watch_summary: watchSummary,

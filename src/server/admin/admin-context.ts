@@ -8,6 +8,7 @@ import type { HoldGate } from "../clients/hold-gate.ts";
 import type { OpenStorage, StoragePorts } from "../disk/open-storage.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 import type { Timeline } from "../observability/timeline.ts";
+import type { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import type { ClientEndpoint } from "./client-admission.ts";
 import type { MeasureDisk } from "./disk-watch.ts";
 import type { ServerView } from "./server-view.ts";
@@ -31,6 +32,7 @@ export interface AdminContext {
   readonly gateway: Gateway;
   readonly words: CommandWords;
   readonly timeline: Timeline;
+  readonly traffic: TrafficMeter;
   readonly hub: FeedHub;
   readonly backups: Backups;
   readonly metricsPage: () => Promise<{ contentType: string; text: string }>;

@@ -21,11 +21,12 @@ import type {
 import type { AuditOperation } from "../../admin/audit-log.ts";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { nodeEnvironment } from "../../admin/environment.ts";
-import type { Clock, Instant } from "../../base/ports.ts";
+import type { Clock, Instant, Log } from "../../base/ports.ts";
 import { VERSION_TEXT } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import { hideSecrets } from "../../config/hide-secrets.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
+import type { LimitRule } from "../../core/pipeline/fairness/limit-rules.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
@@ -66,6 +67,7 @@ export interface ServerViewDeps {
   readonly snapshots: SnapshotWorker;
   readonly registry: MetricsRegistry;
   readonly clock: Clock;
+  readonly log: Log;
   /** The bound port, or null before it is bound and without one. */
   readonly clientPort: () => number | null;
   /** The same for clients that use TLS. */
@@ -260,6 +262,18 @@ export class ServerView implements AdminView {
 
   authorize(caller: AdminCredential, permissions: number, path: string): AuthorizationResult {
     return authorizeCaller(caller, permissions, path, this.#machine);
+  }
+
+  clientLimits(): readonly LimitRule[] {
+    return this.#machine.stats.limitRules;
+  }
+
+  setClientLimits(rules: readonly LimitRule[]): void {
+    this.#machine.stats.limitRules = rules;
+    this.#deps.log.info(
+      { rules: rules.map(({ text }) => text).join("; ") },
+      "the client limits were replaced",
+    );
   }
 
   shedConnections(percentage: number): number {

@@ -56,7 +56,7 @@ export async function startAdmin(context: AdminContext): Promise<AdminServer> {
 }
 
 function startInsights(
-  { config, ports, storage, timeline, machine, gateway, view }: AdminContext,
+  { config, ports, storage, timeline, machine, gateway, view, traffic }: AdminContext,
   ownPort: () => number,
 ): Insights & { stop(): void } {
   const { clock, timer, measureDisk = async () => null } = ports;
@@ -75,6 +75,7 @@ function startInsights(
     timeline: () => timeline.events(),
     disks: () => disks.disks(),
     history: () => history.samples,
+    topTraffic: (limit) => traffic.top(limit),
     settings: () => settingsInEffect(config),
     // The list of ignored JVM flags is left out, because the arguments of a Java agent can hold a secret.
     notices: () =>

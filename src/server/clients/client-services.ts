@@ -1,5 +1,6 @@
 import type { Log } from "../../base/ports.ts";
 import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
+import { parseLimitRules } from "../../core/pipeline/fairness/limit-rules.ts";
 import type { Input } from "../../core/ready.ts";
 import type { CommandWords } from "../../transport/client-connection.ts";
 import { countLocality, ServerView, type ServerViewDeps } from "../admin/server-view.ts";
@@ -10,6 +11,7 @@ import { modulesOf } from "../lazy-modules.ts";
 import { AuditLog } from "../logging/audit-log.ts";
 import { reportEvent } from "../logging/machine-log.ts";
 import type { Timeline } from "../observability/timeline.ts";
+import { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import type { IoHandlers } from "../replica.ts";
 import type { ServerContext } from "../server-context.ts";
 import { AdminBeacon } from "./admin-beacon.ts";
@@ -32,6 +34,7 @@ export interface ClientServices {
   readonly feed: Lazy<ServerFeed>;
   readonly history: Lazy<HistoryService>;
   readonly timeline: Timeline;
+  readonly traffic: TrafficMeter;
   /** Undefined on a standalone server. */
   readonly hold: HoldGate | undefined;
   /** The current machine. Each role and each restore has a new one. */
@@ -51,6 +54,9 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const { config, ports, storage, metrics, machine, stats, step } = context;
   const { timer, log } = ports;
   const audit = new AuditLog(config.audit.isEnabled ? log : undefined);
+  const traffic = new TrafficMeter(config, ports);
+  stats.usage = traffic;
+  stats.limitRules = parseLimitRules(config.requests.clientLimits);
   const gateway: Gateway = new Gateway({
     step,
     answerCommand: (word, argument, connection) => commands.answer(word, argument, connection),
@@ -103,6 +109,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
     tickets: new TicketChecker(config.auth, step),
     audit,
     timeline: context.timeline,
+    traffic,
     hold,
     machine,
   };
@@ -161,6 +168,7 @@ function createView(context: ClientServicesContext, gateway: Gateway, audit: Aud
     gateway,
     snapshots,
     registry: metrics.registry,
+    log: ports.log,
     clock,
     clientPort,
     securePort,

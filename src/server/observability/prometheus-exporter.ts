@@ -1,6 +1,7 @@
 import type { AdminView } from "../../admin/admin-view.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../admin/http/limits.ts";
 import { createMetricsPage } from "../../admin/http/metrics-page.ts";
+import { TOP_ENTRIES_MAX } from "../../admin/top-traffic.ts";
 import { performance } from "../../base/real-time.ts";
 import { Summary } from "../../base/summary.ts";
 import { MENAGERIE_VERSION } from "../../base/version.ts";
@@ -24,6 +25,8 @@ import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 import { openMetricsTls } from "./metrics-tls.ts";
 import type { GaugeSources } from "./server-gauges.ts";
 import { StageTimes } from "./stage-times.ts";
+import type { TrafficMeter } from "./traffic/traffic-meter.ts";
+import { trafficMetrics } from "./traffic/traffic-metrics.ts";
 
 /** How often the lag of the event loop is measured, and a request is picked for the times by stage. */
 const SAMPLE_MS = 100;
@@ -35,6 +38,7 @@ export interface ExportedServer {
     Pick<GaugeSources, "fileDescriptors"> & { readonly oversizeMetrics?: OversizeMetrics };
   readonly registry: MetricsRegistry;
   readonly view: Pick<AdminView, "isServing" | "serverState">;
+  readonly traffic: TrafficMeter;
   readonly highSequenceCounter: () => number;
   readonly holds?: OwnReadings["holds"];
 }
@@ -131,6 +135,7 @@ export class PrometheusExporter {
       stageTimesUs: this.stageTimes.series(),
     });
     yield* system.oversizeMetrics?.exported() ?? [];
+    yield* trafficMetrics(this.#server.traffic.top(TOP_ENTRIES_MAX), config.metrics.pathStats.isEnabled);
     if (config.metrics.exportsProcess) yield* processMetrics(system.fileDescriptors());
   }
 }

@@ -1,5 +1,6 @@
 import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
 import type { Member } from "../../monitor/member.ts";
+import { type EnsembleTraffic, readTraffic } from "../../monitor/read-traffic.ts";
 import { type ConnectionRow, readConnections } from "../../monitor/sessions/read-sessions.ts";
 import type { Overview } from "../../monitor/types.ts";
 
@@ -13,6 +14,7 @@ export interface ClientRow extends ConnectionRow {
 /** What one screen shows. */
 export interface TopSample extends Omit<Overview, "events"> {
   readonly clients: readonly ClientRow[];
+  readonly traffic?: EnsembleTraffic;
   /** The servers that serve but do not list their connections. */
   readonly unlisted: readonly string[];
 }
@@ -25,11 +27,12 @@ export function createSampler(members: readonly Member[]): () => Promise<TopSamp
     const monitors = await ensemble.monitors();
     await Promise.all(monitors.map((monitor) => monitor.refresh()));
     const { events: _, ...overview } = await ensemble.overview();
-    const lists = await Promise.all(monitors.map(readConnections));
+    const [traffic, ...lists] = await Promise.all([readTraffic(monitors), ...monitors.map(readConnections)]);
     const rows = lists.flatMap((list = [], at) => list.map((row) => ({ ...row, server: members[at]!.name })));
     const unlisted = overview.members.filter(({ zxid }, at) => zxid !== undefined && lists[at] === undefined);
     last = {
       ...overview,
+      traffic,
       clients: withRates(rows, overview.time, last),
       unlisted: unlisted.map(({ name }) => name),
     };

@@ -1,3 +1,4 @@
+import { leadersOf, type TrafficUsage } from "../../admin/top-traffic.ts";
 import { formatTable } from "../../base/table.ts";
 import { hexOf } from "../../monitor/commands.ts";
 import { znodeCountOf } from "../../monitor/read-status.ts";
@@ -44,6 +45,39 @@ const SERVER_COLUMNS: Columns<MemberStatus> = {
   VERSION: (server) => server.version && releaseOf(server),
 };
 
+/** The busiest client and path by each of the three measures are shown, or this many by each on a tall screen. */
+const LEADERS_MAX = 3;
+const ROWS_PER_LEADER = 24;
+const NAME_CHARS_MAX = 48;
+
+const USAGE_COLUMNS: Columns<TrafficUsage> = {
+  "REQ/S": (row) => Math.round(row.requests),
+  "KB/S": (row) => Math.round(row.bytes / 1000),
+  "BUSY %": (row) => Math.round(row.time_ms) / 10,
+};
+
+/** The clients and paths that caused the most load in the last minute, if any server reports them. */
+function trafficLines({ traffic }: TopSample, view: View): Line[] {
+  const count = Math.min(LEADERS_MAX, Math.floor((view.rows + 1) / ROWS_PER_LEADER));
+  const lines = <Row extends TrafficUsage>(
+    title: string,
+    rows: readonly Row[],
+    nameOf: (row: Row) => string,
+  ) => {
+    const columns = { [title]: (row: Row) => clipped(nameOf(row)), ...USAGE_COLUMNS };
+    const shown = leadersOf(rows, count);
+    return shown.length === 0 ? [] : [...table<Row>(columns, shown, view.columns), { text: "" }];
+  };
+  return [
+    ...lines("TOP CLIENTS, LAST MINUTE", traffic?.clients ?? [], (row) => `${row.address} ${row.identity}`),
+    ...lines("TOP PATHS, LAST MINUTE", traffic?.paths ?? [], (row) => row.path),
+  ];
+}
+
+function clipped(name: string): string {
+  return name.length <= NAME_CHARS_MAX ? name : `${name.slice(0, NAME_CHARS_MAX - 3)}...`;
+}
+
 /** Lays out a sample: a summary, the problems, the servers, and as many clients as fit. */
 export function screenOf(sample: TopSample, view: View): Line[] {
   const { members, clients, findings, unlisted } = sample;
@@ -55,6 +89,7 @@ export function screenOf(sample: TopSample, view: View): Line[] {
     { text: "" },
     ...table(SERVER_COLUMNS, members, view.columns),
     { text: "" },
+    ...trafficLines(sample, view),
     ...unlisted.map((name) => ({ text: `${name} does not list its clients. Allow cons, or use --admin.` })),
   ];
   const value = ORDERS[view.order];

@@ -220,6 +220,9 @@ describe("every GET command of a standalone server", () => {
       "members",
       "settings",
       "timeline",
+      "top_traffic",
+      "client_limits",
+      "set_client_limits",
       "transfer_leadership",
     ];
     expect(Object.keys(ADMIN_COMMANDS).sort()).toEqual([...Object.keys(STANDALONE), ...own].sort());
@@ -393,6 +396,7 @@ describe("a server that does not serve", () => {
   it("those that work all the same", () => {
     const without = Object.keys(ADMIN_COMMANDS).filter((name) => !ADMIN_COMMANDS[name]!.needsServer);
     expect(without).toEqual([
+      "client_limits",
       "environment",
       "get_trace_mask",
       "history",
@@ -403,6 +407,7 @@ describe("a server that does not serve", () => {
       "settings",
       "system_properties",
       "timeline",
+      "top_traffic",
       "zabstate",
     ]);
   });

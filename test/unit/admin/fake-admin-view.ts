@@ -206,6 +206,8 @@ export class FakeAdminView implements AdminView {
     this.calls.push(`authorize ${permissions} ${path}`);
     return this.authorization;
   };
+  clientLimits = () => [];
+  setClientLimits = () => void this.calls.push("setClientLimits");
   shedConnections = (percentage: number) => {
     this.calls.push(`shed ${percentage}`);
     return 2;
@@ -307,6 +309,13 @@ export const unusedServices = {
     settings: () => [],
     notices: () => [],
     members: () => [],
+    topTraffic: () => ({
+      window_ms: 1,
+      total: { requests: 0, bytes: 0, time_ms: 0 },
+      clients: [],
+      sessions: [],
+      paths: [],
+    }),
   },
   backups: { rejection: unused, read: unused, snapshot: unused, restore: unused },
 };

@@ -1,0 +1,45 @@
+import { LimitRuleError, parseLimitRules } from "../../../core/pipeline/fairness/limit-rules.ts";
+import type { AdminView } from "../../admin-view.ts";
+import { type AdminCommand, ALL_ON_ROOT, type CommandReply, reply } from "../command.ts";
+
+/** The rules of `clientLimits` that are in effect on this server. */
+export const clientLimits: AdminCommand = {
+  aliases: [],
+  method: "GET",
+  needsServer: false,
+  run: ({ view }) => rulesOf(view),
+};
+
+/** Replaces all rules until the server restarts. The body is `{"rules": ["address * requests=1000"]}`. */
+export const setClientLimits: AdminCommand = {
+  aliases: [],
+  method: "POST",
+  needsServer: true,
+  requires: ALL_ON_ROOT,
+  auditedAs: "setClientLimits",
+  run({ view, body }) {
+    const texts = textsOf(body);
+    if (texts === undefined)
+      return reply({ error: 'The body must be JSON such as {"rules": ["address * requests=1000"]}' }, 400);
+    try {
+      view.setClientLimits(parseLimitRules(texts.join(";")));
+    } catch (error) {
+      if (!(error instanceof LimitRuleError)) throw error;
+      return reply({ error: `Nothing was changed: ${error.message}` }, 400);
+    }
+    return rulesOf(view);
+  },
+};
+
+function rulesOf(view: AdminView): CommandReply {
+  return reply({ rules: view.clientLimits().map(({ text }) => text) });
+}
+
+function textsOf(body: string): string[] | undefined {
+  try {
+    const rules: unknown = JSON.parse(body)?.rules;
+    return Array.isArray(rules) && rules.every((rule) => typeof rule === "string") ? rules : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
+import { createSampler } from "../../../src/tools/top/sampler.ts";
+import { screenOf } from "../../../src/tools/top/screen.ts";
+import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
+import { AS_SUPER, startWithAdmin } from "../../support/servers/admin-server.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
+
+test("the admin command, top and Prometheus name the client and the path that cause the load", async () => {
+  const { server, client, command, http } = await startWithAdmin(EXPORTER);
+  const zk = await client();
+  await zk.addAuth("digest", "ann:s3cr3t");
+  await zk.create("/app");
+  await zk.create("/app/large", { data: new Uint8Array(500_000) });
+  await Promise.all(Array.from({ length: 10 }, () => zk.get("/app/large")));
+
+  const traffic = await command("top_traffic");
+  expect(traffic.clients[0]).toMatchObject({ address: "127.0.0.1", identity: "digest:ann", requests: 12 });
+  expect(traffic.paths[0]).toMatchObject({ path: "/app/large", requests: 11 });
+  expect(traffic.paths[0].bytes).toBeGreaterThan(5_500_000);
+  expect((await http("/commands/top?limit=51")).status).toBe(400);
+
+  const adminUrl = `http://127.0.0.1:${server.adminPort}/commands`;
+  const sample = await createSampler([
+    memberAt({ host: "127.0.0.1", port: server.clientPort!, adminUrl }, {}),
+  ])();
+  const screen = screenOf(sample, { order: "rate", skipped: 0, rows: 23, columns: 80 });
+  expect(screen.map(({ text }) => text).join("\n")).toMatch(
+    /TOP CLIENTS.*\n127.0.0.1 digest:ann +\d.*\n\nTOP PATHS.*\n\/app\/large +\d/,
+  );
+
+  const { values } = await scrape(server.metricsPort);
+  expect(values.get('menagerie_top_client_bytes_per_second{address="127.0.0.1"}')).toBeGreaterThan(0);
+  expect(values.get('menagerie_top_path_busy_ratio{path="/app"}')).toBeGreaterThan(0);
+});
+
+test("an administrator replaces the configured limits without a restart, and each attempt is audited", async () => {
+  const log = new RecordedLog();
+  const rule = "subtree / ephemerals=0";
+  const entries = { clientLimits: rule, "audit.enable": "true", maxSessionTimeout: "6000" };
+  const { client, command, http } = await startWithAdmin(entries, { log });
+  const post = async (rules: unknown, headers: Record<string, string> = AS_SUPER) =>
+    (await http("/commands/set_client_limits", { method: "POST", headers, body: JSON.stringify({ rules }) }))
+      .status;
+  const zk = await client();
+  await expect(zk.create("/e", { mode: "ephemeral" })).rejects.toMatchObject({ code: "THROTTLEDOP" });
+
+  expect([await post([], {}), await post(["address *"]), await post("text")]).toEqual([401, 400, 400]);
+  expect((await command("client_limits")).rules).toEqual([rule]);
+  expect(await post(["subtree / ephemerals=1"])).toBe(200);
+  await zk.create("/e", { mode: "ephemeral" });
+
+  const audited = log.lines.filter(({ message }) => message.includes("operation=setClientLimits"));
+  expect(audited.map(({ message }) => message.endsWith("result=success"))).toEqual([
+    false,
+    false,
+    false,
+    true,
+  ]);
+  expect(log.messages("warn")).toContain("request rejected: the client is above its limit of ephemerals");
+});
