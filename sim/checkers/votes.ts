@@ -15,18 +15,28 @@ export class Votes implements Checker {
    */
   readonly #heard = new Set<string>();
 
+  /** When a server abstained. A leader that steps down logs its reason later in the same turn. */
+  readonly #unexplained = new Map<number, number>();
+
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind === "ended") this.#abstaining.delete(seen.server);
     if (seen.kind === "durable" && facts.durable(seen.server).isFenced) this.#abstaining.add(seen.server);
-    if (seen.kind === "said" && seen.message.includes("stepping down for an ordinary election"))
+    if (seen.kind === "said" && seen.message.includes("stepping down for an ordinary election")) {
       this.#abstaining.add(seen.server);
+      this.#unexplained.delete(seen.server);
+    }
+    for (const [server, atMs] of this.#unexplained)
+      if (facts.nowMs > atMs) return `server ${server} abstains without a reason`;
     if (seen.kind !== "voted") return undefined;
     const { state, leader, zxid, peerEpoch, round } = seen.notification;
     if (state !== LOOKING) return undefined;
     const vote = `${leader} ${zxid} ${peerEpoch} ${round}`;
     if (leader === seen.to) this.#heard.add(vote);
     if (leader !== seen.from || this.#heard.has(vote)) return undefined;
-    if (zxid === -1 && this.#abstaining.has(seen.from)) return undefined;
+    if (zxid === -1) {
+      if (!this.#abstaining.has(seen.from)) this.#unexplained.set(seen.from, facts.nowMs);
+      return undefined;
+    }
     const { lastZxid, current = 0 } = facts.durable(seen.from);
     const { history } = facts;
     if (zxid !== lastZxid && history.resolve(zxid) !== history.resolve(lastZxid)) {
