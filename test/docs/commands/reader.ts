@@ -93,9 +93,10 @@ export class Reader implements AsyncDisposable {
     const checkout = await Checkout.create();
     const ports = new Map<string, string>();
     for (const port of PORTS) ports.set(port, String(await freePort()));
-    // `menagerie ensemble` derives the client, quorum and election ports of all its servers from the first.
-    const base = await freeBasePort([0, 707, 1707].flatMap((first) => [first, first + 1, first + 2]));
+    // `menagerie ensemble` derives the client, quorum, admin and election ports of all its servers from the first.
+    const base = await freeBasePort([0, 707, 1007, 1707].flatMap((first) => [first, first + 1, first + 2]));
     for (const i of [0, 1, 2]) ports.set(String(2181 + i), String(base + i));
+    for (const i of [0, 1, 2]) ports.set(String(3188 + i), String(base + 1007 + i));
     return new Reader(checkout, ports, hosts, node);
   }
 
