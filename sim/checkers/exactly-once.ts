@@ -31,18 +31,31 @@ export class ExactlyOnce implements Checker {
   /** The zxid of each committed request, by session and xid. */
   readonly #committed = new Map<string, Zxid>();
 
+  /** The requests that a limit has rejected, which must have no txn. */
+  readonly #throttled = new Set<string>();
+
   see(seen: Observation, facts: Facts): string | undefined {
+    if (seen.kind === "replied" && seen.reply.err === ErrorCode.THROTTLEDOP)
+      return this.#rejected(seen.reply);
     if (seen.kind === "replied") return checkReply(seen.server, seen.reply, facts);
     if (seen.kind !== "committed") return undefined;
     for (const { zxid, bytes } of seen.txns) {
       const { clientId, cxid } = decodeTxn(bytes).header;
       if (cxid <= 0) continue;
       const key = `request ${cxid} of session ${clientId.key}`;
+      if (this.#throttled.has(key)) return `${key} is committed in ${show(zxid)} after THROTTLEDOP`;
       const first = this.#committed.get(key);
       if (first !== undefined) return `${key} is committed twice: in ${show(first)} and in ${show(zxid)}`;
       this.#committed.set(key, zxid);
     }
     return undefined;
+  }
+
+  #rejected({ session, xid }: SeenReply): string | undefined {
+    const key = `request ${xid} of session ${session}`;
+    this.#throttled.add(key);
+    const zxid = this.#committed.get(key);
+    return zxid === undefined ? undefined : `${key} gets THROTTLEDOP, but is committed in ${show(zxid)}`;
   }
 }
 
