@@ -257,6 +257,14 @@ export class ClientConnection implements BacklogHolder {
     this.#resume(Pause.machine);
   }
 
+  /** Delivers no more frames until the other connections have had their turn. */
+  waitForTurn(): void {
+    this.#framesLeft = FRAMES_PER_TURN_MAX;
+    if ((this.#pauses & Pause.turn) !== 0) return;
+    this.#pause(Pause.turn);
+    this.#context.timer.soon(() => this.#resume(Pause.turn));
+  }
+
   /** Reads nothing until {@link endBurst}, so that clients who arrive together get their sessions together. */
   awaitBurst(): void {
     this.#pause(Pause.burst);
@@ -286,7 +294,7 @@ export class ClientConnection implements BacklogHolder {
     this.#deliver();
     this.#framesLeft =
       bytes.length < FULL_READ_BYTES ? FRAMES_PER_TURN_MAX : this.#framesLeft - FULL_READ_FRAMES;
-    if (this.#framesLeft <= 0 && this.isOpen) this.#waitForTurn();
+    if (this.#framesLeft <= 0 && this.isOpen) this.waitForTurn();
     // Copy the undelivered bytes out of the shared buffer.
     if (this.#pauses !== 0 && this.isOpen) this.#frames.push(this.#frames.takeRest());
     if (this.#hasBacklog || this.#frames.pendingBytes > UNCOUNTED_BYTES_MAX) this.#countBacklog();
@@ -329,15 +337,8 @@ export class ClientConnection implements BacklogHolder {
       const frame = this.#nextFrame();
       if (frame === undefined) return;
       this.#context.handler.frame(this, frame);
-      if (--this.#framesLeft <= 0 && this.#frames.pendingBytes > 0) this.#waitForTurn();
+      if (--this.#framesLeft <= 0 && this.#frames.pendingBytes > 0) this.waitForTurn();
     }
-  }
-
-  #waitForTurn(): void {
-    this.#framesLeft = FRAMES_PER_TURN_MAX;
-    if ((this.#pauses & Pause.turn) !== 0) return;
-    this.#pause(Pause.turn);
-    this.#context.timer.soon(() => this.#resume(Pause.turn));
   }
 
   #nextFrame(): Buffer | undefined {

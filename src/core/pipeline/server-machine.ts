@@ -31,6 +31,9 @@ import { CheckSession } from "./stages/check-session.ts";
 import { Limit } from "./stages/limit.ts";
 import { Throttle } from "./stages/throttle.ts";
 
+/** With fewer requests in process, a pause can wait for the end of the turn, which saves a lookup for each frame. */
+const BUSY_REQUESTS = 64;
+
 /**
  * The state machine of a server (ARCHITECTURE.md). It takes inputs in {@link step}, and returns the resulting I/O from
  * {@link takeReady}. It is synchronous and deterministic: the same inputs at the same times give the same output.
@@ -278,6 +281,12 @@ export class ServerMachine {
 
   get stats(): ServerStats {
     return this.#context.stats;
+  }
+
+  /** Whether many requests are in process and the next `Ready` will stop reading from the connection. */
+  isPausing(id: ConnectionId): boolean {
+    const { connections, pressure } = this.#context;
+    return pressure.inProcess > BUSY_REQUESTS && connections.byId.get(id)?.isReadingPaused === true;
   }
 
   /** Requests accepted and not answered. */

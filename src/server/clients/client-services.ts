@@ -59,6 +59,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   stats.limitRules = parseLimitRules(config.requests.clientLimits);
   const gateway: Gateway = new Gateway({
     step,
+    isPausing: (connection) => machine().isPausing(connection),
     answerCommand: (word, argument, connection) => commands.answer(word, argument, connection),
     dropped: () => metrics.connectionDropped(),
   });

@@ -12,6 +12,8 @@ export type AnswerCommand = (
 export interface GatewayOptions {
   /** Passes an input to the machine. */
   readonly step: (input: Input) => void;
+  /** Whether the machine is busy, and has decided to stop reading from the connection. */
+  readonly isPausing?: (connection: number) => boolean;
   readonly answerCommand: AnswerCommand;
   /** A client went away by itself; the server has not closed the connection. */
   readonly dropped: () => void;
@@ -66,6 +68,8 @@ export class Gateway implements ClientHandler {
     frame.connection = connection.id;
     frame.bytes = bytes;
     this.#options.step(frame);
+    // The pause itself comes at the end of the turn. Until then, thousands of connections could add 64 writes each.
+    if (this.#options.isPausing?.(connection.id)) connection.waitForTurn();
   }
 
   command(connection: ClientConnection, word: string, argument: Buffer): void {

@@ -59,3 +59,11 @@ test("an administrator replaces the configured limits without a restart, and eac
   ]);
   expect(log.messages("warn")).toContain("request rejected: the client is above its limit of ephemerals");
 });
+
+test("many clients that flood writes at once cannot fill a turn beyond globalOutstandingLimit", async () => {
+  const { client, command } = await startWithAdmin({ globalOutstandingLimit: "100" });
+  const clients = await Promise.all(Array.from({ length: 20 }, () => client()));
+  await Promise.all(clients.flatMap((zk) => Array.from({ length: 100 }, () => zk.set("/", "x"))));
+  expect((await clients[0]!.get("/")).stat.version).toBe(2000);
+  expect((await command("monitor")).max_sync_processor_queue_size).toBeLessThanOrEqual(100 + clients.length);
+});
