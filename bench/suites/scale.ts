@@ -42,7 +42,7 @@ class ScaleServer implements AsyncDisposable {
     return new ScaleServer(
       await freePort(),
       directory,
-      (await sideOf(name, options, { servers: 1 })).command,
+      (await sideOf(name, options, { servers: 1, znodes: options.znodes * FACTOR })).command,
     );
   }
 

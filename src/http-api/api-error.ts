@@ -32,6 +32,7 @@ const KEEPER_ERRORS: Readonly<Record<string, readonly [status: number, text?: st
   NOTEMPTY: [409, "has children. Delete them first, or use DELETE with ?recursive."],
   NOCHILDRENFOREPHEMERALS: [409],
   QUOTAEXCEEDED: [409],
+  APIERROR: [507],
   SESSIONMOVED: [503],
   THROTTLEDOP: [503],
 };

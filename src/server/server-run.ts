@@ -83,6 +83,7 @@ export class ServerRun implements RunningServer {
       // A standalone machine removes orphaned ephemerals without a txn. A snapshot must record that, or the next
       // recovery would replay the log on a different tree than it was written for.
       if (storage.database.tree.ephemeralCount !== ephemeralCount) await server.#snapshot();
+      storage.releaseDatabase();
       return server;
     } catch (error) {
       await storage.directory.release();

@@ -13,7 +13,7 @@ import type { PeerStats } from "./peer-stats.ts";
 
 /** What the hold needs to know about the member that it belongs to. */
 export interface HoldingMember {
-  readonly options: PeerOptions;
+  readonly options: Omit<PeerOptions, "database">;
   readonly database: Database;
   readonly outbox: Outbox;
   readonly peerStats: PeerStats;

@@ -35,7 +35,8 @@ export interface LoggedEntry {
  * Only one role uses it at a time.
  */
 export class PeerContext {
-  readonly options: PeerOptions;
+  /** Without the first database, whose memory must be freed when a snapshot replaces it. */
+  readonly options: Omit<PeerOptions, "database">;
   readonly ensemble: EnsembleOptions;
   readonly sid: number;
   readonly turn = new Turn();
@@ -77,10 +78,11 @@ export class PeerContext {
   #unservedSinceMs: number | undefined;
 
   constructor(options: PeerOptions) {
-    this.options = options;
+    const { database, ...lasting } = options;
+    this.options = lasting;
     this.ensemble = options.ensemble;
     this.sid = options.ensemble.sid;
-    this.database = options.database;
+    this.database = database;
     this.mayVote = options.mayVote;
     this.isDamaged = options.isDamaged ?? false;
     this.extent = options.extent;

@@ -11,11 +11,11 @@ const REJOINS_AT_ONCE = 2;
 
 /** How long a member waits after a role before it looks for a leader again. */
 export class SearchDelay {
-  readonly #options: PeerOptions;
+  readonly #options: Omit<PeerOptions, "database">;
   /** The number of consecutive roles that ended before serving clients. */
   #failedJoins = 0;
 
-  constructor(options: PeerOptions) {
+  constructor(options: Omit<PeerOptions, "database">) {
     this.#options = options;
   }
 

@@ -1,3 +1,4 @@
+import { invariant } from "../../base/invariant.ts";
 import type { Disk } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import type { Database } from "../../core/tree/database.ts";
@@ -21,8 +22,11 @@ export type { StorageObserver, StoragePorts } from "./storage-factory.ts";
 export interface OpenStorage {
   readonly storageFactory: StorageFactory;
   readonly directory: DataDirectory;
-  readonly recovered: Recovered<Database>;
+  readonly recovered: Omit<Recovered<Database>, "target">;
+  /** The recovered database. It must not be read after {@link releaseDatabase}. */
   readonly database: Database;
+  /** Leaves the database to the state machine, so that its memory is freed when a snapshot replaces it. */
+  releaseDatabase(): void;
   readonly log: TxnLog;
   readonly snapshots: SnapshotStore;
   readonly policy: SnapshotPolicy;
@@ -47,12 +51,20 @@ export async function openStorage(
     const { recovered, repair } = config.ensemble.isDistributed
       ? await recoverMember(config, ports, storageFactory, directory)
       : { recovered: await storageFactory.recover(directory), repair: undefined };
+    const { target, ...facts } = recovered;
+    let database: Database | undefined = target;
     return {
       storageFactory,
       directory,
-      recovered,
+      recovered: facts,
       repair,
-      database: recovered.target,
+      get database() {
+        invariant(database !== undefined, "the recovered database is read after the start");
+        return database;
+      },
+      releaseDatabase() {
+        database = undefined;
+      },
       log: storageFactory.openLog(directory, recovered.logTail),
       snapshots: storageFactory.openSnapshots(directory),
       policy: storageFactory.createPolicy(recovered.recordsReplayed),

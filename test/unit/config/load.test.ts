@@ -162,6 +162,7 @@ test("the defaults", () => {
     containersPerMinuteMax: 10_000,
     containerNeverUsedMaxMs: 0,
     enforcesQuota: false,
+    memoryBytesMax: null,
   });
   expect(auth).toMatchObject({
     skipsAcl: false,

@@ -187,10 +187,12 @@ export class Leader implements Role {
   }
 
   linkProgress(link: LinkId): void {
-    this.#learners.progress(link);
+    const learner = this.#learners.progress(link);
+    if (learner?.isObserver === false) this.#leadership.awaitTransfer(link, learner.deadlineMs);
   }
 
   #gone(learner: ServedLearner): void {
+    this.#leadership.linkEnded(learner.link);
     if (learner.isForwarding) this.#context.oracle?.followerLeft(learner.sid);
     this.#leadership.proposals?.forget(learner);
     this.#roll.advance();

@@ -1,5 +1,6 @@
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { PeerContext } from "../peer-context.ts";
+import type { LinkId } from "../peer-io.ts";
 import type { ZabPhase } from "../role.ts";
 import type { Proposals } from "./proposals.ts";
 
@@ -14,6 +15,8 @@ export class Leadership {
   readonly #history: Zxid;
   #phase: ZabPhase = "discovery";
   #deadlineMs = 0;
+  /** The deadlines of the followers that are receiving a large tree, until the broadcast begins. */
+  readonly #transfers = new Map<LinkId, number>();
   #proposals: Proposals | undefined;
   /** The candidate epoch during discovery, and the leader's epoch afterwards. */
   epoch: number;
@@ -31,7 +34,9 @@ export class Leadership {
 
   /** When the current step times out. It is infinite once the broadcast has begun. */
   get deadlineMs(): number {
-    return this.#deadlineMs;
+    return this.#transfers.size === 0
+      ? this.#deadlineMs
+      : Math.max(this.#deadlineMs, ...this.#transfers.values());
   }
 
   /** Undefined until the broadcast begins. */
@@ -49,6 +54,15 @@ export class Leadership {
     this.#deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
   }
 
+  /** Waits for a quorum until `deadlineMs`, or until the link ends. Giving up would only repeat the long transfer. */
+  awaitTransfer(link: LinkId, deadlineMs: number): void {
+    if (this.#phase !== "broadcast") this.#transfers.set(link, deadlineMs);
+  }
+
+  linkEnded(link: LinkId): void {
+    this.#transfers.delete(link);
+  }
+
   startSynchronization(): void {
     this.#phase = "synchronization";
     this.restartClock();
@@ -56,6 +70,7 @@ export class Leadership {
 
   startBroadcast(proposals: Proposals): void {
     this.#phase = "broadcast";
+    this.#transfers.clear();
     this.#deadlineMs = Number.POSITIVE_INFINITY;
     this.#proposals = proposals;
   }

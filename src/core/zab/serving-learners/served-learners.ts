@@ -4,6 +4,9 @@ import type { PeerContext } from "../peer-context.ts";
 import type { LinkAccepted, LinkId } from "../peer-io.ts";
 import { ServedLearner } from "./served-learner.ts";
 
+/** A learner is silent while it writes a snapshot that it has received. It gets a second for each part of this size. */
+const INSTALLED_BYTES_PER_S = 32 * 1024 * 1024;
+
 /** The learners that are connected to this server, by link. */
 export class ServedLearners {
   readonly #context: PeerContext;
@@ -42,10 +45,18 @@ export class ServedLearners {
     this.#byLink.set(link, learner);
   }
 
-  /** Extends a learner's timeout while a large transfer to or from it is making progress. */
-  progress(link: LinkId): void {
+  /**
+   * Extends a learner's timeout while a large transfer to or from it is making progress.
+   * @returns the learner, if it is receiving a tree that is so large that it gets more than `initLimit`
+   */
+  progress(link: LinkId): ServedLearner | undefined {
     const learner = this.#byLink.get(link);
-    if (learner !== undefined) learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
+    if (learner === undefined) return undefined;
+    const { database, initLimitMs, nowMs } = this.#context;
+    const bytes = learner.syncMode === "SNAP" ? database.tree.memory().usedBytes : 0;
+    const installMs = 1000 * Math.floor(bytes / INSTALLED_BYTES_PER_S);
+    learner.deadlineMs = nowMs + initLimitMs + installMs;
+    return installMs > 0 ? learner : undefined;
   }
 
   /** Removes a learner whose link has closed. */
