@@ -145,6 +145,8 @@ class JoinRun {
   #grow(members: readonly VirtualMember[]): void {
     for (const member of members) {
       this.#count(member.lives === 0 ? "a new server starts" : "a removed server starts again");
+      // A server that was removed joins again only after a restart.
+      member.kill();
       member.isWanted = true;
       this.#nemesis.restartLater(member);
     }
@@ -162,7 +164,7 @@ class JoinRun {
       }
       await this.#request(request);
     } else {
-      // The outcome may be unknown, and a server that was removed joins again only after a restart.
+      // The outcome may be unknown, and a quorum may still need these servers.
       await this.#operator.wait(CALL_MS);
       for (const member of members) member.isWanted = false;
     }
@@ -210,7 +212,6 @@ class JoinRun {
     for (const member of dismissed()) if (!member.isOn) member.start();
     if (!(await this.#expect("the operator does not finish", () => !this.#isOperating))) return false;
     await this.#until(2 * CALL_MS, () => false);
-    for (const member of dismissed()) member.kill();
     this.#grow(dismissed());
     const acknowledged = this.#clients.map((client) => client.acknowledged);
     const isWhole = (): boolean =>
