@@ -25,6 +25,23 @@ it("takes the id and the client port from member.address, and turns reconfig on"
   });
 });
 
+it("reads the role, the permission to bootstrap and the login", () => {
+  const { joining } = load({
+    "member.role": "observer",
+    "member.bootstrapUntil": "1970-01-01T01:00:01+01:00",
+    "member.authFile": "/login",
+    "member.authScheme": "sasl",
+    "member.tls": "true",
+  });
+  expect(joining).toMatchObject({
+    own: { peerType: "observer" },
+    bootstrapUntilMs: 1000,
+    authFile: "/login",
+    authScheme: "sasl",
+    usesTls: true,
+  });
+});
+
 it("prefers the stored members to the lines of zoo.cfg", () => {
   const lines = { "server.12": "zk2-11.zk:2888:3888;2181" };
   expect(load(lines).joining?.membersFrom).toBe("zoo.cfg");

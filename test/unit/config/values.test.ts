@@ -3,7 +3,7 @@ import { Secret } from "../../../src/base/secret.ts";
 import type { Config } from "../../../src/config/config.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import type { Option } from "../../../src/config/option.ts";
-import { allOptions } from "../../../src/config/schema.ts";
+import { allOptions, schema } from "../../../src/config/schema.ts";
 
 const BASE = { dataDir: "/nonexistent" };
 
@@ -58,6 +58,7 @@ const TESTED_ELSEWHERE = new Set([
   "server.realm",
   "java.security.auth.login.config",
   "sasl.passwordFile",
+  ...Object.values(schema.joining).map(({ key }) => key),
 ]);
 
 const single = allOptions().filter(({ key }) => !TESTED_ELSEWHERE.has(key));
