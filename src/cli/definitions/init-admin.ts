@@ -14,7 +14,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
     "of standard input.",
   args: [{ syntax: "<user>", description: "the name of a digest user" }],
   flags: [...SERVER_FLAGS, JSON_FLAG],
-  examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181 < password.txt"],
+  examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181"],
   async run(invocation) {
     const { args, flags, variables, output, readInput } = invocation;
     const [{ checkUserName, initAdmin }, { withSession }, { serverOf }, { askNewPassword }, { Readable }] =
