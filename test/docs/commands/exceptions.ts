@@ -28,6 +28,16 @@ export const EXCEPTIONS: readonly Exception[] = [
     instead: "menagerie dashboard --help",
   },
   {
+    page: "docs/membership.md",
+    command: "menagerie member list --server zk1:2181",
+    why: "needs those servers; test/scenario/ensemble/joining.test.ts runs it",
+  },
+  {
+    page: "docs/membership.md",
+    command: "menagerie member replace 3 4 --server zk1:2181 --auth-file admin.txt",
+    why: "needs those servers; test/scenario/ensemble/joining.test.ts runs it",
+  },
+  {
     page: "docs/migration.md",
     command: [
       "menagerie migrate plan zk1:2181,zk2:2181,zk3:2181 --admin 8080 --config zoo.cfg --out migration \\",

@@ -136,6 +136,17 @@ it("creates, grows, shrinks and repairs an ensemble of processes without losing 
   expect(await voters()).toEqual([1, 2, 3]);
   await write("shrunk");
 
+  // The removed server returns with its old data as an observer, and takes the place of server 3 for a while.
+  await four.start({ ...variables, ZOO_MEMBER_ROLE: "observer" });
+  await joined(four);
+  expect(await member("replace", "3", "4")).toMatchObject({ code: 0, err: "" });
+  expect(await voters()).toEqual([1, 2, 4]);
+  await three.kill();
+  await start(three);
+  await joined(three);
+  expect(await member("remove", "4")).toMatchObject({ code: 0, err: "" });
+  await four.kill();
+
   // Server 1 may still create an ensemble, but joins the one that exists.
   await one.loseDisk();
   await start(one);
