@@ -261,6 +261,13 @@ export const CLIENT_ROWS: readonly Difference[] = [
     check: "requests",
   },
   {
+    case: "a write that grows a tree which fills the memory",
+    apache: "accepted, until the servers run out of heap",
+    menagerie: "fails with `APIERROR`, above `treeMemoryLimit`",
+    why: "[one client must not end all servers](memory.md)",
+    check: "requests",
+  },
+  {
     case: "many clients with unread replies or incomplete requests",
     apache: "no limit on their sum by default",
     menagerie: "closes the connections that have been behind for longest, above `maxClientBacklogBytes`",
