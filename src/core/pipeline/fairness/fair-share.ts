@@ -8,13 +8,15 @@ import type { Turn } from "../turn.ts";
 import { expectedCost } from "./request-cost.ts";
 import type { Share } from "./share.ts";
 
-// These three are multiples of the slice.
+// These four are multiples of the slice.
 /** A read of this cost is long. */
 const LONG_READ = 1 / 10;
 /** No long read starts in a turn in which the long reads of all clients have cost this much. */
 const LONG_READS_PER_TURN = 2;
 /** In a turn that has cost this much, each connection gets only one read. */
 const FULL_TURN = 40;
+/** The debt at which a writer is paused. Ordinary batches of commits stay below it, because a pause has a cost too. */
+const WRITE_DEBT = 8;
 
 /** However long the turns are, a debt is dropped this long after twice its own time. Clients time out on silence. */
 const DEBT_EXTRA_MS = 100;
@@ -94,10 +96,10 @@ export class FairShare {
     else if (cost >= this.#slice * LONG_READ) this.#longReadsCost += cost;
   }
 
-  /** Makes the connection wait if it has used up its slice. */
+  /** Makes the connection wait if it is deep in debt. */
   pauseIfInDebt(connection: Connection): void {
     this.#update(connection.share);
-    if (connection.share.debt >= this.#slice && connection.phase === "open" && !connection.isOutputFull)
+    if (connection.share.debt >= this.#slice * WRITE_DEBT && connection.phase === "open" && !connection.isOutputFull)
       this.#wait(connection);
   }
 

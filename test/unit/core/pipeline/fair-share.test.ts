@@ -88,12 +88,12 @@ describe("the sharing of time", () => {
     expect(Math.min(...counts(crowd))).toBeGreaterThan(0);
   });
 
-  it("stops reading from a client whose writes have used up its slice", () => {
+  it("stops reading from a client whose writes have used up many slices", () => {
     const { harness, send, endTurn } = start();
     const writer = harness.connect();
-    send(writer, OpCode.setData, set("/", 1), 20);
+    send(writer, OpCode.setData, set("/", 1), 40);
     harness.persist();
-    expect(counts([writer])).toEqual([20]);
+    expect(counts([writer])).toEqual([40]);
     expect([...harness.paused]).toEqual([writer.id]);
     for (let turn = 0; turn < 3; turn++) endTurn();
     expect([...harness.paused]).toEqual([]);
