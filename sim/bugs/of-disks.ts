@@ -33,7 +33,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "cut-not-synced",
     source: "F66",
     detectedBy: UNCUT,
-    seed: 6,
+    seed: 1,
     wrapDisk: (disk) => lyingDisk(disk, { truncate: (path) => path.includes("/log.") }),
   },
   {

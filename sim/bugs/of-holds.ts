@@ -80,14 +80,14 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     name: "held-write-submitted-twice",
     source: "decision 45",
     detectedBy: ["exactly-once"],
-    seed: 1,
+    seed: 2,
     patch: ignoresHistory,
   },
   {
     name: "answer-from-truncated-proposal",
     source: "decision 45",
     detectedBy: ["exactly-once", "committed-order"],
-    seed: 8,
+    seed: 9,
     patch: keepsTruncated,
   },
   {

@@ -47,7 +47,7 @@ export const BUGS_OF_SERVICE: readonly KnownBug[] = [
     name: "closing-session-writes",
     source: "S21, F43",
     detectedBy: ["sessions"],
-    seed: 1,
+    seed: 2,
     mutate: closesBeforeCreate,
     patch: closingSessionsWrite,
   },

@@ -28,7 +28,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     seed: 1,
     mutate: holeInLog,
   },
-  { name: "trunc-cuts-nothing", source: "F29, F64", detectedBy: UNCUT, seed: 6, mutate: truncCutsNothing },
+  { name: "trunc-cuts-nothing", source: "F29, F64", detectedBy: UNCUT, seed: 1, mutate: truncCutsNothing },
   {
     name: "snapshot-not-installed",
     source: "ZOOKEEPER-3642",
@@ -68,21 +68,21 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     detectedBy: ["link-order"],
-    seed: 8,
+    seed: 9,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {
     name: "false-trunc",
     source: "ZOOKEEPER-3526, S19",
     detectedBy: ["truncation"],
-    seed: 2,
+    seed: 1,
     mutate: falseTrunc,
   },
   {
     name: "trunc-keeps-next",
     source: "F64",
     detectedBy: UNCUT,
-    seed: 6,
+    seed: 1,
     mutate: truncKeepsNext,
   },
   {
@@ -96,7 +96,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "interrupted-trunc-keeps-memory",
     source: "ZOOKEEPER-5094, F26",
     detectedBy: ["votes", "ack-epoch"],
-    seed: 6,
+    seed: 4,
     mutate: interruptedTruncKeepsMemory,
   },
 ];

@@ -49,7 +49,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
     name: "read-only-session-lives-on",
     source: "client-protocol 8.4",
     detectedBy: ["read-only"],
-    seed: 6,
+    seed: 1,
     mode: "read-only",
     mutate: readOnlySessionLivesOn,
   },
