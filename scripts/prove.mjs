@@ -10,8 +10,6 @@ import { join, resolve } from "node:path";
 import { build } from "esbuild";
 
 process.chdir(join(import.meta.dirname, ".."));
-// The harness finds the server relative to its own source file, which does not hold for a bundle.
-process.env.INTEROP_SERVER ??= resolve("dist/bin/zk-server.js");
 const PROOFS = readdirSync("reliability").filter((name) => existsSync(`reliability/${name}/main.ts`));
 
 let child;

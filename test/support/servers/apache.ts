@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { freePort } from "../free-port.ts";
+import { REPOSITORY } from "../repository/root.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
 
 /** Which server a suite talks to: ours, or a real Apache ZooKeeper of that line. */
@@ -33,8 +34,6 @@ export interface SubjectOptions {
   /** How long the server may take until it answers `srvr`, in milliseconds. */
   readonly readyTimeoutMs?: number;
 }
-
-const REPOSITORY = resolve(import.meta.dirname, "../../..");
 
 /** Our server program; INTEROP_SERVER names another build of it. */
 const OUR_SERVER = process.env.INTEROP_SERVER ?? join(REPOSITORY, "dist/bin/zk-server.js");
