@@ -1,6 +1,5 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import type { FastifyPluginAsync } from "fastify";
 import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Log } from "../base/ports.ts";
 import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
@@ -94,6 +93,3 @@ export interface DashboardHost extends LocalAccess {
    */
   command(command: string, serverId?: number): Promise<string>;
 }
-
-/** The dashboard. It gets a fastify instance of its own, and every request that is no command and no health check. */
-export type DashboardPlugin = FastifyPluginAsync<{ readonly host: DashboardHost }>;

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
-import type { DashboardHost, DashboardPlugin } from "../admin/dashboard-host.ts";
+import type { DashboardHost } from "../admin/dashboard-host.ts";
+import type { DashboardPlugin } from "../admin/dashboard-plugin.ts";
 import type { MemberLocation } from "../admin/insights.ts";
 import { shared } from "../base/pacing.ts";
 import { formatAddress } from "../client/index.ts";

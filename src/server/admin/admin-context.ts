@@ -1,5 +1,5 @@
 import type { Backups } from "../../admin/backups.ts";
-import type { DashboardPlugin } from "../../admin/dashboard-host.ts";
+import type { DashboardPlugin } from "../../admin/dashboard-plugin.ts";
 import type { Config } from "../../config/config.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { CommandWords } from "../../transport/client-connection.ts";

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { onTestFinished } from "vitest";
-import type { DashboardHost, DashboardPlugin, HttpCaller } from "../../../src/admin/dashboard-host.ts";
+import type { DashboardHost, HttpCaller } from "../../../src/admin/dashboard-host.ts";
+import type { DashboardPlugin } from "../../../src/admin/dashboard-plugin.ts";
 import { Client } from "../../../src/client/client.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { type ConnectOptions, resolveOptions } from "../../../src/client/options.ts";
