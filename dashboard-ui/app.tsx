@@ -81,7 +81,9 @@ function Account() {
     ? "Changes are turned off"
     : operator?.isVerified
       ? "Signed in"
-      : "Password not confirmed";
+      : operator?.isAnonymous
+        ? "No password"
+        : "Password not confirmed";
   return (
     <div class="account">
       <p>

@@ -4,14 +4,17 @@ import { signal } from "@preact/signals";
 export interface Route {
   readonly page: string;
   readonly path: string;
+  /** The zxid or `now` after `?at=`, which opens the history of the path. */
+  readonly at: string | undefined;
 }
 
 function current(): Route {
-  const [page = "overview", ...names] = location.hash
+  const [place = "", at] = location.hash.split("?at=");
+  const [page = "overview", ...names] = place
     .slice(1)
     .split("/")
     .filter((part) => part !== "");
-  return { page, path: `/${names.map(decoded).join("/")}` };
+  return { page, path: `/${names.map(decoded).join("/")}`, at };
 }
 
 function decoded(name: string): string {
@@ -30,6 +33,11 @@ addEventListener("hashchange", () => (route.value = current()));
 /** The link to a page. */
 export function hrefOf(page: string, path = ""): string {
   return `#/${page}${path.split("/").map(encodeURIComponent).join("/")}`;
+}
+
+/** The link to a znode at a past zxid. */
+export function hrefAt(path: string, at: string): string {
+  return `${hrefOf("tree", path)}?at=${at}`;
 }
 
 /** Shows a znode on the Tree page. */

@@ -1,6 +1,9 @@
 import { mkdir, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, join, relative, sep } from "node:path";
 import { build } from "esbuild";
+import { rolldown } from "rolldown";
+
+const BROWSERS = ["chrome123", "firefox121", "safari17.5"];
 
 /** The name, in `dist/vendor`, of the module that takes the place of `src/dashboard/built-pages.ts`. */
 export const PAGES_MODULE = "dashboard-pages";
@@ -14,13 +17,12 @@ export async function buildPages(root, out) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: [
-      { in: "dashboard-ui/main.tsx", out: "dashboard" },
       { in: "dashboard-ui/styles/index.css", out: "dashboard" },
       { in: "dashboard-ui/index.html", out: "index" },
       { in: "dashboard-ui/icon.svg", out: "icon" },
     ],
     loader: { ".html": "copy", ".svg": "copy" },
-    target: ["chrome123", "firefox121", "safari17.5"],
+    target: BROWSERS,
     format: "esm",
     bundle: true,
     minify: true,
@@ -31,10 +33,38 @@ export async function buildPages(root, out) {
     logLevel: "warning",
   });
   const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
+  const chunks = await buildScripts(root);
+  for (const { fileName, code } of chunks) files[fileName] = code;
   await mkdir(join(out, "vendor"), { recursive: true });
   await writeFile(
     join(out, `vendor/${PAGES_MODULE}.cjs`),
     `module.exports = ${JSON.stringify(files, null, 1)};\n`,
   );
-  return Object.keys(metafile.inputs).filter((file) => file.startsWith("node_modules/"));
+  const modules = chunks.flatMap(({ moduleIds }) =>
+    moduleIds.map((id) => relative(root, id).replaceAll(sep, "/")),
+  );
+  return [...Object.keys(metafile.inputs), ...modules].filter((file) => file.startsWith("node_modules/"));
+}
+
+/**
+ * Bundles the scripts. esbuild would move the code that on-demand chunks share with the entry into a further file, and
+ * so add a request to the first view. The hash keeps a page that outlives an upgrade from loading a newer chunk.
+ */
+async function buildScripts(root) {
+  const bundle = await rolldown({
+    cwd: root,
+    input: { dashboard: "dashboard-ui/main.tsx" },
+    platform: "browser",
+    preserveEntrySignatures: false,
+    tsconfig: join(root, "dashboard-ui/tsconfig.json"),
+    transform: { target: BROWSERS },
+  });
+  const { output } = await bundle.generate({
+    format: "esm",
+    minify: true,
+    comments: false,
+    chunkFileNames: "chunks/[name]-[hash].js",
+  });
+  await bundle.close();
+  return output;
 }

@@ -46,7 +46,7 @@ export const ARGUMENTS = {
   path: strictOptions({ path }),
   paths: strictOptions({ paths: shortListOf(string, "paths").required() }),
   signIn: strictOptions({
-    scheme: oneOf("digest", "sasl", "certificate").required(),
+    scheme: oneOf("digest", "sasl", "certificate", "none").required(),
     user: string.default(""),
     password: string.secret().default(""),
     path: znodePath.default("/"),
@@ -71,6 +71,21 @@ export const ARGUMENTS = {
   set: strictOptions({ ...seen, data: base64.orNull().required() }),
   setAcl: strictOptions({ ...seen, acl: acl.required() }),
   delete: strictOptions({ ...seen, scope: oneOf("znode", "subtree").default("znode") }),
+  childRange: strictOptions({ path, cursor: string, filter: searchText(string).default("") }),
+  copy: strictOptions({
+    ...seen,
+    destination: path,
+    mode: oneOf("copy", "move").required(),
+    run: oneOf("preview", "write").required(),
+  }),
+  restorePlan: strictOptions({ path, scope: oneOf("znode", "subtree").required(), from: searchText(string) }),
+  restore: strictOptions({
+    path,
+    scope: oneOf("znode", "subtree").required(),
+    from: searchText(string).required(),
+    to: searchText(string).required(),
+    fingerprint: string.required(),
+  }),
   transferLeadership: strictOptions({ serverId: integer({ from: 0 }).required() }),
   setQuota: strictOptions({
     path,

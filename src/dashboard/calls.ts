@@ -8,12 +8,15 @@ import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
 import type { Answers, Operator, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
-import { readHistorical, readStops } from "./tree/historical.ts";
+import { readChildRange, readChildRows } from "./tree/children.ts";
+import { copyOrMove } from "./tree/copy.ts";
+import { readHistorical, readStops, readVersions } from "./tree/historical.ts";
 import { readQuota, writeQuota } from "./tree/quotas.ts";
 import { readable, readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
+import { previewRestore, restore } from "./tree/restore.ts";
 import { search } from "./tree/search.ts";
 import { exportSubtree, importBatch } from "./tree/transfer.ts";
-import { aclOf, bytesOf, checkUnchanged, deleteZnodes } from "./tree/writes.ts";
+import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from "./tree/writes.ts";
 
 /** One call of a page. */
 export interface PageCall extends Services {
@@ -46,15 +49,18 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
   "quota",
   "history",
   "past",
+  "versions",
   "children",
+  "childRange",
+  "childRows",
   "search",
   "export",
 ]);
 
 /** The calls with one answer. */
 export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Promise<Answers[Name]> } = {
-  async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator }) {
-    return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, operator };
+  async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator, isLocal }) {
+    return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, isLocal, operator };
   },
   async signIn({ signIn, caller, given, isLocal }) {
     return { token: await signIn.attempt(caller, given(ARGUMENTS.signIn), isLocal) };
@@ -94,6 +100,11 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     const { path, to } = given(ARGUMENTS.history);
     return readStops(await client(), path, to);
   },
+  async versions({ client, given }) {
+    const { path, to } = given(ARGUMENTS.history);
+    return readVersions(await client(), path, to);
+  },
+  childRows: async ({ client, given }) => readChildRows(await client(), given(ARGUMENTS.paths).paths),
   async past({ client, given }) {
     const { path, at, after } = given(ARGUMENTS.past);
     return readHistorical(await client(), path, at, after);
@@ -157,6 +168,18 @@ export const STREAMS: {
     return limitWalks(search(client, text, scope));
   },
   export: ({ given, limitWalks }, client) => limitWalks(exportSubtree(client, given(ARGUMENTS.path).path)),
+  childRange({ given, limitWalks }, client) {
+    const query = given(ARGUMENTS.childRange);
+    return query.filter === "" ? readChildRange(client, query) : limitWalks(readChildRange(client, query));
+  },
+  copy: ({ given, limitWalks }, client) => limitWalks(copyOrMove(client, given(ARGUMENTS.copy))),
+  restorePlan: ({ given, limitWalks }, client) =>
+    limitWalks(previewRestore(client, given(ARGUMENTS.restorePlan))),
+  restore: ({ given, limitWalks }, client) => limitWalks(restore(client, given(ARGUMENTS.restore))),
+  setAclOfSubtree({ given, limitWalks }, client) {
+    const { acl, ...seen } = given(ARGUMENTS.setAcl);
+    return limitWalks(setAclOfSubtree(client, seen, acl));
+  },
   delete({ given, limitWalks }, client) {
     const { scope, ...seen } = given(ARGUMENTS.delete);
     return limitWalks(deleteZnodes(client, seen, scope));

@@ -3,6 +3,8 @@ import { HistoryError } from "../protocol/history.ts";
 import { ImportError } from "../subtree/export-format.ts";
 import type { Failure } from "./shared/api.ts";
 
+export { absence } from "../subtree/paced-walk.ts";
+
 /**
  * A call that the dashboard refuses. Outcomes that the pages expect have HTTP status 200, as the errors of Apache's
  * admin commands have, because browsers report every other status as an error in their console.
@@ -47,10 +49,4 @@ export function failureOf(error: unknown): Failure | undefined {
     code: error.code,
     message: EXPLANATIONS[error.code]?.(error.path ?? "the znode") ?? error.message,
   };
-}
-
-/** For `catch`: turns the errors of a missing or forbidden znode into their codes, and throws all others. */
-export function absence(error: unknown): "NONODE" | "NOAUTH" {
-  if (error instanceof KeeperError && (error.code === "NONODE" || error.code === "NOAUTH")) return error.code;
-  throw error;
 }

@@ -14,6 +14,9 @@ export const LIMITS = {
   /** A search text or session filter. It is compared with every znode or session, so its length multiplies the work. */
   searchCharsMax: 250,
   childrenMax: 500_000,
+  /** What a copy, a move, a restore or a recursive ACL change holds in memory. */
+  subtreeZnodesMax: 100_000,
+  subtreeBytesMax: 64 * 1024 * 1024,
   /** The data of all znodes of one `read` call. */
   readBytesMax: 8 * 1024 * 1024,
   writeBodyBytesMax: 8 * 1024 * 1024,

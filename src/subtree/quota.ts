@@ -1,6 +1,6 @@
-import type { Stat } from "../client/index.ts";
+import type { Client, Stat } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
-import { childOf, parentOf, QUOTA_PATH } from "../protocol/path.ts";
+import { childOf, parentOf, QUOTA_PATH, ZOOKEEPER_PATH } from "../protocol/path.ts";
 import type { QuotaNumbers } from "../protocol/quota-text.ts";
 import type { ChildLister } from "./list-children.ts";
 import { walk } from "./walk.ts";
@@ -24,7 +24,7 @@ export function limitsText({ count, bytes, countHardLimit, byteHardLimit }: Quot
 }
 
 /** The text of a new stats znode. The server counts the usage when the znode is created. */
-export const INITIAL_STATS = "count=0,bytes=0";
+const INITIAL_STATS = "count=0,bytes=0";
 
 /** The calls that the quota functions need. */
 export interface QuotaClient extends ChildLister {
@@ -52,6 +52,24 @@ export async function quotaAbove(client: QuotaClient, path: string): Promise<str
     if ((await client.exists(limitsPath(at))) !== null) return at;
   }
   return undefined;
+}
+
+/** Gives `path` its first quota. The caller has checked that it nests with no other. */
+export async function createQuota(
+  client: Pick<Client, "create" | "exists">,
+  path: string,
+  limits: QuotaNumbers,
+): Promise<void> {
+  let at = ZOOKEEPER_PATH;
+  for (const name of (QUOTA_PATH + path).split("/").slice(2)) {
+    at = childOf(at, name);
+    if ((await client.exists(at)) !== null) continue;
+    await client.create(at, { data: null }).catch((error: unknown) => {
+      if (!isCode(error, "NODEEXISTS")) throw error;
+    });
+  }
+  await client.create(limitsPath(path), { data: limitsText(limits) });
+  await client.create(statsPath(path), { data: INITIAL_STATS });
 }
 
 /** Removes the quota of `path`, and the znodes of the quota tree that become empty. */

@@ -1,33 +1,23 @@
-import { inParallel } from "../../base/concurrency.ts";
 import { KeeperError } from "../../client/errors.ts";
-import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
-import type { HistoryLine, HistoryQuery, RangeLine, StepLine } from "../../protocol/history.ts";
+import { trailingSequence } from "../../protocol/counter-marker.ts";
+import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
+import { checkParents } from "../../subtree/undo/check-parents.ts";
+import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../subtree/undo/undo-plan.ts";
+import { type Raise, scheduleUndo } from "../../subtree/undo/undo-schedule.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "../../subtree/undo/undo-writer.ts";
 import { CommandError, ShellExit } from "../shell/command-error.ts";
-import type { ShellClient } from "../shell/session/shell-client.ts";
 import { stepProgress } from "../step-progress.ts";
-import { checkParents } from "./check-parents.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 import type { LongOptions } from "./long-options.ts";
 import { obeyRedactions } from "./obey-redactions.ts";
-import { type Raise, scheduleUndo } from "./undo-schedule.ts";
-import { batchesOf, StalePlanError, UndoWriter } from "./undo-writer.ts";
 
 const UNCHANGED = "Nothing was changed";
 /** A plan with more lines of one type is summarized. */
 const LINES_MAX = 100;
 /** How many lines of that type are still shown then. */
 const SAMPLE_LINES = 10;
-
-interface Plan {
-  readonly steps: StepLine[];
-  /** The old sequence counters of znodes that were deleted, by path. */
-  readonly counters: Map<string, number>;
-  conflicts: number;
-  hasHidden: boolean;
-  range?: RangeLine;
-}
 
 /** Shows the plan of an undo, asks, and carries it out. */
 export async function undo(
@@ -83,19 +73,19 @@ export async function undo(
   finish(applied, `Undone with ${counted(applied, "change")}.`);
 }
 
-async function showPlan(query: HistoryQuery, showsAll: boolean, context: HistoricalContext): Promise<Plan> {
-  const plan: Plan = { steps: [], counters: new Map(), conflicts: 0, hasHidden: false };
+async function showPlan(
+  query: HistoryQuery,
+  showsAll: boolean,
+  context: HistoricalContext,
+): Promise<UndoPlan> {
+  const plan = emptyPlan();
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
   const { client } = context;
   const lines = context.ask(query);
   for await (const line of client ? checkParents(obeyRedactions(lines, client), client) : lines) {
-    if (line.type === "step") plan.steps.push(line);
-    if (line.type === "conflict") plan.conflicts++;
-    if (line.type === "range") plan.range = line;
-    plan.hasHidden ||= line.type === "hidden";
-    if ("counter" in line) plan.counters.set(line.path, line.counter);
-    else if (line.type !== "range" || query.zxid === undefined) {
+    addToPlan(plan, line);
+    if (!("counter" in line) && (line.type !== "range" || query.zxid === undefined)) {
       const position = totals.get(line.type) ?? 0;
       totals.set(line.type, position + 1);
       if (showsAll) printLine(line, context);
@@ -109,7 +99,7 @@ async function showPlan(query: HistoryQuery, showsAll: boolean, context: Histori
   return plan;
 }
 
-function summaryOf({ steps }: Plan, totals: ReadonlyMap<string, number>): string {
+function summaryOf({ steps }: UndoPlan, totals: ReadonlyMap<string, number>): string {
   const counts = [
     ...["create", "delete", "setData", "setACL"].map((name) => [
       name,
@@ -120,17 +110,7 @@ function summaryOf({ steps }: Plan, totals: ReadonlyMap<string, number>): string
   return `In all: ${counts.flatMap(([name, count]) => (count ? `${count} ${name}` : [])).join(", ")}.`;
 }
 
-/** Keeps only the counters that are lower on the server. */
-async function dropReachedCounters({ steps, counters }: Plan, client: ShellClient): Promise<void> {
-  const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
-  const existing = [...counters].filter(([path]) => !created.has(path));
-  await inParallel(existing, async ([path, counter]) => {
-    const stat = await client.exists(path);
-    if (stat === null || counterOf(stat) >= counter) counters.delete(path);
-  });
-}
-
-function* notesAbout({ steps, counters }: Plan, raises: readonly Raise[]): Generator<string> {
+function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): Generator<string> {
   for (const { path, counter } of raises.slice(0, SAMPLE_LINES))
     yield `The sequence counter of ${path} is raised to ${counter}`;
   if (raises.length > SAMPLE_LINES) yield `So are those of ${raises.length - SAMPLE_LINES} more znodes`;
@@ -146,7 +126,7 @@ function* notesAbout({ steps, counters }: Plan, raises: readonly Raise[]): Gener
 }
 
 /** Without a fixed range, a second run would also take back what others have written in the meantime. */
-function resumeAdvice({ zxid }: HistoryQuery, { range }: Plan): string {
+function resumeAdvice({ zxid }: HistoryQuery, { range }: UndoPlan): string {
   const moments =
     zxid === undefined && range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
   return `run the same command again${moments} to continue`;

@@ -8,7 +8,7 @@ import { CLIENT_OPTIONS, connected, type Visitors } from "./visitors.ts";
 
 /** What the sign-in form sends. */
 export interface Credentials {
-  readonly scheme: "digest" | "sasl" | "certificate";
+  readonly scheme: "digest" | "sasl" | "certificate" | "none";
   readonly user: string;
   readonly password: string;
   /** The znode that the visitor is looking at. Its ACL may confirm a digest password. */
@@ -17,6 +17,7 @@ export interface Credentials {
 
 const WRONG = "The user or the password is wrong.";
 const SASL_FAILED = "The user or the password is wrong, or the servers do not offer SASL with passwords.";
+const NOT_LOCAL = "Only a browser on the dashboard's own machine may edit without a password.";
 const UNPROVEN =
   "This password could not be confirmed. Check it, or open a znode whose ACL gives this user the admin " +
   "permission and sign in there.";
@@ -35,14 +36,27 @@ export class SignIn {
   /**
    * Resolves with a token.
    *
-   * @param isLocal Somebody on this machine could use the shell instead, so a digest password that nothing confirms is
-   *   enough. From elsewhere it is not: otherwise any password would unlock every znode with an open ACL.
+   * @param isLocal Somebody on this machine could use the shell instead, so no password, or one that nothing confirms,
+   *   is enough. From elsewhere it is not: otherwise any password would unlock every znode with an open ACL.
    */
   async attempt(caller: Caller, credentials: Credentials, isLocal: boolean): Promise<string> {
+    const isAnonymous = credentials.scheme === "none";
+    if (isAnonymous && !isLocal) throw new CallRejectedError("UNPROVEN", NOT_LOCAL);
     const forgive = this.#count(caller.address);
     const client = caller.connect({ ...CLIENT_OPTIONS, ...optionsOf(credentials) });
     try {
       await connected(client);
+      if (isAnonymous) {
+        // A server that requires authentication rejects this read.
+        await client.exists("/").catch(absence);
+        const token = this.#visitors.admit(
+          caller,
+          { user: "Local user", isVerified: false, isAnonymous },
+          client,
+        );
+        forgive();
+        return token;
+      }
       const isCertified = credentials.scheme === "certificate";
       const user = isCertified ? await certifiedUser(client, caller) : credentials.user;
       const proof = isCertified ? "right" : await this.#prove(client, caller, credentials);
@@ -54,6 +68,8 @@ export class SignIn {
     } catch (error) {
       await client.close();
       if (failureOf(error)?.code !== "AUTHFAILED") throw error;
+      if (isAnonymous)
+        throw new CallRejectedError("AUTHFAILED", "This server requires a user and a password.");
       throw new CallRejectedError("AUTHFAILED", credentials.scheme === "sasl" ? SASL_FAILED : WRONG);
     }
   }
@@ -98,7 +114,7 @@ async function certifiedUser(client: Client, caller: Caller): Promise<string> {
 }
 
 function optionsOf({ scheme, user, password }: Credentials): ConnectOptions {
-  if (scheme === "certificate") return {};
+  if (scheme === "certificate" || scheme === "none") return {};
   if (user === "") throw new CallRejectedError("BADARGUMENTS", "Enter the name of a user.");
   if (scheme === "sasl") return { sasl: { mechanism: "DIGEST-MD5", username: user, password } };
   if (user.includes(":"))

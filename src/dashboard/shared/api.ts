@@ -14,6 +14,8 @@ import type { ChangeLine, HistoryLine } from "../../protocol/history.ts";
 import type { ExportedZnode } from "../../subtree/export-format.ts";
 import type { ImportCounts } from "../../subtree/import-plan.ts";
 import type { Existing, RejectedWrite } from "../../subtree/import-target.ts";
+import type { WalkStep } from "../../subtree/walk-step.ts";
+import type { TreeAnswers, TreePieces } from "./tree-api.ts";
 
 /** Every call carries this header, which a page of another site cannot send. Its value is the sign-in token or `-`. */
 export const TOKEN_HEADER = "x-menagerie-dashboard";
@@ -39,6 +41,8 @@ export interface Operator {
   readonly user: string;
   /** False if nothing on the servers could confirm the password. */
   readonly isVerified: boolean;
+  /** Set for a local user who has given no credentials. */
+  readonly isAnonymous?: boolean;
 }
 
 /** What the pages need to know about this dashboard and its visitor. */
@@ -49,6 +53,8 @@ export interface About {
   readonly isReadOnly: boolean;
   /** Whether the visitor can sign in with the browser's certificate. */
   readonly hasCertificate: boolean;
+  /** Whether the browser is on the dashboard's own machine, and may therefore edit without a password. */
+  readonly isLocal: boolean;
   readonly operator: Operator | null;
 }
 
@@ -108,15 +114,8 @@ export interface Changes {
   readonly hasGap: boolean;
 }
 
-/** One step of a walk through a subtree. The counts are totals so far. */
-export interface WalkStep<T> {
-  readonly found: readonly T[];
-  readonly visited: number;
-  readonly denied: number;
-}
-
 /** The answer of each `POST api/NAME`. The arguments are in `call-arguments.ts`. */
-export interface Answers {
+export interface Answers extends TreeAnswers {
   about: About;
   history: { readonly stops: readonly Stop[]; readonly notes: readonly string[] };
   past: {
@@ -150,7 +149,7 @@ export interface Answers {
 }
 
 /** The calls whose answer arrives in pieces, one line of JSON each. */
-export interface Pieces {
+export interface Pieces extends TreePieces {
   children: readonly string[];
   search: WalkStep<string>;
   export: WalkStep<ExportedZnode>;

@@ -5,6 +5,7 @@ import { LIMITS } from "../limits.ts";
 import type { Answers, Stop } from "../shared/api.ts";
 
 const STOPS_MAX = 1000;
+const VERSIONS_MAX = 100;
 const PREVIEW_BYTES = 120;
 const COMPARED_BYTES = 64 * 1024;
 const COMPARED_CHANGES_MAX = 20;
@@ -30,6 +31,14 @@ export async function readStops(client: Client, path: string, to: string): Promi
   return { stops, notes };
 }
 
+/** The newest changes of one znode up to `to`, newest first and without their data. */
+export async function readVersions(client: Client, path: string, to: string): Promise<Answers["versions"]> {
+  const versions: ChangeLine[] = [];
+  const query = { ask: "changes", path, depth: 0, to, last: VERSIONS_MAX + 1, dataBytesMax: 0 } as const;
+  for await (const line of sendHistoryQuery(client, query)) if (line.type === "change") versions.push(line);
+  return { versions: versions.slice(-VERSIONS_MAX).reverse(), hasMore: versions.length > VERSIONS_MAX };
+}
+
 /** A subtree just after the txn `at`. With `after`, also the first changes between that zxid and `at`. */
 export async function readHistorical(
   client: Client,
@@ -39,8 +48,11 @@ export async function readHistorical(
 ): Promise<Answers["past"]> {
   const [znodes, changes] = await Promise.all([
     readZnodes(client, path, at),
-    after ? readChanges(client, path, after, at) : [],
+    after ? readChanges(client, path, after, at) : Promise.resolve<ChangeLine[]>([]),
   ]);
+  // A large txn may have pushed the znode's own change out of the list.
+  if (after && changes.length === COMPARED_CHANGES_MAX && !changes.some((change) => change.path === path))
+    changes.unshift(...(await readChanges(client, path, after, at, 0)));
   return { znodes: znodes.slice(0, LIMITS.rowsMax), hasMore: znodes.length > LIMITS.rowsMax, changes };
 }
 
@@ -59,12 +71,18 @@ async function readZnodes(client: Client, path: string, at: string): Promise<Ans
   return znodes;
 }
 
-async function readChanges(client: Client, path: string, from: string, to: string): Promise<ChangeLine[]> {
+async function readChanges(
+  client: Client,
+  path: string,
+  from: string,
+  to: string,
+  depth = -1,
+): Promise<ChangeLine[]> {
   const changes: ChangeLine[] = [];
   for await (const line of sendHistoryQuery(client, {
     ask: "changes",
     path,
-    depth: -1,
+    depth,
     from,
     to,
     dataBytesMax: COMPARED_BYTES,

@@ -1,9 +1,9 @@
-import { type Client, op } from "../../client/index.ts";
+import type { Client } from "../../client/index.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
 import { NO_QUOTA, parseQuota } from "../../protocol/quota-text.ts";
 import { isServerPath } from "../../subtree/export.ts";
 import {
-  INITIAL_STATS,
+  createQuota,
   limitsPath,
   limitsText,
   quotaBelow,
@@ -38,21 +38,16 @@ export async function writeQuota(client: Client, path: string, limits: QuotaLimi
   const present = await readQuota(client, path);
   if (present !== null && present.path !== path) throw nested(present.path);
   const { count, bytes, countHardLimit, byteHardLimit } = limits;
-  const data = limitsText(limits);
   if (Math.max(count, bytes, countHardLimit, byteHardLimit) < 0) {
     if (present !== null) await removeQuota(client, path);
-  } else if (present !== null) await client.set(limitsPath(path), data);
-  else await addQuota(client, path, data);
+  } else if (present !== null) await client.set(limitsPath(path), limitsText(limits));
+  else await addQuota(client, path, limits);
 }
 
-async function addQuota(client: Client, path: string, data: string): Promise<void> {
+async function addQuota(client: Client, path: string, limits: QuotaLimits): Promise<void> {
   const below = await quotaBelow(client, path);
   if (below !== undefined) throw nested(below);
-  await client.ensurePath(QUOTA_PATH + path);
-  await client.multi([
-    op.create(limitsPath(path), { data }),
-    op.create(statsPath(path), { data: INITIAL_STATS }),
-  ]);
+  await createQuota(client, path, limits);
 }
 
 function nested(other: string): CallRejectedError {

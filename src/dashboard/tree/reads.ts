@@ -1,11 +1,11 @@
-import { batches } from "../../base/batches.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import { type Client, formatAcl, type GetResult, type Stat } from "../../client/index.ts";
 import { validatePath } from "../../protocol/path.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import { type WidthLimit, withData } from "../../subtree/paced-walk.ts";
 import { absence, CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
-import { type Answers, PATHS_MAX, type StatResult, type Znode, type ZnodeStat } from "../shared/api.ts";
+import type { Answers, StatResult, Znode, ZnodeStat } from "../shared/api.ts";
 
 const NAMES_PER_PIECE = 5_000;
 
@@ -67,32 +67,18 @@ export async function readMany(client: Client, paths: readonly string[]): Promis
   return paths.map((path) => znodes.get(path) ?? null);
 }
 
-/** Reads the data of znodes whose sizes are known, at most about a megabyte in each turn of the event loop. */
-export async function* withData(
-  client: Client,
-  znodes: readonly { readonly path: string; readonly stat: { readonly dataLength: number } }[],
-  onForbidden?: (path: string) => void,
-): AsyncIterable<(GetResult & { readonly path: string })[]> {
-  for (const batch of batches(znodes, {
-    count: PATHS_MAX,
-    bytes: 1 << 20,
-    bytesOf: ({ stat }) => stat.dataLength,
-  })) {
-    const results = await Promise.all(
-      batch.map(({ path }) => client.get(path).then((got) => ({ ...got, path }), absence)),
-    );
-    for (const [index, { path }] of batch.entries()) if (results[index] === "NOAUTH") onForbidden?.(path);
-    yield results.filter((result) => typeof result !== "string");
-    await nextTurn();
-  }
-}
-
 /** Refuses to list a znode whose list of children would keep a server busy for long. */
-export function checkListable(path: string, { numChildren }: Stat): void {
+function checkListable(path: string, { numChildren }: Stat): void {
   if (numChildren <= LIMITS.childrenMax) return;
-  const message = `${path} has ${numChildren} children, and the dashboard lists at most ${LIMITS.childrenMax}. Enter the path of a child to open it.`;
+  const message = `${path} has ${numChildren} children, and the dashboard lists at most ${LIMITS.childrenMax} at once. Use the table of children, or enter the path of a child.`;
   throw new CallRejectedError("TOOLARGE", message);
 }
+
+/** Makes a walk fail at its end if it has met a znode that is too wide to list. */
+export const LISTABLE: WidthLimit = {
+  childrenMax: LIMITS.childrenMax,
+  onExceeded: ({ path, stat }) => checkListable(path, stat),
+};
 
 /** The names of the children in pieces, in no particular order. The browser sorts them. */
 export async function* readChildren(client: Client, path: string): AsyncIterable<readonly string[]> {

@@ -1,8 +1,8 @@
 import type { Client } from "../../client/index.ts";
 import { nameOf } from "../../protocol/path.ts";
-import type { WalkStep } from "../shared/api.ts";
-import { bufferOf, withData } from "./reads.ts";
-import { pacedWalk } from "./walk.ts";
+import { pacedWalk, withData } from "../../subtree/paced-walk.ts";
+import type { WalkStep } from "../../subtree/walk-step.ts";
+import { bufferOf, LISTABLE } from "./reads.ts";
 
 /**
  * Finds the znodes whose name, and optionally data, contains a text, in upper or lower case. A text with a slash is
@@ -16,7 +16,7 @@ export async function* search(
   const wanted = text.toLowerCase();
   const isNamed = (path: string): boolean =>
     (wanted.includes("/") ? path : nameOf(path)).toLowerCase().includes(wanted);
-  for await (const step of pacedWalk(client, "/")) {
+  for await (const step of pacedWalk(client, "/", LISTABLE)) {
     yield { ...step, found: step.found.map(({ path }) => path).filter(isNamed) };
     if (scope === "names") continue;
     const rest = step.found.filter(({ path, stat }) => stat.dataLength > 0 && !isNamed(path));

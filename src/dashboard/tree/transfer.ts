@@ -1,31 +1,15 @@
 import type { Client } from "../../client/index.ts";
 import { clientTarget } from "../../subtree/client-target.ts";
-import { isExported } from "../../subtree/export.ts";
-import { type ExportedZnode, relativePath } from "../../subtree/export-format.ts";
+import { readInSteps } from "../../subtree/export.ts";
+import type { ExportedZnode } from "../../subtree/export-format.ts";
 import { decide, type ImportCounts } from "../../subtree/import-plan.ts";
-import { exportedZnode } from "../../subtree/znode-values.ts";
-import type { WalkStep } from "../shared/api.ts";
-import { withData } from "./reads.ts";
-import { pacedWalk } from "./walk.ts";
+import type { WalkStep } from "../../subtree/walk-step.ts";
+import { LISTABLE } from "./reads.ts";
 
-/** A subtree as the shell exports it: without ephemerals, and without /zookeeper if the root is exported. */
+/** The znodes of an export, without the Stats that the pages do not need. */
 export async function* exportSubtree(client: Client, root: string): AsyncIterable<WalkStep<ExportedZnode>> {
-  let deniedLeaves = 0;
-  for await (const step of pacedWalk(client, root)) {
-    const kept = step.found.filter(({ path, stat }) => isExported(root, path, stat));
-    const acls = new Map(kept.map(({ path, acl }) => [path, acl]));
-    // The admin permission shows a znode's ACL but not its data. The walk only notices that if there are children.
-    const countLeaf = (forbidden: string): void => {
-      if (kept.some(({ path, stat }) => path === forbidden && stat.numChildren === 0)) deniedLeaves++;
-    };
-    if (kept.length === 0) yield { ...step, found: [], denied: step.denied + deniedLeaves };
-    for await (const batch of withData(client, kept, countLeaf)) {
-      const found = batch.map(({ path, data }) =>
-        exportedZnode(relativePath(root, path), data, acls.get(path)!),
-      );
-      yield { ...step, found, denied: step.denied + deniedLeaves };
-    }
-  }
+  for await (const step of readInSteps(client, root, LISTABLE))
+    yield { ...step, found: step.found.map(({ znode }) => znode) };
 }
 
 /** One batch of an import. The paths are absolute, and their parents exist. */

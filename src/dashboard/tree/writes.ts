@@ -1,11 +1,17 @@
+import { inParallel } from "../../base/concurrency.ts";
 import type { ACL, Client } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isMasked, splitAclEntry } from "../../subtree/acl-entry.ts";
-import { isServerPath } from "../../subtree/export.ts";
+import { isExported, isServerPath } from "../../subtree/export.ts";
+import { pacedWalk } from "../../subtree/paced-walk.ts";
 import { aclFromEntries } from "../../subtree/znode-values.ts";
 import { CallRejectedError } from "../failure.ts";
-import { pacedWalk } from "./walk.ts";
+import { LIMITS } from "../limits.ts";
+import { PATHS_MAX } from "../shared/api.ts";
+import { type AclProgress, EXAMPLES_MAX } from "../shared/tree-api.ts";
+import { LISTABLE } from "./reads.ts";
+import { withProgress } from "./with-progress.ts";
 
 /** The znode that the operator was looking at when they decided on a change. */
 export interface Seen {
@@ -71,7 +77,7 @@ export async function* deleteZnodes(
     yield 1;
     return;
   }
-  for await (const { denied } of pacedWalk(client, root, "skip")) {
+  for await (const { denied } of pacedWalk(client, root, { ...LISTABLE, onExceeded() {} })) {
     if (denied > 0)
       throw new CallRejectedError(
         "NOAUTH",
@@ -80,32 +86,58 @@ export async function* deleteZnodes(
     yield 0;
   }
   await checkUnchanged(client, seen, "version");
-  yield* deleteSubtree(client, root);
+  // A container may vanish with its last child.
+  yield* withProgress((onProgress, signal) =>
+    client.deleteAll(root, { signal, onProgress }).catch(unlessGone),
+  );
 }
 
-/** Yields the progress of a `deleteAll`, and aborts it when the consumer goes away. */
-async function* deleteSubtree(client: Client, root: string): AsyncIterable<number> {
-  const consumer = new AbortController();
-  let deleted = 0;
-  let wake = (): void => {};
-  const onProgress = (count: number): void => {
-    deleted = count;
-    wake();
-  };
-  // A container may vanish with its last child.
-  const finished = client
-    .deleteAll(root, { signal: consumer.signal, onProgress })
-    .catch(unlessGone)
-    .then(() => true);
-  try {
-    for (let isFinished = false; !isFinished; yield deleted)
-      isFinished = await Promise.race([
-        finished,
-        new Promise<false>((resolve) => (wake = () => resolve(false))),
-      ]);
-  } finally {
-    consumer.abort();
+/** Replaces the ACL of a znode and of everything below it. A znode whose ACL has changed meanwhile keeps that one. */
+export async function* setAclOfSubtree(
+  client: Client,
+  seen: Seen,
+  entries: readonly string[],
+): AsyncIterable<AclProgress> {
+  const { path: root } = seen;
+  const acl = aclOf(entries, root);
+  // The new ACL may forbid listing, so the whole subtree is listed first.
+  const below: { path: string; aversion: number }[] = [];
+  for await (const { found, denied } of pacedWalk(client, root, LISTABLE)) {
+    if (denied > 0)
+      throw new CallRejectedError(
+        "NOAUTH",
+        `You may not read all znodes below ${root}. Nothing was changed.`,
+      );
+    for (const { path, stat } of found)
+      if (path !== root && isExported(root, path)) below.push({ path, aversion: stat.aversion });
+    if (below.length > LIMITS.subtreeZnodesMax) throw tooLarge(root, "setAcl -R in the shell");
+    yield { changed: 0, failed: 0, examples: [] };
   }
+  await checkUnchanged(client, seen, "aversion");
+  await client.setAcl(root, acl, { aversion: seen.version });
+  let [changed, failed] = [1, 0];
+  const examples: string[] = [];
+  do {
+    await inParallel(below.splice(0, PATHS_MAX), async ({ path, aversion }) => {
+      try {
+        await client.setAcl(path, acl, { aversion });
+        changed++;
+      } catch (error) {
+        if (!isCode(error, "NOAUTH") && !isCode(error, "BADVERSION")) return unlessGone(error);
+        if (failed++ < EXAMPLES_MAX) examples.push(path);
+      }
+    });
+    yield { changed, failed, examples: [...examples] };
+  } while (below.length > 0);
+}
+
+/** The error for a subtree that the dashboard would have to hold in memory. */
+export function tooLarge(path: string, alternative: string): CallRejectedError {
+  const limits = `${LIMITS.subtreeZnodesMax} znodes or ${LIMITS.subtreeBytesMax >> 20} MiB`;
+  return new CallRejectedError(
+    "TOOLARGE",
+    `${path} exceeds the dashboard's limit of ${limits}. Nothing was changed. Use ${alternative}.`,
+  );
 }
 
 function unlessGone(error: unknown): void {

@@ -6,7 +6,7 @@ const PARAMETERS: Readonly<Record<HistoryQuery["ask"], readonly string[]>> = {
   changes: ["path", "depth", "from", "to", "last", "dataBytesMax"],
   state: ["path", "depth", "at", "dataBytesMax"],
   diff: ["path", "depth", "from", "to", "dataBytesMax"],
-  undo: ["path", "from", "to", "zxid"],
+  undo: ["path", "depth", "from", "to", "zxid"],
 };
 
 const INT_MAX = 0x7fff_ffff;

@@ -1,11 +1,11 @@
 import { isRedactionPath } from "../../core/access/redactions.ts";
 import { maskAcl } from "../../core/auth/acl.ts";
+import { exposes, writableByAdmins } from "../../protocol/acl-exposure.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
 import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { exposes, writableByAdmins } from "../acl-exposure.ts";
 import { InvalidQueryError } from "../history-errors.ts";
 import type { HistoricalZnode } from "../history-types.ts";
 import type { Held, PartialTree } from "../replay/partial-tree.ts";

@@ -1,8 +1,7 @@
-import { KeeperError } from "../../../client/errors.ts";
-import { QUOTA_PATH, ZOOKEEPER_PATH } from "../../../protocol/path.ts";
+import { QUOTA_PATH } from "../../../protocol/path.ts";
 import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../protocol/quota-text.ts";
 import {
-  INITIAL_STATS,
+  createQuota,
   limitsPath,
   limitsText,
   quotaAbove,
@@ -79,26 +78,10 @@ async function write(
   const isNew = (await client.exists(limitsPath(path))) === null;
   const before = isNew ? NO_QUOTA : (parseQuota((await client.get(limitsPath(path))).data) ?? NO_QUOTA);
   const limits = { ...before, ...change };
-  if (isNew) {
-    await makeParents(client, path);
-    await client.create(limitsPath(path), { data: limitsText(limits) });
-    await client.create(statsPath(path), { data: INITIAL_STATS });
-  }
+  if (isNew) await createQuota(client, path, limits);
   warn(context, limits, parseQuota((await client.get(statsPath(path))).data) ?? NO_QUOTA);
   if (!isNew) await client.set(limitsPath(path), limitsText(limits));
   return limits;
-}
-
-async function makeParents(client: ShellClient, path: string): Promise<void> {
-  const segments = (QUOTA_PATH + path).split("/").slice(1);
-  let at = "";
-  for (const segment of segments) {
-    at = `${at}/${segment}`;
-    if (at === ZOOKEEPER_PATH || (await client.exists(at)) !== null) continue;
-    await client.create(at, { data: null }).catch((error: unknown) => {
-      if (!(error instanceof KeeperError) || error.code !== "NODEEXISTS") throw error;
-    });
-  }
 }
 
 function warn(context: CommandContext, limits: QuotaNumbers, usage: QuotaNumbers): void {

@@ -3,8 +3,8 @@ import { counterOf } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import { ADVANCE_MAX, advanceCounter, isDenied } from "../../subtree/sequence-counter.ts";
-import type { ShellClient } from "../shell/session/shell-client.ts";
+import { ADVANCE_MAX, advanceCounter, isDenied } from "../sequence-counter.ts";
+import type { UndoClient } from "./undo-plan.ts";
 import { opens, type Raise, type Schedule, type UndoAclStep, type Write } from "./undo-schedule.ts";
 
 /** The most operations in one batch of a phase that does not fit into one multi. */
@@ -29,7 +29,7 @@ interface Expected {
 }
 
 /** Splits writes into multis. They stay together if they fit into one, so that a small undo is atomic. */
-export function batchesOf(writes: readonly Write[], client: ShellClient): Write[][] {
+export function batchesOf(writes: readonly Write[], client: UndoClient): Write[][] {
   const countFitting = (some: readonly Write[]): number => {
     const operations = some.map(({ operation }) => operation);
     const [first] = client.batches(operations, { operationsMax: some.length });
@@ -56,12 +56,12 @@ export class UndoWriter {
   hasWritten = false;
   /** The counters that could not be restored. */
   readonly failedRaises: Raise[] = [];
-  readonly #client: ShellClient;
+  readonly #client: UndoClient;
   readonly #signal: AbortSignal;
   readonly #onProgress: (applied: number) => void;
   readonly #expected = new Map<string, Expected>();
 
-  constructor(client: ShellClient, signal: AbortSignal, onProgress: (applied: number) => void) {
+  constructor(client: UndoClient, signal: AbortSignal, onProgress: (applied: number) => void) {
     this.#client = client;
     this.#signal = signal;
     this.#onProgress = onProgress;

@@ -1,6 +1,7 @@
-import { Perms } from "../core/auth/perms.ts";
-import type { ACL } from "../protocol/records/data.ts";
+import type { ACL } from "./records/data.ts";
 
+/** The permission bits (client-protocol 6.1). */
+const [READ, WRITE, CREATE, DELETE, ADMIN] = [1, 2, 4, 8, 16];
 const ANYONE = { scheme: "world", id: "anyone" };
 
 /**
@@ -8,18 +9,16 @@ const ANYONE = { scheme: "world", id: "anyone" };
  * Identities are compared as text, so two IP ranges count as different readers even if one contains the other.
  */
 export function exposes(acl: readonly ACL[], next: readonly ACL[]): boolean {
-  if (next.length === 0) return !grants(acl, ANYONE, Perms.READ);
+  if (next.length === 0) return !grants(acl, ANYONE, READ);
   return next.some(({ id, perms }) =>
-    perms & Perms.READ
-      ? !grants(acl, id, Perms.READ)
-      : (perms & Perms.ADMIN) !== 0 && !grants(acl, id, Perms.READ | Perms.ADMIN),
+    perms & READ ? !grants(acl, id, READ) : (perms & ADMIN) !== 0 && !grants(acl, id, READ | ADMIN),
   );
 }
 
 /** Adds the permissions that an ACL's administrators need to restore data and children. Its readers stay the same. */
 export function writableByAdmins(acl: readonly ACL[]): ACL[] {
-  const added = Perms.WRITE | Perms.CREATE | Perms.DELETE;
-  return acl.map(({ id, perms }) => ({ id, perms: perms & Perms.ADMIN ? perms | added : perms }));
+  const added = WRITE | CREATE | DELETE;
+  return acl.map(({ id, perms }) => ({ id, perms: perms & ADMIN ? perms | added : perms }));
 }
 
 function grants(acl: readonly ACL[], to: ACL["id"], perms: number): boolean {

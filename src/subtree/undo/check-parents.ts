@@ -1,10 +1,10 @@
-import { KeeperError } from "../../client/errors.ts";
+import { KeeperError } from "../../client/index.ts";
 import type { HistoryLine } from "../../protocol/history.ts";
 import { childOf, parentOf } from "../../protocol/path.ts";
-import { splitAclEntry } from "../../subtree/acl-entry.ts";
-import { clientTarget } from "../../subtree/client-target.ts";
-import { aclToEntries } from "../../subtree/znode-values.ts";
-import type { ShellClient } from "../shell/session/shell-client.ts";
+import { splitAclEntry } from "../acl-entry.ts";
+import { clientTarget } from "../client-target.ts";
+import { aclToEntries } from "../znode-values.ts";
+import type { UndoClient } from "./undo-plan.ts";
 
 const DENIED =
   "the ACL of its parent does not let you create it. Log in as a user who may, or as the super user";
@@ -20,7 +20,7 @@ interface Planned {
 /** Turns each create that its parent's ACL would reject into a conflict, so that an undo does not stop there midway. */
 export async function* checkParents(
   lines: AsyncIterable<HistoryLine>,
-  client: ShellClient,
+  client: UndoClient,
 ): AsyncIterable<HistoryLine> {
   const permissions = new CreatePermissions(client);
   const changedAcls = new Set<string>();
@@ -46,11 +46,11 @@ export async function* checkParents(
 
 /** Only the server knows its schemes and super users, so it is asked with a multi that is rolled back, once per ACL. */
 class CreatePermissions {
-  readonly #client: ShellClient;
+  readonly #client: UndoClient;
   readonly #byAcl = new Map<string, boolean>();
   readonly #byParent = new Map<string, boolean>();
 
-  constructor(client: ShellClient) {
+  constructor(client: UndoClient) {
     this.#client = client;
   }
 

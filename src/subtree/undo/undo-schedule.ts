@@ -1,13 +1,11 @@
-import type { WriteOp } from "../../client/operations.ts";
-import { Perms } from "../../core/auth/perms.ts";
-import { exposes, writableByAdmins } from "../../history/acl-exposure.ts";
+import { Perms, type WriteOp } from "../../client/index.ts";
+import { exposes, writableByAdmins } from "../../protocol/acl-exposure.ts";
 import { COUNTER_MAX, trailingSequence } from "../../protocol/counter-marker.ts";
-import type { StepLine } from "../../protocol/history.ts";
+import type { HistoricalZnodeJson, StepLine } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
-import { markerOperations } from "../../subtree/sequence-counter.ts";
-import { dataFromJson } from "../shell/output/data-text.ts";
-import { aclOf } from "./historical-client.ts";
+import { markerOperations } from "../sequence-counter.ts";
+import { aclFromEntries, dataOf } from "../znode-values.ts";
 
 /** A sequence counter that has to be raised. */
 export interface Raise {
@@ -63,7 +61,7 @@ export function scheduleUndo(steps: readonly StepLine[], counters: ReadonlyMap<s
     const raise = raises.get(path);
     if (raise === undefined) return;
     raises.delete(path);
-    if (phase === schedule.late) need(path, Perms.CREATE | Perms.DELETE);
+    if (phase === schedule.late) need(path, Perms.create | Perms.delete);
     const [create, remove] = markerOperations(path, raise.counter);
     phase.push(
       { operation: create, raise, staysWithNext: true },
@@ -77,7 +75,7 @@ export function scheduleUndo(steps: readonly StepLine[], counters: ReadonlyMap<s
     else if (op === "create") {
       const parent = parentOf(path)!;
       if (lateParents.has(parent)) lateParents.add(path);
-      if (closing.has(parent)) need(parent, Perms.CREATE);
+      if (closing.has(parent)) need(parent, Perms.create);
       const phase = lateParents.has(path) ? schedule.late : schedule.early;
       addRaise(parent, phase, true);
       // The server may delete an empty container at any time.
@@ -87,20 +85,20 @@ export function scheduleUndo(steps: readonly StepLine[], counters: ReadonlyMap<s
     } else if (op === "setData") {
       const isLate = closing.has(path) && after!.stat.dataLength > 0;
       let { version } = before!.stat;
-      if (isLate) need(path, Perms.WRITE);
+      if (isLate) need(path, Perms.write);
       // Neither value may be under the other's ACL, so the znode is empty while its ACL changes.
       if (isLate && opening.has(path) && before!.stat.dataLength > 0) {
         schedule.early.push({ operation: { type: "set", path, data: "", version } });
         version = (version + 1) | 0;
       }
-      const operation = { type: "set", path, data: dataFromJson(after!), version } as const;
+      const operation = { type: "set", path, data: dataOf({ path, ...after! }), version } as const;
       (isLate ? schedule.late : schedule.early).push({ step, operation });
     }
   }
   for (const path of [...raises.keys()]) addRaise(path, schedule.early, false);
   for (const step of aclSteps) {
     const [path, acl, needed] = [step.path, aclOf(step.after!), neededPerms.get(step.path) ?? 0];
-    if (acl.some(({ perms }) => (perms & Perms.ADMIN) !== 0 && (perms & needed) !== needed)) {
+    if (acl.some(({ perms }) => (perms & Perms.admin) !== 0 && (perms & needed) !== needed)) {
       schedule.acls.push({ path, acl: writableByAdmins(acl), opens: opening.has(path) });
       schedule.finalAcls.push({ path, acl, step, opens: false });
     } else schedule.acls.push({ path, acl, step, opens: opening.has(path) });
@@ -143,5 +141,9 @@ function raisesOf(steps: readonly StepLine[], counters: ReadonlyMap<string, numb
 function createOf({ path, after }: StepLine): WriteOp {
   const { mode, ttlMs } = after!;
   const kind = mode === "ttl" ? ({ mode: "persistent-ttl", ttlMs: ttlMs! } as const) : { mode };
-  return { type: "create", path, data: dataFromJson(after!), acl: aclOf(after!), ...kind };
+  return { type: "create", path, data: dataOf({ path, ...after! }), acl: aclOf(after!), ...kind };
+}
+
+function aclOf({ acl }: HistoricalZnodeJson): ACL[] {
+  return aclFromEntries(acl);
 }

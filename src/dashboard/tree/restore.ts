@@ -1,0 +1,152 @@
+// Restores a znode or a subtree with the plan, the schedule and the writer of `menagerie undo`.
+
+import { createHash } from "node:crypto";
+import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
+import type { Client } from "../../client/index.ts";
+import type { ChangeLine, StepLine } from "../../protocol/history.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { checkParents } from "../../subtree/undo/check-parents.ts";
+import { addToPlan, dropReachedCounters, emptyPlan, type UndoPlan } from "../../subtree/undo/undo-plan.ts";
+import { scheduleUndo } from "../../subtree/undo/undo-schedule.ts";
+import { batchesOf, StalePlanError, UndoWriter } from "../../subtree/undo/undo-writer.ts";
+import { CallRejectedError, failureOf } from "../failure.ts";
+import { LIMITS } from "../limits.ts";
+import type { Pieces } from "../shared/api.ts";
+import { EXAMPLES_MAX, type Omission, type RestorePreview } from "../shared/tree-api.ts";
+import { withProgress } from "./with-progress.ts";
+import { tooLarge } from "./writes.ts";
+
+/** Deletes of one session count as one deletion of a subtree unless they are further apart than this. */
+const DELETION_PAUSE_MS = 10_000;
+const COMPARED_BYTES = 128 * 1024;
+
+interface Target {
+  readonly path: string;
+  readonly scope: "znode" | "subtree";
+}
+
+/** Plans the return to the zxid `from`, or without one to the state before the path was last deleted. */
+export async function* previewRestore(
+  client: Client,
+  target: Target & { readonly from?: string | undefined },
+): AsyncIterable<RestorePreview> {
+  const from = target.from ?? (await zxidBeforeDeletion(client, target.path));
+  yield (await planRestore(client, target, from, "now")).preview;
+}
+
+/** Applies the plan that was previewed. It is made again, so that the dashboard holds nothing between the calls. */
+export async function* restore(
+  client: Client,
+  request: Target & Pick<RestorePreview, "from" | "to" | "fingerprint">,
+): AsyncIterable<Pieces["restore"]> {
+  const { plan, preview } = await planRestore(client, request, request.from, request.to);
+  if (preview.fingerprint !== request.fingerprint)
+    throw new CallRejectedError(
+      "CONFLICT",
+      `${request.path} has changed since the preview. Nothing was restored.`,
+    );
+  const schedule = scheduleUndo(plan.steps, plan.counters);
+  let writer: UndoWriter | undefined;
+  const progress = withProgress(async (onProgress, signal) => {
+    writer = new UndoWriter(client, signal, onProgress);
+    await writer.verify(plan.steps);
+    await writer.run(batchesOf(schedule.early, client), batchesOf(schedule.late, client), schedule);
+  });
+  try {
+    for await (const applied of progress) yield { applied, warnings: [] };
+  } catch (error) {
+    const failure =
+      error instanceof StalePlanError
+        ? { code: "CONFLICT", message: `The restore stopped, because ${error.message}.` }
+        : failureOf(error);
+    if (failure === undefined) throw error;
+    const made = `${writer!.applied} of ${plan.steps.length} changes are confirmed.`;
+    throw new CallRejectedError(failure.code, `${failure.message} ${made}`);
+  }
+  const warnings = writer!.failedRaises
+    .slice(0, EXAMPLES_MAX)
+    .map(
+      ({ path }) =>
+        `The sequence counter of ${path} could not be restored, so new sequential children may collide with old ones. Repeat the restore with all permissions on it`,
+    );
+  yield { applied: writer!.applied, warnings };
+}
+
+async function planRestore(
+  client: Client,
+  { path, scope }: Target,
+  from: string,
+  to: string,
+): Promise<{ plan: UndoPlan; preview: RestorePreview }> {
+  const plan = emptyPlan();
+  const counts = {
+    create: 0,
+    delete: 0,
+    setData: 0,
+    setACL: 0,
+    conflict: 0,
+    skipped: 0,
+    hidden: 0,
+    counter: 0,
+  };
+  const [omissions, notes]: [Omission[], string[]] = [[], []];
+  const hash = createHash("sha256");
+  let bytes = 0;
+  const lines = sendHistoryQuery(client, { ask: "undo", path, depth: scope === "znode" ? 0 : -1, from, to });
+  for await (const line of checkParents(lines, client)) {
+    addToPlan(plan, line);
+    if (line.type === "step") {
+      counts[line.op]++;
+      bytes += line.path.length + bytesOf(line);
+      hash.update(JSON.stringify([line.op, line.path, line.before?.stat.mzxid, line.before?.stat.aversion]));
+    } else if (line.type === "hidden") counts.hidden++;
+    else if (line.type === "conflict" || line.type === "skipped") {
+      if (counts[line.type]++ < EXAMPLES_MAX) omissions.push({ path: line.path, reason: line.reason });
+    } else if (line.type === "note" && !("counter" in line)) notes.push(line.text);
+    if (plan.steps.length > LIMITS.subtreeZnodesMax || bytes > LIMITS.subtreeBytesMax)
+      throw tooLarge(path, "menagerie undo");
+  }
+  await dropReachedCounters(plan, client);
+  counts.counter = plan.counters.size;
+  const steps = plan.steps
+    .slice(0, EXAMPLES_MAX)
+    .map((step) =>
+      scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
+    );
+  const range = { from: plan.range!.from, fromTime: plan.range!.fromTime ?? null, to: plan.range!.to };
+  return {
+    plan,
+    preview: { ...range, fingerprint: hash.digest("base64url"), counts, steps, omissions, notes },
+  };
+}
+
+function bytesOf({ before, after }: StepLine): number {
+  return (before?.stat.dataLength ?? 0) + (after?.stat.dataLength ?? 0);
+}
+
+/** A subtree is deleted in many txns, leaves first, so this looks for the start of the run that ended with its root. */
+async function zxidBeforeDeletion(client: Client, path: string): Promise<string> {
+  const runs = new Map<string, { first: ChangeLine; lastMs: number }>();
+  const last = 2 * LIMITS.subtreeZnodesMax;
+  let first: ChangeLine | undefined;
+  for await (const line of sendHistoryQuery(client, {
+    ask: "changes",
+    path,
+    depth: -1,
+    last,
+    dataBytesMax: 0,
+  })) {
+    if (line.type !== "change") continue;
+    const [run, timeMs] = [runs.get(line.session), Date.parse(line.time)];
+    if (line.kind !== "delete") {
+      runs.delete(line.session);
+      continue;
+    }
+    const start = run !== undefined && timeMs - run.lastMs <= DELETION_PAUSE_MS ? run.first : line;
+    runs.set(line.session, { first: start, lastMs: timeMs });
+    if (line.path === path) first = start;
+  }
+  if (first === undefined)
+    throw new CallRejectedError("PASTUNKNOWN", `The history that you may read has no deletion of ${path}.`);
+  return zxidText((Number(first.zxid) - 1) as Zxid);
+}
