@@ -21,11 +21,11 @@ const CRASHES: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
 const FAILING = ["create", "write", "sync", "rename", "remove", "syncDirectory", "read"] as const;
 
 /**
- * Takes backups while the power fails, the disk fills or fails, the source breaks off and its log is purged. After each
- * attempt the machine crashes. Every acknowledged backup must then still be there and restore to the model.
+ * Takes backups while the power fails, the disk fills or fails, the source disconnects and its log is purged. After
+ * each attempt the machine crashes. Every acknowledged backup must then still exist and restore to the model's state.
  */
 export class BackupSimulation {
-  /** How many attempts a fault has ended. */
+  /** The number of attempts that a fault has aborted. */
   interrupted = 0;
   readonly #rng: Rng;
   readonly #source: ChangingSource;
@@ -43,13 +43,13 @@ export class BackupSimulation {
 
   /**
    * @param plantBug changes each disk, to prove that the checks can fail
-   * @throws AssertionError if a promise is broken
+   * @throws AssertionError if a guarantee is violated
    */
   async run(plantBug?: (disk: VirtualDisk) => void): Promise<void> {
     for (let round = 1; round <= ROUNDS; round++) {
       this.#source.write(this.#rng.below(6));
       plantBug?.(this.#disk);
-      // The last round has no fault: whatever the others have left, a backup must work again.
+      // The last round has no fault: a backup must succeed again, whatever state the earlier rounds have left.
       if (round === ROUNDS) await this.#backUp();
       else await this.#underFault(() => this.#backUp());
       this.#crash();

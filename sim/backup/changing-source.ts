@@ -30,13 +30,13 @@ export function modelOf({ tree }: Database): Record<string, string> {
   );
 }
 
-/** A source whose data and epochs change by a seed, and which remembers every state. */
+/** A backup source whose data and epochs change as the seed determines. It records every state. */
 export class ChangingSource implements Source {
   readonly name = "the source";
   readonly past: HistoricalTxn[] = [];
   /** The log has lost the txns up to this one. */
   purgedZxid = 0;
-  /** Whether the connection breaks in the middle of an answer. */
+  /** Whether the connection breaks in the middle of a response. */
   isBreaking = false;
   readonly #database = emptyDatabase();
   readonly #rng: Rng;

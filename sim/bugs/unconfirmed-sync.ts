@@ -5,7 +5,7 @@ import { epochOf } from "../../src/protocol/zxid.ts";
 import type { PeerMutation } from "../observe/peer-hooks.ts";
 import { typeOf, zxidOf } from "./packet-bytes.ts";
 
-/** S28: a leader answers the syncs of its own clients at once, as Apache's does. */
+/** S28: a leader replies to the syncs of its own clients immediately, as Apache's does. */
 export function ownSyncsAtOnce(): () => void {
   const { request } = SyncRounds.prototype;
   SyncRounds.prototype.request = function (this: SyncRounds, origin) {
@@ -17,7 +17,7 @@ export function ownSyncsAtOnce(): () => void {
   };
 }
 
-/** S28: a leader answers forwarded syncs without a quorum. It makes up the replies to its rounds. */
+/** S28: a leader replies to forwarded syncs without a quorum, by faking the replies to its confirmation rounds. */
 export function syncWithoutQuorum(): PeerMutation {
   let replies: PeerInput[] = [];
   return {

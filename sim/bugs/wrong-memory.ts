@@ -75,7 +75,7 @@ export function snapshotAheadOfTree(): PeerMutation {
   };
 }
 
-/** ZOOKEEPER-3125, -3249: txns whose effects a fuzzy snapshot holds already are left out when the log is replayed. */
+/** ZOOKEEPER-3125, -3249: log replay skips the txns whose effects a fuzzy snapshot already contains. */
 export function replaySkipsWhatIsThere(): () => void {
   const { applyTxn } = Database.prototype;
   Database.prototype.applyTxn = function (this: Database, txn, sink) {

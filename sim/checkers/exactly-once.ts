@@ -6,7 +6,7 @@ import type { SeenReply } from "../observe/client-exchange.ts";
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
-/** The writes of the simulated clients that always have a txn, unless their own server rejects them. */
+/** The writes of the simulated clients that always produce a txn, unless their own server rejects them. */
 const WRITES: ReadonlySet<number> = new Set([
   OpCode.create,
   OpCode.create2,

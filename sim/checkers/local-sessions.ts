@@ -8,7 +8,7 @@ import { show } from "../observe/txn-history.ts";
 
 interface Home {
   readonly server: number;
-  /** When the server that created the session ended, or Infinity if it still runs. */
+  /** When the server that created the session stopped, or Infinity if it still runs. */
   overAtMs: number;
 }
 

@@ -2,8 +2,8 @@ import { CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
 import type { Checker, Observation } from "../observe/observation.ts";
 
 /**
- * quorum-protocol 1.8: a server with a wrong password gets past no login, so it sends neither notifications nor quorum
- * packets. That includes the messages of a repair. A client with a wrong password can neither read nor write.
+ * quorum-protocol 1.8: a server with a wrong password fails every login, so it sends neither notifications nor quorum
+ * packets, including repair messages. A client with a wrong password can neither read nor write.
  */
 export class Logins implements Checker {
   readonly name = "logins";

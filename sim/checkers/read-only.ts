@@ -42,7 +42,7 @@ export class ReadOnly implements Checker {
     "replied",
     "committed",
   ] as const;
-  /** The servers that most recently served in read-only mode, each with what its disk had then. */
+  /** The servers that most recently served in read-only mode, each with its disk contents at that time. */
   readonly #serving = new Map<number, Stored>();
   /** The sessions created in read-only mode, each with its server. */
   readonly #sessions = new Map<string, number>();
@@ -135,7 +135,7 @@ function changeOnDisk(server: number, before: Stored, facts: Facts): string | un
   const { epochs, snapshot } = storedBy(server, facts);
   if (epochs !== before.epochs) return `server ${server} is read-only and changes its epochs`;
   if (snapshot === undefined || snapshot === before.snapshot) return undefined;
-  // A snapshot of the previous role may still be on its way to the disk.
+  // A snapshot of the previous role may still be being written.
   if (counterOf(snapshot) === 0 || facts.history.isCommitted(snapshot)) return undefined;
   return `server ${server} is read-only and writes a snapshot of ${show(snapshot)}, which is not committed`;
 }

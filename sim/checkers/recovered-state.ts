@@ -49,7 +49,7 @@ function compare(what: string, actual: object | string, expected: object | strin
   throw new Error(`recovered ${what} differs (is, must be):\n${differences(actual, expected).join("\n")}`);
 }
 
-/** The entries that differ, a line each. */
+/** The entries that differ, one per line. */
 function differences(actual: object | string, expected: object | string): string[] {
   if (typeof actual === "string" || typeof expected === "string") return [`${actual}`, `${expected}`];
   const [is, must] = [new Map(Object.entries(actual)), new Map(Object.entries(expected))];
@@ -60,7 +60,7 @@ function differences(actual: object | string, expected: object | string): string
     .map(([key, a, b]) => `${key}\n  is   ${a}\n  must ${b}`);
 }
 
-/** Every znode with all that a client can see of it, by path. */
+/** The client-visible state of every znode, by path. */
 export function describeTree(tree: DataTree): Record<string, unknown> {
   const out: Record<string, unknown> = {};
   const visit = (path: string): void => {

@@ -5,20 +5,20 @@ import { show } from "../observe/txn-history.ts";
 
 const [LOOKING, LEADING] = [0, 2];
 
-/** A disk at the moment at which it was damaged. */
+/** The state of a disk when it was damaged. */
 interface Before {
   readonly lastZxid: Zxid;
   readonly keptFiles: number;
   /** The number of log files at the first start after the damage. */
   logFiles?: number;
-  /** Set once a leader's snapshot replaces the data. Other checkers then judge that leader's history. */
+  /** Set once a leader's snapshot replaces the data. Other checkers then verify that leader's history. */
   isReplaced?: boolean;
 }
 
 /**
- * S27: a damaged server does not lead, acknowledge or serve, and counts only for a leader that is not behind its log
- * from before the damage. Its repair restores all of that log or installs a leader's snapshot, keeps the files that it
- * replaces, and locks other versions out until it is complete.
+ * S27: a damaged server does not lead, acknowledge or serve. It counts towards a quorum only for a leader that is at
+ * least as current as its log was before the damage. Its repair restores that whole log or installs a leader's
+ * snapshot, keeps the files that it replaces, and prevents other versions from starting until it is complete.
  */
 export class Repair implements Checker {
   readonly name = "repair";
@@ -74,7 +74,7 @@ export class Repair implements Checker {
   }
 }
 
-/** Returns who does what, if the observation shows something that needs undamaged data. */
+/** Describes the server and its action, if the observation shows an action that needs undamaged data. */
 function forbiddenActionIn(seen: Observation): readonly [number, string] | undefined {
   if (seen.kind === "served" && seen.as !== "word") return [seen.server, "serves a client"];
   if (seen.kind === "voted") {

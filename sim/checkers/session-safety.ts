@@ -9,14 +9,14 @@ import { show } from "../observe/txn-history.ts";
 const LOOKING = 0;
 
 /**
- * Decision 45: neither during a hold nor at its end does a server answer a session that has expired. Its client would
- * go on using locks that others can take.
+ * Decision 45: a server never replies to an expired session, during a hold or at its end. Otherwise the client would
+ * keep using locks that others can acquire.
  */
 export class SessionSafety implements Checker {
   readonly name = "session-safety";
   readonly kinds = ["committed", "voted", "sent", "arrived", "replied"] as const;
   readonly #expired = new Map<string, Zxid>();
-  /** When each server's last time without a leader ended, or Infinity if it lasts. */
+  /** When each server's latest leaderless period ended, or Infinity if it continues. */
   readonly #heldUntilMs = new Map<number, number>();
 
   see(seen: Observation, { nowMs, rule }: Facts): string | undefined {
@@ -24,7 +24,7 @@ export class SessionSafety implements Checker {
       case "committed":
         for (const { zxid, bytes } of seen.txns) {
           if (typeOfTxn(bytes) !== OpCode.closeSession) continue;
-          // A client's own close has its xid.
+          // A close that the client requested carries the client's xid.
           const { clientId, cxid } = decodeTxn(bytes).header;
           if (cxid === 0) this.#expired.set(clientId.key, zxid);
         }

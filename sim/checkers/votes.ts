@@ -10,8 +10,8 @@ export class Votes implements Checker {
   /** The servers that have been damaged or have stepped down since their start. They may repeat an abstention later. */
   readonly #abstaining = new Set<number>();
   /**
-   * The votes for a server that others have sent to it. Such a vote can be from before its log was truncated, and it
-   * repeats the best vote like any other server. If it wins, ACKEPOCH compares its real log (quorum-protocol 3.2).
+   * The votes for a server that other servers have sent to it. Such a vote can predate the truncation of its log, and
+   * the server repeats the best vote like any other. If it wins, ACKEPOCH compares its real log (quorum-protocol 3.2).
    */
   readonly #heard = new Set<string>();
 

@@ -24,7 +24,7 @@ export interface MatrixResult {
   readonly copies: number;
   /** `available`: every server has all four entries again, and a new write is committed. */
   readonly outcome: "available" | "unavailable" | "unsafe";
-  /** What is wrong. It is undefined if the ensemble is safe, and available unless an entry has no copy left. */
+  /** The violation. Undefined if the ensemble is safe and, unless an entry has no copy left, available. */
   readonly failure: string | undefined;
 }
 
@@ -55,7 +55,7 @@ function isHit(number: number, sid: number, entry: number): boolean {
   return ((number >> (ENTRIES.length * (sid - 1) + entry)) & 1) === 1;
 }
 
-/** Has a real client write the entries, a session and three znodes, and returns each server's files. */
+/** Writes the entries (a session and three znodes) with a real client, and returns each server's files. */
 function commitEntries(): Promise<Files[]> {
   return ScriptedCluster.run({ seed: 1 }, async (cluster) => {
     for (const member of cluster.members) member.start();

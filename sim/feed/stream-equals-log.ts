@@ -5,7 +5,7 @@ import { OpCode } from "../../src/protocol/opcode.ts";
 import { childOf, isSystemPath } from "../../src/protocol/path.ts";
 import { decodeTxn, type LoggedTxn, type TxnBody } from "../../src/protocol/txn.ts";
 
-/** All that one reader has received. */
+/** Everything that one reader has received. */
 export interface ReadStream {
   readonly path: string;
   readonly isRecursive: boolean;
@@ -117,7 +117,7 @@ function znodeText({ path, data, stat }: Pick<Seen, "path" | "data" | "stat">): 
     .join(" ")}`;
 }
 
-/** A server changes the znodes below /zookeeper without txns, so the log says nothing about their state. */
+/** A server changes the znodes below /zookeeper without txns, so their state cannot be derived from the log. */
 function stateLine(znode: Pick<Seen, "path" | "data" | "stat">): string[] {
   return znode.path !== "/" && isSystemPath(znode.path) ? [] : [znodeText(znode)];
 }

@@ -7,7 +7,7 @@ import { quorumRuleIn } from "../observe/membership-txn.ts";
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
-/** A disk at the moment at which it was lost. */
+/** The state of a disk when it was lost. */
 interface LostDisk {
   readonly lastZxid: Zxid;
   readonly current: number;
@@ -18,7 +18,7 @@ interface LostDisk {
 /** The usual checkers, adapted to disks that are lost, and the rules of decision 50. */
 export class JoinCheckers {
   readonly #lost = new Map<number, LostDisk>();
-  /** The checkers that remember what a disk held, for each disk. */
+  /** One instance per disk of the checkers that track a disk's contents. */
   readonly #ofDisk = new Map<number, readonly Checker[]>();
   #latest = 0 as Zxid;
 
@@ -56,7 +56,7 @@ export class JoinCheckers {
     );
   }
 
-  /** An acknowledgement that left before the disk was lost still counts. */
+  /** An acknowledgement that was sent before the disk was lost still counts. */
   #withLostDisks(facts: Facts): Facts {
     const durable = (server: number): Pick<DurableState, "has" | "current"> => {
       const [disk, lost] = [facts.durable(server), this.#lost.get(server)];

@@ -10,7 +10,7 @@ import type { VirtualProcess } from "../virtual/virtual-process.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {} };
 
-/** Reaches client ports over the simulated network, with the production client. */
+/** Connects to client ports over the simulated network, with the production client. */
 export function virtualSeeds(network: Network, process: VirtualProcess, rng: Rng): SeedAccess {
   const dial = dialOn(network);
   return {

@@ -17,7 +17,7 @@ export function modeActs({ name: mode, sessions }: Mode): readonly Act[] {
   ];
 }
 
-/** Whether a client accepts read-only servers. One client never does, to check that such servers refuse it. */
+/** Whether a client accepts read-only servers. One client never does, to check that such servers reject it. */
 export function takesReadOnly({ hasReadOnly }: Mode, client: string): boolean {
   return hasReadOnly && client !== "c3";
 }

@@ -1,7 +1,7 @@
 import type { Act } from "../run/ensemble-workload.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 
-/** A slice that two reads or one write use up, and limits that the clients' bursts exceed. */
+/** A time slice that two reads or one write exhaust, and limits that the clients' bursts exceed. */
 export const OVERLOAD_SETTINGS = [
   "fairness.sliceMicros=2",
   "clientLimits=address * requests=150 bytes=40000; subtree /shared requests=20 watches=2; subtree /e ephemerals=8",
@@ -23,7 +23,7 @@ export const pipelinedMix: Act = async (self) => {
   for (const result of await Promise.allSettled(calls)) if (result.status === "rejected") throw result.reason;
 };
 
-/** Counts what the running members have done to share their time and to enforce the limits. */
+/** Counts the fair-scheduling and limit-enforcement events of the running members. */
 export function countOverload(members: readonly VirtualMember[], counts: Map<string, number>): void {
   for (const { peer } of members) {
     if (peer === undefined) continue;

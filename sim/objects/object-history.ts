@@ -11,7 +11,7 @@ export interface ObjectOperation {
   readonly name: string;
   readonly args: readonly string[];
   readonly call: number;
-  /** Absent if no answer came. The operation may then take effect at any later time, or never. */
+  /** Absent if no reply arrived. The operation may then take effect at any later time, or never. */
   return?: number;
   result?: string;
 }
@@ -29,7 +29,7 @@ export class ObjectHistory {
     return ++this.#events;
   }
 
-  /** Numbers the five objects that are in use now. */
+  /** The generation number of the five objects that are currently in use. */
   get generation(): number {
     return Math.floor(this.#events / EVENTS_PER_GENERATION);
   }

@@ -17,7 +17,7 @@ export interface Greeting {
   readonly isReadOnly: boolean;
 }
 
-/** A server's answer to a request. */
+/** A server's reply to a request. */
 export interface SeenReply {
   readonly session: string;
   /** The id of the connection. */
@@ -35,7 +35,7 @@ export interface SeenReply {
   readonly acknowledgedBefore: Zxid;
 }
 
-/** The capacity in which a server replies: as an ensemble member, in read-only mode, or to a four-letter word. */
+/** The role in which a server replies: as an ensemble member, in read-only mode, or to a four-letter word. */
 export type Speaker = "member" | "read-only" | "word";
 
 export interface ExchangeHandlers {
@@ -64,7 +64,7 @@ export class ClientExchange {
     return this.#speaker;
   }
 
-  /** Takes bytes that the client sent. */
+  /** Consumes bytes that the client sent. */
   request(bytes: Uint8Array): void {
     if (this.#speaker === "word") return;
     if (this.#asked === undefined && isWord(bytes)) {
@@ -85,7 +85,7 @@ export class ClientExchange {
     }
   }
 
-  /** Takes bytes that the server sent. */
+  /** Consumes bytes that the server sent. */
   reply(bytes: Uint8Array): void {
     if (this.#speaker === "word") return;
     this.#replies.push(Buffer.from(bytes));

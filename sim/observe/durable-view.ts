@@ -37,7 +37,7 @@ export interface DurableState {
   readonly isDamaged?: boolean;
   /** Whether a leader's complete snapshot is waiting to replace the other files. */
   readonly isInstalling?: boolean;
-  /** The number of damaged files that the server has kept aside. */
+  /** The number of damaged files that the server has set aside. */
   readonly keptFiles?: number;
   /** The number of log files. */
   readonly logFiles?: number;
@@ -104,8 +104,8 @@ export class DurableView implements DurableState {
   }
 
   /**
-   * Keeps showing the present txns until the server has repaired its files. The server has promised to have them, so
-   * the checkers hold it to that whatever damage does to the files.
+   * Keeps reporting the current txns until the server has repaired its files. The server has acknowledged them, so the
+   * checkers require them regardless of damage to the files.
    */
   freeze(): void {
     this.#frozen = { wasFenced: false };
@@ -208,7 +208,7 @@ export class DurableView implements DurableState {
       if (!isRepaired) return;
       this.#frozen = undefined;
     }
-    // Nearly every call is for an append to the newest log, which needs no look at the directory.
+    // Nearly every call is for an append to the newest log, which needs no directory listing.
     const changed = this.#logs.find(({ log }) => log.version !== log.file.durableVersion);
     const isAppend = changed === undefined || changed === this.#logs.at(-1);
     if (this.#namesVersion !== this.#disk.durableNamesVersion || !isAppend) this.#readDirectory();

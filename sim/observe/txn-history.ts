@@ -74,7 +74,7 @@ export class TxnHistory {
     );
   }
 
-  /** Whether a restore may have undone this txn. Clients are not told of that. */
+  /** Whether a restore may have undone this txn. Clients are not notified of that. */
   isRestoredSince(zxid: Zxid): boolean {
     return this.#lastRestore > zxid;
   }

@@ -3,7 +3,7 @@ import { DISK_STATES, type DiskStateName } from "./disk-states.ts";
 /** One action of the operator. Members are given by their position in the case. */
 export type Step =
   | { readonly start: readonly number[]; readonly stop?: number }
-  /** A client writes if anybody serves, and then all running members are killed and started again. */
+  /** A client writes if any server is serving, and then all running members are killed and restarted. */
   | "write-and-restart";
 
 /** The orders in which the members start. */
@@ -11,7 +11,7 @@ export const SCHEDULES = {
   together: [{ start: [0, 1, 2] }, "write-and-restart"],
   late: [{ start: [0, 1] }, { start: [2] }, "write-and-restart"],
   "late-after-write": [{ start: [0, 1] }, "write-and-restart", { start: [2] }, "write-and-restart"],
-  /** The late member first meets only one of the members that have served without it. */
+  /** The late member first connects to only one of the members that have served without it. */
   swap: [
     { start: [0, 1] },
     "write-and-restart",
@@ -19,7 +19,10 @@ export const SCHEDULES = {
     { start: [0] },
     "write-and-restart",
   ],
-  /** The manual's restore and its replacement of a disk: members with data first, then the empty ones, one by one. */
+  /**
+   * The manual's procedure for a restore or a disk replacement: members with data first, then the empty ones, one by
+   * one.
+   */
   manual: [{ start: [0] }, { start: [1] }, { start: [2] }, "write-and-restart"],
 } as const satisfies Record<string, readonly Step[]>;
 

@@ -8,11 +8,11 @@ interface DiskState {
   readonly appearance: Appearance;
   /** The last batch that reached the disk. Undefined for a new disk. */
   readonly after?: Batch;
-  /** The fault, and the txn at which it strikes. */
+  /** The fault, and the txn at which it occurs. */
   readonly fault?: readonly [(files: Files, txn: Txn) => void, string];
 }
 
-/** Zeros from a record's start to a sector boundary: a write that was torn, or that a copying program overtook. */
+/** Zeros from a record's start to a sector boundary: a torn write, or a file that was copied during the write. */
 function zero(files: Files, { file, offset }: Txn): void {
   files.get(file)!.fill(0, offset, (Math.floor(offset / SECTOR_BYTES) + 2) * SECTOR_BYTES);
 }

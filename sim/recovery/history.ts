@@ -1,7 +1,7 @@
 import { isAcknowledged, isWrite } from "./timeline.ts";
 
 /**
- * What a member can tell from its own files.
+ * What a member can determine from its own files.
  *
  * - `healthy`: a member without any fault could have these files, although txns may be missing at the end.
  * - `empty`, `non-voting`: no files, without and with `db.autocreate=false`.
@@ -31,14 +31,14 @@ export interface Phase {
   readonly running: readonly number[];
   /** The servers that were already serving when the phase began. */
   readonly servingBefore: readonly number[];
-  /** The writes that clients had acknowledged since the faults when the phase began. */
+  /** The writes that had been acknowledged to clients between the faults and the start of the phase. */
   readonly newWrites: readonly string[];
   /** Each distinct service during the phase, and the services at its end. */
   readonly services: readonly Service[];
   readonly final: readonly Service[];
   /** The writes that are in a log or snapshot of any member at the end. Files that were set aside do not count. */
   readonly stored: readonly string[];
-  /** Whether a server has named `menagerie recover` in a warning or error since it last started. */
+  /** Whether a server has mentioned `menagerie recover` in a warning or error since it last started. */
   readonly namesWayOut: boolean;
 }
 
@@ -84,7 +84,8 @@ export function missingFrom(has: readonly string[], wanted: readonly string[]): 
 
 /**
  * Whether the ensemble may stop for safety in this phase: it has served with a quorum that needed an empty or damaged
- * member, and a member has come since with a write that this quorum lacked. Nobody can tell if that was acknowledged.
+ * member, and a member has since joined with a write that this quorum lacked. It is impossible to know whether that
+ * write was acknowledged.
  */
 export function mayStopForSafety(history: RecoveryHistory, index: number): boolean {
   const { running } = history.phases[index]!;

@@ -2,8 +2,8 @@ import { disksOf, missingFrom, type RecoveryHistory, readableOn, type Violation 
 import { isAcknowledged } from "./timeline.ts";
 
 /**
- * Rule 1: if a running member can read an acknowledged write, the ensemble serves with that write, or it does not serve
- * and says why. Servers that served before that member came have until the end of the phase to notice it.
+ * Rule 1: if a running member can read an acknowledged write, the ensemble either serves with that write, or does not
+ * serve and logs why. Servers that were serving before that member joined have until the end of the phase to notice it.
  */
 export function checkNoLoss(history: RecoveryHistory, index: number): Violation | undefined {
   const { running, servingBefore, newWrites, services, final, stored, namesWayOut } = history.phases[index]!;

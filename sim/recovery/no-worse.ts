@@ -10,11 +10,11 @@ import {
 } from "./history.ts";
 
 /**
- * Rule 2: wherever servers without self-repair come back with all acknowledged data, these do too.
+ * Rule 2: whenever servers without self-repair would recover all acknowledged data, these servers do too.
  *
- * The model of such servers is Apache's election, with the reading of torn logs of Menagerie 0.1.0. A damaged member
- * refuses to start. Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and
- * no data. The first quorum elects the highest epoch and zxid, and all later members take that leader's data.
+ * The model of such servers is Apache's election, with Menagerie 0.1.0's handling of torn logs. A damaged member fails
+ * to start. Every other one votes with the txns before its first hole, unless it has `db.autocreate=false` and no data.
+ * The first quorum elects the highest epoch and zxid, and all later members adopt that leader's data.
  */
 export function checkNoWorse(history: RecoveryHistory, index: number): Violation | undefined {
   const diskOf = (sid: number) => history.disks[sid - 1]!;

@@ -67,11 +67,11 @@ export async function runRecoveryCase(
   });
 }
 
-/** Collects what the servers tell their operator. */
+/** Collects the servers' log messages for the operator. */
 class Messages implements Checker {
   readonly name = "messages";
   readonly kinds = ["said", "started", "failed", "refused"] as const;
-  /** The servers that have named the way out since their last start. */
+  /** The servers that have logged the recovery command since their last start. */
   readonly advisers = new Set<number>();
   /** The servers that have served, so that their files must be complete at any later start. */
   readonly recovered = new Set<number>();
@@ -89,7 +89,7 @@ class Messages implements Checker {
   };
 }
 
-/** Performs the steps of a schedule, and records what a client and a look at the disks show. */
+/** Performs the steps of a schedule, and records what a client sees and what the disks contain. */
 class Operator {
   readonly #cluster: ScriptedCluster;
   readonly #members: readonly VirtualMember[];

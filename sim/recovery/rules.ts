@@ -3,7 +3,7 @@ import { checkNoLoss } from "./no-loss.ts";
 import { checkNoWorse } from "./no-worse.ts";
 import { checkRepairWhenPossible } from "./repair-when-possible.ts";
 
-/** The checkers of recovery by name. Each judges one phase of a history. */
+/** The recovery checkers by name. Each checks one phase of a history. */
 export const RULES = {
   "no-loss": checkNoLoss,
   "no-worse": checkNoWorse,

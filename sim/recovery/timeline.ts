@@ -30,7 +30,7 @@ export interface Timeline {
 }
 
 const WRITES_PER_BATCH = 3;
-/** Larger than what a write cache loses, so that zeros before it are no torn write. */
+/** Larger than what a write cache can lose, so that zeros before it cannot be a torn write. */
 const LARGE_WRITE = "/d3";
 const SETTLE_MS = 10_000;
 let recorded: Promise<Timeline> | undefined;
@@ -48,7 +48,7 @@ export function isAcknowledged(id: string): boolean {
   return !/^(\/|open |close )f/.test(id);
 }
 
-/** Has a client write all batches to a real trio, once per process. */
+/** Writes all batches through a client to a real three-server cluster, once per process. */
 export function recordTimeline(): Promise<Timeline> {
   recorded ??= ScriptedCluster.run({ seed: 1 }, async (cluster) => {
     const images = new Map<Batch, Files>();

@@ -2,7 +2,7 @@ import { TREE_BYTES_MAX } from "../memory-hog.ts";
 import { type Mode, type ModeName, modeOf, modeSettings } from "../modes/mode.ts";
 import { type Shape, type ShapeName, shapeOf } from "../shapes/shape.ts";
 
-/** Short enough that some rests end by the clock, and long enough that others end by the size of the log. */
+/** Short enough that some intervals end by the timer, and long enough that others end by the size of the log. */
 const SNAPSHOT_MIN_INTERVAL_MS = 3000;
 
 /** The options of a run that decide its mode and shape. `EnsembleRunOptions` explains them. */
@@ -21,7 +21,7 @@ interface PlanOptions {
 /** Chooses the mode and the shape of a run. The seed decides whatever the options leave open. */
 export function planOf(options: PlanOptions): { readonly mode: Mode; readonly shape: Shape } {
   const { seed, bug, servers = 3, hasLogDirectory = false } = options;
-  // The oracle needs two voters, so a seed does not choose it if another layout was asked for.
+  // The oracle needs two voters, so a seed does not choose it if another layout was requested.
   const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
   const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit;
   const mode = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));

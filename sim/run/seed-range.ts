@@ -1,4 +1,4 @@
-/** Hands out consecutive seeds to several threads, and knows where an interrupted run has to resume. */
+/** Distributes consecutive seeds to several threads, and tracks where an interrupted run has to resume. */
 export class SeedRange {
   readonly #end: number;
   readonly #running = new Set<number>();
@@ -16,7 +16,7 @@ export class SeedRange {
     return { first, count: this.#end - first };
   }
 
-  /** Returns the next seed, or undefined if no further one is to begin. */
+  /** Returns the next seed, or undefined if no more should start. */
   begin(): number | undefined {
     if (this.#isInterrupted || this.#next === this.#end) return undefined;
     this.#running.add(this.#next);

@@ -5,8 +5,8 @@ import { run } from "./run-options.ts";
 import type { SeedRange } from "./seed-range.ts";
 
 /**
- * Runs the seeds on `jobs` worker threads. Calls `take` with each result in order of completion.
- * If a seed ends its thread, `crashed` is called and a new thread goes on.
+ * Runs the seeds on `jobs` worker threads. Calls `take` with each result in order of completion. If a seed crashes its
+ * thread, `crashed` is called and a new thread continues.
  */
 export async function runInThreads(
   seeds: SeedRange,
@@ -45,7 +45,7 @@ function answerTo(worker: Worker, seed: number): Promise<EnsembleRun> {
 /** The entry point of a worker thread, which runs the seeds that it receives. */
 export function serveSeeds(): void {
   const parent = parentPort!;
-  // Faults cause many errors whose stacks nobody reads. The replay of a single seed has them.
+  // Faults cause many errors whose stack traces are never read. Replay a single seed to get them.
   Error.stackTraceLimit = 0;
   parent.on("message", (seed: number) => {
     void run(seed, false).then((done) => parent.postMessage(done));

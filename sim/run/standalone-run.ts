@@ -30,7 +30,7 @@ export interface StandaloneRun {
   readonly changes: number;
   readonly acknowledged: Zxid;
   readonly recoveries: number;
-  /** Starts that were themselves cut off by a power failure. */
+  /** Starts that were themselves interrupted by a power failure. */
   readonly interruptedStarts: number;
 }
 

@@ -40,13 +40,13 @@ export class Tally {
     addAll(this.#modeCounts, done.modeCounts);
   }
 
-  /** Counts a seed whose run threw an error as one with an alarm. */
+  /** Counts a seed whose run threw an error as failed. */
   addCrash(): void {
     this.#seeds++;
     this.#violations++;
   }
 
-  /** Formats one line about a run that is still going on. */
+  /** Formats one progress line for an unfinished run. */
   progress(): string {
     return `${this.#seeds} seeds, ${durationText(this.#simulatedMs)} simulated, ${this.#violations} with an alarm`;
   }

@@ -3,7 +3,7 @@ import { quorumRuleOf } from "../observe/quorum-rule.ts";
 
 /** The ensemble's configuration as an operator reads it. */
 export interface SeenMembership {
-  /** zxid of the reconfig that made it. */
+  /** The zxid of the reconfig that created it. */
   readonly version: number;
   /** `server.N=` lines by sid. */
   readonly lines: ReadonlyMap<number, string>;

@@ -17,7 +17,10 @@ export interface Shape {
   readonly hierarchy: readonly string[];
   /** Whether observers sync from followers instead of the leader. */
   readonly hasObserverMasters: boolean;
-  /** Whether the logs are in a `dataLogDir`. Its file names become durable apart from those of the snapshots. */
+  /**
+   * Whether the logs are in a `dataLogDir`. Its directory entries become durable independently of the snapshots'
+   * entries.
+   */
   readonly hasLogDirectory: boolean;
   readonly operator: "none" | "roles" | "members" | "quorums";
   readonly snapCount: number;

@@ -5,7 +5,9 @@ import { startFeed } from "../../src/server/feed/start-feed.ts";
 import * as history from "../../src/server/history/history-service.ts";
 import type { LazyModules } from "../../src/server/lazy-modules.ts";
 
-/** The modules that a real server imports on demand. An import takes real time, so simulated servers get them loaded. */
+/**
+ * The modules that a real server imports on demand. An import takes real time, so simulated servers get them preloaded.
+ */
 export function loadedModules(feedLimits: FeedLimits = FEED_LIMITS): LazyModules {
   return {
     dataRepair: async () => dataRepair,

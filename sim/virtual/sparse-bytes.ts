@@ -1,5 +1,5 @@
 const PAGE_BYTES = 4096;
-/** Stands for every page that was written with zeros, as a log does ahead of its records. */
+/** Shared by all pages that contain only zeros, such as a log's preallocated space. */
 const ZERO_PAGE = Buffer.alloc(PAGE_BYTES);
 
 /**
@@ -8,7 +8,7 @@ const ZERO_PAGE = Buffer.alloc(PAGE_BYTES);
  */
 export class SparseBytes {
   #pages = new Map<number, Uint8Array>();
-  /** The pages that nobody else has, which may be changed in place. */
+  /** The pages that no clone shares, which may be changed in place. */
   readonly #own = new Set<Uint8Array>();
   #size = 0;
 

@@ -8,7 +8,7 @@ import { ReplyHeader } from "../../src/protocol/records/proto.ts";
 import type { SessionId } from "../../src/protocol/session-id.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 
-/** One answered request. */
+/** A request that has received its reply. */
 export interface VirtualReply {
   readonly xid: number;
   readonly type: number;
@@ -38,7 +38,7 @@ export class VirtualClient {
   #link: VirtualLink | undefined;
   #xid = 0;
 
-  /** Requests sent and not answered. */
+  /** Requests that are waiting for a reply. */
   get outstanding(): number {
     return this.#waiting.length;
   }
@@ -74,7 +74,7 @@ export class VirtualClient {
     this.#link?.frame(writer.take(0));
   }
 
-  /** Takes bytes that the server sent. */
+  /** Consumes bytes that the server sent. */
   receive(bytes: Uint8Array, isClosing: boolean): void {
     this.#frames.push(bytes);
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) this.#take(frame);
