@@ -53,7 +53,7 @@ export interface Fault {
 export interface VirtualDiskOptions {
   /** Decides which unsynced writes survive a power failure. */
   readonly rng: Rng;
-  /** The space for file contents. A write that exceeds it is done in part and fails with ENOSPC. */
+  /** The space for file contents. A write that exceeds it is partial and fails with ENOSPC. */
   readonly capacityBytes?: number;
   /** Called when the durable contents of the disk change. */
   readonly onDurable?: () => void;
@@ -112,7 +112,7 @@ export class VirtualDisk implements Disk {
     return used;
   }
 
-  /** Changes done so far; cutting the power before each of them in turn covers every write boundary. */
+  /** The number of changes so far. Cutting the power before each of them in turn covers every write boundary. */
   get changes(): number {
     return this.#changes;
   }

@@ -2,11 +2,11 @@ import type { Rng } from "../../src/base/ports.ts";
 import { SparseBytes } from "./sparse-bytes.ts";
 
 /**
- * What a power failure leaves of everything that was written and not synced:
+ * What survives a power failure of the data that was written but not synced:
  *
- * - "lost": nothing of it; "kept": all of it;
- * - "torn": the oldest part of it, cut at any byte (a process that was killed, a disk that writes in order);
- * - "reordered": any sectors of it (a disk that reorders writes).
+ * - "lost": none of it; "kept": all of it;
+ * - "torn": a prefix that ends at any byte (a killed process, a disk that writes in order);
+ * - "reordered": an arbitrary subset of its sectors (a disk that reorders writes).
  *
  * Creates, renames and removals survive in order, as on a journaling file system.
  */
@@ -120,7 +120,7 @@ export class VirtualFile {
       out.write(next.bytes.subarray(0, rng.below(next.bytes.length + 1)), next.position);
   }
 
-  /** Sets each changed sector, and the size, to its state at a random moment since the last sync. */
+  /** Sets each changed sector, and the size, to its state at a random point since the last sync. */
   #reorder(out: SparseBytes, rng: Rng): void {
     const versions = [this.#durable.clone()];
     const sectors = new Set<number>();

@@ -100,7 +100,7 @@ export class VirtualNetwork {
     for (const connection of this.#between(a, b)) connection.reset();
   }
 
-  /** Breaks the connections between the two hosts at `host` only. The other side is not told. */
+  /** Breaks the connections between the two hosts at `host` only. The other side is not notified. */
   resetAt(host: string, other: string): void {
     for (const connection of this.#between(host, other))
       this.#endOn(connection, host).break("the connection was reset");

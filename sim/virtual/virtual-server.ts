@@ -31,20 +31,20 @@ export interface VirtualServerOptions {
   readonly compression?: SnapshotCompression;
   /** Plants a bug that acknowledges writes before they are on disk, to verify that the checkers detect it. */
   readonly hasAckBeforeSync?: boolean;
-  /** Every record handed to the log, in order. */
+  /** Every record passed to the log, in order. */
   readonly onAppend?: (entries: readonly LogEntry[]) => void;
 }
 
 /**
- * A standalone server made of the production parts (machine, host loop, log worker, snapshot worker, storage, recovery)
- * over a virtual disk and clock: the composition root of the simulator.
+ * A standalone server built from the production components (machine, host loop, log worker, snapshot worker, storage,
+ * recovery) over a virtual disk and clock: the composition root of the simulator.
  */
 export class VirtualServer {
   readonly machine: ServerMachine;
   readonly database: Database;
   /** The last zxid that recovery found. */
   readonly recoveredZxid: Zxid;
-  /** Why the server has died by itself, if it has. */
+  /** Why the server has failed by itself, if it has. */
   failure: unknown;
   readonly #replica: Replica;
   readonly #snapshots: SnapshotWorker;

@@ -10,8 +10,8 @@ import { MembershipFiles } from "../../src/server/ensemble/membership-files.ts";
 import { newDisk, openDirectory } from "../support/data/storage.ts";
 
 /**
- * The power fails at every write boundary while a configuration is proposed and then committed. The next start reads a
- * complete configuration: what was committed before or after, and never less than what was stored.
+ * The power fails at every write boundary while a configuration is proposed and then committed. The next start must
+ * read a complete configuration: the old or the new committed one, and never an older one than was stored.
  */
 
 const CONFIG_FILE = "/conf/zoo.cfg";
@@ -29,7 +29,7 @@ const RULES = { allowsSeveralAddresses: false, hasOracle: false };
 const FIRST = parseMembershipText(`${LINES.join("\n")}\nversion=100000000`, RULES);
 const SECOND = parseMembershipText(`${LINES.slice(0, 2).join("\n")}\nversion=100000005`, RULES);
 
-/** What a start reads. */
+/** Returns the configuration that a server would read at startup. */
 function load(disk: VirtualDisk): Config {
   return resolveConfig({
     configFile: CONFIG_FILE,
@@ -39,7 +39,7 @@ function load(disk: VirtualDisk): Config {
   });
 }
 
-/** What the server does in the course of two reconfigs; returns after which step the power failed. */
+/** Performs the server's writes for two reconfigs. Returns the step after which the power failed. */
 async function live(disk: VirtualDisk): Promise<number> {
   let steps = 0;
   try {
@@ -73,10 +73,10 @@ describe("a power failure at every write boundary of reconfigs", () => {
       const known = version === 0 ? { ...FIRST, version } : version === FIRST.version ? FIRST : SECOND;
       expect(formatMembership(membership!)).toBe(formatMembership(known));
       expect(version).toBeGreaterThanOrEqual([0, 0, FIRST.version, FIRST.version, SECOND.version][steps]!);
-      // A proposal beside a file that still holds the servers itself is not read; it has the same servers.
+      // A proposal is ignored while the static file still lists the servers. It has the same servers.
       const stored = Math.max(version, lastSeenMembership?.version ?? 0);
       expect(stored).toBeGreaterThanOrEqual([0, 0, FIRST.version, SECOND.version, SECOND.version][steps]!);
-      // From whatever was left, the rest can be done.
+      // The remaining steps must succeed from any surviving state.
       await live(rebooted);
       const files = new MembershipFiles(load(rebooted), rebooted);
       await files.store({ committed: SECOND, lastSeen: null });
@@ -87,14 +87,14 @@ describe("a power failure at every write boundary of reconfigs", () => {
   });
 });
 
-it("clientPort leaves the static file once the server's line has the client address", async () => {
+it("clientPort is removed from the static file once the server's line has the client address", async () => {
   const disk = newDisk();
   disk.put(CONFIG_FILE, Buffer.from(`${STATIC}clientPort=2181\n`));
   await new MembershipFiles(load(disk), disk).store({ committed: FIRST, lastSeen: null });
   expect(Buffer.from(disk.get(CONFIG_FILE)!).toString()).not.toContain("clientPort");
 });
 
-it("a proposal that a killed process has dropped does not return after the next start", async () => {
+it("a proposal that a killed process has dropped does not reappear after the next start", async () => {
   const disk = newDisk();
   disk.put(CONFIG_FILE, Buffer.from(STATIC));
   await new MembershipFiles(load(disk), disk).store({ committed: FIRST, lastSeen: SECOND });

@@ -13,7 +13,7 @@ import { newDisk, openDirectory } from "../support/data/storage.ts";
 import { DataSite } from "../unit/doctor/data-site.ts";
 import { directories } from "../unit/doctor/stage.ts";
 
-/** The power fails at every write of `menagerie recover`. A server never finds a part of the data and votes with it. */
+/** The power fails at every write of `menagerie recover`. A server must never start and vote with partial data. */
 
 const newDirectory = directories();
 const DIR = "/data/version-2";

@@ -10,9 +10,9 @@ import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
 import { newDisk, payloadOf, recoverZxids, TURNS, type ZxidDatabase, zx } from "../support/data/storage.ts";
 
 /**
- * The power fails at every write boundary of a server's life: of appends, rolls, snapshots, epoch files, purges and
- * truncations. Whatever the disk makes of the unsynced writes, the next start finds every txn whose commit had
- * resolved, nothing that was never appended, and no gap; and it can go on from there.
+ * The power fails at every write boundary of appends, log rolls, snapshots, epoch files, purges and truncations.
+ * Whatever happens to the unsynced writes, recovery must find every txn whose commit had resolved, no txn that was
+ * never appended, and no gap. The server must then be able to continue.
  */
 
 /** What must hold after the crash, gathered while the server runs. */
@@ -20,7 +20,7 @@ class Promises {
   readonly data = new Map<number, string>();
   /** Every txn up to here was acknowledged. */
   acknowledged = 0;
-  /** Highest txn ever handed to the log, less what a truncation took back. */
+  /** The highest txn passed to the log, excluding truncated ones. */
   appended = 0;
   epoch = { written: 0, begun: 0 };
 
@@ -35,7 +35,7 @@ class Promises {
   }
 }
 
-/** A server's storage, driven by hand. */
+/** A server's storage, driven directly by the test. */
 class Life {
   readonly #disk: VirtualDisk;
   readonly #promises: Promises;
@@ -54,7 +54,7 @@ class Life {
   async start(): Promise<void> {
     const { directory, target, logTail, lastZxid } = await recoverZxids(this.#disk);
     this.#promises.check(target);
-    // What survived is now known to the server, so it must survive from here on.
+    // The server has now seen the recovered txns, so they must survive later crashes.
     this.#promises.acknowledged = lastZxid;
     this.#promises.appended = lastZxid;
     this.#directory = directory;
@@ -87,7 +87,7 @@ class Life {
     }
   }
 
-  /** Commits in the background too: several commits, one write. */
+  /** Some commits are not awaited, so that several share one write. */
   commit(): Promise<void> {
     const committed = this.#log.commit().then((zxid) => {
       this.#promises.acknowledged = Math.max(this.#promises.acknowledged, zxid);
@@ -143,7 +143,7 @@ class Life {
 
 const KINDS: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
 
-/** Lives until the power fails before change `cutAt`, or to the end; then what the next start finds. */
+/** Runs until the power fails before change `cutAt`, or to completion, and then checks what recovery finds. */
 async function crash(seed: number, kind: CrashKind, cutAt: number): Promise<VirtualDisk | undefined> {
   const rng = createPrng(seed * 1000 + cutAt);
   const promises = new Promises();
@@ -161,7 +161,7 @@ async function crash(seed: number, kind: CrashKind, cutAt: number): Promise<Virt
   await next.start();
   next.append(3);
   await next.commit();
-  // Once more, with what was repaired and begun since.
+  // Crash again, to cover the repairs and the new writes.
   const again = rebooted.reboot(kind, rng);
   await new Life(again, promises, rng).start();
   return isOver ? undefined : again;

@@ -21,13 +21,13 @@ import {
 } from "../support/data/tree.ts";
 
 /**
- * The real database on a failing disk: fuzzy snapshots while txns with digests come in. After every power failure the
- * tree is exactly the one that the first n txns give, n at least what was acknowledged, and every digest agrees.
+ * The real database on a failing disk, with fuzzy snapshots while txns with digests arrive. After every power failure
+ * the tree must equal the result of the first n txns, which include all acknowledged ones, and every digest must match.
  */
 
 const COUNT = 160;
 
-/** Creates, changes and deletes of a few znodes, each with the digest that the tree has after it. */
+/** Creates, updates and deletes a few znodes. Each txn carries the digest of the resulting tree. */
 function script(seed: number): { payloads: Uint8Array[]; trees: unknown[] } {
   const rng = createPrng(seed);
   const database = newDatabase();

@@ -8,10 +8,7 @@ import { purge } from "../../src/storage/retention.ts";
 import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
 import { newDisk, payloadOf, range, recoverZxids, TURNS, traced, zx } from "../support/data/storage.ts";
 
-/**
- * Disks that are full, broken or read-only: nothing is acknowledged that is not safe, and the message says what is
- * wrong.
- */
+/** Full, broken or read-only disks: only durable txns are acknowledged, and the error message states the cause. */
 
 async function start(disk: VirtualDisk, options: { isTraced?: boolean } = {}) {
   const recovered = await recoverZxids(disk);
@@ -40,7 +37,7 @@ const failure = async (promise: Promise<unknown>): Promise<Error> =>
     (error: Error) => error,
   );
 
-describe("an I/O error of the log", () => {
+describe("an I/O error in the log", () => {
   const faults: [string, Fault, RegExp][] = [
     ["a full disk", { operation: "write", code: "ENOSPC", path: /log\./ }, /cannot write .*log\..*ENOSPC/],
     ["a failed write or fsync", { operation: "write", code: "EIO", path: /log\./ }, /cannot write .*EIO/],
@@ -62,7 +59,7 @@ describe("an I/O error of the log", () => {
   ];
 
   it.each(faults)(
-    "%s: nothing is acknowledged, it is told once, and nothing is tried again",
+    "%s: nothing is acknowledged, the error is reported once, and nothing is retried",
     async (_name, fault, message) => {
       const disk = newDisk();
       const { log, onFatal, calls } = await start(disk, { isTraced: true });
@@ -79,7 +76,7 @@ describe("an I/O error of the log", () => {
       expect(log.failure).toBe(errors[0]);
       expect(log.lastDurableZxid).toBe(0);
       calls.length = 0;
-      // The disk works again, but what the page cache holds is unknown: this log stays closed.
+      // The disk works again, but the state of the page cache is unknown, so this log stays closed.
       expect(() => append(log, 4, 4)).toThrow(message);
       expect((await failure(log.commit())).message).toMatch(message);
       expect((await failure(log.close())).message).toMatch(message);
@@ -88,7 +85,7 @@ describe("an I/O error of the log", () => {
     },
   );
 
-  it("in the middle of a life loses nothing that was acknowledged, in any way the power may fail", async () => {
+  it("at run time loses no acknowledged txn, with any kind of power failure", async () => {
     for (const kind of ["lost", "kept", "torn", "reordered"] as const) {
       for (let skip = 0; skip < 6; skip++) {
         const disk = newDisk(skip + 1);
@@ -130,7 +127,7 @@ describe("an I/O error of the log", () => {
     expect(lastZxid).toBeGreaterThanOrEqual(acknowledged);
   });
 
-  it("while the torn end of the last life is cut off stops before anything is appended", async () => {
+  it("while truncating the previous run's torn tail stops the log before any append", async () => {
     const disk = newDisk();
     const first = await start(disk);
     append(first.log, 1, 5);
@@ -151,7 +148,7 @@ describe("an error while a snapshot is written", () => {
   const operations: DiskOperation[] = ["create", "write", "sync", "rename", "syncDirectory"];
 
   it.each(operations)(
-    "in %s leaves the older snapshot alone, and a later one succeeds",
+    "in %s leaves the older snapshot intact, and a later one succeeds",
     async (operation) => {
       const disk = newDisk();
       const { target, directory, log } = await start(disk);
@@ -177,7 +174,7 @@ describe("an error while a snapshot is written", () => {
     },
   );
 
-  it("a full disk is told as such", async () => {
+  it("reports a full disk", async () => {
     const disk = newDisk(1, { capacityBytes: 80_000 });
     const { target, directory } = await start(disk);
     for (const zxid of range(1, 200)) target.replay(payloadOf(zxid, new Uint8Array(1000)));
@@ -220,7 +217,7 @@ describe("other errors", () => {
     ["open", /log\.1/],
     ["read", /log\.1/],
     ["list", /version-2/],
-  ] as const)("a start that cannot %s refuses and says why", async (operation, path) => {
+  ] as const)("a start that cannot %s fails and reports the reason", async (operation, path) => {
     const disk = newDisk();
     const { log, directory } = await start(disk);
     append(log, 1, 2);

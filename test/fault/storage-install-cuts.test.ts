@@ -16,8 +16,8 @@ import {
 import { HISTORY_LAST, openLog, writeHistory } from "../support/data/storage-history.ts";
 
 /**
- * The power fails at every write boundary while a leader's snapshot takes the place of this server's own data. The next
- * start finds the old state whole, or the leader's whole, and never anything of both.
+ * The power fails at every write boundary while a leader's snapshot replaces this server's data. Recovery must find
+ * either the complete old state or the leader's complete state, never a mix.
  */
 
 const EPOCH_2 = 0x2_0000_0000;
@@ -26,7 +26,7 @@ interface Scene {
   readonly name: string;
   /** Zxids of the leader's history. */
   readonly leader: readonly number[];
-  /** Snapshots that the server has of its own. */
+  /** The server's own snapshots. */
   readonly snapshots: readonly number[];
 }
 
@@ -41,7 +41,7 @@ const SCENES: Scene[] = [
   { name: "the leader is where this server is", leader: range(1, HISTORY_LAST), snapshots: [0, 20, 60] },
 ];
 
-/** The leader's txns are told by their data. */
+/** The leader's txns are distinguished by their data. */
 function leaderDatabase(zxids: readonly number[]): ZxidDatabase {
   const database = new ZxidDatabase();
   for (const zxid of zxids) database.txns.set(zxid, Buffer.from(`leader's ${zxid}`).toString("hex"));
@@ -56,7 +56,7 @@ async function build({ snapshots }: Scene): Promise<VirtualDisk> {
   return disk;
 }
 
-/** What a start finds: it finishes an installation first. */
+/** Recovers as a server does at startup, which first completes a pending installation. */
 async function start(disk: VirtualDisk) {
   const directory = await openDirectory(disk);
   await completeInstall({ disk, directory });
@@ -80,7 +80,7 @@ async function installWithCut(scene: Scene, kind: CrashKind, cutAt: number): Pro
     () => true,
     () => false,
   );
-  // A second power failure, during the start that finishes what the first one interrupted.
+  // A second power failure, while the restart completes the interrupted installation.
   const second = disk.reboot(kind, rng);
   second.cutPowerAt(second.changes + (cutAt % 4));
   await start(second).catch(() => undefined);
@@ -97,7 +97,7 @@ async function installWithCut(scene: Scene, kind: CrashKind, cutAt: number): Pro
     expect([...target.txns.keys()].sort((a, b) => a - b)).toEqual(range(1, HISTORY_LAST));
     expect(lastZxid).toBe(HISTORY_LAST);
   }
-  // Life goes on behind it.
+  // The server must keep working afterwards.
   const log = openLog(rebooted, { directory, logTail });
   log.append(zx(lastZxid + 1), payloadOf(lastZxid + 1));
   await log.close();
@@ -115,7 +115,7 @@ describe.each(SCENES)("a power failure at every write boundary of an installatio
   });
 });
 
-it("nothing to install changes nothing", async () => {
+it("changes nothing if no installation is pending", async () => {
   const disk = await build(SCENES[0]!);
   const before = disk.changes;
   expect(

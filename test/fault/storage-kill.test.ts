@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { createNodeDisk } from "../../src/storage/node-disk.ts";
 import { openDirectory, range, recoverZxids } from "../support/data/storage.ts";
 
-/** The real thing: a process that writes as fast as it can is killed, again and again, on the real disk. */
+/** Repeatedly kills a real process that writes to the real disk as fast as it can. */
 
 let scratch: string;
 beforeAll(async () => {

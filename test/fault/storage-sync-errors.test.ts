@@ -1,5 +1,5 @@
-// Power failures are tested on the virtual disk. This file shows that the real one asks the system to sync, and
-// how it takes answers that Linux does not give here.
+// Power failures are tested on the virtual disk. This file checks that the real disk issues the sync calls, and how it
+// handles errors that Linux does not return here.
 import { fstatSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { createNodeLockSystem } from "../../src/storage/node-lock-system.ts";
 
 let copies = 0;
 
-/** A replacement for a sync of `node:fs`. */
+/** A replacement for a sync function of `node:fs`. */
 const failWith = (code: string) => (_fd: number, done: (error: Error) => void) =>
   done(Object.assign(new Error("the sync has failed"), { code }));
 
@@ -27,7 +27,7 @@ function newDirectory(): string {
 async function diskWith(replacements: object) {
   vi.doMock("node:fs", async (original) => ({ ...(await original()), ...replacements }));
   try {
-    // The query gives this test a copy of the module of its own.
+    // The query string gives this test its own copy of the module.
     const path = `../../src/storage/node-disk.ts?copy${copies++}`;
     const module: typeof import("../../src/storage/node-disk.ts") = await import(path);
     return module.createNodeDisk();
@@ -36,7 +36,7 @@ async function diskWith(replacements: object) {
   }
 }
 
-test("without O_DSYNC, a durable write is not done before its sync has succeeded", async () => {
+test("without O_DSYNC, a durable write completes only after its sync has succeeded", async () => {
   pretendPlatform("darwin");
   const disk = await diskWith({ fdatasync: failWith("EIO"), fsync: failWith("EIO") });
   const file = await disk.createDurable(join(newDirectory(), "log.1"));
@@ -48,7 +48,7 @@ test.each([
   ["win32", "EACCES", "fulfilled"],
   ["win32", "EIO", "rejected"],
   ["linux", "EACCES", "rejected"],
-] as const)("on %s, the sync of a directory that meets %s is %s", async (platform, code, status) => {
+] as const)("on %s, a directory sync that fails with %s is %s", async (platform, code, status) => {
   const [directory, disk] = [newDirectory(), await diskWith({ fsync: failWith(code) })];
   pretendPlatform(platform);
   expect(await Promise.allSettled([disk.syncDirectory(directory)])).toMatchObject([{ status }]);
@@ -71,14 +71,14 @@ test("the parent of each new directory is synced, and no other", async () => {
 test.each([
   ["EACCES", "fulfilled"],
   ["EIO", "rejected"],
-])("a new directory whose parent's sync meets %s is %s", async (code, status) => {
+])("a new directory whose parent's sync fails with %s is %s", async (code, status) => {
   const disk = await diskWith({ fsync: failWith(code) });
   expect(await Promise.allSettled([disk.makeDirectory(join(newDirectory(), "data"))])).toMatchObject([
     { status },
   ]);
 });
 
-test("a write of which the system takes nothing fails, unless it is empty", async () => {
+test("a write for which the system accepts no bytes fails, unless it is empty", async () => {
   const disk = await diskWith({
     write: (...given: unknown[]) =>
       setImmediate(given.at(-1) as (error: null, count: number) => void, null, 0),
@@ -89,7 +89,7 @@ test("a write of which the system takes nothing fails, unless it is empty", asyn
   await expect(file.write(Buffer.from("txn"), 0)).rejects.toThrow("the system wrote 0 bytes");
 });
 
-test("on macOS, a lock goes without a socket if the system would cut its path short", async () => {
+test("on macOS, a lock uses no socket if the system would truncate the socket's path", async () => {
   const directory = newDirectory();
   pretendPlatform("darwin");
   const stop = await createNodeLockSystem().listen(

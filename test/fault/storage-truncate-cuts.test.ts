@@ -6,8 +6,8 @@ import { range, recoverZxids, zx } from "../support/data/storage.ts";
 import { writeHistory } from "../support/data/storage-history.ts";
 
 /**
- * The power fails at every write boundary of a truncation. The next start finds a prefix of the old history that
- * reaches at least to the cut, and once the truncation was acknowledged, exactly to the cut.
+ * The power fails at every write boundary of a truncation. Recovery must find a prefix of the old history that reaches
+ * at least the truncation point, and exactly that point once the truncation was acknowledged.
  */
 
 async function truncateWithCut(seed: number, kind: CrashKind, to: number, cutAt: number): Promise<boolean> {
@@ -27,7 +27,7 @@ async function truncateWithCut(seed: number, kind: CrashKind, to: number, cutAt:
     return true;
   }
   expect(lastZxid).toBeGreaterThanOrEqual(to);
-  // The leader asks again after the restart.
+  // The leader repeats the truncation after the restart.
   await truncateLog({ disk: rebooted, directory: again, zxid: zx(to) });
   const after = await recoverZxids(rebooted.reboot("lost", rng));
   expect(after.lastZxid).toBe(to);

@@ -14,7 +14,7 @@ interface Attempt {
   outcome?: "applied" | "not-applied" | "unknown";
 }
 
-/** What was asked for, and what the client said came of it. */
+/** A request, and the outcome that the client reported. */
 class Attempts {
   readonly all: Attempt[] = [];
 
@@ -34,7 +34,7 @@ class Attempts {
   }
 }
 
-/** The children of /w as a recursive watch tells them, read again after each gap. */
+/** The children of /w according to a recursive watch, reread after each gap. */
 function mirror(zk: Client, watched: Set<string>): (event: WatchEvent | GapEvent) => void {
   const reread = async (): Promise<void> => {
     const { children } = await zk.children("/w");
@@ -88,8 +88,8 @@ async function run(seed: number): Promise<{ readonly unknown: number; readonly a
   return { unknown: count("unknown"), applied: count("applied") };
 }
 
-describe("the client through cuts and crashes of the server, in virtual time", () => {
-  it("tells the truth about every write, makes protected znodes once, and misses no event without a gap", async () => {
+describe("the client under disconnects and server crashes, in virtual time", () => {
+  it("reports every write's outcome correctly, creates protected znodes once, and misses no event without a gap", async () => {
     let unknown = 0;
     let applied = 0;
     for (let seed = 1; seed <= 25; seed++) {

@@ -11,7 +11,7 @@ const host = fc.oneof(
 );
 
 describe("connect strings", () => {
-  it("say again what was read", () => {
+  it("survive a round trip through formatting and parsing", () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ host, port: fc.integer({ min: 1, max: 65535 }) }), {
@@ -28,7 +28,7 @@ describe("connect strings", () => {
   });
 });
 
-/** Bytes that begin like an answer more often than chance would have it. */
+/** Random bytes that are biased towards starting like a reply. */
 const garbage = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   fc
@@ -46,7 +46,7 @@ const garbage = fc.oneof(
 );
 
 describe("the connection machine", () => {
-  it("takes whatever a server says, in pieces of any size: it never throws, and every call is settled in the end", () => {
+  it("never throws on any server bytes in chunks of any size, and eventually settles every call", () => {
     fc.assert(
       fc.property(
         fc.array(garbage, { maxLength: 6 }),
@@ -70,7 +70,7 @@ describe("the connection machine", () => {
           return calls.every((call) => told.filter((delivery) => delivery === call).length === 1);
         },
       ),
-      // The answer to the first call, without what it should hold.
+      // A reply to the first call that lacks its body.
       { numRuns: 500, examples: [[[new MachineClient().replyFrame(1, 7, 0, () => {})], 1, true]] },
     );
   });

@@ -8,7 +8,7 @@ import { allOptions } from "../../src/config/schema.ts";
 import { MembershipError, type ServerSpec } from "../../src/core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../../src/core/quorum/server-line.ts";
 
-/** As `Properties.store` writes: everything that could be taken for syntax gets a backslash. */
+/** Escapes as `Properties.store` does: every character that could be read as syntax gets a backslash. */
 function withEscapes(text: string, isKey: boolean): string {
   const escaped = text.split("").map((character, index) => {
     const code = character.charCodeAt(0);
@@ -25,7 +25,7 @@ const utf16 = fc.string({
 });
 const key = utf16.filter((text) => text !== "");
 
-test("what is escaped comes back, with any separator, indentation, comment and line end", () => {
+test("escaped text survives a round trip, with any separator, indentation, comment and line ending", () => {
   const separator = fc.constantFrom("=", ":", " ", "\t=  ", " : ");
   const lineEnd = fc.constantFrom("\n", "\r", "\r\n", "\n# comment\n", "\r\n   \r\n! comment \\\n");
   const line = fc.tuple(key, utf16, separator, lineEnd, fc.constantFrom("", "  ", "\t\f"));
@@ -43,7 +43,7 @@ test("what is escaped comes back, with any separator, indentation, comment and l
   );
 });
 
-test("any bytes are read or refused with a line, nothing else", () => {
+test("arbitrary bytes are either parsed or rejected with a line number", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       try {
@@ -69,7 +69,7 @@ const serverSpec: fc.Arbitrary<ServerSpec> = fc.record({
   secureClient: hostPort,
 });
 
-test("a server line survives printing and reading", () => {
+test("a server line survives formatting and parsing", () => {
   fc.assert(
     fc.property(serverSpec, (server) => {
       const sorted = [...server.addresses].sort((a, b) => (a.host < b.host ? -1 : 1));
@@ -79,7 +79,7 @@ test("a server line survives printing and reading", () => {
   );
 });
 
-test("any text is a server line or refused", () => {
+test("arbitrary text is either parsed as a server line or rejected", () => {
   const text = fc.string({
     unit: fc.constantFrom("a", "1", ":", ";", "|", "[", "]", "-", " ", "observer", "2181"),
   });

@@ -13,7 +13,7 @@ const TARGETS = Object.assign({}, ...(await Promise.all(PLAN.map(({ file }) => i
 test.each(PLAN)("$name reads its corpus and some seeded variations", async ({ name, inputs }) => {
   const target: Target = await TARGETS[name]();
   onTestFinished(() => target.close?.());
-  // A target that refuses its valid inputs would test nothing beyond the first check.
+  // A target that rejects its valid inputs would test nothing beyond the first check.
   for (const seed of target.seeds) await target.read(Buffer.from(seed));
   const stored = readCorpus(name);
   const corpus = [...target.seeds.map((seed) => Buffer.from(seed)), ...stored];

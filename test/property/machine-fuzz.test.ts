@@ -11,15 +11,15 @@ import { type Client, CoreHarness, connectPayload, encode } from "../support/cor
 import { clientExchanges } from "../support/data/vectors.ts";
 
 /**
- * Whatever bytes arrive as frames, nothing throws (the machine's own invariants are checked in every step), replies
- * stay whole frames, and a session that others have no rights on keeps its data, its ephemeral and its connection.
+ * For arbitrary frames: nothing throws (the machine checks its own invariants in every step), replies are complete
+ * frames, and a session whose znodes others cannot access keeps its data, its ephemeral and its connection.
  */
 
 const OWN_ACL: readonly ACL[] = [{ perms: 31, id: { scheme: "auth", id: "" } }];
 
 const OPCODES = Object.values(OpCode);
 
-/** Requests that a real client sent: good material to spoil. */
+/** Requests that a real client sent, as a basis for mutation. */
 const RECORDED: readonly Buffer[] = clientExchanges().flatMap((exchange) =>
   exchange.frames.filter((frame) => frame.from === "client").map((frame) => frame.payload),
 );
@@ -45,7 +45,7 @@ const spoiled = fc
     return bytes.subarray(0, bytes.length - (cut % 3 === 0 ? cut % bytes.length : 0));
   });
 
-/** Well-formed bulk operations on the bystander's znodes and on others, alone or in a multi, whole or damaged. */
+/** Well-formed bulk operations on the bystander's znodes and on others, alone or in a multi, intact or corrupted. */
 const bulkOp = fc
   .tuple(
     fc.constantFrom("/", "/mine", "/mine/e", "/x", "/x/y", "/zookeeper"),
@@ -124,7 +124,7 @@ class Attack {
     bystander.call(OpCode.auth, encode(int, 0, ustring, "digest", ustring, "owner:secret"), -4);
     zk.created(bystander, "/mine", { data: bytes("precious"), acl: OWN_ACL });
     zk.created(bystander, "/mine/e", { data: bytes("alive"), acl: OWN_ACL, flags: 1 });
-    // DELETE on the parent would be enough to take /mine away.
+    // DELETE permission on the parent would be enough to delete /mine.
     expect(
       zk.setAcl(bystander, "/", [{ perms: 31 & ~(8 | 16), id: { scheme: "world", id: "anyone" } }]),
     ).toBe(0);
@@ -158,7 +158,7 @@ class Attack {
         harness.advance(step.ms);
         break;
     }
-    // Malformed frames end their connection and are told once.
+    // A malformed frame closes its connection and is reported once.
     for (const event of harness.eventsOf("malformedFrame"))
       expect(event.connection).not.toBe(this.bystander.id);
   }
@@ -174,7 +174,7 @@ class Attack {
     expect(text(child.data)).toBe("alive");
     expect(child.stat.ephemeralOwner.equals(bystander.sessionId)).toBe(true);
     expect(zk.setData(bystander, "/mine", bytes("still"), 0)).toBe(0);
-    // An attacker may have asked for the longest session there is; only who says something outlives this.
+    // An attacker may have requested the maximum session timeout. Only sessions that send pings outlive this.
     for (let i = 0; i < 2; i++) {
       harness.advance(9_000_000);
       bystander.call(OpCode.ping);
@@ -190,7 +190,7 @@ class Attack {
   }
 }
 
-test("arbitrary frames from others harm nobody", () => {
+test("arbitrary frames do not affect other sessions", () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
       const attack = new Attack();
@@ -203,7 +203,7 @@ test("arbitrary frames from others harm nobody", () => {
   );
 });
 
-test("every recorded request, cut at every byte, is answered or closes its own connection", () => {
+test("every recorded request, truncated at every byte, gets a reply or closes only its own connection", () => {
   const attack = new Attack();
   attack.harness.autoPersist = true;
   for (const recorded of RECORDED) {

@@ -25,9 +25,9 @@ import {
 } from "../support/data/sequential-model.ts";
 
 /**
- * Random operations of several sessions, pipelined, with a log that becomes durable whenever it likes, against the
- * plain model. Each reply must be the model's, in its session's order; none may come before its txn is durable; a
- * notification must come before any reply that knows its change.
+ * Compares random pipelined operations of several sessions with a simple model, while the log becomes durable at random
+ * times. Each reply must match the model, arrive in session order, and not precede its txn's durability. A notification
+ * must precede any reply that reflects its change.
  */
 
 const SESSIONS = 3;
@@ -91,7 +91,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("reconnect" as const), session }) },
 );
 
-/** What must come on a connection, in this order. */
+/** The frames expected on a connection, in order. */
 type Expected =
   | {
       readonly kind: "write";
@@ -119,7 +119,7 @@ class ModelSession {
   readonly expected: Expected[] = [];
   /** Zxid of the session's newest write. */
   lastWriteZxid = 0;
-  /** One-shot data watches that the connection has, by the model. */
+  /** The connection's one-shot data watches, according to the model. */
   readonly watches = new Set<string>();
   readonly dueEvents: { zxid: number; path: string; type: number }[] = [];
   /** The zxid up to which the model has fired them. */
@@ -137,7 +137,7 @@ class Comparison {
   readonly states = new Map<number, ModelState>();
   readonly changes = new Map<number, readonly ModelChange[]>();
   readonly sessions: ModelSession[] = [];
-  /** The newest zxid that was prepared, by the model's count. */
+  /** The latest prepared zxid, according to the model. */
   prepared = 0;
 
   constructor() {
@@ -228,13 +228,13 @@ class Comparison {
     session.client.connect(2_000_000, old.sessionId, old.password);
     expect(session.client.timeoutMs).toBe(2_000_000);
     expect(old.isClosed).toBe(true);
-    // What was pending is answered to nobody; the watches are gone.
+    // Pending requests get no reply, and the watches are removed.
     session.expected.length = 0;
     session.watches.clear();
     session.dueEvents.length = 0;
   }
 
-  /** Everything that has come must be what the model expects. */
+  /** Checks all received frames against the model. */
   #check(): void {
     const durable = this.harness.durableZxid;
     for (const each of this.sessions) {
@@ -250,7 +250,7 @@ class Comparison {
     }
   }
 
-  /** The model's watches of a session fire for every txn up to `zxid`. */
+  /** Fires a session's watches in the model for every txn up to `zxid`. */
   #fireWatches(session: ModelSession, zxid: number): void {
     while (session.fired < zxid) {
       session.fired++;
@@ -345,7 +345,7 @@ class Comparison {
     expect(stat.ephemeralOwner.key).toBe(node.owner ?? "0");
   }
 
-  /** Ends all sessions; then the tree must be the model's, and a replay of the log must give the same digest. */
+  /** Closes all sessions. The tree must then match the model, and a replay of the log must give the same digest. */
   finish(): void {
     this.harness.persist();
     this.#check();
@@ -402,7 +402,7 @@ function multiOpOf(write: ModelWrite): MultiOp {
   }
 }
 
-test("pipelined operations of several sessions equal one write after the other", () => {
+test("pipelined operations of several sessions are equivalent to sequential writes", () => {
   fc.assert(
     fc.property(fc.array(command, { minLength: 1, maxLength: 60 }), (commands) => {
       const comparison = new Comparison();

@@ -15,8 +15,8 @@ import * as txns from "../../src/protocol/records/txn.ts";
 import { decodeTxn, encodeTxn } from "../../src/protocol/txn.ts";
 
 /**
- * The decoder against everything: what was decoded encodes to the same value again, and arbitrary bytes end in a value
- * or in a JuteError, with no more values made than there were bytes.
+ * Fuzzes the decoder: a decoded value survives re-encoding, and arbitrary bytes yield a value or a JuteError without
+ * creating more values than there were bytes.
  */
 
 const RECORDS = [data, persistence, proto, quorum, txns]
@@ -24,7 +24,7 @@ const RECORDS = [data, persistence, proto, quorum, txns]
   .filter((codec) => typeof codec.decode === "function");
 
 const int32 = fc.integer({ min: -0x8000_0000, max: 0x7fff_ffff });
-/** Any 64 bits, and often those that programs trip over. */
+/** Arbitrary 64-bit values, biased towards edge cases. */
 const word = fc.oneof(
   fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
   fc.constantFrom(0n, 2n ** 63n, 2n ** 64n - 1n),
@@ -58,14 +58,14 @@ const anyBytes = fc.oneof(
   fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)),
 );
 
-/** Values inside a decoded one: fields, elements, and itself. */
+/** Counts the values in a decoded value: its fields, its elements, and itself. */
 function countValues(value: unknown): number {
   if (value === null || typeof value !== "object" || value instanceof Uint8Array || value instanceof Int64)
     return 1;
   return Object.values(value).reduce<number>((sum, inner) => sum + countValues(inner), 1);
 }
 
-/** Runs a decoder; whatever it throws must be a JuteError. */
+/** Runs a decoder, which may throw only a JuteError. */
 function attempt<T>(decode: () => T): T | undefined {
   try {
     return decode();
@@ -75,13 +75,13 @@ function attempt<T>(decode: () => T): T | undefined {
   }
 }
 
-/** A surrogate as jute writes it, in three bytes, which no decoder of UTF-8 takes: it is read as U+FFFD. */
+/** A surrogate in jute's three-byte encoding, which is invalid UTF-8 and decodes to U+FFFD. */
 const SURROGATE = /\xed[\xa0-\xbf]/;
 
 /**
- * Encoding may differ from the bytes read (malformed UTF-8, a boolean of 7, a count of -5), but from then on nothing
- * changes: the encoded value decodes to itself, or, when it has characters beyond the BMP (client-protocol 1.2), the
- * one that they become does.
+ * The encoding may differ from the input (malformed UTF-8, a boolean of 7, a count of -5), but is then stable: the
+ * encoded value decodes to itself. If it has characters beyond the BMP (client-protocol 1.2), that takes one more round
+ * trip.
  */
 function expectStable(encoded: Uint8Array, decodedAndEncoded: (bytes: Uint8Array) => Uint8Array): void {
   const hasSurrogates = SURROGATE.test(Buffer.from(encoded).toString("latin1"));
@@ -89,32 +89,35 @@ function expectStable(encoded: Uint8Array, decodedAndEncoded: (bytes: Uint8Array
   expect(Buffer.from(decodedAndEncoded(bytes)).equals(bytes)).toBe(true);
 }
 
-/** U+10000 as a string of UTF-8: random bytes hit upon such a character once in a hundred thousand. */
+/** U+10000 as a UTF-8 string. Random bytes contain such a character only once in 100,000 cases. */
 const BEYOND_BMP = Buffer.from([0, 0, 0, 4, 0xf0, 0x90, 0x80, 0x80]);
 
 describe("records", () => {
-  it("knows all of them", () => {
+  it("are all covered", () => {
     expect(RECORDS.map(({ name }) => name)).toEqual(
       expect.arrayContaining(["Stat", "MultiTxn", "QuorumPacket"]),
     );
     expect(new Set(RECORDS.map(({ name }) => name)).size).toBeGreaterThan(65);
   });
 
-  it.each(RECORDS.map((codec) => [codec.name, codec] as const))("%s takes any bytes", (_name, codec) => {
-    fc.assert(
-      fc.property(anyBytes, (bytes) => {
-        const value = attempt(() => codec.decode(bytes));
-        if (value === undefined) return;
-        expect(countValues(value)).toBeLessThanOrEqual(bytes.length + 2);
-        expectStable(codec.encode(value), (encoded) => codec.encode(codec.decode(encoded)));
-      }),
-      { numRuns: 150, examples: [[Buffer.concat([BEYOND_BMP, BEYOND_BMP])]] },
-    );
-  });
+  it.each(RECORDS.map((codec) => [codec.name, codec] as const))(
+    "%s handles arbitrary bytes",
+    (_name, codec) => {
+      fc.assert(
+        fc.property(anyBytes, (bytes) => {
+          const value = attempt(() => codec.decode(bytes));
+          if (value === undefined) return;
+          expect(countValues(value)).toBeLessThanOrEqual(bytes.length + 2);
+          expectStable(codec.encode(value), (encoded) => codec.encode(codec.decode(encoded)));
+        }),
+        { numRuns: 150, examples: [[Buffer.concat([BEYOND_BMP, BEYOND_BMP])]] },
+      );
+    },
+  );
 });
 
 describe("primitives", () => {
-  it("64-bit words come back with every bit", () => {
+  it("64-bit values survive a round trip exactly", () => {
     fc.assert(
       fc.property(word, (value) => {
         const bytes = Buffer.alloc(8);
@@ -129,7 +132,7 @@ describe("primitives", () => {
     );
   });
 
-  it("a zxid is exact or refused", () => {
+  it("a zxid is decoded exactly or rejected", () => {
     fc.assert(
       fc.property(word, (value) => {
         const bytes = Buffer.alloc(8);
@@ -141,7 +144,7 @@ describe("primitives", () => {
     );
   });
 
-  it("longs within 2^53, ints and strings of whole characters come back", () => {
+  it("longs within 2^53, ints and well-formed strings survive a round trip", () => {
     const long = fc.integer({ min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER });
     const bmp = fc
       .string({ unit: "binary" })
@@ -164,7 +167,7 @@ describe("primitives", () => {
     );
   });
 
-  it("a string that holds no surrogate is written as plain UTF-8", () => {
+  it("a string without surrogates is written as plain UTF-8", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         fc.pre(!/[\ud800-\udfff]/.test(text));
@@ -177,7 +180,7 @@ describe("primitives", () => {
 });
 
 describe("frames, handshakes, multis, txns", () => {
-  it("frames come out whole however the stream is cut", () => {
+  it("frames are reassembled however the stream is split", () => {
     const payloads = fc.array(fc.uint8Array({ maxLength: 70 }), { maxLength: 12 });
     const cuts = fc.infiniteStream(fc.integer({ min: 1, max: 90 }));
     fc.assert(
@@ -198,7 +201,7 @@ describe("frames, handshakes, multis, txns", () => {
           for (let payload = reader.next(); payload !== undefined; payload = reader.next()) {
             out.push(payload.toString("hex"));
           }
-          chunk.fill(0xee); // nothing may be kept as a view beyond the turn
+          chunk.fill(0xee); // the reader must not keep a view of the buffer after the turn
           at += size;
         }
         expect(out).toEqual(frames.map((payload) => Buffer.from(payload).toString("hex")));
@@ -207,7 +210,7 @@ describe("frames, handshakes, multis, txns", () => {
     );
   });
 
-  it("any stream ends in frames, in waiting, or in a FrameLengthError; what waits is what came", () => {
+  it("any stream yields frames, an incomplete frame or a FrameLengthError, and buffers only what it received", () => {
     fc.assert(
       fc.property(fc.array(anyBytes, { maxLength: 5 }), (chunks) => {
         const reader = new FrameReader(64);
@@ -231,7 +234,7 @@ describe("frames, handshakes, multis, txns", () => {
     );
   });
 
-  it("handshakes take any bytes", () => {
+  it("handshake decoders handle arbitrary bytes", () => {
     fc.assert(
       fc.property(anyBytes, (bytes) => {
         attempt(() => decodeConnectRequest(bytes));
@@ -259,7 +262,7 @@ describe("frames, handshakes, multis, txns", () => {
     return writer.bytes();
   };
 
-  it("multis take any bytes and come back", () => {
+  it("multi decoders handle arbitrary bytes, and their results survive a round trip", () => {
     fc.assert(
       fc.property(fc.oneof(multiLike, anyBytes), (bytes) => {
         attempt(() => readMultiResponse(new JuteReader(bytes)));
@@ -282,7 +285,7 @@ describe("frames, handshakes, multis, txns", () => {
       return Buffer.concat([header, body]);
     });
 
-  it("txns take any bytes and come back", () => {
+  it("txn decoders handle arbitrary bytes, and their results survive a round trip", () => {
     fc.assert(
       fc.property(fc.oneof(txnLike, anyBytes), (bytes) => {
         const txn = attempt(() => decodeTxn(bytes));

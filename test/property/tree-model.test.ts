@@ -20,8 +20,8 @@ import {
 import { TreeModel } from "../support/data/tree-model.ts";
 
 /**
- * Any txns in any order, also ones that no leader would make: the tree agrees with the naive model on every znode,
- * Stat, error and event, and its running digest with one computed from nothing.
+ * Applies arbitrary txns in any order, including ones that no leader would create. The tree must agree with the naive
+ * model on every znode, Stat, error and event, and its incremental digest must equal one computed from scratch.
  */
 
 const name = fc.constantFrom("a", "b", "c", "é中", "long-enough-to-be-a-slice");
@@ -133,7 +133,7 @@ describe("DataTree and the naive model", () => {
   });
 });
 
-/** Everything that is kept on the side. */
+/** Checks the counters and indexes that the tree maintains. */
 function checkSums(tree: ReturnType<typeof newTree>, model: TreeModel): void {
   const paths = [...model.nodes.keys()];
   expect(tree.nodeCount).toBe(paths.length);

@@ -11,7 +11,7 @@ import type { LoggedTxn, TxnBody } from "../../src/protocol/txn.ts";
 import { loadStream } from "../support/data/snapshot-stream.ts";
 import { createBody, deleteBody, logged, newDatabase, writeSnapshot } from "../support/data/tree.ts";
 
-/** A tree gives the memory of deleted znodes back, and the remaining znodes do not notice. */
+/** A tree releases the memory of deleted znodes without affecting the remaining ones. */
 
 const CHUNK_ROWS = CHUNK_MASK + 1;
 
@@ -81,7 +81,7 @@ it("a table keeps one empty chunk, and never releases it while it is in use agai
   expect([table.has(rows[0]!), table.has(tenant), table.bytes]).toEqual([false, true, 4]);
 });
 
-it("a snapshot and the log give the tree back when chunks are released and reused under the walk", () => {
+it("a snapshot and the log restore the tree when chunks are released and reused during the walk", () => {
   const rng = createPrng(3);
   const database = newDatabase();
   const log: LoggedTxn[] = [];

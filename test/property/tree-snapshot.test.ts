@@ -30,8 +30,8 @@ import {
 } from "../support/data/tree.ts";
 
 /**
- * A snapshot that is written in slices while clients go on writing, loaded and followed by the log, is the tree that
- * was there: every znode, every Stat, the sessions and the digest after every txn from the snapshot's own on.
+ * A snapshot is written in slices while clients keep writing. Loading it and replaying the log must reproduce the tree:
+ * every znode, every Stat, the sessions, and the digest after every txn from the snapshot's zxid on.
  */
 
 const NAMES = ["a", "b", "c", "d", "é"];
@@ -39,7 +39,7 @@ const ACLS: readonly (readonly ACL[])[] = Array.from({ length: 6 }, (_, i) => [
   { perms: 31, id: { scheme: "ip", id: `10.0.0.${i}` } },
 ]);
 const QUOTA = "/zookeeper/quota/a";
-/** A leader in little: makes txns that a leader would make of the present tree, applies them and keeps the log. */
+/** A minimal leader: it creates txns that are valid for the current tree, applies them and keeps the log. */
 class Leader {
   readonly database = newDatabase();
   readonly log: LoggedTxn[] = [];
@@ -93,7 +93,7 @@ class Leader {
     return createBody(path, data, { acl, ephemeral, parentCVersion: tree.cversion(parent) + 1, type });
   }
 
-  /** Parts that do not touch each other, so that each may be made of the tree as it is. */
+  /** The operations are independent, so each can be prepared against the current tree. */
   #multi(): TxnBody {
     const bodies = [this.#one(), this.#one()].filter(
       (body): body is TxnBody & { path: string } => body !== undefined && "path" in body,
@@ -111,9 +111,8 @@ class Leader {
     if (!this.database.sessions.has(id.key)) {
       this.#commit({ type: OpCode.createSession, timeOut: 5000 }, id);
     } else {
-      // With its list, always: without one (closeSessionTxn.enabled=false) replay cannot know which znodes went that
-      // the snapshot does not show any more, nor that they passed to another session meanwhile. That is why it has a
-      // list.
+      // Always include the list of paths. Without it (closeSessionTxn.enabled=false), replay cannot know which deleted
+      // znodes are already missing from the snapshot, or that another session has recreated them since.
       const paths2Delete = [...this.database.tree.ephemeralsOf(id)];
       this.#commit({ type: OpCode.closeSession, paths2Delete }, id);
     }
@@ -128,7 +127,7 @@ class Leader {
   }
 }
 
-/** Paths of a stream, in order. */
+/** The paths in a snapshot stream, in order. */
 function pathsIn(stream: Uint8Array): string[] {
   const reader = new JuteReader(stream);
   for (let left = reader.readInt(); left > 0; left--) [reader.readInt64(), reader.readInt()];
@@ -150,8 +149,8 @@ function expectSame(recovered: Database, live: Database): void {
   expect(recovered.tree.ephemeralCount).toBe(live.tree.ephemeralCount);
 }
 
-describe("a snapshot in slices while the tree changes", () => {
-  it("and the log after it give the same tree", () => {
+describe("a snapshot that is written in slices while the tree changes", () => {
+  it("reproduces the tree together with the log after it", () => {
     fc.assert(
       fc.property(
         fc.integer(),
@@ -186,7 +185,7 @@ describe("a snapshot in slices while the tree changes", () => {
     );
   });
 
-  it("and several of them at once do not disturb each other", () => {
+  it("does not interfere with concurrent snapshots", () => {
     const leader = new Leader(7);
     for (let i = 0; i < 200; i++) leader.step();
     const walks = [1, 33, 500].map((bytes) => ({
@@ -208,8 +207,8 @@ describe("a snapshot in slices while the tree changes", () => {
   });
 });
 
-describe("replaying again what is in the tree already", () => {
-  it("changes nothing, from wherever one begins", () => {
+describe("replaying txns that the tree already contains", () => {
+  it("changes nothing, from any starting point", () => {
     fc.assert(
       fc.property(
         fc.integer(),
@@ -232,7 +231,7 @@ describe("replaying again what is in the tree already", () => {
   });
 });
 
-describe("any znodes", () => {
+describe("arbitrary znodes", () => {
   const int32 = fc.integer();
   const time = fc.maxSafeInteger();
   const zxid = fc.oneof(
@@ -266,7 +265,7 @@ describe("any znodes", () => {
     stat,
   });
 
-  it("are written as they were read, bit by bit, whatever their numbers are", () => {
+  it("are written back byte for byte as they were read, with any field values", () => {
     fc.assert(
       fc.property(fc.uniqueArray(znode, { selector: ({ name }) => name, maxLength: 12 }), (znodes) => {
         const database = newDatabase();

@@ -5,7 +5,7 @@ import { PayloadArena, type PayloadRef } from "../../src/core/tree/payload-arena
 import { NO_NODE } from "../../src/core/tree/tree-types.ts";
 import { ZnodeStore } from "../../src/core/tree/znode-store.ts";
 
-/** The memory under the tree: nothing that is kept is ever changed by what comes and goes beside it. */
+/** The tree's storage layer: adding and removing entries never changes the other entries. */
 
 describe("PayloadArena", () => {
   it("never mixes payloads up", () => {
@@ -47,7 +47,7 @@ describe("PayloadArena", () => {
 
 describe("ZnodeStore", () => {
   it.each([1, 2, 3])(
-    "finds exactly what is there through 60,000 additions and removals (seed %i)",
+    "finds exactly the stored znodes through 60,000 additions and removals (seed %i)",
     (seed) => {
       const rng = createPrng(seed);
       const store = new ZnodeStore();

@@ -6,7 +6,7 @@ import { exportsOf, undocumented } from "../support/repository/docstrings.ts";
 const ENTRY_POINTS = ["src/client", "src/recipes", "src/testing"];
 
 describe("docstrings", () => {
-  it.each(ENTRY_POINTS)("every symbol that %s exports has one, and its members", (directory) => {
+  it.each(ENTRY_POINTS)("every symbol that %s exports has one, as do its members", (directory) => {
     const files = exportsOf(readFileSync(join(directory, "index.ts"), "utf8"));
     expect(files.size).toBeGreaterThan(2);
     const missing = [...files].flatMap(([file, names]) => {
@@ -16,7 +16,7 @@ describe("docstrings", () => {
     expect(missing).toEqual([]);
   });
 
-  it("the rule itself: what is exported, and only that", () => {
+  it("the check covers exported symbols only", () => {
     const exports = exportsOf('export { type A, b } from "./a.ts";\nexport type { C } from "./c.ts";');
     expect(exports).toEqual(
       new Map([

@@ -4,14 +4,14 @@ import { parseSource, sourceFiles, strip } from "../support/repository/source-tr
 
 const breachesOf = (path: string, source: string): string[] => breaches([parseSource(path, source)]);
 
-describe("who may import whom", () => {
-  it("holds for every source file", () => {
+describe("the import rules", () => {
+  it("hold for every source file", () => {
     const files = sourceFiles("src", "sim");
     expect(files.length).toBeGreaterThan(20);
     expect(breaches(files)).toEqual([]);
   });
 
-  it("leaves no cycle in the benchmarks and the reliability tools", () => {
+  it("allow no cycle in the benchmarks and the reliability tools", () => {
     expect(cycles(sourceFiles("bench", "reliability"))).toEqual([]);
   });
 });
@@ -101,7 +101,7 @@ describe("the check fails", () => {
     expect(breaches([a, parseSource("src/core/b.ts", source)]).join()).toMatch(/import cycle/);
   });
 
-  it("does not take words in comments and strings for code", () => {
+  it("does not mistake comments and strings for code", () => {
     const source = '/** a Promise */\n// await Date\nexport const s = "process.env" + `console.log ${1}` ;';
     expect(breachesOf("src/core/x.ts", source)).toEqual([]);
     expect(strip("a = `x ${b ? `y ${c}` : d} z`;", false)).toContain("c");

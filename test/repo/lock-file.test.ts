@@ -21,7 +21,7 @@ describe("package-lock.json", () => {
   });
 
   it("has no field that npm 10 removes", () => {
-    // npm 11 writes it for each package that it adds or updates, and does without it.
+    // npm 11 writes it for each package that it adds or updates, but does not need it.
     expect(packages.filter(([, { libc }]) => libc !== undefined).map(([path]) => path)).toEqual([]);
   });
 });

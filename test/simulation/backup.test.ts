@@ -21,16 +21,16 @@ async function simulate(
   return interrupted;
 }
 
-test("no fault harms an acknowledged backup", { timeout: 60_000 + SEEDS * 2000 }, async () => {
+test("no fault damages an acknowledged backup", { timeout: 60_000 + SEEDS * 2000 }, async () => {
   expect(await simulate(FIRST_SEED, SEEDS)).toBeGreaterThanOrEqual(SEEDS);
 });
 
-test("the checks notice a directory that is not synced", async () => {
+test("the checks detect a directory that is not synced", async () => {
   const bug = (disk: VirtualDisk) => Object.assign(disk, { syncDirectory: async () => {} });
   await expect(simulate(1, 12, bug)).rejects.toThrow("is lost");
 });
 
-test("the checks notice a file that is not synced", async () => {
+test("the checks detect a file that is not synced", async () => {
   const bug = (disk: VirtualDisk) => {
     const create = disk.create.bind(disk);
     disk.create = async (path) => Object.assign(await create(path), { sync: async () => {} });

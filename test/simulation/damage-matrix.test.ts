@@ -28,7 +28,7 @@ describe("a sample of the matrix of damaged log entries", { timeout: 60_000 }, (
     });
   });
 
-  it("finds servers unsafe that go on with the readable part of their logs", async () => {
+  it("reports servers as unsafe if they continue with the readable part of their logs", async () => {
     const bug = PLANTED_BUGS.get("damaged-log-is-cut");
     expect((await runMatrixCase(0x421, { seed: 1, bug })).outcome).toBe("unsafe");
   });

@@ -7,7 +7,7 @@ import { leaderOf, member, script, start, untilEqual, untilServing } from "./scr
 const ALL = [1, 2, 3];
 
 describe("F57: power fails while records are being written", () => {
-  it.each([1, 2, 3])("F57: on %i of three servers: what was acknowledged is there afterwards", (k) =>
+  it.each([1, 2, 3])("F57: on %i of three servers: acknowledged writes survive", (k) =>
     script(async (cluster) => {
       start(cluster, ...ALL);
       await untilServing(cluster, ...ALL);
@@ -19,8 +19,8 @@ describe("F57: power fails while records are being written", () => {
         acknowledged.push(path);
       };
       for (let at = 0; at < 8; at++) await write(`/n${at}`);
-      // From here on a write takes its time, and the power goes in the middle of it; the leader is among those that lose
-      // it.
+      // From here on writes are slow, and the power fails in the middle of one. The leader is among the affected
+      // servers.
       const victims = [leader, ...ALL.filter((sid) => sid !== leader)].slice(0, k);
       for (const sid of ALL) member(cluster, sid).diskSlowerByMs = 40;
       const unanswered = Array.from({ length: 5 }, (_, at) =>
@@ -47,7 +47,7 @@ describe("F57: power fails while records are being written", () => {
   );
 });
 
-it("F58: a damaged record in the middle of one server's log: it mends the log, the others go on, nothing of it is cut", () =>
+it("F58: a server repairs a damaged record in the middle of its log without truncating it, while the others keep serving", () =>
   script(async (cluster) => {
     start(cluster, ...ALL);
     await untilServing(cluster, ...ALL);

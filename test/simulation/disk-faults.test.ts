@@ -12,8 +12,8 @@ const FAULTS: readonly (readonly [string, Fault])[] = [
   ["a full disk", { operation: "write", path: LOG, code: "ENOSPC" }],
 ];
 
-describe("F36: the disk of a follower fails under its log", () => {
-  it.each(FAULTS)("F36: %s ends it without an ACK, and its log has no hole when it is back", (_, fault) =>
+describe("F36: a follower's log disk fails", () => {
+  it.each(FAULTS)("F36: %s stops it without an ACK, and its log has no gap after a restart", (_, fault) =>
     script(async (cluster) => {
       start(cluster, 1, 2, 3);
       await untilServing(cluster, 1, 2, 3);
@@ -26,7 +26,7 @@ describe("F36: the disk of a follower fails under its log", () => {
       for (let at = 0; at < 5; at++) await cluster.clock.runUntil(client.create(`/while-${at}`));
       await until(cluster, "it ends", () => !victim.isOn);
       expect(leaderOf(cluster)).toBe(leader);
-      // What is on its disk ends in front of what it could not write.
+      // Its log ends just before the txn that it could not write.
       const [own, leaders] = [victim.sid, leader].map((sid) => cluster.world.durable(sid));
       expect(own!.lastRecord).toBeLessThan(leaders!.lastRecord!);
       victim.disk.clearFaults();
@@ -41,8 +41,8 @@ describe("F36: the disk of a follower fails under its log", () => {
   );
 });
 
-describe("F37: the disk of the leader fails under its log", () => {
-  it.each(FAULTS)("F37: at %s it commits nothing by its own ACK, and ends", (_, fault) =>
+describe("F37: the leader's log disk fails", () => {
+  it.each(FAULTS)("F37: at %s it commits nothing with its own ACK, and stops", (_, fault) =>
     script(async (cluster) => {
       start(cluster, 1, 2, 3);
       await untilServing(cluster, 1, 2, 3);
@@ -50,7 +50,7 @@ describe("F37: the disk of the leader fails under its log", () => {
       const [away, other] = [1, 2, 3].filter((sid) => sid !== leader) as [number, number];
       const client = cluster.client([leader]).client;
       await cluster.clock.runUntil(client.create("/before"));
-      // The leader and the other one are needed, both.
+      // A quorum needs both the leader and the other follower.
       member(cluster, away).kill();
       const victim = member(cluster, leader);
       victim.excuse();

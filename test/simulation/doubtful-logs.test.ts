@@ -37,7 +37,7 @@ function changeLog(member: VirtualMember, change: (log: Buffer) => Buffer): void
   member.disk.put(LOG, change(Buffer.from(member.disk.get(LOG)!)));
 }
 
-/** Adds a write whose first sectors are missing, and of which a later record has reached the disk. */
+/** Adds a write whose first sectors are missing, although a later record of it has reached the disk. */
 function tear(log: Buffer): Buffer {
   const records = recordsOf(log);
   const end = records.at(-1)!.byteOffset - log.byteOffset + records.at(-1)!.length;
@@ -47,11 +47,11 @@ function tear(log: Buffer): Buffer {
   return torn;
 }
 
-describe("members whose zeros nobody can fill", { timeout: 60_000 }, () => {
+describe("members with a zeroed log range that no server can repair", { timeout: 60_000 }, () => {
   it("keep the txns that one of them can still read", async () => {
     await scenario(async (cluster, lagging, holder, damaged) => {
       lagging.kill();
-      // More follows the zeros than a write cache can lose, so they cannot pass for a torn write.
+      // More data follows the zeros than a write cache can lose, so they cannot be a torn write.
       await write(cluster, 20_000);
       for (const member of [holder, damaged]) member.kill();
       changeLog(holder, tear);
@@ -85,7 +85,7 @@ describe("a member that has lost the end of an earlier epoch", { timeout: 60_000
   it.each<[string, (log: Buffer) => Buffer]>([
     ["left with only its header", (log) => log.subarray(0, 16)],
     ["cut between records", (log) => log.subarray(0, recordsOf(log)[2]!.byteOffset - log.byteOffset)],
-  ])("gets the txns back if the file was %s", async (_, harm) => {
+  ])("recovers the txns if the file was %s", async (_, harm) => {
     await scenario(async (cluster, ...members) => {
       await write(cluster);
       await restart(cluster, members);
@@ -100,9 +100,9 @@ describe("a member that has lost the end of an earlier epoch", { timeout: 60_000
   });
 });
 
-it("an ensemble goes on if the digest is wrong on every member", { timeout: 60_000 }, async () => {
+it("an ensemble keeps serving if the digest is wrong on every member", { timeout: 60_000 }, async () => {
   const lines: string[] = [];
-  // The checkers rightly object to this run, so only the servers are asked.
+  // The checkers correctly fail on this run, so check only the servers' state.
   await ScriptedCluster.run({ seed: 1, write: (line) => lines.push(line) }, async (cluster) => {
     const { members } = cluster;
     for (let epoch = 1; epoch <= 2; epoch++) {

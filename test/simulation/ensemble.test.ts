@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { SHAPE_NAMES } from "../../sim/shapes/shape.ts";
 import { expectQuiet } from "../support/core/expect-quiet.ts";
 
-describe("an ensemble of production servers under faults, and without them", { timeout: 120_000 }, () => {
+describe("an ensemble of production servers with and without faults", { timeout: 120_000 }, () => {
   it.each([1, 2, 3, 4, 5])("three servers, seed %i", async (seed) => {
     const { acknowledged, faults, epochs } = await expectQuiet({ seed });
     expect(acknowledged).toBeGreaterThan(50);
@@ -15,10 +15,10 @@ describe("an ensemble of production servers under faults, and without them", { t
     expect(acknowledged).toBeGreaterThan(50);
   });
 
-  it("servers with a dataLogDir, in which logs are damaged and mended", async () => {
+  it("servers with a dataLogDir whose logs are damaged and repaired", async () => {
     const lines: string[] = [];
     const write = (line: string): void => void lines.push(line);
-    // Which seeds damage a record changes with every change of the traces.
+    // The seeds that damage a record change whenever the traces change.
     let mended = 0;
     for (let seed = 1; seed <= 12 && mended === 0; seed++) {
       const { modeCounts } = await expectQuiet({ seed, mode: "damage", hasLogDirectory: true, write });
@@ -28,7 +28,7 @@ describe("an ensemble of production servers under faults, and without them", { t
     expect(mended).toBeGreaterThan(0);
   });
 
-  it("servers that put snapshots off write fewer of them", async () => {
+  it("servers that defer snapshots write fewer of them", async () => {
     const snapshotsWith = async (hasSnapshotInterval: boolean): Promise<number> => {
       let count = 0;
       const write = (line: string): void => void (count += Number(line.includes("snapshot written")));
@@ -40,11 +40,11 @@ describe("an ensemble of production servers under faults, and without them", { t
     expect(resting).toBeLessThan(eager * 0.75);
   });
 
-  it("a snapshot whose rest ends on a read-only server is not written", async () => {
+  it("a deferred snapshot is not written if it becomes due on a read-only server", async () => {
     await expectQuiet({ seed: 43, mode: "read-only", faultsMs: 10_000, hasSnapshotInterval: true });
   });
 
-  it("leaders that take all learners for servers of Apache", async () => {
+  it("leaders that treat all learners as Apache servers", async () => {
     let snapshots = 0;
     for (const seed of [4, 7]) {
       const { acknowledged, syncs } = await expectQuiet({ seed, servers: 5, isForeign: true });

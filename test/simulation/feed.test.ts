@@ -14,7 +14,7 @@ test.each(Array.from({ length: last - first + 1 }, (_, at) => first + at))(
   120_000,
 );
 
-test("a seed replays, and the checker notices a stream that differs from the log", async () => {
+test("a seed is reproducible, and the checker detects a stream that differs from the log", async () => {
   const { readers, log, hash, violation } = await runFeed(1, 2_000);
   expect([violation, (await runFeed(1, 2_000)).hash]).toEqual([undefined, hash]);
   const { events } = readers[0]!;

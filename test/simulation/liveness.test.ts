@@ -18,12 +18,12 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
   const idleActs = Array.from({ length: 100_000 }, () => async () => {});
   const unlucky = { seed: 1, shape: "plain", mode: "plain", faultsMs: 0, acts: () => idleActs } as const;
 
-  it("does not blame a server whose probe happens to choose no writes", async () => {
+  it("does not fail if a server's probe happens to choose no writes", async () => {
     await expectQuiet(unlucky);
   });
 
   it.each([false, true])(
-    "fails if the writes of a probe are never answered (foreign: %s)",
+    "fails if the writes of a probe never get a reply (foreign: %s)",
     async (isForeign) => {
       const set = vi.spyOn(WorkloadClient.prototype, "set").mockReturnValue(new Promise(() => {}));
       onTestFinished(() => set.mockRestore());
@@ -47,7 +47,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
     expect(lines.filter((line) => /OPERATOR the leader .* is restarted/.test(line))).toHaveLength(1);
   });
 
-  it("lets the operator configure voters that refuse to start, but only if a quorum needs them", async () => {
+  it("lets the operator configure voters that fail to start, but only if a quorum needs them", async () => {
     await ScriptedCluster.run({ seed: 1 }, async (cluster) => {
       const { members, clock } = cluster;
       const shape = { ...shapeOf(1, 3, "plain"), observers: [], operator: "none" } as const;

@@ -4,7 +4,7 @@ import { MemoryGuard } from "../../src/core/memory/memory-guard.ts";
 
 const OPTIONS = { mode: "plain", faultsMs: 8000, hasMemoryLimit: true } as const;
 
-it("the tree stays within its limit through faults, and reopens", async () => {
+it("the tree stays within its limit under faults, and accepts writes again", async () => {
   let trace = "";
   const run = await runEnsemble({ ...OPTIONS, seed: 1, write: (line) => void (trace += line) });
   expect(run.violation).toBeUndefined();

@@ -26,7 +26,7 @@ describe("a sample of the recovery matrix", { timeout: 60_000 }, () => {
     expect(history.phases.at(-1)!.final).toHaveLength(serving);
   });
 
-  it.each(allCaseNames().filter((_, at) => at % 211 === 0))("%s keeps the rules", async (name) => {
+  it.each(allCaseNames().filter((_, at) => at % 211 === 0))("%s satisfies the rules", async (name) => {
     expect((await runRecoveryCase(name, { seed: 1 })).failures).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import type { VirtualMember } from "../../sim/virtual/virtual-member.ts";
 
 const LIMIT_MS = 30_000;
 
-/** Runs a script on three simulated servers. They are stopped at first, and only the script starts them. */
+/** Runs a script on three simulated servers. They are initially stopped, and only the script starts them. */
 export function script(steps: (cluster: ScriptedCluster) => Promise<void>): Promise<void> {
   return ScriptedCluster.run({ seed: 1, restartsMembers: false }, async (cluster) => {
     await steps(cluster);

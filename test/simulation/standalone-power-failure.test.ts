@@ -4,7 +4,7 @@ import type { CrashKind } from "../../sim/virtual/virtual-disk.ts";
 
 const CRASHES: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
 
-/** A failure names the options that replay it. */
+/** A failure reports the options that reproduce it. */
 async function replayable(options: Parameters<typeof runStandalone>[0]): ReturnType<typeof runStandalone> {
   try {
     return await runStandalone(options);
@@ -15,9 +15,9 @@ async function replayable(options: Parameters<typeof runStandalone>[0]): ReturnT
   }
 }
 
-describe("a whole standalone server through power failures", () => {
+describe("a complete standalone server under power failures", () => {
   it.each(CRASHES)(
-    "cut before every change of the disk in turn, what was not synced is %s",
+    "recovers from a failure before each disk change in turn, with unsynced writes %s",
     async (crash) => {
       const { changes, acknowledged } = await replayable({ seed: 7, crash });
       expect(acknowledged).toBeGreaterThan(20);
@@ -34,13 +34,16 @@ describe("a whole standalone server through power failures", () => {
     },
   );
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i: several lives in a row, cut at random", async (seed) => {
-    const crash = CRASHES[seed % CRASHES.length]!;
-    const run = await replayable({ seed, crash, lives: 6, compression: seed % 2 === 0 ? "snappy" : "" });
-    expect(run.recoveries).toBeGreaterThan(1);
-  });
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    "seed %i: recovers from several random failures in a row",
+    async (seed) => {
+      const crash = CRASHES[seed % CRASHES.length]!;
+      const run = await replayable({ seed, crash, lives: 6, compression: seed % 2 === 0 ? "snappy" : "" });
+      expect(run.recoveries).toBeGreaterThan(1);
+    },
+  );
 
-  it("the alarm rings: a server that acknowledges before the disk has it is caught", async () => {
+  it("the check fails if a server acknowledges a write before it is on disk", async () => {
     const caught: string[] = [];
     for (let seed = 1; seed <= 20; seed++) {
       await runStandalone({ seed, crash: "lost", lives: 4, hasAckBeforeSync: true }).catch((error: Error) =>

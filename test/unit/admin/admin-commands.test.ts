@@ -13,7 +13,7 @@ import {
   VERSION,
 } from "./fake-admin-view.ts";
 
-/** Each command against what Apache answers (operations 2.2, 2.3), through real routes but without a socket. */
+/** Compares each command with Apache's response (operations 2.2, 2.3), through the real routes but without a socket. */
 
 let view: FakeAdminView;
 let log: FakeLog;
@@ -207,7 +207,7 @@ describe("every GET command of a standalone server", () => {
     expect(await get(command)).toBe(body(fields, command));
   });
 
-  it("is in the list above, or has a test of its own", () => {
+  it("is in the list above, or has its own test", () => {
     const own = [
       "backup",
       "leader",
@@ -228,7 +228,7 @@ describe("every GET command of a standalone server", () => {
     expect(Object.keys(ADMIN_COMMANDS).sort()).toEqual([...Object.keys(STANDALONE), ...own].sort());
   });
 
-  it("answers to its aliases with its primary name", async () => {
+  it("responds to its aliases with its primary name", async () => {
     const aliases =
       "conf config crst cons env envi gtmk icfg isro lsnp mntr orst obsr srvr srst stat sysp wchs wchc wchp";
     for (const alias of aliases.split(" ")) {
@@ -238,8 +238,8 @@ describe("every GET command of a standalone server", () => {
   });
 });
 
-describe("commands that do something", () => {
-  it("reset connections, the server's numbers and the observers' numbers", async () => {
+describe("commands with side effects", () => {
+  it("reset the connection, server and observer statistics", async () => {
     view.quorumView = quorumView(view.calls);
     for (const command of ["crst", "srst", "orst"]) await get(command);
     expect(view.calls).toEqual([
@@ -265,7 +265,7 @@ describe("commands that do something", () => {
       "stmk?traceMask=9223372036854775808",
       "setTraceMask requires long traceMask argument, got 9223372036854775808",
     ],
-  ])("%s is refused", async (command, error) => {
+  ])("%s is rejected", async (command, error) => {
     expect(await get(command)).toBe(`{\n  "error" : "${error}",\n  "command" : "set_trace_mask"\n}`);
     expect(view.mask.toNumber()).toBe(306);
   });
@@ -360,7 +360,7 @@ describe("in a quorum", () => {
   "node_count" : 8,`);
   });
 
-  it("monitor has the peer state behind the server state", async () => {
+  it("monitor has the peer state after the server state", async () => {
     expect(Object.keys(JSON.parse(await get("monitor"))).slice(0, 4)).toEqual([
       "version",
       "server_state",
@@ -369,7 +369,7 @@ describe("in a quorum", () => {
     ]);
   });
 
-  it("dump on a follower knows no expiry times, and merges local with global sessions elsewhere", async () => {
+  it("dump has no expiry times on a follower, and merges local with global sessions elsewhere", async () => {
     view.localSessions = true;
     expect(JSON.parse(await get("dump")).expiry_time_to_session_ids["2731000"]).toEqual([0x77]);
     view.isLearner = true;
@@ -377,7 +377,7 @@ describe("in a quorum", () => {
   });
 });
 
-describe("a server that does not serve", () => {
+describe("a server that is not serving", () => {
   it.each(Object.entries(ADMIN_COMMANDS).filter(([, command]) => command.method === "GET"))(
     "%s",
     async (name, command) => {
@@ -393,7 +393,7 @@ describe("a server that does not serve", () => {
     },
   );
 
-  it("those that work all the same", () => {
+  it("only the listed commands work without a serving server", () => {
     const without = Object.keys(ADMIN_COMMANDS).filter((name) => !ADMIN_COMMANDS[name]!.needsServer);
     expect(without).toEqual([
       "client_limits",
@@ -425,7 +425,7 @@ describe("transfer_leadership", () => {
   it.each([
     ["", undefined],
     ['{"server_id": 2}', 2],
-  ])("takes the body %j", async (payload, id) => {
+  ])("accepts the body %j", async (payload, id) => {
     expect((await post(payload)).json()).toMatchObject({
       outcome: "handedOver",
       leader_id: id ?? 1,
@@ -460,7 +460,7 @@ describe("shed_connections", () => {
       headers: { "content-type": "application/json", ...(authorization ? { authorization } : {}) },
     });
 
-  it("closes the share that was asked for", async () => {
+  it("closes the requested percentage of connections", async () => {
     const response = await post('{"percentage":50}', "digest admin:secret");
     expect(response.statusCode).toBe(200);
     expect(response.body).toBe(
@@ -491,14 +491,14 @@ describe("shed_connections", () => {
     ['{"percentage":101}', "Percentage must be between 0 and 100"],
     ['{"percentage":-1}', "Percentage must be between 0 and 100"],
     ['{"percentage":"101"}', "Percentage must be between 0 and 100"],
-  ])("refuses %j", async (payload, error) => {
+  ])("rejects %j", async (payload, error) => {
     const response = await post(payload, "ip");
     expect(response.statusCode).toBe(400);
     expect(response.json()).toEqual({ error, command: "shed_connections" });
     expect(view.calls).toEqual(["authorize 31 /"]);
   });
 
-  it("refuses what is not JSON", async () => {
+  it("rejects a body that is not JSON", async () => {
     const response = await post("{", "ip");
     expect(response.statusCode).toBe(400);
     expect(response.json().error).toMatch(/^Invalid JSON or failed to read request body: /);
@@ -509,7 +509,7 @@ describe("shed_connections", () => {
     ["unauthorized", "digest a:b", 403, "Not authorized"],
     ["authorized", undefined, 401, "Auth info is missing for the command"],
     ["authorized", "digest a b", 401, "Not authenticated"],
-  ] as const)("answers a caller who is %s with %s", async (result, header, status, error) => {
+  ] as const)("responds to a caller who is %s with %s", async (result, header, status, error) => {
     view.authorization = result;
     const response = await post('{"percentage":50}', header);
     expect(response.statusCode).toBe(status);

@@ -101,7 +101,7 @@ describe("paths and methods", () => {
     expect(response.json()).toEqual({ error: `Not found: ${url}; the commands are below /commands` });
   });
 
-  it("the command URL can be another one, and even the root", async () => {
+  it("the command URL is configurable, and can be the root", async () => {
     const other = await makeApp({ commandUrl: "/zk/admin" });
     expect((await other.inject("/zk/admin/ruok")).json()).toEqual({ command: "ruok", error: null });
     expect((await other.inject("/zk/admin")).body).toContain('<a href="/zk/admin/ruok">ruok</a>');
@@ -111,7 +111,7 @@ describe("paths and methods", () => {
     expect((await root.inject("/")).body).toContain('<a href="/ruok">ruok</a>');
   });
 
-  it("POST to a GET command and GET to a POST command are answered with 405 and the right method", async () => {
+  it("POST to a GET command and GET to a POST command return 405 and the allowed method", async () => {
     const app = await makeApp();
     const post = await app.inject({ method: "POST", url: "/commands/cons" });
     expect([post.statusCode, post.headers.allow]).toEqual([405, "GET"]);
@@ -128,7 +128,7 @@ describe("paths and methods", () => {
     ["PATCH", 405],
     ["TRACE", 403],
     ["OPTIONS", 200],
-  ] as const)("%s is answered with %i", async (method, status) => {
+  ] as const)("%s returns %i", async (method, status) => {
     const { port } = await start();
     const answer = await exchange(
       port,
@@ -139,7 +139,7 @@ describe("paths and methods", () => {
     expect(view.calls).toEqual([]);
   });
 
-  it("HEAD tells the length and sends no body", async () => {
+  it("HEAD returns the length and no body", async () => {
     const app = await makeApp();
     const response = await app.inject({ method: "HEAD", url: "/commands/ruok" });
     expect(response.statusCode).toBe(200);
@@ -147,14 +147,14 @@ describe("paths and methods", () => {
     expect(response.body).toBe("");
   });
 
-  it("a bad percent-encoding is answered with 400", async () => {
+  it("a bad percent-encoding returns 400", async () => {
     const app = await makeApp();
     const response = await app.inject({ method: "GET", url: "/commands/%zz" });
     expect(response.statusCode).toBe(400);
     expect(response.headers["content-type"]).toBe("application/json");
   });
 
-  it("takes the caller's address from X-Forwarded-For only if told to", async () => {
+  it("takes the caller's address from X-Forwarded-For only if configured to", async () => {
     const headers = { authorization: "ip", "x-forwarded-for": "10.1.2.3, 10.9.9.9" };
     for (const trustsForwardedFor of [false, true]) {
       const app = await makeApp({ trustsForwardedFor });
@@ -164,8 +164,8 @@ describe("paths and methods", () => {
   });
 });
 
-describe("failures inside", () => {
-  it("are answered with 500 without details, and logged", async () => {
+describe("internal errors", () => {
+  it("return 500 without details, and are logged", async () => {
     view.directorySizes = () => Promise.reject(new Error("EIO: secret path"));
     const app = await makeApp();
     const response = await app.inject("/commands/dirs");
@@ -183,14 +183,14 @@ describe("limits", () => {
     slowCheckIntervalMs: 10,
   };
 
-  it("headers that do not end are answered with 408 and the connection is closed", async () => {
+  it("incomplete headers time out with 408, and the connection is closed", async () => {
     const { port } = await start({ limits });
     expect(await exchange(port, "GET /commands/ruok HTTP/1.1\r\nHost: x\r\nX-Slow: ")).toMatch(
       /^HTTP\/1\.1 408 /,
     );
   });
 
-  it("a body that does not end is answered with 408 and the connection is closed", async () => {
+  it("an incomplete body times out with 408, and the connection is closed", async () => {
     const { port } = await start({ limits });
     const head =
       "POST /commands/shed HTTP/1.1\r\nHost: x\r\nAuthorization: ip\r\nContent-Length: 20\r\n\r\n{";
@@ -198,19 +198,19 @@ describe("limits", () => {
     expect(view.calls).toEqual([]);
   });
 
-  it("a connection that says nothing is closed after the idle timeout", async () => {
+  it("a connection that sends nothing is closed after the idle timeout", async () => {
     const { port } = await start({ idleTimeoutMs: 30 });
     expect(await exchange(port, "")).toBe("");
   });
 
-  it("a query longer than the header limit is answered with 431", async () => {
+  it("a query longer than the header limit returns 431", async () => {
     const { port } = await start();
     const query = "x".repeat(ADMIN_LIMITS_DEFAULT.headerBytesMax);
     const answer = await exchange(port, `GET /commands/stmk?traceMask=${query} HTTP/1.1\r\nHost: x\r\n\r\n`);
     expect(answer).toMatch(/^HTTP\/1\.1 431 /);
   });
 
-  it("a body longer than the body limit is answered with 413", async () => {
+  it("a body longer than the body limit returns 413", async () => {
     const app = await makeApp();
     const payload = `{"percentage":1${" ".repeat(ADMIN_LIMITS_DEFAULT.bodyBytesMax)}}`;
     const response = await app.inject({ method: "POST", url: "/commands/shed", payload });
@@ -228,14 +228,14 @@ describe("limits", () => {
     first.destroy();
   });
 
-  it("bytes that are not HTTP are answered with 400", async () => {
+  it("bytes that are not HTTP return 400", async () => {
     const { port } = await start();
     expect(await exchange(port, "\u0000\u0001\u0002 nonsense\r\n\r\n")).toMatch(/^HTTP\/1\.1 400 /);
   });
 });
 
-describe("long answers", () => {
-  it("are streamed over many turns, whole, while others are served in between", async () => {
+describe("long responses", () => {
+  it("are streamed completely over many turns, while other requests are served in between", async () => {
     const count = 20_000;
     view.watchesByPath = () =>
       Array.from({ length: count }, (_, i) => ({ path: `/app/node-${i}`, sessionIds: [] }));
@@ -260,7 +260,7 @@ describe("long answers", () => {
     expect(turns).toBeGreaterThan(30);
   });
 
-  it("are not made any further once the client is gone", async () => {
+  it("are no longer generated once the client has disconnected", async () => {
     let made = 0;
     let end = () => {};
     const ended = new Promise<void>((resolve) => {
@@ -286,7 +286,7 @@ describe("long answers", () => {
 });
 
 describe("starting and stopping", () => {
-  it("takes 0.0.0.0 for every address, IPv6 included, where there is IPv6", () => {
+  it("treats 0.0.0.0 as all addresses, including IPv6 where available", () => {
     const address = (family: "IPv4" | "IPv6") =>
       ({ address: "", netmask: "", mac: "", internal: true, cidr: null, scopeid: 0, family }) as const;
     const both = { lo: [address("IPv4"), address("IPv6")] };
@@ -295,14 +295,14 @@ describe("starting and stopping", () => {
     expect(addressToBind("127.0.0.1", both)).toBe("127.0.0.1");
   });
 
-  it("says where it listens", async () => {
+  it("logs the address that it listens on", async () => {
     const { port } = await start();
     expect(log.lines).toEqual([
       `info Started AdminServer on address 127.0.0.1, port ${port} and command URL /commands`,
     ]);
   });
 
-  it("rejects when the port is in use, and says what to do", async () => {
+  it("rejects with advice when the port is in use", async () => {
     const blocker = createServer();
     await new Promise<void>((resolve) => blocker.listen(0, "127.0.0.1", resolve));
     closers.push(() => new Promise((resolve) => blocker.close(resolve)));
@@ -348,7 +348,7 @@ it("an authorised restore may take longer to upload than any other request", asy
     started = resolve;
     socket.write(`${head}Connection: close\r\nAuthorization: ip\r\n\r\na`);
   });
-  // This request starts later, and its connection is closed when its time is up.
+  // This request starts later, and its connection is closed when it times out.
   expect(await exchange(port, `${head}\r\na`)).toContain("401");
   socket.write("b");
   expect([await textOf(socket), uploaded]).toEqual([expect.stringContaining("200 OK"), "ab"]);

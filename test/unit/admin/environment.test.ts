@@ -11,7 +11,7 @@ describe("environment", () => {
     expect(environment.map(([key]) => key)).toEqual(keys.split(" "));
   });
 
-  it("has a value of one line for each", () => {
+  it("has a single-line value for each key", () => {
     for (const [key, value] of environment) expect(value, key).toMatch(/^.+$/);
     for (const [key, value] of environment.slice(-3)) expect(value, key).toMatch(/^\d+MB$/);
     expect(Object.fromEntries(environment)["zookeeper.version"]).toBe("1.2.3-x, built on y");

@@ -57,7 +57,7 @@ export const CONNECTION_A: ConnectionInfo = {
   maxLatencyMs: 12,
 };
 
-/** The connection that asks: it has no session, and its socket is only written to. */
+/** The requesting connection: it has no session, and its socket is only written to. */
 export const CONNECTION_ASKING: ConnectionInfo = {
   ...CONNECTION_B,
   remotePort: 52208,
@@ -89,13 +89,13 @@ export const CONNECTION_RESET: ConnectionInfo = {
   maxLatencyMs: 0,
 };
 
-/** A server of plain fields: a test sets what it needs and reads what was done to it. */
+/** A fake server with plain fields: a test sets what it needs and inspects the recorded calls. */
 export class FakeAdminView implements AdminView {
   serving = true;
   state: ServerState = "standalone";
   quorumView: QuorumStatus | null = null;
   clients: readonly ConnectionInfo[] = [CONNECTION_B, CONNECTION_ASKING, CONNECTION_A];
-  /** What was done, in order. */
+  /** The recorded calls, in order. */
   readonly calls: string[] = [];
   authorization: AuthorizationResult = "authorized";
   caller: AdminCredential | null = null;
@@ -270,7 +270,7 @@ export function quorumView(calls: string[]): QuorumStatus {
   };
 }
 
-/** Keeps what is logged. */
+/** Records log messages. */
 export class FakeLog implements Log {
   readonly lines: string[] = [];
   debug = (_fields: object, message: string) => void this.lines.push(`debug ${message}`);

@@ -27,7 +27,7 @@ async function run(
 }
 
 describe("recognition by the first four bytes", () => {
-  it("knows Apache's words, and only those", () => {
+  it("recognises Apache's four-letter words, and only those", () => {
     expect(Object.keys(FOUR_LETTER_WORDS).sort()).toEqual(WORDS);
     for (const word of WORDS) expect(fourLetterWordOf(Buffer.from(word).readInt32BE())).toBe(word);
     for (const text of ["RUOK", "xxxx", "rouk", "\0\0\0\x2d"]) {
@@ -35,18 +35,18 @@ describe("recognition by the first four bytes", () => {
     }
   });
 
-  it("knows the sequence by which telnet closes", () => {
+  it("recognises telnet's close sequence", () => {
     expect(fourLetterWordOf(Buffer.from("fff4fffd", "hex").readInt32BE())).toBe(TELNET_CLOSE);
   });
 
-  it("no word can be the length of a frame that is accepted", () => {
+  it("no four-letter word is also a valid frame length", () => {
     const juteMaxBuffer = 0xfffff;
     for (const word of WORDS) expect(Buffer.from(word).readInt32BE()).toBeGreaterThan(juteMaxBuffer);
   });
 });
 
 describe("whitelist", () => {
-  it("by default only srvr", () => {
+  it("allows only srvr by default", () => {
     expect([...whitelistOf([], false)]).toEqual(["srvr"]);
   });
 
@@ -54,15 +54,15 @@ describe("whitelist", () => {
     expect([...whitelistOf([], true)].sort()).toEqual(["isro", "srvr"]);
   });
 
-  it("trims blanks and ignores empty entries", () => {
+  it("trims whitespace and ignores empty entries", () => {
     expect([...whitelistOf([" ruok", "stat ", ""], false)].sort()).toEqual(["ruok", "srvr", "stat"]);
   });
 
-  it("a star means every word, also among others", () => {
+  it("a star allows every four-letter word, even in a list", () => {
     for (const word of WORDS) expect(whitelistOf(["ruok", " * "], false).has(word)).toBe(true);
   });
 
-  it("refuses the others with one line, also while not serving, and without their argument", async () => {
+  it("rejects other commands with one line, even while not serving, and without reading their argument", async () => {
     const view = new FakeAdminView();
     view.serving = false;
     const whitelist = whitelistOf([], false);
@@ -75,26 +75,26 @@ describe("whitelist", () => {
     expect(view.mask.toNumber()).toBe(306);
   });
 
-  it("refuses telnet's sequence like a word; with a star it does nothing", async () => {
+  it("rejects telnet's sequence like a command, and ignores it with a star", async () => {
     const rejection = "telnet close is not executed because it is not in the whitelist.\n";
     expect(await run(TELNET_CLOSE, whitelistOf([], false))).toBe(rejection);
     expect(await run(TELNET_CLOSE, whitelistOf(["*"], false))).toBe("");
   });
 
-  it("a listed name that is no word does nothing", async () => {
+  it("a listed name that is not a four-letter word has no effect", async () => {
     expect(await run("constructor", whitelistOf(["constructor"], false))).toBe("");
     expect(argumentBytesOf("constructor", whitelistOf(["constructor"], false))).toBe(0);
   });
 });
 
 describe("arguments", () => {
-  it("only stmk has some", () => {
+  it("only stmk takes an argument", () => {
     const whitelist = whitelistOf(["*"], false);
     for (const word of WORDS) expect(argumentBytesOf(word, whitelist)).toBe(word === "stmk" ? 8 : 0);
   });
 });
 
-describe("long answers", () => {
+describe("long responses", () => {
   const watchesOf = (count: number) =>
     function* () {
       for (let i = 0; i < count; i++) yield { path: `/app/node-${i}`, sessionIds: [] };

@@ -35,7 +35,7 @@ describe("doubles as Java prints them", () => {
 });
 
 describe("dates as Java prints them", () => {
-  it("have Java's order of parts and two digits each", () => {
+  it("have Java's field order and two digits per field", () => {
     expect(javaDate(Date.UTC(2026, 0, 2, 3, 4, 5))).toMatch(
       /^(Thu|Fri|Sat) Jan 0[1-3] \d\d:\d\d:05 [A-Za-z0-9:+-]+ 2026$/,
     );
@@ -46,7 +46,7 @@ describe("dates as Java prints them", () => {
 
   it.each([
     ["UTC", "UTC", "UTC"],
-    // Node takes these for UTC and Europe/Brussels.
+    // Node treats these as UTC and Europe/Brussels.
     ["GMT", "GMT", "GMT"],
     ["MET", "MET", "MEST"],
     ["Europe/London", "GMT", "BST"],

@@ -44,7 +44,7 @@ describe("taking backups", () => {
     }
   });
 
-  test("a number between two epochs is refused, unless it is the start of the later one", async () => {
+  test("a zxid between two epochs is rejected, unless it is the start of the later one", async () => {
     const { source, archive, take } = await threeBackups();
     await take({}, source.write(60));
     const next = source.past.findIndex(({ zxid }, at) => at > 9 && zxid % 2 ** 32 === 1);
@@ -85,17 +85,20 @@ describe("taking backups", () => {
     );
   });
 
-  test.each([false, true])("two at once lose no acknowledged backup (one file: %s)", async (isOneFile) => {
-    const { source, archive, take } = await threeBackups({ isOneFile });
-    source.write(2);
-    const results = await Promise.allSettled([take(), take()]);
-    await take({}, source.write(2));
-    const catalog = await verifyBackups(archive);
-    expect(catalog.every(isReadable)).toBe(true);
-    expect(catalog).toEqual(
-      expect.arrayContaining(results.flatMap((result) => ("value" in result ? result.value.added : []))),
-    );
-  });
+  test.each([false, true])(
+    "two concurrent runs lose no acknowledged backup (one file: %s)",
+    async (isOneFile) => {
+      const { source, archive, take } = await threeBackups({ isOneFile });
+      source.write(2);
+      const results = await Promise.allSettled([take(), take()]);
+      await take({}, source.write(2));
+      const catalog = await verifyBackups(archive);
+      expect(catalog.every(isReadable)).toBe(true);
+      expect(catalog).toEqual(
+        expect.arrayContaining(results.flatMap((result) => ("value" in result ? result.value.added : []))),
+      );
+    },
+  );
 
   test("a backup that does not restore to its source is withdrawn, and nothing old is removed", async () => {
     const { disk, source, take, paths } = await threeBackups();
@@ -113,7 +116,7 @@ describe("taking backups", () => {
       "a server that was set back and went on",
       () => sourceOf(1).write(4).write(60, createPrng(5)),
     ],
-  ])("refuses as %s: %s", async (kind, _what, other) => {
+  ])("rejects as %s: %s", async (kind, _what, other) => {
     const { disk, take, paths } = await threeBackups();
     await expect(take({ keepCount: 1 }, other())).rejects.toMatchObject(rejection(kind, kind));
     expect(disk.paths()).toEqual(paths);
@@ -136,13 +139,13 @@ describe("retention keeps the good backups", () => {
     expect(disk.paths()).toEqual(paths);
   });
 
-  test("in the run that finds another history", async () => {
+  test("in the run that finds a different history", async () => {
     const { take } = await threeBackups();
     const other = sourceOf(1).write(4).write(60, createPrng(5));
     expect((await take({ isFull: true, keepCount: 1 }, other)).removed).toEqual([]);
   });
 
-  test.each([0, -1])("if a newer full backup is cut at byte %i", async (end) => {
+  test.each([0, -1])("if a newer full backup is truncated at byte %i", async (end) => {
     const { disk, source, take, paths } = await threeBackups();
     const path = `/b/${(await take({ isFull: true })).added[0]!.name}`;
     disk.put(path, disk.get(path)!.subarray(0, end));
@@ -164,7 +167,7 @@ describe("retention keeps the good backups", () => {
     expect(ages).toEqual([28, 26, 24, 22, 20, 18, 16, 14, 12, 10, 8, 6, 4, 2, 0]);
   });
 
-  test("if an old series reaches into the period", async () => {
+  test("if an old series extends into the period", async () => {
     const { source, take } = await threeBackups();
     const policy = { keepCount: 2, fullIntervalMs: 10_000 };
     await take(policy, source.write(30));
@@ -178,7 +181,7 @@ describe("damage", () => {
     ["plain", {}],
     ["encrypted", { password: PASSWORD }],
     ["one file", { isOneFile: true }],
-  ])("changed bytes and cuts are refused by name: %s", async (_what, options) => {
+  ])("corruption and truncation are rejected with the part's name: %s", async (_what, options) => {
     const { disk, archive, paths } = await threeBackups(options);
     const path = paths.at(-1)!;
     const whole = disk.get(path)!;
@@ -193,7 +196,7 @@ describe("damage", () => {
     }
   });
 
-  test("a missing part spoils only what follows it, and the next backup is a full one", async () => {
+  test("a missing part invalidates only the later parts, and the next backup is a full one", async () => {
     const { disk, source, archive, take, paths } = await threeBackups();
     await disk.remove(paths[1]);
     await expect(restoreBackup(archive)).rejects.toMatchObject(rejection("missing", paths[1]));
@@ -203,7 +206,7 @@ describe("damage", () => {
     expect((await verifyBackups(archive)).map(isReadable)).toEqual([true, false, true]);
   });
 
-  test("a part under another name, and a newer format, are refused", async () => {
+  test("a renamed part and a newer format are rejected", async () => {
     const { disk, archive, paths } = await threeBackups();
     const bytes = Buffer.from(disk.get(paths[1])!);
     disk.put(paths[2], bytes);
@@ -224,7 +227,7 @@ describe("damage", () => {
   });
 });
 
-test("an encrypted backup shows nothing and needs its password, and a plain one cannot stand in for it", async () => {
+test("an encrypted backup reveals nothing, needs its password, and cannot be replaced by an unencrypted one", async () => {
   const [secret, plain] = [await threeBackups({ password: PASSWORD }), await threeBackups()];
   expect(
     [secret, plain].map(({ disk, paths }) => Buffer.from(disk.get(paths[0])!).includes("znodes")),

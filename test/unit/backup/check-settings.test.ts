@@ -6,7 +6,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { checkStart } from "../../../src/server/startup/check-start.ts";
 
-it("backup.fullInterval may be longer than a timer can wait", () => {
+it("backup.fullInterval may exceed the maximum timer delay", () => {
   const config = configFromEntries({ dataDir: "/data", clientPort: "2181", "backup.fullInterval": "30d" });
   expect(config.backup.fullIntervalMs).toBe(30 * 24 * 3_600_000);
 });

@@ -102,7 +102,7 @@ const DAMAGE: [what: string, finding: string, cause: (files: Directory) => unkno
 ];
 
 describe.each([false, true])("a damaged directory (after a backup: %s)", (hasBackup) => {
-  test.each(DAMAGE)("is refused or saved as partial: %s", async (_what, finding, cause) => {
+  test.each(DAMAGE)("is rejected or saved as partial: %s", async (_what, finding, cause) => {
     const files = await directory({ hasBackup });
     const { backup, run, stored } = files;
     const before = stored();
@@ -123,13 +123,13 @@ describe.each([false, true])("a damaged directory (after a backup: %s)", (hasBac
   });
 });
 
-test("a directory without a readable snapshot is refused even as partial", async () => {
+test("a directory without a readable snapshot is rejected even as partial", async () => {
   const { backup, change } = await directory();
   change("snapshot.0", (bytes) => bytes.subarray(0, 50));
   expect(await backup({ allowPartial: true })).toMatch(/^exit 1.*snapshot.0 is broken/s);
 });
 
-test("a finding of any length fits into a partial backup", async () => {
+test("a partial backup succeeds however long its damage report is", async () => {
   const { backup, change, run } = await directory();
   for (let count = 10; count < 99; count++) change(`snapshot.4000000${count}`, () => Buffer.alloc(20));
   change(LAST, flipBit);
@@ -161,7 +161,7 @@ describe("a backup is complete", () => {
     expect(await backup()).toMatch(/^exit 0.*incomplete write.*holds 63 znodes/s);
   });
 
-  test("if the log makes up for an unreadable snapshot", async () => {
+  test("if the log compensates for an unreadable snapshot", async () => {
     const { backup, change, history, disk } = await directory();
     history.snapshot().store(disk);
     change("snapshot.300000014", flipBit);
@@ -169,7 +169,7 @@ describe("a backup is complete", () => {
   });
 
   test.each([zeroSector, flipBit, keepRecords(9)])(
-    "if a snapshot makes up for a damaged log (%#)",
+    "if a snapshot compensates for a damaged log (%#)",
     async (edit) => {
       const { backup, change, history, disk } = await directory({ hasBackup: true });
       history.snapshot().log(1).store(disk);

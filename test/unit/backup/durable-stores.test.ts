@@ -10,14 +10,14 @@ async function* chunksOf(count: number, bytes: number) {
   for (let index = 0; index < count; index++) yield chunk;
 }
 
-test("a backup file is there after a power failure", async () => {
+test("a backup file survives a power failure", async () => {
   const disk = newDisk();
   await new FileStore(disk, createPrng(1), "/backups/all").write("part", chunksOf(2, 5));
   const store = new FileStore(disk.reboot("lost"), createPrng(1), "/backups/all");
   expect(await store.list()).toMatchObject([{ name: "part", bytes: 10 }]);
 });
 
-test("a removed part stays away after a power failure", async () => {
+test("a removed part does not reappear after a power failure", async () => {
   const disk = newDisk();
   const store = directoryStore(disk, "/backups");
   for (const name of ["old", "new"]) await store.write(name, chunksOf(1, 5));
@@ -25,7 +25,7 @@ test("a removed part stays away after a power failure", async () => {
   expect(disk.reboot("lost").paths()).toEqual(["/backups/new"]);
 });
 
-// The virtual disk never loses a directory, so this test looks at the calls.
+// The virtual disk never loses a directory, so this test checks the calls.
 test("each new directory is synced into its parent", async () => {
   const { disk, calls } = traced(newDisk());
   await makeDurableDirectory(disk, "/a/b");

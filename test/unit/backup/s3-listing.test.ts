@@ -18,7 +18,7 @@ it.each<[string, Page]>([
   ["has no valid size", { Contents: [{ Key: `zk/${PART}` }] }],
   ["is incomplete", { IsTruncated: true }],
   ["repeats a page", { IsTruncated: true, NextContinuationToken: "a" }],
-])("refuses a listing that %s", async (words, page) => {
+])("rejects a listing that %s", async (words, page) => {
   await expect(listPages([page])).rejects.toMatchObject({
     kind: "unreachable",
     message: expect.stringContaining(`s3://bucket/zk/: the listing ${words}`),

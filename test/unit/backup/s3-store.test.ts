@@ -122,7 +122,7 @@ describe.each([
     expect((await take({ keepCount: 2 })).removed).toEqual([names[1], names[0]]);
   });
 
-  test("in the newest series is never passed over by a restore, and leads to a full backup", async () => {
+  test("in the newest series is never skipped by a restore, and leads to a full backup", async () => {
     const { bucket, archive, take, run, names } = await threeSeries();
     bucket.getErrors.set(names[4]!, error);
     await expect(restoreBackup(archive)).rejects.toThrow(`${names[4]} is ${kind}`);
@@ -131,26 +131,26 @@ describe.each([
   });
 });
 
-test("an archived series stays for the period of the retention", async () => {
+test("an archived series is kept for the retention period", async () => {
   const { bucket, take, names } = await threeSeries();
   for (const name of names.slice(0, 2)) bucket.getErrors.set(name, s3Error("InvalidObjectState", 403));
   expect((await take({ keepCount: 2, fullIntervalMs: 60_000 })).removed).toEqual([]);
 });
 
-test("any other failure to read a part ends the command, and names the object", async () => {
+test("any other failure to read a part fails the command, and names the object", async () => {
   const { bucket, archive, names } = await threeSeries();
   bucket.getErrors.set(names[0]!, s3Error("InternalError", 500));
   await expect(archive.catalog()).rejects.toThrow(`s3://bucket/${names[0]}: getObject failed`);
 });
 
 describe("Object Lock", () => {
-  test("each piece of a large upload has its checksum", async () => {
+  test("each chunk of a large upload has a checksum", async () => {
     const bucket = new Bucket();
     await bucket.store.write("large", Readable.from([Buffer.alloc(9_000_000, 1)]));
     expect(bucket.objects.get("large")?.length).toBe(9_000_000);
   });
 
-  test("a locked part spares its series, and is removed by a later backup", async () => {
+  test("a locked part keeps its series from being removed until a later backup", async () => {
     const { bucket, archive, take, names } = await threeSeries();
     bucket.locked.add(names[3]!);
     expect(await take({ keepCount: 1 })).toMatchObject({
@@ -170,7 +170,7 @@ describe("Object Lock", () => {
   });
 });
 
-describe("a broken download", () => {
+describe("an interrupted download", () => {
   const BYTES = Buffer.from(createPrng(1).bytes(1000));
   const bucketWith = (settings: Partial<Bucket>) => {
     const bucket = Object.assign(new Bucket(), settings);
@@ -178,7 +178,7 @@ describe("a broken download", () => {
     return bucket;
   };
 
-  test("resumes at the next byte of the same object for as long as it advances", async () => {
+  test("resumes at the next byte of the same object as long as it makes progress", async () => {
     const bucket = bucketWith({ cuts: [100, 0, 0, 200, 0, 700] });
     expect(await buffer(bucket.store.read("part"))).toEqual(BYTES);
     expect(bucket.gets.slice(1).map(({ Range, IfMatch }) => [Range, IfMatch])).toEqual(

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { inParallel } from "../../../src/base/concurrency.ts";
 
-it("keeps the limit, and returns the results in the order of the items", async () => {
+it("respects the limit, and returns the results in the order of the items", async () => {
   let [running, peak] = [0, 0];
   const task = async (turns: number): Promise<number> => {
     peak = Math.max(peak, ++running);

@@ -36,7 +36,7 @@ describe("a zero byte", () => {
     ["on both sides", Buffer.from("a\0\0b")],
     ["in a file of odd length", Buffer.from("ab\0")],
     ["among many letters", Buffer.from("a\0bcdefghij")],
-  ])("%s is no sign of UTF-16", (_name, bytes) => {
+  ])("%s does not indicate UTF-16", (_name, bytes) => {
     expect(decodeFile(bytes)).toEqual({ text: bytes.toString("latin1"), encoding: "utf8" });
   });
 });
@@ -52,12 +52,12 @@ test.each([
   expect(firstLine(Buffer.from(text, "utf16le"))).toBe(line);
 });
 
-test("a line in another encoding than the rest does not change the rest", () => {
+test("a line in a different encoding does not affect the other lines", () => {
   const mixed = Buffer.concat([Buffer.from("a=dépôt ✓\n"), Buffer.from("b=é\n", "latin1")]);
   expect(decodeFile(mixed)).toEqual({ text: "a=dépôt ✓\nb=é\n", encoding: "utf8" });
 });
 
-test("what Windows calls ANSI has quotes and the euro where ISO-8859-1 has control characters", () => {
+test("Windows-1252 has quotes and the euro sign where ISO-8859-1 has control characters", () => {
   expect(decodeFile(Buffer.from([0x93, 0x80, 0xe9, 0x94]))).toEqual({ text: "“€é”", encoding: "utf8" });
 });
 
@@ -83,12 +83,12 @@ describe("lines of a stream", () => {
     }
   });
 
-  test("a mark alone is none", () => {
+  test("a byte order mark alone is not a line", () => {
     const reader = new TextLines();
     expect([...reader.push(Buffer.from("\ufeff")), ...reader.end()]).toEqual([]);
   });
 
-  test("come as soon as they are complete", () => {
+  test("are returned as soon as they are complete", () => {
     const reader = new TextLines();
     expect(reader.push(Buffer.from("ls"))).toEqual([]);
     expect(reader.push(Buffer.from(" /\r"))).toEqual(["ls /"]);

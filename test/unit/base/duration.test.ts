@@ -42,7 +42,7 @@ it("Apache's purge interval keeps Apache's grammar", () => {
   expect(() => configWith({ "autopurge.purgeInterval": "1w" })).toThrow("Illegal time interval suffix");
 });
 
-it("a flag in seconds takes any duration of whole seconds", () => {
+it("a flag in seconds accepts any duration of whole seconds", () => {
   expect(["90", "1.5m", "500ms", "soon"].map((text) => parseWholeUnits(text, 1000))).toEqual([
     90,
     90,

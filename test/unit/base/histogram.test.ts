@@ -53,13 +53,13 @@ describe("histogram", () => {
     }
   });
 
-  it("keeps what does not fit at its ends", () => {
+  it("clamps values that are out of range", () => {
     expect(histogramOf([-5]).quantiles([0.5])).toEqual([0]);
     expect(histogramOf([2 ** 50]).quantiles([0.5])[0]).toBeGreaterThan(2 ** 31);
     expect(histogramOf([3.9]).quantiles([0.5])).toEqual([3]);
   });
 
-  it("forgets when it is reset", () => {
+  it("is empty after a reset", () => {
     const histogram = histogramOf([100, 200]);
     histogram.reset();
     expect(histogram.total).toBe(0);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { commentsOf, withoutDefault } from "../../docs/option-table.ts";
 
-it("the comment in front of an option is its meaning in the manual", () => {
+it("the comment before an option is its description in the manual", () => {
   const lock = [
     'import { integer } from "../base/arguments/index.ts";',
     'import { HOLD } from "./hold.ts";',
@@ -38,7 +38,7 @@ it("the comment in front of an option is its meaning in the manual", () => {
   ]);
 });
 
-it("a default that the comment tells is left to its column, and has to be true", () => {
+it("a default in the comment is removed from the description, and must match the real default", () => {
   const row = { name: "size", fallback: "5" };
   expect(withoutDefault("How many. Default: 5.", row)).toBe("How many.");
   expect(withoutDefault("How many.", row)).toBe("How many.");

@@ -13,11 +13,11 @@ it.each([
   ["console's formats", format("%s %o %O %j", secret, secret, holder, holder)],
   ["its own fields", JSON.stringify([Object.entries(secret), { ...secret }])],
   ["an error's cause", inspect(new Error("failed", { cause: holder }))],
-])("does not show in %s", (_where, text) => {
+])("does not appear in %s", (_where, text) => {
   expect(text).not.toContain("sesame");
 });
 
-it("is there for who uses it", () => {
+it("is available to the code that needs it", () => {
   expect(secret.reveal()).toBe("open sesame");
   expect(JSON.stringify(holder)).toBe('{"password":"***","list":["***"]}');
 });

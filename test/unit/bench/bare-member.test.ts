@@ -5,7 +5,7 @@ import { FrameCutter } from "../../../bench/load/frame-cutter.ts";
 
 const IDS = [0, 1, LEADER];
 
-/** Three members whose disks finish a write only when they are told to. Their packets arrive in small pieces. */
+/** Three members whose disks complete a write only when the test triggers it. Their packets arrive in small chunks. */
 function ensemble() {
   const disks = IDS.map(() => ({ text: "", finish() {} }));
   const socketTo = (id: number) => {
@@ -31,7 +31,7 @@ async function deliverAll(): Promise<void> {
 }
 
 it.each(IDS.flatMap((origin) => IDS.map((first) => [origin, first] as const)))(
-  "bare server %i answers a write when two disks have it, and disk %i is the first",
+  "bare server %i replies to a write when two disks have it, and disk %i is the first",
   async (origin, first) => {
     const { members, disks } = ensemble();
     for (const text of ["one", "two"]) {

@@ -6,7 +6,7 @@ import { planTemplates } from "../../../bench/load/plans.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { until } from "../../support/until.ts";
 
-/** A failover must not be counted as over before a write sent behind it was acknowledged, in the session of before. */
+/** A failover counts as complete only when a write sent after it is acknowledged in the same session. */
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -42,12 +42,12 @@ function reply(xid: number, zxid: number, err: number): Buffer {
 
 interface FakeServer {
   readonly port: number;
-  /** Payloads of the ConnectRequests that came. */
+  /** Payloads of the received ConnectRequests. */
   readonly requests: Buffer[];
   readonly sockets: Socket[];
 }
 
-/** Answers `answers` requests of each connection, with zxids from `firstZxid` on. */
+/** Replies to the first `answers` requests of each connection, with zxids from `firstZxid` on. */
 async function serve(
   firstZxid: number,
   answers: number,
@@ -76,7 +76,7 @@ async function serve(
   return fake;
 }
 
-/** A connection to `port` that keeps 2 in flight, and what it tells. */
+/** A connection to `port` that keeps 2 requests in flight, and the events that it reports. */
 function load(port: number, survivors: readonly number[]) {
   let connection: FailoverConnection | undefined;
   const told = new Promise<string>((resolve) => {
@@ -93,7 +93,7 @@ async function replies(connection: FailoverConnection, count: number): Promise<v
 }
 
 describe("a connection that outlives its leader", () => {
-  it("goes on elsewhere with its session, and knows which writes are uncertain", async () => {
+  it("resumes its session on another server, and tracks which writes are uncertain", async () => {
     const first = await serve(100, 5);
     const second = await serve(200, 1000);
     const { connection, told } = load(first.port, [second.port]);
@@ -112,12 +112,12 @@ describe("a connection that outlives its leader", () => {
     expect(connection.acknowledged).toBeGreaterThan(5);
   });
 
-  it("does not take the acknowledgement of a write from before the kill for service", async () => {
+  it("does not count the acknowledgement of a write from before the kill as restored service", async () => {
     const server = await serve(100, 5);
     const { connection, told } = load(server.port, [server.port]);
     await replies(connection, 5);
     connection.killed();
-    // The answers to the two that are in flight.
+    // The replies to the two requests in flight.
     server.sockets[0]!.write(Buffer.concat([reply(6, 105, 0), reply(7, 106, 0)]));
     await replies(connection, 7);
     expect(await Promise.race([told, "nothing yet"])).toBe("nothing yet");
@@ -134,7 +134,7 @@ describe("a connection that outlives its leader", () => {
     connection.close();
   });
 
-  it("fails when it is lost before anybody was killed", async () => {
+  it("fails if it is lost before any server was killed", async () => {
     const server = await serve(100, 5);
     const { connection, told } = load(server.port, [server.port]);
     await replies(connection, 5);

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { GroupCommit } from "../../../bench/ceiling/group-commit.ts";
 
-it("the bare server answers a request only after the write that holds it", async () => {
+it("the bare server replies to a request only after the disk write that contains it", async () => {
   const writes: { bytes: Buffer; done: () => void }[] = [];
   const log = new GroupCommit((bytes, done) => writes.push({ bytes, done }));
   let answered = "";

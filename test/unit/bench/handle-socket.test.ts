@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { HandleSocket } from "../../../bench/load/handle-socket.ts";
 
-it("the load generator's socket keeps the order of more bytes than the kernel takes at once", async () => {
+it("the load generator's socket keeps bytes in order across partial writes", async () => {
   const server = createServer((peer) => peer.pipe(peer)).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

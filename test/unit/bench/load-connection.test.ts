@@ -13,7 +13,7 @@ import {
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 
-/** The load generator must not report throughput that no server gave: every wrong answer ends the run. */
+/** The load generator must not report throughput that the server did not deliver, so any wrong reply fails the run. */
 
 type Answer = (xid: number, index: number) => Buffer;
 
@@ -63,7 +63,9 @@ interface Outcome {
   readonly counters: LoadCounters;
 }
 
-/** Runs `depth` in flight until `replies` have come, then stops; resolves when all is drained or something failed. */
+/**
+ * Keeps `depth` requests in flight until `replies` replies have arrived. Resolves when all are drained or on a failure.
+ */
 async function run(
   templates: RequestTemplate[],
   answer: Answer,
@@ -104,7 +106,7 @@ const goodGet: Answer = (xid) => {
 const goodDelete: Answer = (xid, index) => reply(xid, index + 1, 0);
 
 describe("LoadConnection", () => {
-  it("counts every right reply and measures its duration", async () => {
+  it("counts every correct reply and measures its latency", async () => {
     const { error, counters } = await run(GET, goodGet, { depth: 8, replies: 100 });
     expect(error).toBeUndefined();
     expect(counters.replies).toBeGreaterThanOrEqual(100);
@@ -112,7 +114,7 @@ describe("LoadConnection", () => {
     expect(counters.histogram!.percentileUs(0.5)).toBeGreaterThan(0);
   });
 
-  it("ends after whole units", async () => {
+  it("stops only after complete units", async () => {
     const pair = [deleteTemplate("/a"), deleteTemplate("/b"), deleteTemplate("/c")];
     for (const depth of [1, 2, 4]) {
       const { error, counters } = await run(pair, goodDelete, { depth, unit: 3, replies: 10 });
@@ -148,12 +150,12 @@ describe("LoadConnection", () => {
     expect(error?.message).toMatch(message);
   });
 
-  it("fails when the session is refused", async () => {
+  it("fails when the session is rejected", async () => {
     const { error } = await run(GET, goodGet, { timeoutMs: 0 });
     expect(error?.message).toMatch(/refused a new session/);
   });
 
-  it("fails when the server hangs up", async () => {
+  it("fails when the server closes the connection", async () => {
     const refused = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
     servers.push(refused);
     await once(refused, "listening");
@@ -174,7 +176,7 @@ describe("plans", () => {
     expect(mix.reduce((sum, { sets }) => sum + sets, 0)).toBe(100);
   });
 
-  it("give every connection names of its own to create, and delete each at once", () => {
+  it("give every connection its own names to create, and delete each immediately", () => {
     const frames = [0, 1].flatMap((c) =>
       planTemplates("createDelete", c).map(({ frame }) => frame.toString("latin1")),
     );

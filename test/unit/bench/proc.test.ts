@@ -6,7 +6,7 @@ import {
   processMemory,
 } from "../../../bench/proc.ts";
 
-describe("what /proc tells about processes", () => {
+describe("process statistics from /proc", () => {
   it("counts the CPU time that this process has used", () => {
     const before = processCpuSeconds(process.pid);
     const busy = ownBusySeconds();
@@ -18,7 +18,7 @@ describe("what /proc tells about processes", () => {
     expect(ownBusySeconds()).toBeGreaterThan(busy);
   });
 
-  it("counts as other programs neither the kernel's threads nor our descendants", () => {
+  it("excludes kernel threads and our descendants from other programs", () => {
     const stat = (pid: number, parent: number, flags: number, ticks: string): [number, string] => [
       pid,
       `${pid} (a (b) c) S ${parent} 0 0 0 -1 ${flags} 0 0 0 0 ${ticks} 20 0`,
@@ -34,13 +34,13 @@ describe("what /proc tells about processes", () => {
     expect(otherProgramsSeconds(10, stats)).toBe(31);
   });
 
-  it("reads the resident set, now and at its highest", () => {
+  it("reads the current and the peak resident set size", () => {
     const { rssBytes, peakRssBytes } = processMemory(process.pid);
     expect(rssBytes).toBeGreaterThan(10_000_000);
     expect(peakRssBytes).toBeGreaterThanOrEqual(rssBytes);
   });
 
-  it("says so when there is no such process", () => {
+  it("reports that a process does not exist", () => {
     expect(() => processMemory(0)).toThrow(/ENOENT/);
   });
 });

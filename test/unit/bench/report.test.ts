@@ -37,7 +37,7 @@ describe("bench report", () => {
     expect(p99).toMatchObject({ ratios: [2, 4, 1], ratio: 2 });
   });
 
-  it("calls it even if each side wins one of two rounds by the same factor", () => {
+  it("reports a tie if each side wins one of two rounds by the same factor", () => {
     expect(metricReports([P99], { apache: [[10], [1]], menagerie: [[1], [10]] })[0]!.ratio).toBeCloseTo(1);
   });
 
@@ -57,7 +57,7 @@ describe("bench report", () => {
     expect(table).toContain("8.00 (1.00 … 8.00)  0.50 (0.50 … 4.00)");
   });
 
-  it("prints medians with their extremes", () => {
+  it("prints medians with their minimum and maximum", () => {
     const table = renderTable(
       reportOf(
         [
@@ -91,7 +91,7 @@ describe("bench report", () => {
     expect(table).toMatch(/ {2}rate \/s +- +123 +-$/m);
   });
 
-  it("says when a figure is not to be trusted", () => {
+  it("warns when a figure is unreliable", () => {
     expect(renderTable(reportOf(undefined, [[1, 1]], { loadCpuShare: 0.97, otherCpuShare: 0.3 }))).toContain(
       "[load generator at its limit; noisy: other programs used 30 % of the machine]",
     );
@@ -113,7 +113,7 @@ describe("bench options", () => {
     });
   });
 
-  it("takes names and groups, in the order of the table", () => {
+  it("accepts names and groups, and keeps the order of the table", () => {
     expect(parseOptions(["start", "get", "set-8x32"]).workloads).toEqual([
       "get-50x1",
       "get-8x32",
@@ -126,7 +126,7 @@ describe("bench options", () => {
     });
   });
 
-  it("makes --quick short, except for what was asked for", () => {
+  it("shortens a --quick run, except for explicit options", () => {
     expect(parseOptions(["--quick"])).toMatchObject({ seconds: 1, warmup: 1, rounds: 1, znodes: 100_000 });
     expect(parseOptions(["--quick", "--rounds", "3", "--seconds", "0.5"])).toMatchObject({
       rounds: 3,
@@ -136,7 +136,7 @@ describe("bench options", () => {
 });
 
 describe("workloads", () => {
-  it("have names of their own and a figure for every metric", () => {
+  it("have unique names and a figure for every metric", () => {
     for (const suite of Object.values(SUITES))
       expect(new Set(suite.map(({ name }) => name)).size).toBe(suite.length);
     const latency = {

@@ -3,14 +3,14 @@ import { LatencyHistogram } from "../../../bench/load/latency-histogram.ts";
 import { median, pairRatios, ratio, spread } from "../../../bench/statistics.ts";
 
 describe("statistics", () => {
-  it("takes the middle, or the mean of the middle two, whatever the order", () => {
+  it("computes the median of an odd or even count, in any order", () => {
     expect(median([3, 1, 2])).toBe(2);
     expect(median([4, 1, 3, 2])).toBe(2.5);
     expect(median([])).toBeNaN();
     expect(spread([5, 1, 3])).toEqual({ min: 1, median: 3, max: 5 });
   });
 
-  it("makes above 1 mean better, for rates and for durations", () => {
+  it("orients ratios so that above 1 is better, for rates and for durations", () => {
     expect(ratio(200, 100, "higher")).toBe(2);
     expect(ratio(50, 100, "lower")).toBe(2);
     expect(ratio(200, 100, "lower")).toBe(0.5);
@@ -33,7 +33,7 @@ describe("LatencyHistogram", () => {
     expect(histogram.maxUs).toBe(1000);
   });
 
-  it("keeps stalls in coarse steps, and the longest exactly", () => {
+  it("records stalls in coarse buckets, and the maximum exactly", () => {
     const histogram = new LatencyHistogram();
     for (let i = 0; i < 998; i++) histogram.record(100);
     histogram.record(250_007);

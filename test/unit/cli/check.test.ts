@@ -20,7 +20,7 @@ async function checked(text: string, variables = {}) {
   return { out: out.replaceAll(directory, "DIR"), err: err.replaceAll(directory, "DIR"), exitCode };
 }
 
-test("tells what a server would make of a configuration, and makes nothing", async () => {
+test("reports how a server would interpret a configuration, and creates nothing", async () => {
   const flags = { SERVER_JVMFLAGS: "-Xmx1g", JVMFLAGS: "-Dzookeeper.snapCount=5" };
   const text = `dataDir=${directory}/data\nclientPort=2181\nfoo=1\n`;
   expect(await checked(text, flags)).toEqual({
@@ -35,7 +35,7 @@ test("tells what a server would make of a configuration, and makes nothing", asy
   expect(readdirSync(directory)).toEqual(["zoo.cfg"]);
 });
 
-test("of a member of an ensemble", async () => {
+test("reports the configuration of an ensemble member", async () => {
   mkdirSync(join(directory, "m"));
   writeFileSync(join(directory, "m/myid"), "2");
   const lines = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888;2181`).join("\n");
@@ -43,13 +43,13 @@ test("of a member of an ensemble", async () => {
   expect(out).toBe("DIR/zoo.cfg can be used: server 2 of 3, clients on port 2181, data in DIR/m\n");
 });
 
-test("what cannot be used: everything that is wrong, and the server's exit code", async () => {
+test("reports every error of an unusable configuration, and exits with the server's code", async () => {
   const { out, err, exitCode } = await checked("clientPort=x\n");
   expect([out, exitCode]).toEqual(["", 2]);
   expect(err).toMatch(/^DIR\/zoo\.cfg: .*dataDir is not set.*\nDIR\/zoo\.cfg line 1: clientPort=x: .*\n$/);
 });
 
-describe("refuses what a start refuses", () => {
+describe("rejects what a server rejects at startup", () => {
   const member = (id: number): string => {
     mkdirSync(join(directory, `m${id}`), { recursive: true });
     writeFileSync(join(directory, `m${id}/myid`), String(id));

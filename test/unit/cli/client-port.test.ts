@@ -42,14 +42,14 @@ test.each([
   ["10.0.0.2:2182", "10.0.0.2", "2182"],
   ["[::1]:2182", "::1", "2182"],
   ["0.0.0.0:2182", "localhost", "2182"],
-])("the own server line: ;%s", (part, host, port) => {
+])("this server's own line: ;%s", (part, host, port) => {
   expect(locate(`server.1=a:1:2;9\nserver.2=b:1:2;${part}\n`, MYID)).toEqual({
     lines: [],
     found: { host, port, isSecure: false },
   });
 });
 
-test("the own server line in the dynamic file", () => {
+test("this server's own line in the dynamic file", () => {
   const dynamic = `dynamicConfigFile=${join(directory, "zoo.cfg.dynamic")}\n`;
   const files = { ...MYID, "zoo.cfg.dynamic": "server.2=b:1:2;2183\n" };
   expect(locate(dynamic, files)).toEqual({
@@ -68,7 +68,7 @@ test("secureClientPort", () => {
   expect(found).toEqual({ host: "localhost", port: "2281", isSecure: true });
 });
 
-test("nothing at all, or a line that is no server line", () => {
+test("no port at all, or an invalid server line", () => {
   expect(locate("", MYID).lines.at(-1)).toBe(NONE);
   expect(locate("server.2=nonsense\n", MYID)).toEqual({
     lines: [LOOKING_IN_DYNAMIC, "Client port not found in the server configs", LOOKING_FOR_SECURE, NONE],

@@ -6,7 +6,7 @@ import { initialize } from "../../../src/cli/commands/initialize.ts";
 import { purge } from "../../../src/cli/commands/purge.ts";
 import { callZkServer } from "../../../src/cli/zk-server-call.ts";
 
-/** Files and directories that a command cannot use: it says which and what to do, and shows no stack. */
+/** A command that cannot use a file or directory names it and suggests a fix, without a stack trace. */
 const root = mkdtempSync(join(tmpdir(), "menagerie-file-problems-"));
 const dataDir = join(root, "data");
 const config = join(root, "zoo.cfg");
@@ -33,7 +33,7 @@ describe("zkServer", () => {
     expect([code, err]).toEqual([1, PID_FILE]);
   });
 
-  test("status tells what it can without one", async () => {
+  test("status still reports without a usable pid file", async () => {
     mkdirSync(dataDir);
     const { code, out, err } = await outcome(callZkServer, ["status"], { ZOOPIDFILE: dataDir });
     expect([code, err]).toEqual([1, ""]);

@@ -81,7 +81,7 @@ test.each([
   expect([result.code, result.args]).toEqual([1, undefined]);
 });
 
-test("what follows -- reaches the command of lock unparsed", async () => {
+test("arguments after -- reach the command of lock unparsed", async () => {
   const { trailing } = await parse("menagerie lock /a -- ls -server --help -- x");
   expect(trailing).toEqual(["ls", "-server", "--help", "--", "x"]);
 });

@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { LogOutput, type LogSystem, WAITING_BYTES_MAX } from "../../../src/cli/log-output.ts";
 
-/** A pipe that holds `room` bytes. */
+/** A fake pipe with capacity for `room` bytes. */
 class Pipe implements LogSystem {
   text = "";
   room = 0;
   error = "EAGAIN";
-  /** What is to be called back. */
+  /** The pending callbacks. */
   readonly calls: (() => void)[] = [];
   pauses = 0;
-  /** Bytes that somebody reads while the process stands still. */
+  /** Bytes that the reader consumes while the process is blocked. */
   readInPause = 0;
 
   write(bytes: Uint8Array): number {
@@ -35,7 +35,7 @@ function create(room = 0): { pipe: Pipe; output: LogOutput } {
 }
 
 describe("LogOutput", () => {
-  it("writes at once, and what does not fit later, in order", () => {
+  it("writes immediately, and writes the overflow later in order", () => {
     const { pipe, output } = create(4);
     output.write("one\n");
     expect(pipe.text).toBe("one\n");
@@ -51,7 +51,7 @@ describe("LogOutput", () => {
     expect(pipe.text).toBe("one\ntwo\nthree\nfour\n");
   });
 
-  it("refuses lines when too much waits, until half of that has been read", () => {
+  it("rejects lines when the backlog is full, until half of it has been read", () => {
     const { pipe, output } = create();
     const line = `${"x".repeat(WAITING_BYTES_MAX / 4 - 1)}\n`;
     for (let count = 0; count < 4; count++) output.write(line);
@@ -65,7 +65,7 @@ describe("LogOutput", () => {
     expect(pipe.text).toBe(`${line.repeat(4)}kept`);
   });
 
-  it("waits at the end as long as somebody reads, and not for ever", () => {
+  it("waits at exit while the reader makes progress, but not forever", () => {
     const { pipe, output } = create();
     output.write("0123456789".repeat(50));
     pipe.readInPause = 1;
@@ -78,7 +78,7 @@ describe("LogOutput", () => {
     expect([pipe.text.length, pipe.pauses]).toEqual([500, 100]);
   });
 
-  it("drops what is for a reader that has gone away, and tells of a full disk", () => {
+  it("drops output for a reader that has gone, and reports a full disk", () => {
     const { pipe, output } = create();
     pipe.error = "EPIPE";
     output.write("nobody hears this");

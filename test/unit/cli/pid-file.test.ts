@@ -17,7 +17,7 @@ test.each(Object.entries(SAVED))("a pid file: %s", (_name, save) => {
   expect(readPid(file)).toBe(4711);
 });
 
-test.each(["", "-1", "0", "12 13", "pid"])("%j names no process", (text) => {
+test.each(["", "-1", "0", "12 13", "pid"])("%j is not a valid pid", (text) => {
   writeFileSync(file, text);
   expect(readPid(file)).toBeUndefined();
 });

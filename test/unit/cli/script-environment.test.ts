@@ -34,7 +34,7 @@ describe("the environment of the scripts", () => {
     });
   });
 
-  test("takes each variable", () => {
+  test("reads each variable", () => {
     const environment = environmentOf(["start"], {
       ZOOCFGDIR: "/etc/zk",
       ZOOCFG: "prod.cfg",
@@ -54,24 +54,24 @@ describe("the environment of the scripts", () => {
       logDir: "/var/log/zk",
       logFile: "zk.log",
       outFile: "/var/log/zk/zookeeper-zk-server-h1.out",
-      // Not empty is enough, as in Apache's script.
+      // Any non-empty value counts, as in Apache's script.
       requiresData: true,
       heapMiB: 2048,
       jmxLines: ["ZooKeeper JMX enabled by default"],
     });
   });
 
-  test("a heap that is no number is no heap", () => {
+  test("ignores a heap size that is not a number", () => {
     for (const heap of ["", "0", "1g", "-5"])
       expect(environmentOf([], { ZK_SERVER_HEAP: heap }).heapMiB).toBeNull();
   });
 
-  test("goes without USER and HOSTNAME, as in a container", () => {
+  test("works without USER and HOSTNAME, as in a container", () => {
     const { outFile } = environmentOf([], { USER: undefined, HOSTNAME: undefined });
     expect(outFile).toMatch(new RegExp(`/zookeeper-${userInfo().username}-server-.+\\.out$`));
   });
 
-  test("says all of JMX that Apache's script says", () => {
+  test("prints the same JMX messages as Apache's script", () => {
     const { jmxLines } = environmentOf([], { JMXPORT: "99", JMXSSL: "true", JMXHOSTNAME: "h" });
     expect(jmxLines).toEqual([
       "ZooKeeper JMX enabled by default",

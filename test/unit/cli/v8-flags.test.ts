@@ -3,12 +3,12 @@ import { describe, expect, it } from "vitest";
 import { COMPILER_FLAGS, collectorFlags } from "../../../src/cli/v8-flags.ts";
 
 describe("V8 in a server", () => {
-  it("marks without threads of its own on one or two processors, and with them on more", () => {
+  it("uses no GC marking threads on one or two processors, and uses them on more", () => {
     expect([1, 2, 3, 64].map((processors) => collectorFlags(processors).length)).toEqual([1, 1, 0, 0]);
   });
 
-  it("is told with flags that this V8 has", () => {
-    // Node refuses flags that it does not know.
+  it("is configured with flags that this V8 supports", () => {
+    // Node rejects unknown flags.
     execFileSync(process.execPath, [...COMPILER_FLAGS, ...collectorFlags(1), "-e", ""], { stdio: "pipe" });
   });
 });

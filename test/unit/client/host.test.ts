@@ -4,7 +4,7 @@ import { Int64 } from "../../../src/client/index.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
-it("a client that is closed leaves no timer and no link, although it was looking for another server", async () => {
+it("a closed client leaves no timer or link, even if it was looking for another server", async () => {
   const ports = new ManualPorts();
   const servers = ["a", "b"].map((host) => ({ host, port: 1 }));
   const options = resolveOptions({ readOnly: "allowed", serverOrder: "asListed" });
@@ -22,7 +22,7 @@ it("a client that is closed leaves no timer and no link, although it was looking
   expect(ports.dialed.every(({ isClosed }) => isClosed)).toBe(true);
 });
 
-it("a client keeps credentials of its own: the program may give the memory of its bytes away", () => {
+it("a client copies its credentials, so the program may transfer their buffer", () => {
   const ports = new ManualPorts();
   const password = new Uint8Array(16).fill(1);
   const session = { id: new Int64(1, 2), password };
@@ -34,7 +34,7 @@ it("a client keeps credentials of its own: the program may give the memory of it
   structuredClone([auth, password], { transfer: [auth.buffer, password.buffer] });
   ports.accept();
   ports.turn();
-  // Two packets of credentials, each with all of its 13 bytes, behind the handshake of 49 bytes.
+  // Two auth packets, each with all 13 bytes of credentials, after the 49-byte handshake.
   expect(ports.sentBytes).toBe(49 + 2 * (4 + 8 + 4 + 4 + 6 + 4 + auth.length + 13));
   const shown = zk.session!.password;
   structuredClone(shown, { transfer: [shown.buffer as ArrayBuffer] });

@@ -48,7 +48,7 @@ describe("other objects as options", () => {
     await zk.delete(path, last);
   });
 
-  it("a Hold lends its signal", async () => {
+  it("a Hold supplies its signal", async () => {
     const holder = await server.connect();
     const hold = await new recipes.Lock(holder, `${path}/lock`).acquire();
     expect(textOf((await zk.get(path, hold)).data)).toBe("old");
@@ -57,7 +57,7 @@ describe("other objects as options", () => {
     await expect(zk.get(path, hold)).rejects.toMatchObject({ name: "AbortError" });
   });
 
-  it("so does an AbortController, whose signal is a getter", async () => {
+  it("an AbortController supplies its signal, although that is a getter", async () => {
     const controller = new AbortController();
     await zk.get(path, controller);
     controller.abort();
@@ -83,7 +83,7 @@ describe("other objects as options", () => {
     await zk.deleteAll(path, shared);
   });
 
-  it("no option of one call is a misspelling to another, nor is a field of a Stat or a Hold", async () => {
+  it("no option of another call, and no field of a Stat or a Hold, is reported as a misspelling", async () => {
     await using hold = await new recipes.Lock(zk, path).acquire();
     const descriptions = await exportedDescriptions();
     expect(descriptions.length).toBeGreaterThan(40);
@@ -105,9 +105,12 @@ describe("other objects as options", () => {
     },
   );
 
-  it.each(["node", "code", "name", "line", "sign", "id", "meta", "retries"])("%s is not", async (name) => {
-    await zk.create(`${path}/a`, { [name]: 1 });
-  });
+  it.each(["node", "code", "name", "line", "sign", "id", "meta", "retries"])(
+    "%s is not a misspelling",
+    async (name) => {
+      await zk.create(`${path}/a`, { [name]: 1 });
+    },
+  );
 });
 
 async function exportedDescriptions(): Promise<Options<Fields>[]> {
@@ -123,7 +126,7 @@ async function exportedDescriptions(): Promise<Options<Fields>[]> {
 }
 
 describe("values outside the types", () => {
-  it("undefined data is no bytes", async () => {
+  it("undefined data means empty data", async () => {
     await zk.set(path, untyped(undefined));
     expect((await zk.get(path)).data).toHaveLength(0);
     await zk.multi([op.set(path, "a"), op.set(path, untyped(undefined))]);
@@ -133,13 +136,13 @@ describe("values outside the types", () => {
     expect(await queue.poll()).toHaveLength(0);
   });
 
-  it("null options and false are left out", async () => {
+  it("null options and false are ignored", async () => {
     await zk.set(path, "a", untyped({ version: null, deadlineMs: null, signal: null }));
     await zk.create(`${path}/a`, untyped({ acl: null, data: null }));
     expect((await zk.get(`${path}/a`, untyped(false))).data).toBeNull();
   });
 
-  it("a version may be digits", async () => {
+  it("a version may be a string of digits", async () => {
     await zk.set(path, "a", untyped({ version: "0" }));
     await zk.multi([op.set(path, "b", untyped({ version: "1" }))]);
     await expect(zk.delete(path, untyped({ version: "1" }))).rejects.toMatchObject(BAD_VERSION);
@@ -158,7 +161,7 @@ describe("recipes", () => {
     expect(count).toBe(expected);
   });
 
-  it("take a stub as the client, but not a promise of one", async () => {
+  it("accept a stub as the client, but not a promise of one", async () => {
     expect(new recipes.Lock(untyped({}), "/lock").path).toBe("/lock");
     expect(() => new recipes.Lock(untyped(Promise.resolve(zk)), "/lock")).toThrow(MisuseError);
   });
@@ -212,7 +215,7 @@ describe("menagerie/testing", () => {
     expect(await ensemble.leader()).toBe(1);
   });
 
-  it("takes a logger that lacks a level, as console does", async () => {
+  it("accepts a logger that lacks a level, as console does", async () => {
     const lines: string[] = [];
     await using _ = await startTestServer({
       log: untyped({ info: (_: object, line: string) => lines.push(line) }),
@@ -220,7 +223,7 @@ describe("menagerie/testing", () => {
     expect(lines).toContain("serving clients");
   });
 
-  it("a proxy's fault without a direction is for both", async () => {
+  it("a proxy fault without a direction applies to both directions", async () => {
     await using proxy = await startFaultProxy({ target: server.connectString });
     proxy.hold(untyped(undefined));
     await using client = connectLazily(proxy.connectString);

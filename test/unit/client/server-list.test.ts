@@ -23,19 +23,19 @@ function spread(before: string, after: string, clients = 6000): Record<string, n
 }
 
 describe("the server list", () => {
-  it("goes round in order, and says when a round is done", () => {
+  it("cycles in order, and reports the end of each round", () => {
     const servers = list("abc");
     const seen = Array.from({ length: 7 }, () => [servers.next().host, servers.isRoundDone]);
     expect(seen.map(([host]) => host).join("")).toBe("abcabca");
     expect(seen.map(([, done]) => done)).toEqual([false, false, true, false, false, true, false]);
   });
 
-  it("is shuffled: each server is somebody's first", () => {
+  it("is shuffled, so each server is first for some client", () => {
     const firsts = new Set(Array.from({ length: 50 }, (_, i) => list("abcde", i, true).next().host));
     expect([...firsts].sort().join("")).toBe("abcde");
   });
 
-  it("knows the server behind one, for looking around", () => {
+  it("returns the server after a given one, for probing", () => {
     expect(list("abc").after(named("c")[0]!)?.host).toBe("a");
     expect(list("a").after(named("a")[0]!)).toBeUndefined();
   });
@@ -55,7 +55,7 @@ describe("the server list", () => {
       expect(Math.abs(count - 6000 / after.length)).toBeLessThan(150);
   });
 
-  it("moves nobody who need not move", () => {
+  it("moves no client unnecessarily", () => {
     const servers = list("abc");
     expect(servers.update(named("cba"), named("a")[0]!)).toBe(false);
     expect(servers.update(named("ab"), named("b")[0]!)).toBe(false);

@@ -61,18 +61,18 @@ describe("connect strings", () => {
     ["me@a:1", "me@a:1", "a host name cannot contain @"],
     ["[::1:2181", "[::1:2181", "it has several ports; write IPv6 addresses in brackets"],
     [":2181", ":2181", "the host is missing"],
-  ])("%j is refused by its part", (text, part, reason) => {
+  ])("%j is rejected, naming the invalid part", (text, part, reason) => {
     const message = `"${part}" in the connect string "${text}" is not host:port: ${reason}`;
     expect(() => parseConnectString(text)).toThrow(new MisuseError(message));
   });
 
-  it("zk://a:1 is no URL", () => {
+  it("zk://a:1 is rejected as a URL", () => {
     expect(() => parseConnectString("zk://a:1")).toThrow(
       "begins with zk://: write host:port,host:port/chroot",
     );
   });
 
-  it("a chroot that looks like more servers is told", () => {
+  it("a chroot that looks like more servers is reported", () => {
     const { servers, chroot } = parseConnectString("a:1/app,b:2/app");
     expect([servers.length, chroot]).toEqual([1, "/app,b:2/app"]);
     expect(chrootWarning(chroot)).toMatch(/^all of "\/app,b:2\/app" is the chroot: write it once/);
@@ -97,7 +97,7 @@ describe("ACLs as text", () => {
   it.each([
     ["world:anyone", /write scheme:id:perms/],
     ["world:anyone:rx", /unknown permission "x"/],
-  ])("%j is refused", (text, message) => {
+  ])("%j is rejected", (text, message) => {
     expect(() => parseAcl(text)).toThrow(message);
   });
 
@@ -131,7 +131,7 @@ describe("KeeperError", () => {
   const error = (codeNumber: number, code: KeeperError["code"]): KeeperError =>
     new KeeperError({ code, codeNumber, path: "/a", op: "setData", zxid: 5 as Zxid, index: 2 });
 
-  it("says what, where and what to do", () => {
+  it("states the error, its location and what to do", () => {
     expect(error(-103, "BADVERSION").message).toBe(
       "BADVERSION (-103) from setData /a (operation 2 of the multi): the znode has a different version: read it again",
     );
@@ -140,7 +140,7 @@ describe("KeeperError", () => {
     );
   });
 
-  it("knows which refusals pass", () => {
+  it("marks transient errors as retryable", () => {
     expect([error(-127, "THROTTLEDOP").retryable, error(-101, "NONODE").retryable]).toEqual([true, false]);
   });
 });

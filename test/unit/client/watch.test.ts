@@ -5,7 +5,7 @@ import { Watch } from "../../../src/client/watch.ts";
 const event = (n: number): WatchEvent => ({ type: "dataChanged", path: `/${n}`, zxid: undefined });
 
 describe("Watch", () => {
-  it("hands over what came before anybody listened, to a callback or an iterator", async () => {
+  it("delivers events that arrived before there was a listener, to a callback or an iterator", async () => {
     const called: (WatchEvent | GapEvent)[] = [];
     const byCallback = new Watch("/");
     byCallback.deliver(event(1));
@@ -34,7 +34,7 @@ describe("Watch", () => {
     expect(await iterator.next()).toEqual({ done: true, value: undefined });
   });
 
-  it("events that came before the end are still read after it", async () => {
+  it("events that arrived before the end can still be read after it", async () => {
     const watch = new Watch("/");
     watch.deliver(event(1));
     watch.end();

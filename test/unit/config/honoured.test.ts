@@ -32,7 +32,7 @@ const CARRIED_BY: Readonly<Record<string, string>> = {
   "console.threshold": "level",
 };
 
-/** The names under which the code holds a section of the schema, where they differ from the section's own. */
+/** The names that the code uses for a section of the schema, where they differ from the section's own. */
 const HELD_AS: Readonly<Record<string, readonly string[]>> = {
   authSwitches: ["auth"],
   logThresholds: ["log"],

@@ -29,7 +29,7 @@ test.each([
   expect(noticesOf({ [key]: value, [needed]: neededValue }).map((notice) => notice.key)).not.toContain(key);
 });
 
-test("a feature that was turned off on purpose gets one notice, which is no warning", () => {
+test("a feature that was turned off on purpose gets one notice, which is not a warning", () => {
   expect(
     noticesOf({ "admin.enableServer": "false", "admin.serverPort": "8081", "admin.needClientAuth": "true" }),
   ).toMatchObject([

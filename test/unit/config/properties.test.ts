@@ -8,7 +8,7 @@ interface Vector {
   readonly error?: true;
 }
 
-/** What java.util.Properties (Java 17) made of four hundred documents, most of them hostile. */
+/** The results of java.util.Properties (Java 17) for 400 documents, most of them adversarial. */
 const VECTORS = JSON.parse(
   readFileSync(new URL("../../golden/vectors/java-properties.json", import.meta.url), "utf8"),
 ) as Vector[];
@@ -26,7 +26,7 @@ test("reads every document as Java does", () => {
   }
 });
 
-test("tells the line each property begins on, counting joined lines and all three line ends", () => {
+test("reports the first line of each property, counting continued lines and all three line endings", () => {
   const lines = parseProperties("# c\na=1\r\n\r\nb=2\\\n  3\rc=4");
   expect(lines).toEqual([
     { key: "a", value: "1", line: 2 },
@@ -39,11 +39,11 @@ test("keeps duplicates in file order", () => {
   expect(parseProperties("a=1\na=2").map(({ value }) => value)).toEqual(["1", "2"]);
 });
 
-test("tells the line of a broken escape", () => {
+test("reports the line of an invalid escape", () => {
   const attempt = () => parseProperties("a=1\nb=\\u00g0");
   expect(attempt).toThrow(expect.objectContaining({ line: 2, message: "Malformed \\uxxxx encoding." }));
 });
 
-test("a lone backslash at the end of the file is nothing", () => {
+test("a lone backslash at the end of the file is ignored", () => {
   expect(parseProperties("a=1\n\\")).toEqual([{ key: "a", value: "1", line: 1 }]);
 });

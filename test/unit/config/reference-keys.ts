@@ -1,6 +1,4 @@
-/**
- * Every key of the configuration reference with its class, and the label Apache's guide gives it where that is another.
- */
+/** Every key of the configuration reference with its class, and its label in Apache's guide where that differs. */
 export const REFERENCE_KEYS: readonly (readonly [key: string, importance: string, label?: string])[] = [
   ["dataDir", "must"],
   ["dataLogDir", "must"],

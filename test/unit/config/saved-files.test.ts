@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 
-/** What a server reads at its start, saved in the ways of people's editors. */
+/** The files that a server reads at startup, in the formats that common editors save. */
 const root = mkdtempSync(join(tmpdir(), "menagerie-saved-"));
 const dataDir = join(root, "dépôt");
 const MEMBERS = "server.1=zk1:2888:3888;2181\nserver.2=zk2:2888:3888;2182\nserver.3=zk3:2888:3888;2183\n";

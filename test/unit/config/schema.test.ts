@@ -16,7 +16,7 @@ describe("the table of options", () => {
     expect(found).toEqual(REFERENCE_KEYS.map(([key, importance]) => [key, importance]));
   });
 
-  test("takes the labels of Apache's guide too", () => {
+  test("also accepts the labels of Apache's guide", () => {
     const labels = REFERENCE_KEYS.flatMap(([, , label]) => (label === undefined ? [] : [label]));
     expect(labels.length).toBeGreaterThan(10);
     expect(labels.filter((label) => !spellings.includes(label))).toEqual([]);
@@ -36,13 +36,13 @@ describe("the table of options", () => {
   });
 
   test.each(options.map((option) => [option.key, option] as const))(
-    "%s says since when there is such an option",
+    "%s states the version that introduced it",
     (_key, option) => {
       expect(option.since).toMatch(/^(3|Menagerie 0)\.\d+(\.\d+)?$/);
     },
   );
 
-  test("every key that real installations use is acted on, comes later, or says why not", () => {
+  test("every key that real installations use is implemented, planned, or has a documented reason", () => {
     const silent = noEffectOptions.filter(
       ({ importance }) => importance === "must" || importance === "should",
     );

@@ -32,7 +32,7 @@ describe("a JAAS file", () => {
   it.each([
     ["user_bob='pw'", "use double quotes"],
     ["\n# the users\n", "a comment begins with //"],
-  ])("is refused with advice for %j", (options, advice) => {
+  ])("is rejected with advice for %j", (options, advice) => {
     expect(() => section(options)).toThrow(advice);
   });
 

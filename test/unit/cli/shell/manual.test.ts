@@ -6,7 +6,7 @@ import { helpText } from "../../../../src/cli/shell/output/help-text.ts";
 const manual = readFileSync(new URL("../../../../docs/shell.md", import.meta.url), "utf8");
 
 describe("docs/shell.md", () => {
-  it.each(COMMANDS.map(({ name }) => name))("tells of %s", (name) => {
+  it.each(COMMANDS.map(({ name }) => name))("documents %s", (name) => {
     expect(manual).toMatch(new RegExp(`\`${name}[ \`]`));
   });
 

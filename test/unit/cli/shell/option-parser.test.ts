@@ -25,7 +25,7 @@ function parse(args: readonly string[], table = TABLE): unknown {
   return { args: parsed.args, given: Object.fromEntries(given) };
 }
 
-describe("options anywhere, joined, with values in every form", () => {
+describe("options in any position, combined, and with values in every form", () => {
   it.each([
     [["/a", "-s"], { args: ["/a"], given: { s: undefined } }],
     [["-sw", "/a"], { args: ["/a"], given: { s: undefined, w: undefined } }],
@@ -43,12 +43,12 @@ describe("options anywhere, joined, with values in every form", () => {
     expect(parse(args)).toEqual(expected);
   });
 
-  it("takes no word for an option where a command says so", () => {
+  it("parses no argument as an option if the command takes literal arguments", () => {
     expect(parse(["-1"], { rows: [], isLiteral: true })).toEqual({ args: ["-1"], given: {} });
   });
 });
 
-describe("errors in Apache's words", () => {
+describe("errors use Apache's messages", () => {
   it.each([
     [["-z"], TABLE, "UnrecognizedOptionException: Unrecognized option: -z"],
     [["-5"], TABLE, "UnrecognizedOptionException: Unrecognized option: -5"],

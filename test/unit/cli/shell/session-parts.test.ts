@@ -18,20 +18,20 @@ import { levelOrder, type Met, walk } from "../../../../src/subtree/walk.ts";
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-describe("the words of the call", () => {
+describe("the shell's command line", () => {
   it("reads options up to the command, and ignores others", () => {
     const args = readArguments(["-r", "-unknown", "-server", "h:1/c", "-timeout", "5", "ls", "-s", "/"]);
     expect(args).toMatchObject({ server: "h:1/c", timeoutText: "5", allowsReadOnly: true, isJson: false });
     expect(args.command).toEqual(["ls", "-s", "/"]);
   });
 
-  it("goes on with the defaults when an option has no value", () => {
+  it("continues with the defaults when an option has no value", () => {
     const args = readArguments(["-server"]);
     expect(args).toMatchObject({ server: "localhost:2181", command: [] });
     expect(args.problem).toBe("Error: no argument found for option -server");
   });
 
-  it("finds --json everywhere but behind --", () => {
+  it("finds --json anywhere except after --", () => {
     expect(readArguments(["--json", "ls", "/"])).toMatchObject({ isJson: true, command: ["ls", "/"] });
     expect(takeJson(["ls", "/", "--json"])).toEqual({ args: ["ls", "/"], isJson: true });
     expect(takeJson(["set", "--", "/a", "--json"])).toEqual({
@@ -40,7 +40,7 @@ describe("the words of the call", () => {
     });
   });
 
-  it.each(["abc", "0", "-5", "99999999999"])("refuses -timeout %s", async (text) => {
+  it.each(["abc", "0", "-5", "99999999999"])("rejects -timeout %s", async (text) => {
     const args = readArguments(["-timeout", text, "ls", "/"]);
     await expect(clientSettings(args, {})).rejects.toThrow("-timeout must be a number of milliseconds");
   });
@@ -93,7 +93,7 @@ describe("history and redo", () => {
     ["-1", "Command index out of range"],
     ["2", "No redoing redos"],
     ["x", 'redo needs the number of a command, not "x"'],
-  ])("redo %s is refused", (text, message) => {
+  ])("redo %s is rejected", (text, message) => {
     expect(() => typed(["a", "b", "redo 0"]).redo(text)).toThrow(message);
   });
 
@@ -114,7 +114,7 @@ describe("the history file", () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
-  it("is none when the variable is empty, and no trouble when it cannot be written", () => {
+  it("is disabled when the variable is empty, and ignored when it cannot be written", () => {
     for (const name of ["", "/no/such/directory/history"]) {
       const history = new LineHistoryFile({ ZKCLI_HISTORY: name });
       history.add("ls /");
@@ -123,7 +123,7 @@ describe("the history file", () => {
   });
 });
 
-/** Children by path; what is not there is no znode, and `null` may not be read. */
+/** Children by path. A missing path is a missing znode, and `null` is an unreadable one. */
 function tree(children: Readonly<Record<string, readonly string[] | null>>): Parameters<typeof walk>[0] {
   return {
     children: async (path) => {
@@ -139,7 +139,7 @@ function tree(children: Readonly<Record<string, readonly string[] | null>>): Par
 describe("walking a subtree", () => {
   const client = tree({ "/": ["b", "a", "gone"], "/a": ["x"], "/b": [], "/a/x": ["deep"], "/a/x/deep": [] });
 
-  it("lists by levels, as ls -R, without what goes meanwhile", async () => {
+  it("lists level by level, as ls -R does, and skips znodes that are deleted meanwhile", async () => {
     const met = await walk(client, "/");
     expect(levelOrder(met, "/")).toEqual(["/", "/a", "/b", "/a/x", "/a/x/deep"]);
     expect((met.get("/a/x") as Met).depth).toBe(2);
@@ -149,7 +149,7 @@ describe("walking a subtree", () => {
     expect([...(await walk(client, "/", { depthMax: 1 })).keys()].sort()).toEqual(["/", "/a", "/b"]);
   });
 
-  it("ends with the error of the root, and of a znode that may not be read unless told otherwise", async () => {
+  it("fails on an error at the root, and by default on an unreadable znode", async () => {
     await expect(walk(client, "/none")).rejects.toMatchObject({ code: "NONODE" });
     const locked = tree({ "/": ["l"], "/l": null });
     await expect(walk(locked, "/")).rejects.toMatchObject({ code: "NOAUTH" });
@@ -158,7 +158,7 @@ describe("walking a subtree", () => {
     expect(denied).toEqual(["/l"]);
   });
 
-  it("ends when it is aborted", async () => {
+  it("stops when it is aborted", async () => {
     await expect(walk(client, "/", { signal: AbortSignal.abort(new Error("enough")) })).rejects.toThrow(
       "enough",
     );
@@ -186,8 +186,8 @@ describe("tab", () => {
   });
 });
 
-describe("which watches are set", () => {
-  it("uses up one-shot watches, not persistent ones", () => {
+describe("tracking of active watches", () => {
+  it("consumes one-shot watches, but not persistent ones", () => {
     const ledger = new WatchLedger();
     for (const kind of ["data", "children", "persistent", "persistent-recursive"] as const)
       ledger.set(kind, "/a");
@@ -200,27 +200,27 @@ describe("which watches are set", () => {
 });
 
 describe("find -name", () => {
-  it("knows * and ?, and nothing else", () => {
+  it("supports only the wildcards * and ?", () => {
     expect(matchesGlob("a*.b?", "axx.bc")).toBe(true);
     expect(matchesGlob("a.b", "axb")).toBe(false);
     expect(matchesGlob("[a]", "a")).toBe(false);
   });
 
-  it("matches whole names, and gives a star as much as it needs", () => {
+  it("matches whole names, and a star matches any length", () => {
     const names = ["", "ab", "aab", "abab", "aba", "b"];
     expect(names.filter((name) => matchesGlob("*ab", name))).toEqual(["ab", "aab", "abab"]);
     expect(names.filter((name) => matchesGlob("a??**", name))).toEqual(["aab", "abab", "aba"]);
   });
 
-  it("comes to an end with many stars", () => {
+  it("terminates on a pattern with many stars", () => {
     expect(matchesGlob(`${"*a".repeat(40)}b`, "a".repeat(100))).toBe(false);
   });
 });
 
-describe("an export that is none", () => {
+describe("export file validation", () => {
   const good = { format: "menagerie-znodes/1", root: "/a", znodes: [{ path: "", data: null }] };
 
-  it("is read", () => {
+  it("accepts a valid file", () => {
     expect(parseExport(JSON.stringify(good), "f").znodes).toHaveLength(1);
   });
 

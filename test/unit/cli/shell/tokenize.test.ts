@@ -22,7 +22,7 @@ describe("tokenize", () => {
     expect(tokenize(line)).toEqual(args);
   });
 
-  it("gives back any words that were quoted with a quote they do not hold", () => {
+  it("recovers any args that were quoted with a quote character that they do not contain", () => {
     const arg = fc.string({ unit: fc.constantFrom("a", " ", "'", "/", "-") });
     fc.assert(
       fc.property(fc.array(arg), (args) => {

@@ -14,7 +14,7 @@ describe("authentication", () => {
     return call;
   };
 
-  it("goes before the calls on each connection; `connected` comes with its last answer", () => {
+  it("precedes the calls on each connection, and `connected` follows its last reply", () => {
     const zk = new MachineClient();
     const calls = [auth(zk, "a:b"), auth(zk, "c:d")];
     zk.call(OpCode.sync, "/");
@@ -31,7 +31,7 @@ describe("authentication", () => {
     expect(zk.takeSent().map(({ type }) => type)).toEqual([OpCode.auth, OpCode.auth]);
   });
 
-  it("that is given up is not sent again: not applied before it was sent, unknown afterwards", () => {
+  it("that is abandoned is not resent: its outcome is not applied if unsent, and unknown if sent", () => {
     const zk = new MachineClient();
     const [withdrawn, late] = [auth(zk, "a:b"), auth(zk, "c:d")];
     late.deadlineMs = zk.nowMs + 50;
@@ -57,7 +57,7 @@ describe("authentication", () => {
     expect(zk.takeSent()).toEqual([]);
   });
 
-  it("that was accepted is sent again even if its signal fires later", () => {
+  it("that was accepted is resent even if its signal fires later", () => {
     const zk = new MachineClient().connect();
     const call = auth(zk, "a:b");
     zk.reply(-4, 0, 0);
@@ -69,7 +69,7 @@ describe("authentication", () => {
     expect(zk.takeSent().map(({ type }) => type)).toEqual([OpCode.auth]);
   });
 
-  it("that cannot be written fails alone, and is forgotten", () => {
+  it("that cannot be serialized fails alone, and is discarded", () => {
     const zk = new MachineClient();
     const good = auth(zk, "a:b");
     const bytes = new Uint8Array(3);
@@ -84,7 +84,7 @@ describe("authentication", () => {
     expect(zk.machine.state).toBe("connected");
   });
 
-  it("that is refused ends the client", () => {
+  it("that is rejected closes the client", () => {
     const zk = new MachineClient().connect();
     const pending = zk.call(OpCode.getData, "/");
     const call = auth(zk, "x");
@@ -97,7 +97,7 @@ describe("authentication", () => {
     expect(zk.machine.nextDeadline).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("that the server requires ends the client, even by the answer to a ping", () => {
+  it("that the server requires closes the client, even if the error is the reply to a ping", () => {
     const zk = new MachineClient().connect();
     zk.tick();
     zk.reply(-2, 0, -124);
@@ -120,7 +120,7 @@ describe("authentication", () => {
     expect(zk.machine.state).toBe("connected");
   });
 
-  it("a server that breaks SASL off ends the client", () => {
+  it("a server that aborts SASL closes the client", () => {
     const startSasl = (): SaslInitiator => ({ initial: Uint8Array.of(), respond: () => undefined });
     const zk = new MachineClient({ startSasl }).connect();
     zk.reply(1, 0, -115, (writer) => writer.writeBuffer(null));

@@ -10,7 +10,7 @@ import { MachineClient } from "../../../support/core/machine-client.ts";
 const settled = (call: Call): boolean => call.state === CallState.settled;
 
 describe("calls", () => {
-  it("wait for the connection, then go in order behind the handshake", () => {
+  it("wait for the connection, then are sent in order after the handshake", () => {
     const zk = new MachineClient();
     const first = zk.call(OpCode.delete, "/1", { number: -1 });
     const second = zk.call(OpCode.delete, "/2", { number: -1 });
@@ -25,7 +25,7 @@ describe("calls", () => {
     expect(zk.machine.lastZxid).toBe(11);
   });
 
-  it("that were sent end with the loss; those that were not go on waiting", () => {
+  it("that were sent fail on connection loss, and unsent ones keep waiting", () => {
     const zk = new MachineClient().connect();
     const write = zk.call(OpCode.delete, "/w", { number: -1 });
     const read = zk.call(OpCode.getData, "/r");
@@ -41,7 +41,7 @@ describe("calls", () => {
     expect(zk.machine.state).toBe("connected");
   });
 
-  it.each([true, false])("that cannot be written leave nothing behind, connected: %s", (isConnected) => {
+  it.each([true, false])("that cannot be serialized leave no state behind, connected: %s", (isConnected) => {
     const zk = new MachineClient();
     if (isConnected) zk.connect();
     const acl = { length: 1, 0: null } as never;
@@ -56,7 +56,7 @@ describe("calls", () => {
     expect(calls[1]!.error!.message).toMatch(/^the arguments of the setACL cannot be written: /);
   });
 
-  it("a reply out of order ends the connection", () => {
+  it("an out-of-order reply closes the connection", () => {
     const zk = new MachineClient().connect();
     const call = zk.call(OpCode.delete, "/a", { number: -1 });
     zk.call(OpCode.delete, "/b", { number: -1 });
@@ -65,7 +65,7 @@ describe("calls", () => {
     expect(call.error).toMatchObject({ outcome: "unknown" });
   });
 
-  it("an unknown operation is answered out of order, before the close", () => {
+  it("an unknown operation gets an out-of-order reply, before the close", () => {
     const zk = new MachineClient().connect();
     const first = zk.call(OpCode.delete, "/a", { number: -1 });
     const unknown = zk.call(OpCode.whoAmI, null);
@@ -76,14 +76,14 @@ describe("calls", () => {
     expect(first.error).toBeNull();
   });
 
-  it("a body that is not the operation's ends the connection", () => {
+  it("a reply body that does not match the operation closes the connection", () => {
     const zk = new MachineClient().connect();
     zk.call(OpCode.getData, "/a");
     zk.reply(1, 1, 0, (writer) => writer.writeInt(99));
     expect(zk.machine.state).toBe("suspended");
   });
 
-  it("deadlines: unsent is not applied, sent is unknown, and the reply still keeps its place", () => {
+  it("deadlines: an unsent call is not applied, a sent one is unknown, and its late reply is still matched in order", () => {
     const zk = new MachineClient();
     const unsent = new Call(OpCode.delete, "/u", { number: -1 });
     unsent.deadlineMs = zk.nowMs + 50;
@@ -103,7 +103,7 @@ describe("calls", () => {
     expect(zk.machine.state).toBe("connected");
   });
 
-  it("a server that failed itself leaves the outcome of a write open", () => {
+  it("an internal server error leaves the outcome of a write unknown", () => {
     const zk = new MachineClient().connect();
     const calls = [
       zk.call(OpCode.setData, "/a", { number: -1 }),
@@ -122,7 +122,7 @@ describe("calls", () => {
     ]);
   });
 
-  it("withdrawn calls: unsent ones are never sent, sent ones set no watch", () => {
+  it("aborted calls: unsent ones are never sent, and sent ones set no watch", () => {
     const zk = new MachineClient();
     const unsent = zk.call(OpCode.delete, "/u", { number: -1 });
     zk.step({ kind: "withdrawn", call: unsent, reason: "why" });
@@ -143,7 +143,7 @@ describe("calls", () => {
     expect(zk.told.filter(({ kind }) => kind === "event")).toEqual([]);
   });
 
-  it("over the limits are refused at once", () => {
+  it("over the limits are rejected immediately", () => {
     const zk = new MachineClient({ pendingCallsMax: 1 }).connect();
     const big = zk.call(OpCode.setData, "/a", { data: new Uint8Array(5000) });
     expect(big.error).toMatchObject({
@@ -155,7 +155,7 @@ describe("calls", () => {
     expect(zk.takeSent()).toHaveLength(1);
   });
 
-  it("that memory does not hold leave nothing of them in what is sent", () => {
+  it("that run out of memory leave no partial bytes in the output", () => {
     const zk = new MachineClient().connect();
     const data = { length: 2 ** 52 } as Uint8Array;
     const operation = { type: OpCode.setData, path: "/a", data, version: -1 };
@@ -168,7 +168,7 @@ describe("calls", () => {
     expect(zk.takeSent()).toMatchObject([{ type: OpCode.delete, body: { length: 10 } }]);
   });
 
-  it("that were given up while they waited make room for others", () => {
+  it("that were abandoned while waiting make room for others", () => {
     const zk = new MachineClient({ pendingCallsMax: 3 });
     const first = ["/1", "/2", "/3"].map((path) => zk.call(OpCode.delete, path, { number: -1 }));
     expect(zk.call(OpCode.delete, "/4").error).toMatchObject({ name: "MisuseError" });
@@ -180,7 +180,7 @@ describe("calls", () => {
     expect([first[0]!.xid, first[2]!.xid, fits.xid]).toEqual([1, 2, 3]);
   });
 
-  it("have positive, rising xids", () => {
+  it("have positive, increasing xids", () => {
     const zk = new MachineClient().connect();
     for (let i = 0; i < 5; i++) zk.call(OpCode.sync, "/");
     expect(zk.takeSent().map(({ xid }) => xid)).toEqual([1, 2, 3, 4, 5]);
@@ -209,7 +209,7 @@ describe("a multi", () => {
     expect(call.value).toHaveLength(2);
   });
 
-  it("with fewer results has an unknown outcome, and the connection stays (3.8.0 leaves out what it does not know)", () => {
+  it("with fewer results has an unknown outcome, and the connection stays open (3.8.0 omits unknown operations)", () => {
     const zk = new MachineClient().connect();
     const call = zk.call(OpCode.multi, null, { extra: OPS });
     zk.reply(1, 7, 0, results(1));

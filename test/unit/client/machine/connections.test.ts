@@ -8,7 +8,7 @@ const THREE = ["a", "b", "c"].map((host) => ({ host, port: 1 }));
 const settled = (call: Call): boolean => call.state === CallState.settled;
 
 describe("connecting", () => {
-  it("dials at once, shakes hands, announces the session, then the state", () => {
+  it("connects immediately, performs the handshake, and announces the session and then the state", () => {
     const zk = new MachineClient();
     expect(zk.machine.state).toBe("connecting");
     const request = zk.open();
@@ -20,7 +20,7 @@ describe("connecting", () => {
     expect(zk.told.map(({ kind }) => kind)).toEqual(["session", "state"]);
   });
 
-  it("goes through the list without a pause, then waits longer from round to round, with jitter", () => {
+  it("tries each server without a pause, then backs off between rounds, with jitter", () => {
     const zk = new MachineClient({ servers: THREE });
     const pauses: number[] = [];
     for (let i = 0; i < 18; i++) {
@@ -37,7 +37,7 @@ describe("connecting", () => {
     expect(zk.machine.failures.map(({ server }) => server)).toEqual(["a:1", "b:1", "c:1"]);
   });
 
-  it("gives an attempt up after the session timeout divided by the servers", () => {
+  it("abandons an attempt after the session timeout divided by the number of servers", () => {
     const zk = new MachineClient({ servers: THREE });
     zk.tick();
     expect(zk.tick()).toBe(3000);
@@ -49,7 +49,7 @@ describe("connecting", () => {
     expect(zk.machine.failures.at(-1)).toMatchObject({ kind: "timeout" });
   });
 
-  it("takes nothing from a link that is over", () => {
+  it("ignores input from a closed link", () => {
     const zk = new MachineClient({ servers: THREE });
     zk.tick();
     const old = zk.link;
@@ -61,7 +61,7 @@ describe("connecting", () => {
     expect(zk.dials).toEqual(["a", "b"]);
   });
 
-  it("continues a session of another process", () => {
+  it("resumes a session of another process", () => {
     const zk = new MachineClient({
       session: { id: SESSION_ID, password: SESSION_PASSWORD, timeoutMs: 1 },
     });
@@ -78,7 +78,7 @@ describe("connecting", () => {
     [[0x15, 3, 3, 0], /speaks TLS/],
     [[0x7f, 0xff, 0xff, 0xff], /replyBytesMax is 65536/],
     [[0, 0, 0, 2, 0, 0], /not ZooKeeper's protocol/],
-  ])("hangs up on %j", (bytes, message) => {
+  ])("disconnects on %j", (bytes, message) => {
     const zk = new MachineClient();
     zk.open();
     zk.receive(Uint8Array.from(bytes));
@@ -90,7 +90,7 @@ describe("connecting", () => {
   });
 });
 
-describe("time on a connection", () => {
+describe("connection timing", () => {
   it("pings a third of the timeout after the last request", () => {
     const zk = new MachineClient().connect();
     expect(zk.tick()).toBe(3000);
@@ -102,7 +102,7 @@ describe("time on a connection", () => {
     expect(zk.tick()).toBe(3000);
   });
 
-  it("looks for another server when nothing was heard for two thirds", () => {
+  it("tries another server after receiving nothing for two thirds of the timeout", () => {
     const zk = new MachineClient({ servers: THREE }).connect();
     const call = zk.call(OpCode.setData, "/a", { number: -1 });
     expect(zk.tick()).toBe(3000);
@@ -114,7 +114,7 @@ describe("time on a connection", () => {
     expect(zk.dials).toEqual(["a", "b"]);
   });
 
-  it("does not blame the server when this process slept", () => {
+  it("does not time the server out when this process was suspended", () => {
     const zk = new MachineClient().connect();
     zk.nowMs += 8_000;
     zk.step({ kind: "tick" });
@@ -125,7 +125,7 @@ describe("time on a connection", () => {
     expect(zk.hangUps).toEqual([1]);
   });
 
-  it("cannot say whether the session lives when this process slept for so long, until the server has answered", () => {
+  it("treats the session as uncertain after a long suspension, until the server replies", () => {
     for (const wakes of ["by its timer", "by old answers"]) {
       const zk = new MachineClient().connect();
       const call = zk.call(OpCode.sync, "/");
@@ -147,7 +147,7 @@ describe("time on a connection", () => {
     }
   });
 
-  it("counts the session from when an answered request was sent", () => {
+  it("measures the session timeout from the send time of a request that got a reply", () => {
     const zk = new MachineClient().connect();
     const begunMs = zk.nowMs;
     expect(zk.machine.sessionEndsMs).toBe(begunMs + 9000);
@@ -157,14 +157,14 @@ describe("time on a connection", () => {
     });
     zk.nowMs += 500;
     for (const { xid } of calls) zk.reply(xid, 3, 0, (writer) => writer.writeString("/"));
-    // One of ten in a timeout is remembered.
+    // Send times are sampled once per tenth of the timeout.
     expect(zk.machine.sessionEndsMs).toBeGreaterThan(begunMs + 5000 - 900 + 9000 - 1);
     expect(zk.machine.sessionEndsMs).toBeLessThanOrEqual(begunMs + 5000 + 9000);
   });
 });
 
 describe("read-only servers and changing lists", () => {
-  it("asks the other servers, moves when one takes writes, and starts a session of its own there", () => {
+  it("probes the other servers, moves to one that accepts writes, and starts a new session there", () => {
     const zk = new MachineClient({ servers: THREE, allowsReadOnly: true });
     expect(zk.open().readOnly).toBe(true);
     zk.accept({ readOnly: true });
@@ -186,7 +186,7 @@ describe("read-only servers and changing lists", () => {
     expect(zk.states).toEqual(["connectedReadOnly", "suspended", "connected"]);
   });
 
-  it("leaves a server that is not in the list any more, behind what is on its way; new calls wait", () => {
+  it("leaves a server that was removed from the list after the in-flight calls complete, while new calls wait", () => {
     const zk = new MachineClient({ servers: THREE }).connect();
     const under = zk.call(OpCode.delete, "/a", { number: -1 });
     zk.step({ kind: "servers", servers: [{ host: "d", port: 1 }] });
@@ -202,7 +202,7 @@ describe("read-only servers and changing lists", () => {
     expect(zk.takeSent().filter(({ type }) => type === OpCode.delete)).toHaveLength(1);
   });
 
-  it("stays where it is when its server is in a shrinking list", () => {
+  it("stays connected if the list shrinks but still contains its server", () => {
     const zk = new MachineClient({ servers: THREE }).connect();
     zk.step({ kind: "servers", servers: [{ host: "a", port: 1 }] });
     expect(zk.machine.state).toBe("connected");

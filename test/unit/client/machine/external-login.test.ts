@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { MachineClient } from "../../../support/core/machine-client.ts";
 
-it("holds calls back until the host has finished the login of the current connection", () => {
+it("queues calls until the host has finished the login of the current connection", () => {
   const zk = new MachineClient({ startSasl: "external" });
   zk.call(OpCode.sync, "/");
   const first = zk.connect().link;
@@ -17,7 +17,7 @@ it("holds calls back until the host has finished the login of the current connec
   expect(zk.takeSent()).toMatchObject([{ type: OpCode.sync }]);
 });
 
-it("leaves a server that answers before it has a token", () => {
+it("disconnects from a server that replies before it has a token", () => {
   const zk = new MachineClient({ startSasl: "external" }).connect();
   zk.reply(1, 0, 0, (writer) => writer.writeBuffer(null));
   expect(zk.machine.failures[0]?.message).toContain("answered out of order");

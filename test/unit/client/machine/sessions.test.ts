@@ -5,7 +5,7 @@ import { MachineClient, SESSION_ID } from "../../../support/core/machine-client.
 
 const THREE = ["a", "b", "c"].map((host) => ({ host, port: 1 }));
 
-describe("sessions that end", () => {
+describe("expired sessions", () => {
   const expire = (options = {}) => {
     const zk = new MachineClient(options).connect();
     zk.lose();
@@ -15,7 +15,7 @@ describe("sessions that end", () => {
     return { zk, waiting };
   };
 
-  it("refuse what waited, and begin anew", () => {
+  it("reject the waiting calls, and are replaced by a new session", () => {
     const { zk, waiting } = expire();
     expect(waiting.error).toMatchObject({ name: "SessionExpiredError", outcome: "not-applied" });
     expect(zk.states).toEqual(["connected", "suspended", "expired", "connecting"]);
@@ -26,14 +26,14 @@ describe("sessions that end", () => {
     expect(zk.states.at(-1)).toBe("connected");
   });
 
-  it("are the end where that is wanted", () => {
+  it("are final if session renewal is off", () => {
     const { zk } = expire({ renewsSession: false });
     expect(zk.machine.state).toBe("expired");
     expect(zk.machine.nextDeadline).toBe(Number.POSITIVE_INFINITY);
     expect(zk.call(OpCode.delete, "/x").error).toMatchObject({ name: "SessionExpiredError" });
   });
 
-  it("an answer with another id is an expiry too", () => {
+  it("a response with a different session id also counts as an expiry", () => {
     const zk = new MachineClient().connect();
     zk.lose();
     zk.open();
@@ -41,7 +41,7 @@ describe("sessions that end", () => {
     expect(zk.states).toContain("expired");
   });
 
-  it("a server that closes before it answers leaves the session alone", () => {
+  it("a server that closes before it responds does not expire the session", () => {
     const zk = new MachineClient({ servers: THREE }).connect();
     zk.lose();
     zk.open();
@@ -53,7 +53,7 @@ describe("sessions that end", () => {
 });
 
 describe("closing", () => {
-  it("ends the session behind the calls that were sent", () => {
+  it("closes the session after the calls that were sent", () => {
     const zk = new MachineClient().connect();
     const call = zk.call(OpCode.delete, "/a", { number: -1 });
     zk.step({ kind: "close", keepsSession: false });
@@ -66,7 +66,7 @@ describe("closing", () => {
     expect(zk.machine.nextDeadline).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("does not wait for a server that does not answer, or that closes first", () => {
+  it("does not wait for a server that does not reply, or that closes first", () => {
     const silent = new MachineClient({ sessionTimeoutMs: 60_000 });
     silent.open();
     silent.accept({ timeOut: 60_000 }).step({ kind: "close", keepsSession: false });
@@ -76,7 +76,7 @@ describe("closing", () => {
     expect(quick.machine.state).toBe("closed");
   });
 
-  it("keeps the session when asked, and ends at once without a connection", () => {
+  it("keeps the session on request, and completes immediately without a connection", () => {
     const kept = new MachineClient().connect();
     kept.step({ kind: "close", keepsSession: true });
     expect([kept.takeSent(), kept.machine.state]).toEqual([[], "closed"]);

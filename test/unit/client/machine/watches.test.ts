@@ -20,7 +20,7 @@ describe("watches", () => {
   const eventsOf = (zk: MachineClient): unknown[] =>
     zk.told.flatMap((d) => (d.kind === "event" && d.watchers.length > 0 ? [d.event] : []));
 
-  it("re-register in requests that the server takes, however long their paths are", () => {
+  it("re-register in requests that fit the server's limit, however long their paths are", () => {
     const zk = new MachineClient({ requestBytesMax: 4096 }).connect();
     const paths = Array.from({ length: 9 }, (_, i) => `/${i}${"ä".repeat(i % 3 === 0 ? 1900 : 400)}`);
     for (const path of paths) watching(zk, OpCode.getData, path, "data");
@@ -31,7 +31,7 @@ describe("watches", () => {
     expect(sent.flatMap(({ body }) => SetWatches.decode(body).dataWatches)).toEqual(paths);
   });
 
-  it("that no request can put in place again are refused", () => {
+  it("that are too long to re-register in any request are rejected", () => {
     const zk = new MachineClient({ requestBytesMax: 4096 }).connect();
     const { call, events } = watching(zk, OpCode.exists, `/${"a".repeat(4070)}`, "exist");
     expect(call.error).toMatchObject({ name: "MisuseError" });
@@ -39,7 +39,7 @@ describe("watches", () => {
     expect(zk.call(OpCode.exists, `/${"a".repeat(4070)}`).error).toBeNull();
   });
 
-  it("that are taken back leave room for as many calls as before", () => {
+  it("that are removed do not reduce the number of calls allowed", () => {
     const zk = new MachineClient({ pendingCallsMax: 2 }).connect();
     const paths = ["/a", "/b", "/c"];
     const watchers = paths.map((path) => watching(zk, OpCode.getData, path, "data").watcher);
@@ -53,7 +53,7 @@ describe("watches", () => {
     expect(zk.call(OpCode.sync, "/").error).toMatchObject({ name: "MisuseError" });
   });
 
-  it("re-register in the right lists with the last zxid, and then tell the gap", () => {
+  it("re-register in the correct lists with the last zxid, and then report the gap", () => {
     const zk = new MachineClient().connect();
     watching(zk, OpCode.getData, "/data", "data");
     watching(zk, OpCode.exists, "/missing", "exist", -101);
@@ -92,7 +92,7 @@ describe("watches", () => {
     ]);
   });
 
-  it("of an expired session move to the new one, with one gap that says so", () => {
+  it("of an expired session move to the new one, with one gap that reports the expiry", () => {
     const zk = new MachineClient().connect();
     watching(zk, OpCode.addWatch, "/p", "persistent");
     zk.lose();
@@ -104,7 +104,7 @@ describe("watches", () => {
     expect(eventsOf(zk)).toEqual([{ type: "gap", path: "/p", afterZxid: 20, reason: "newSession" }]);
   });
 
-  it("go to whom they belong, without the chroot, with the zxid that the server sends", () => {
+  it("deliver events to their watchers, without the chroot and with the server's zxid", () => {
     const zk = new MachineClient({ chroot: "/app" }).connect();
     watching(zk, OpCode.getData, "/app", "data");
     watching(zk, OpCode.addWatch, "/app", "recursive");
@@ -118,7 +118,7 @@ describe("watches", () => {
     ]);
   });
 
-  it("beside a persistent watch no one-shot is set on the server; and it stays while one relies on it", () => {
+  it("a persistent watch covers a one-shot on the same path, and stays on the server while the one-shot relies on it", () => {
     const zk = new MachineClient().connect();
     const persistent = watching(zk, OpCode.addWatch, "/a", "persistent");
     zk.takeSent();
@@ -130,7 +130,7 @@ describe("watches", () => {
     expect(eventsOf(zk)).toHaveLength(1);
   });
 
-  it("a one-shot that waited beside a persistent watch is set on the server when that has gone meanwhile", () => {
+  it("a queued one-shot is set on the server if the persistent watch has been removed meanwhile", () => {
     const zk = new MachineClient().connect();
     const persistent = watching(zk, OpCode.addWatch, "/a", "persistent");
     zk.lose();
@@ -160,7 +160,7 @@ describe("watches", () => {
   const answering = (zk: MachineClient, call: Call, zxid: number, err = 0): void =>
     void zk.reply(call.xid, zxid, err, (writer) => writer.writeRaw(new Uint8Array(80)));
 
-  it("a one-shot right behind a persistent watch that is on its way relies on it", () => {
+  it("a one-shot directly after an in-flight persistent watch relies on it", () => {
     const zk = new MachineClient().connect();
     const persistent = asking(zk, OpCode.addWatch, "/a", "persistent");
     const recursive = asking(zk, OpCode.addWatch, "/r", "recursive", 1);
@@ -179,7 +179,7 @@ describe("watches", () => {
     expect(told).toEqual([2]);
   });
 
-  it("a one-shot whose persistent watch was refused is set by itself, from its reply on", () => {
+  it("a one-shot whose persistent watch was rejected is set separately, starting from its reply", () => {
     const zk = new MachineClient().connect();
     const persistent = asking(zk, OpCode.addWatch, "/a", "persistent");
     const read = asking(zk, OpCode.getData, "/a", "data");
@@ -198,7 +198,7 @@ describe("watches", () => {
     answering(zk, later, 23);
   });
 
-  it("a one-shot that is taken back is called no more, and leaves the server with its last one", () => {
+  it("a removed one-shot is no longer called, and removing the last one removes the server's watch", () => {
     const zk = new MachineClient().connect();
     const unwatch = (watcher: unknown, path = "/a"): void => {
       for (const table of ["data", "exist", "child"] as const)
@@ -217,7 +217,7 @@ describe("watches", () => {
       [OpCode.removeWatches, 2],
       [OpCode.removeWatches, 1],
     ]);
-    // The event may have been under way before.
+    // The event may already have been in flight.
     zk.notify(3, "/a", 40);
     for (const { xid } of sent) zk.reply(xid, 41, -121);
     unwatch(one.watcher);
@@ -226,7 +226,7 @@ describe("watches", () => {
     expect(zk.machine.state).toBe("connected");
   });
 
-  it("a one-shot that is taken back does not take the watch of a read that is on its way", () => {
+  it("removing a one-shot does not remove the watch of an in-flight read", () => {
     const zk = new MachineClient().connect();
     const { watcher } = watching(zk, OpCode.getData, "/a", "data");
     const [other, same] = [asking(zk, OpCode.getData, "/a", "data"), new Call(OpCode.getData, "/a")];
@@ -241,7 +241,7 @@ describe("watches", () => {
     expect(zk.told.flatMap((d) => (d.kind === "event" ? [d.watchers] : []))).toEqual([[other.watcher]]);
   });
 
-  it("the last persistent watcher takes the server's watch away, with the type that fits", () => {
+  it("removing the last persistent watcher removes the server's watch, with the matching type", () => {
     const zk = new MachineClient().connect();
     const first = watching(zk, OpCode.addWatch, "/a", "persistent");
     const second = watching(zk, OpCode.addWatch, "/a", "recursive");
