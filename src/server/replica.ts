@@ -21,6 +21,8 @@ export interface IoHandlers<Out extends Ready = Ready> {
    * Returns true if the buffer can be reused. That is the usual case, because the operating system copies it at once.
    */
   send(output: ConnectionOutput): boolean;
+  /** May call back when a buffer that {@link send} has kept is free. Collecting large ones would pause the server. */
+  whenReleased?(connection: number, callback: () => void): void;
   pauseReading(connection: number): void;
   resumeReading(connection: number): void;
   /** Sends an `outputTaken` to the machine when everything sent so far on the connection has left. */
@@ -74,6 +76,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#late = options.late;
     this.#outputs = new OutputPacer(options.timer, (output) => {
       if (this.#handlers.send(output)) this.#machine.reuse(output);
+      else this.#handlers.whenReleased?.(output.connection, () => this.#machine.reuse(output));
     });
   }
 

@@ -199,8 +199,13 @@ export class ClientConnection implements BacklogHolder {
 
   /** Calls back once the pending output is small, which may be now. It never does if the connection ends first. */
   whenTaken(callback: () => void): void {
-    if (this.#socket.writableLength > OUTPUT_BYTES_TO_PAUSE) this.#socket.once("drain", callback);
+    if (this.#socket.writableLength > UNCOUNTED_BYTES_MAX) this.#socket.once("drain", callback);
     else callback();
+  }
+
+  /** If much output is pending, calls back once all of it has been written and its memory may be reused. */
+  whenReleased(callback: () => void): void {
+    if (this.#socket.writableLength > UNCOUNTED_BYTES_MAX) this.#socket.once("drain", callback);
   }
 
   /** Closes the connection after its pending output. */
