@@ -9,7 +9,7 @@ import { withChroot } from "./client-paths.ts";
 import { AbortedError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
-import type { Input } from "./machine/ready.ts";
+import type { ClientInput } from "./machine/ready.ts";
 import type { Watcher } from "./machine/watch-registry.ts";
 import type { PathRequest } from "./path-request.ts";
 
@@ -63,7 +63,7 @@ export class CallDispatcher {
   }
 
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */
-  submit<T>(call: Call, options: ReadOptions | undefined, input: Input = call): Promise<T> {
+  submit<T>(call: Call, options: ReadOptions | undefined, input: ClientInput = call): Promise<T> {
     const signal = options?.signal;
     if (signal?.aborted === true) return Promise.reject(abortedBefore(signal));
     call.deadlineMs = this.#host.nowMs + (options?.deadlineMs ?? this.#deadlineMs);

@@ -2,7 +2,7 @@ import type { ClientLink, ClientPorts } from "./client-ports.ts";
 import type { ServerAddress } from "./connect-string.ts";
 import { Deliverer } from "./deliverer.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
-import type { Delivery, Input, LoginStep } from "./machine/ready.ts";
+import type { Delivery, ClientInput, LoginStep } from "./machine/ready.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
 
 /** How long a server may take to answer `isro`. */
@@ -50,7 +50,7 @@ export class Host {
   }
 
   /** Takes an input from the application. Its effects are performed at the end of this turn. */
-  step(input: Input): void {
+  step(input: ClientInput): void {
     this.#machine.step(input, this.nowMs);
   }
 
@@ -63,7 +63,7 @@ export class Host {
   }
 
   /** Takes an input from the network, the timer or the login. Its effects are performed immediately. */
-  #arrived(input: Input): void {
+  #arrived(input: ClientInput): void {
     this.#machine.step(input, this.#ports.clock.now().elapsedMs);
     this.#perform();
   }

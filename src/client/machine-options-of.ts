@@ -1,7 +1,7 @@
 import { createDigestMd5Initiator } from "../protocol/sasl/digest-md5-initiator.ts";
 import type { ClientPorts } from "./client-ports.ts";
 import type { ConnectString } from "./connect-string.ts";
-import type { MachineOptions } from "./machine/machine-options.ts";
+import type { ClientMachineOptions } from "./machine/machine-options.ts";
 import type { ResolvedOptions } from "./options.ts";
 
 /** The `digest-uri` of every ZooKeeper server, regardless of its host (client-protocol 6.6). */
@@ -12,7 +12,7 @@ export function machineOptionsOf(
   where: ConnectString,
   options: ResolvedOptions,
   ports: ClientPorts,
-): MachineOptions {
+): ClientMachineOptions {
   const { session, sasl, sessionTimeoutMs } = options;
   return {
     servers: where.servers,
@@ -35,7 +35,7 @@ export function machineOptionsOf(
   };
 }
 
-function saslStartOf(sasl: ResolvedOptions["sasl"], { md5, rng }: ClientPorts): MachineOptions["startSasl"] {
+function saslStartOf(sasl: ResolvedOptions["sasl"], { md5, rng }: ClientPorts): ClientMachineOptions["startSasl"] {
   if (sasl === undefined) return undefined;
   if (sasl.mechanism !== "DIGEST-MD5") return "external";
   return () => createDigestMd5Initiator({ ...sasl, digestUri: SERVER_URI, md5, rng });

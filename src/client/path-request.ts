@@ -1,6 +1,6 @@
 import { OpCode } from "../protocol/opcode.ts";
 import { ACL_VERSION, CALL, type CallOptions, READ, VERSION, WATCHABLE } from "./call-options.ts";
-import type { WatchTable } from "./machine/watch-registry.ts";
+import type { WatchTableName } from "./machine/watch-registry.ts";
 
 /** Describes a client method that sends one request for one path. */
 export interface PathRequest {
@@ -10,7 +10,7 @@ export interface PathRequest {
   /** Checks the options. */
   readonly takes: { given(options: unknown, call: string): CallOptions };
   /** The table in which the `watch` option is registered, or null if the method has no such option. */
-  readonly table: WatchTable | null;
+  readonly table: WatchTableName | null;
 }
 
 export const EXISTS: PathRequest = { call: "exists", op: OpCode.exists, takes: WATCHABLE, table: "exist" };

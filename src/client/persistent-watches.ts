@@ -6,7 +6,7 @@ import { withChroot } from "./client-paths.ts";
 import { ConnectionError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { Call } from "./machine/call.ts";
-import type { Watcher, WatchTable } from "./machine/watch-registry.ts";
+import type { Watcher, WatchTableName } from "./machine/watch-registry.ts";
 import { Watch } from "./watch.ts";
 
 /** Adds persistent watches and tracks them until they are closed. */
@@ -14,7 +14,7 @@ export class PersistentWatches {
   readonly #dispatcher: CallDispatcher;
   readonly #host: Host;
   readonly #hasEnded: () => boolean;
-  readonly #watches = new Map<Watch, WatchTable>();
+  readonly #watches = new Map<Watch, WatchTableName>();
 
   /** @param hasEnded returns true once the client has ended */
   constructor(dispatcher: CallDispatcher, host: Host, hasEnded: () => boolean) {
@@ -46,7 +46,7 @@ export class PersistentWatches {
     return watch;
   }
 
-  #keep(watch: Watch, table: WatchTable, watcher: Watcher, signal: AbortSignal | undefined): void {
+  #keep(watch: Watch, table: WatchTableName, watcher: Watcher, signal: AbortSignal | undefined): void {
     const path = withChroot(this.#dispatcher.chroot, watch.path);
     const end = (): void => watch.end();
     this.#watches.set(watch, table);
@@ -61,7 +61,7 @@ export class PersistentWatches {
   }
 
   /** Ends the watches that `removeWatches` has removed, so that their iterators do not wait for ever. */
-  removed(path: string, tables: readonly WatchTable[]): void {
+  removed(path: string, tables: readonly WatchTableName[]): void {
     for (const [watch, table] of this.#watches)
       if (watch.path === path && tables.includes(table)) watch.end();
   }

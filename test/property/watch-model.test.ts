@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { WatchManager } from "../../src/core/watch/watch-manager.ts";
-import { WatchEventType, WatcherType } from "../../src/core/watch/watch-types.ts";
+import { WatchEventCode, WatcherType } from "../../src/core/watch/watch-types.ts";
 
 /** Against two tables of (path, connection) → modes and nothing clever, as client-protocol 5 describes them. */
 
@@ -20,7 +20,7 @@ class WatchModel {
 
   trigger(
     table: Table,
-    type: WatchEventType,
+    type: WatchEventCode,
     path: string,
     skip: ReadonlySet<number> = new Set(),
   ): Set<number> {
@@ -129,21 +129,21 @@ function perform(kind: string, id: number, at: string, watches: WatchManager, mo
       return;
     case "created":
       watches.created(at, 1);
-      model.trigger(model.data, WatchEventType.NodeCreated, at);
+      model.trigger(model.data, WatchEventCode.NodeCreated, at);
       return;
     case "dataChanged":
       watches.dataChanged(at, 1);
-      model.trigger(model.data, WatchEventType.NodeDataChanged, at);
+      model.trigger(model.data, WatchEventCode.NodeDataChanged, at);
       return;
     case "deleted": {
       watches.deleted(at, 1);
-      const served = model.trigger(model.data, WatchEventType.NodeDeleted, at);
-      model.trigger(model.child, WatchEventType.NodeDeleted, at, served);
+      const served = model.trigger(model.data, WatchEventCode.NodeDeleted, at);
+      model.trigger(model.child, WatchEventCode.NodeDeleted, at, served);
       return;
     }
     case "childrenChanged":
       watches.childrenChanged(at, 1);
-      model.trigger(model.child, WatchEventType.NodeChildrenChanged, at);
+      model.trigger(model.child, WatchEventCode.NodeChildrenChanged, at);
       return;
     case "close":
       watches.removeConnection(id);

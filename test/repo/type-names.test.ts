@@ -3,13 +3,7 @@ import { parseSource, type SourceFile, sourceFiles } from "../support/repository
 
 /** Names that two files still export. Rename the internal type and remove its name here; add none. */
 const KNOWN: readonly string[] = [
-  "Input",
-  "LogRecord",
-  "MachineOptions",
-  "Ready",
   "Vote",
-  "WatchEventType",
-  "WatchTable",
 ];
 
 /** The files of each type name that more than one file exports. */

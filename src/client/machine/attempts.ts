@@ -1,6 +1,6 @@
 import { formatAddress, type ServerAddress } from "../connect-string.ts";
 import { ConnectionError } from "../errors.ts";
-import type { MachineOptions } from "./machine-options.ts";
+import type { ClientMachineOptions } from "./machine-options.ts";
 import type { LinkFailure } from "./ready.ts";
 import { ReconnectDelay } from "./reconnect-delay.ts";
 import { ServerList } from "./server-list.ts";
@@ -21,7 +21,7 @@ export class Attempts {
   /** The error of the most recent failed attempt or lost connection. */
   lastFailure: ConnectionError | undefined;
 
-  constructor(options: MachineOptions) {
+  constructor(options: ClientMachineOptions) {
     this.list = new ServerList(options.servers, options.rng, options.isShuffled);
     this.#delay = new ReconnectDelay(options.rng, options.backoffInitialMs, options.backoffMaxMs);
     this.#sessionTimeoutMs = options.sessionTimeoutMs;

@@ -3,7 +3,7 @@ import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { ZooKeeperError } from "../errors.ts";
-import type { Watcher, WatchTable } from "./watch-registry.ts";
+import type { Watcher, WatchTableName } from "./watch-registry.ts";
 
 /** The stages of a call: waiting for a connection, sent to the server, and settled with a result or an error. */
 export const CallState = { waiting: 0, sent: 1, settled: 2 } as const;
@@ -44,7 +44,7 @@ export class Call implements Asked {
   frame: Uint8Array | null = null;
   /** See {@link watch}. */
   watcher: Watcher | null = null;
-  watchTable: WatchTable | null = null;
+  watchTable: WatchTableName | null = null;
   /** For a linearizable read: the sync that is sent ahead of it. If that fails, the read does too. */
   sync: Call | null = null;
   /** zxid of the reply. */
@@ -75,7 +75,7 @@ export class Call implements Asked {
   }
 
   /** Attaches a watcher, which is registered in `table` once the reply confirms the watch. */
-  watch(watcher: Watcher, table: WatchTable): void {
+  watch(watcher: Watcher, table: WatchTableName): void {
     this.watcher = watcher;
     this.watchTable = table;
   }

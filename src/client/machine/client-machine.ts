@@ -8,9 +8,9 @@ import { Attempts } from "./attempts.ts";
 import { Authentication } from "./authentication.ts";
 import { type Call, CallState } from "./call.ts";
 import { ConnectionLife } from "./connection-life.ts";
-import type { MachineOptions } from "./machine-options.ts";
+import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
-import type { Input, Ready } from "./ready.ts";
+import type { ClientInput, ClientReady } from "./ready.ts";
 import { RequestFlow } from "./request-flow.ts";
 
 /**
@@ -24,7 +24,7 @@ export class ClientMachine {
   readonly #auth: Authentication;
   readonly #life: ConnectionLife;
 
-  constructor(options: MachineOptions) {
+  constructor(options: ClientMachineOptions) {
     this.#flow = new RequestFlow(options);
     this.#attempts = new Attempts(options);
     this.#auth = new Authentication(this.#flow);
@@ -78,7 +78,7 @@ export class ClientMachine {
     return Math.min(this.#flow.calls.nextDeadlineMs, this.#auth.nextDeadlineMs, this.#life.deadline);
   }
 
-  step(input: Input, nowMs: number): void {
+  step(input: ClientInput, nowMs: number): void {
     const life = this.#life;
     switch (input.kind) {
       case "call":
@@ -126,7 +126,7 @@ export class ClientMachine {
     }
   }
 
-  takeReady(): Ready {
+  takeReady(): ClientReady {
     const life = this.#life;
     const ready = {
       output: this.#flow.takeOutput(),

@@ -6,7 +6,7 @@ import type { GapEvent, WatchEvent, WatchEventType } from "../types.ts";
 import { Call } from "./call.ts";
 import { reRegistration, reRegistrationOf } from "./re-registration.ts";
 import type { Delivery } from "./ready.ts";
-import { type Watcher, WatchRegistry, type WatchTable } from "./watch-registry.ts";
+import { type Watcher, WatchRegistry, type WatchTableName } from "./watch-registry.ts";
 
 /** Event types by their numbers (client-protocol 5.3). */
 const TYPES: readonly (WatchEventType | undefined)[] = [
@@ -77,7 +77,7 @@ export class ClientWatchManager {
    * The call may have relied on a persistent watch that has since been refused or removed. In that case this returns a
    * request that sets the missing watch on the server.
    */
-  register(call: Call, table: WatchTable | null = call.watchTable): Call | undefined {
+  register(call: Call, table: WatchTableName | null = call.watchTable): Call | undefined {
     if (call.watcher === null || table === null) return undefined;
     const path = call.path!;
     this.registry.add(table, path, call.watcher);
@@ -148,7 +148,7 @@ export class ClientWatchManager {
    * Removes a watcher. If nothing else needs the server's watch, returns the request that removes it. `isReliedOn`
    * means that a call in flight still depends on that watch.
    */
-  unwatch(table: WatchTable, path: string, watcher: Watcher, isReliedOn: boolean): Call | undefined {
+  unwatch(table: WatchTableName, path: string, watcher: Watcher, isReliedOn: boolean): Call | undefined {
     const wasLast = this.registry.remove(table, path, watcher);
     if (!wasLast) return undefined;
     if (table !== "persistent" && table !== "recursive")

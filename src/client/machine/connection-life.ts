@@ -10,10 +10,10 @@ import { type Authentication, loginStepOf, type Verdict } from "./authentication
 import { Call } from "./call.ts";
 import { garbageFailure, REJECTED, undecodableFailure } from "./link-failures.ts";
 import { Liveness } from "./liveness.ts";
-import type { MachineOptions } from "./machine-options.ts";
+import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
-import type { LinkFailure, LoginResult, LoginStep, Ready } from "./ready.ts";
+import type { LinkFailure, LoginResult, LoginStep, ClientReady } from "./ready.ts";
 import { authRequiredMessage, type RequestFlow } from "./request-flow.ts";
 import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
@@ -37,11 +37,11 @@ export class ConnectionLife {
   endError: ((outcome: Outcome) => ZooKeeperError) | undefined;
   isClosing = false;
   /** These fields are collected for the next `Ready`. */
-  dial: Ready["dial"] = null;
+  dial: ClientReady["dial"] = null;
   hangUp = 0;
   probe: ServerAddress | null = null;
-  login: Ready["login"] = null;
-  readonly #options: MachineOptions;
+  login: ClientReady["login"] = null;
+  readonly #options: ClientMachineOptions;
   readonly #flow: RequestFlow;
   readonly #attempts: Attempts;
   readonly #auth: Authentication;
@@ -63,7 +63,7 @@ export class ConnectionLife {
   /** Whether the host still owes the result of a login step. */
   #awaitsLoginStep = false;
 
-  constructor(options: MachineOptions, flow: RequestFlow, attempts: Attempts, auth: Authentication) {
+  constructor(options: ClientMachineOptions, flow: RequestFlow, attempts: Attempts, auth: Authentication) {
     this.#options = options;
     this.#flow = flow;
     this.#attempts = attempts;

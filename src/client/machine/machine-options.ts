@@ -4,7 +4,7 @@ import type { ServerAddress } from "../connect-string.ts";
 import type { Session } from "../types.ts";
 
 /** The options of the client's state machine. Durations are in milliseconds and sizes in bytes. */
-export interface MachineOptions {
+export interface ClientMachineOptions {
   readonly servers: readonly ServerAddress[];
   readonly isShuffled: boolean;
   /** The prefix that is removed from the paths that the server sends, or "" for none. */

@@ -3,7 +3,7 @@ import { batches } from "../../base/batches.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { Call } from "./call.ts";
-import type { WatchRegistry, WatchTable } from "./watch-registry.ts";
+import type { WatchRegistry, WatchTableName } from "./watch-registry.ts";
 
 /**
  * The maximum size of the paths in one setWatches request. The Java client uses the same number, counted in characters.
@@ -21,7 +21,7 @@ const FRAME_BYTES = 36;
  */
 export const RE_REGISTRATION_BYTES: number = FRAME_BYTES + LENGTH_BYTES;
 
-const TABLES: readonly WatchTable[] = ["data", "exist", "child", "persistent", "recursive"];
+const TABLES: readonly WatchTableName[] = ["data", "exist", "child", "persistent", "recursive"];
 
 /**
  * Builds the requests that restore all watches on a new connection (client-protocol 5.8). A batch without persistent
@@ -41,19 +41,19 @@ export function reRegistration(
   return Array.from(batches(watchedPaths(registry), limits), (paths) => request(paths, relativeZxid, xid));
 }
 
-type WatchedPath = readonly [WatchTable, string];
+type WatchedPath = readonly [WatchTableName, string];
 
 function* watchedPaths(registry: WatchRegistry): Generator<WatchedPath> {
   for (const table of TABLES) for (const path of registry.paths(table)) yield [table, path];
 }
 
 /** Builds the request that registers a single watch as of `zxid`. The watch fires for any change since that zxid. */
-export function reRegistrationOf(table: WatchTable, path: string, zxid: Zxid, xid: number): Call {
+export function reRegistrationOf(table: WatchTableName, path: string, zxid: Zxid, xid: number): Call {
   return request([[table, path]], zxid, xid);
 }
 
 function request(paths: readonly WatchedPath[], relativeZxid: Zxid, xid: number): Call {
-  const lists: Record<WatchTable, string[]> = {
+  const lists: Record<WatchTableName, string[]> = {
     data: [],
     exist: [],
     child: [],

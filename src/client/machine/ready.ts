@@ -2,7 +2,7 @@ import type { ServerAddress } from "../connect-string.ts";
 import type { ConnectionFailure } from "../errors.ts";
 import type { ClientState, GapEvent, WatchEvent } from "../types.ts";
 import type { Call } from "./call.ts";
-import type { Watcher, WatchTable } from "./watch-registry.ts";
+import type { Watcher, WatchTableName } from "./watch-registry.ts";
 
 /** The reason why a link ended, as the dialer describes it. */
 export interface LinkFailure {
@@ -24,7 +24,7 @@ export type LoginResult =
   | { readonly kind: "failed" | "retry"; readonly message: string };
 
 /** Everything that can happen to the connection machine. A {@link Call} is a request of the program. */
-export type Input =
+export type ClientInput =
   | Call
   | { readonly kind: "tick" }
   /** The requested link is open: TCP is connected, and any TLS handshake is complete. */
@@ -39,7 +39,7 @@ export type Input =
   | { readonly kind: "withdrawn"; readonly call: Call; readonly reason: unknown }
   | {
       readonly kind: "unwatched";
-      readonly table: WatchTable;
+      readonly table: WatchTableName;
       readonly path: string;
       readonly watcher: Watcher;
     }
@@ -59,7 +59,7 @@ export type Delivery =
   | { readonly kind: "notice"; readonly level: "debug" | "info" | "warn"; readonly message: string };
 
 /** What the host is to do now. */
-export interface Ready {
+export interface ClientReady {
   /** The bytes to send on the current link, in one write. */
   readonly output: Uint8Array | null;
   /** Close this link after sending `output`. Its later events are ignored. */

@@ -17,11 +17,11 @@ import { Call, CallState } from "./call.ts";
 import { ClientWatchManager } from "./client-watch-manager.ts";
 import { decodeReply } from "./decode-reply.ts";
 import { encodeCall, XID_AT } from "./encode-call.ts";
-import type { MachineOptions } from "./machine-options.ts";
+import type { ClientMachineOptions } from "./machine-options.ts";
 import { outcomeOf, PendingCalls } from "./pending-calls.ts";
 import { RE_REGISTRATION_BYTES } from "./re-registration.ts";
 import { SessionProof } from "./session-proof.ts";
-import type { Watcher, WatchTable } from "./watch-registry.ts";
+import type { Watcher, WatchTableName } from "./watch-registry.ts";
 
 /** Bounds for the initial size of the output buffer, which is estimated from the previous event-loop turn's output. */
 const OUTPUT_BYTES_MIN = 512;
@@ -37,7 +37,7 @@ export class RequestFlow {
   readonly calls: PendingCalls = new PendingCalls();
   readonly watches: ClientWatchManager;
   readonly proof: SessionProof = new SessionProof();
-  readonly #options: MachineOptions;
+  readonly #options: ClientMachineOptions;
   readonly #reader: JuteReader;
   out: JuteWriter = new JuteWriter(OUTPUT_BYTES_MIN);
   lastZxid: Zxid = ZXID_ZERO;
@@ -47,7 +47,7 @@ export class RequestFlow {
   lastErr = 0;
   #xid = 0;
 
-  constructor(options: MachineOptions) {
+  constructor(options: ClientMachineOptions) {
     this.#options = options;
     this.watches = new ClientWatchManager(options.chroot, options.requestBytesMax);
     this.#reader = new JuteReader(new Uint8Array(0), options.replyBytesMax);
@@ -143,7 +143,7 @@ export class RequestFlow {
     for (const call of this.watches.reRegister(this.lastZxid)) this.encode(call, Xid.setWatches, nowMs);
   }
 
-  unwatch(table: WatchTable, path: string, watcher: Watcher, canSend: boolean, nowMs: number): void {
+  unwatch(table: WatchTableName, path: string, watcher: Watcher, canSend: boolean, nowMs: number): void {
     const isPersistent = table === "persistent" || table === "recursive";
     let isReliedOn = false;
     for (const call of this.calls.sent) {
@@ -248,7 +248,7 @@ export class RequestFlow {
     }
   }
 
-  #register(call: Call, table: WatchTable | null): void {
+  #register(call: Call, table: WatchTableName | null): void {
     const setting = this.watches.register(call, table);
     // Pass `lastSentMs` so that this internal request does not postpone the next ping.
     if (setting !== undefined) this.encode(setting, Xid.setWatches, this.lastSentMs);
@@ -256,7 +256,7 @@ export class RequestFlow {
 
   /** Removes the local watchers that a removeWatches call covers. Returns false if there were none. */
   #forget(call: Call): boolean {
-    const tables = call.extra as readonly WatchTable[] | null;
+    const tables = call.extra as readonly WatchTableName[] | null;
     if (tables === null) return false;
     const hadAny = tables.some((table) => this.watches.registry.has(table, call.path!));
     this.watches.registry.clear(tables, call.path!);
@@ -322,7 +322,7 @@ export function unwritable(call: Call, error: unknown): MisuseError {
   return new MisuseError(`the arguments of the ${opName(call.op)} cannot be written: ${reason}`);
 }
 
-function tooLong(call: Call, payloadBytes: number, { requestBytesMax, chroot }: MachineOptions): MisuseError {
+function tooLong(call: Call, payloadBytes: number, { requestBytesMax, chroot }: ClientMachineOptions): MisuseError {
   const where = call.path === null ? "" : ` on ${withoutChroot(call.path, chroot)}`;
   const size =
     payloadBytes === Number.POSITIVE_INFINITY ? "more than fits in memory" : `${payloadBytes} bytes`;

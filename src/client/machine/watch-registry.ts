@@ -8,7 +8,7 @@ export type Watcher = (event: WatchEvent & GapEvent) => void;
  * The five tables of local watchers. Three hold one-shot watchers: `data` for `get`, `exist` for an `exists` that found
  * no znode, and `child` for `children`.
  */
-export type WatchTable = "data" | "exist" | "child" | "persistent" | "recursive";
+export type WatchTableName = "data" | "exist" | "child" | "persistent" | "recursive";
 
 type Table = Map<string, Set<Watcher>>;
 
@@ -17,7 +17,7 @@ type Table = Map<string, Set<Watcher>>;
  * connection and path, however many local watchers share it.
  */
 export class WatchRegistry {
-  readonly #tables: Readonly<Record<WatchTable, Table>> = {
+  readonly #tables: Readonly<Record<WatchTableName, Table>> = {
     data: new Map(),
     exist: new Map(),
     child: new Map(),
@@ -25,14 +25,14 @@ export class WatchRegistry {
     recursive: new Map(),
   };
 
-  add(table: WatchTable, path: string, watcher: Watcher): void {
+  add(table: WatchTableName, path: string, watcher: Watcher): void {
     const watchers = this.#tables[table].get(path);
     if (watchers === undefined) this.#tables[table].set(path, new Set([watcher]));
     else watchers.add(watcher);
   }
 
   /** Removes a watcher. Returns true if it was the last one for this path in this table. */
-  remove(table: WatchTable, path: string, watcher: Watcher): boolean {
+  remove(table: WatchTableName, path: string, watcher: Watcher): boolean {
     const watchers = this.#tables[table].get(path);
     if (watchers === undefined || !watchers.delete(watcher)) return false;
     if (watchers.size > 0) return false;
@@ -41,11 +41,11 @@ export class WatchRegistry {
   }
 
   /** Removes all watchers of the path from the given tables. */
-  clear(tables: readonly WatchTable[], path: string): void {
+  clear(tables: readonly WatchTableName[], path: string): void {
     for (const table of tables) this.#tables[table].delete(path);
   }
 
-  has(table: WatchTable, path: string): boolean {
+  has(table: WatchTableName, path: string): boolean {
     return this.#tables[table].has(path);
   }
 
@@ -67,11 +67,11 @@ export class WatchRegistry {
     return table === "child" || !this.has("recursive", path);
   }
 
-  paths(table: WatchTable): readonly string[] {
+  paths(table: WatchTableName): readonly string[] {
     return [...this.#tables[table].keys()];
   }
 
-  watchers(table: WatchTable, path: string): readonly Watcher[] {
+  watchers(table: WatchTableName, path: string): readonly Watcher[] {
     return [...(this.#tables[table].get(path) ?? [])];
   }
 

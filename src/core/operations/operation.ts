@@ -17,7 +17,7 @@ import type { LoginAnswer } from "../sasl/sasl-manager.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import type { NodeRef, TxnResult } from "../tree/tree-types.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
-import type { WatchEventType } from "../watch/watch-types.ts";
+import type { WatchEventCode } from "../watch/watch-types.ts";
 import type { Dialect } from "./bulk/dialect.ts";
 
 /** The fields that all operations share. */
@@ -90,7 +90,7 @@ export interface ReadContext {
 }
 
 export interface PendingWatchEvent {
-  readonly type: WatchEventType;
+  readonly type: WatchEventCode;
   readonly path: string;
 }
 

@@ -2,7 +2,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import type { WatchManager } from "./watch-manager.ts";
-import { WatchEventType } from "./watch-types.ts";
+import { WatchEventCode } from "./watch-types.ts";
 
 /** The path lists of a setWatches or setWatches2 request. For setWatches, the persistent lists are empty. */
 export interface WatchPaths {
@@ -24,22 +24,22 @@ export function restoreWatches(
   connection: ConnectionId,
   relativeZxid: Zxid,
   paths: WatchPaths,
-  emit: (type: WatchEventType, path: string) => void,
+  emit: (type: WatchEventCode, path: string) => void,
 ): void {
   for (const path of paths.data) {
     const node = tree.lookup(path);
-    if (node < 0) emit(WatchEventType.NodeDeleted, path);
-    else if (tree.mzxid(node) > relativeZxid) emit(WatchEventType.NodeDataChanged, path);
+    if (node < 0) emit(WatchEventCode.NodeDeleted, path);
+    else if (tree.mzxid(node) > relativeZxid) emit(WatchEventCode.NodeDataChanged, path);
     else watches.addDataWatch(connection, path);
   }
   for (const path of paths.exist) {
-    if (tree.lookup(path) >= 0) emit(WatchEventType.NodeCreated, path);
+    if (tree.lookup(path) >= 0) emit(WatchEventCode.NodeCreated, path);
     else watches.addDataWatch(connection, path);
   }
   for (const path of paths.child) {
     const node = tree.lookup(path);
-    if (node < 0) emit(WatchEventType.NodeDeleted, path);
-    else if (tree.pzxid(node) > relativeZxid) emit(WatchEventType.NodeChildrenChanged, path);
+    if (node < 0) emit(WatchEventCode.NodeDeleted, path);
+    else if (tree.pzxid(node) > relativeZxid) emit(WatchEventCode.NodeChildrenChanged, path);
     else watches.addChildWatch(connection, path);
   }
   for (const path of paths.persistent) watches.addPersistent(connection, path);

@@ -2,7 +2,7 @@ import type { ConnectionId } from "../connection-id.ts";
 import type { SubtreeCounter } from "../tree/subtree-counter.ts";
 import type { ChangeSink } from "../tree/tree-types.ts";
 import { CHILD_MODES, DATA_MODES, WatchMode, WatchTable } from "./watch-table.ts";
-import { type DeliverWatchEvent, WatchEventType, WatcherType } from "./watch-types.ts";
+import { type DeliverWatchEvent, WatchEventCode, WatcherType } from "./watch-types.ts";
 
 const PERSISTENT = WatchMode.dataPersistent | WatchMode.childPersistent;
 
@@ -64,21 +64,21 @@ export class WatchManager implements ChangeSink {
   }
 
   created(path: string, aclId: number): void {
-    this.#triggerData(WatchEventType.NodeCreated, path, aclId);
+    this.#triggerData(WatchEventCode.NodeCreated, path, aclId);
   }
 
   dataChanged(path: string, aclId: number): void {
-    this.#triggerData(WatchEventType.NodeDataChanged, path, aclId);
+    this.#triggerData(WatchEventCode.NodeDataChanged, path, aclId);
   }
 
   /** Fires both data and child watches with NodeDeleted. A connection that has both gets only one event. */
   deleted(path: string, aclId: number): void {
-    this.#triggerData(WatchEventType.NodeDeleted, path, aclId);
-    this.#triggerChild(WatchEventType.NodeDeleted, path, aclId, this.#dataServed);
+    this.#triggerData(WatchEventCode.NodeDeleted, path, aclId);
+    this.#triggerChild(WatchEventCode.NodeDeleted, path, aclId, this.#dataServed);
   }
 
   childrenChanged(parentPath: string, parentAclId: number): void {
-    this.#triggerChild(WatchEventType.NodeChildrenChanged, parentPath, parentAclId, undefined);
+    this.#triggerChild(WatchEventCode.NodeChildrenChanged, parentPath, parentAclId, undefined);
   }
 
   /** Whether the connection has a watch of this type on exactly this path. */
@@ -149,7 +149,7 @@ export class WatchManager implements ChangeSink {
   }
 
   /** Fires the data watches on the path, then the recursive watches on its ancestors. */
-  #triggerData(type: WatchEventType, path: string, aclId: number): void {
+  #triggerData(type: WatchEventCode, path: string, aclId: number): void {
     const served = this.#dataServed;
     if (served.size > 0) served.clear(); // V8 allocates a new table even when it clears an empty Set.
     this.#table.collect(path, DATA_MODES, served);
@@ -175,7 +175,7 @@ export class WatchManager implements ChangeSink {
    * Fires the child watches on exactly this path. Connections in `suppressed` already have the event and are skipped.
    */
   #triggerChild(
-    type: WatchEventType,
+    type: WatchEventCode,
     path: string,
     aclId: number,
     suppressed: ReadonlySet<ConnectionId> | undefined,

@@ -1,13 +1,13 @@
 import type { ConnectionId } from "../connection-id.ts";
 
 /** Event types that a server sends (client-protocol 5.3). */
-export const WatchEventType = {
+export const WatchEventCode = {
   NodeCreated: 1,
   NodeDeleted: 2,
   NodeDataChanged: 3,
   NodeChildrenChanged: 4,
 } as const;
-export type WatchEventType = (typeof WatchEventType)[keyof typeof WatchEventType];
+export type WatchEventCode = (typeof WatchEventCode)[keyof typeof WatchEventCode];
 
 /** The only KeeperState on the wire in a notification. */
 export const KEEPER_STATE_SYNC_CONNECTED = 3;
@@ -30,7 +30,7 @@ export const AddWatchMode = { persistent: 0, persistentRecursive: 1 } as const;
  */
 export type DeliverWatchEvent = (
   connection: ConnectionId,
-  type: WatchEventType,
+  type: WatchEventCode,
   path: string,
   aclId: number,
 ) => void;

@@ -1,5 +1,5 @@
 import * as realTime from "../../base/real-time.ts";
-import type { LogRecord } from "./line-log.ts";
+import type { LogMessage } from "./line-log.ts";
 
 /** The maximum number of similar warnings written per second. */
 export const SAME_LINES_MAX = 20;
@@ -19,17 +19,17 @@ type Timers = Pick<typeof realTime, "setTimeout" | "clearTimeout">;
  * clients cannot trigger errors at will.
  */
 export class FloodLimit {
-  readonly #write: (record: LogRecord) => void;
-  readonly #counts = new Map<string, { last: LogRecord; lines: number }>();
+  readonly #write: (record: LogMessage) => void;
+  readonly #counts = new Map<string, { last: LogMessage; lines: number }>();
   readonly #timers: Timers;
   #timeout: NodeJS.Timeout | undefined;
 
-  constructor(write: (record: LogRecord) => void, timers: Timers = realTime) {
+  constructor(write: (record: LogMessage) => void, timers: Timers = realTime) {
     this.#write = write;
     this.#timers = timers;
   }
 
-  take(record: LogRecord): void {
+  take(record: LogMessage): void {
     if (record.level === "warn" && this.#isTooMuch(record)) return;
     this.#write(record);
   }
@@ -50,7 +50,7 @@ export class FloodLimit {
     this.#counts.clear();
   }
 
-  #isTooMuch(record: LogRecord): boolean {
+  #isTooMuch(record: LogMessage): boolean {
     if (this.#timeout === undefined) {
       this.#timeout = this.#timers.setTimeout(() => this.flush(), WINDOW_MS);
       this.#timeout.unref();

@@ -1,7 +1,7 @@
-import { type LogRecord, SEVERITY } from "./line-log.ts";
+import { type LogMessage, SEVERITY } from "./line-log.ts";
 
 /** Formats a record as one line of JSON in pino's format, so that tools for pino's logs can read it. */
-export function formatJsonLine(record: LogRecord, serverId: number | null): string {
+export function formatJsonLine(record: LogMessage, serverId: number | null): string {
   const { level, wallMs, origin, fields, message } = record;
   const entry = { level: SEVERITY[level], time: wallMs, myid: serverId ?? undefined, origin, ...fields };
   const members = Object.entries(entry).flatMap(([key, value]) => {

@@ -4,7 +4,7 @@ import { wallMs } from "../../base/real-time.ts";
 import { callerOf } from "./log-origin.ts";
 
 /** A log entry before it is formatted. */
-export interface LogRecord {
+export interface LogMessage {
   readonly level: LogLevel;
   readonly wallMs: number;
   /** The code location that logged the entry, such as `LogWorker@123`. */
@@ -23,12 +23,12 @@ export const SEVERITY: Readonly<Record<LogLevel, number>> = {
   fatal: 60,
 };
 
-/** A Log that turns each call at `level` or above into a {@link LogRecord} and passes it to `write`. */
+/** A Log that turns each call at `level` or above into a {@link LogMessage} and passes it to `write`. */
 export class RecordLog implements Log {
   readonly #severityMin: number;
-  readonly #write: (record: LogRecord) => void;
+  readonly #write: (record: LogMessage) => void;
 
-  constructor(level: LogLevel, write: (record: LogRecord) => void) {
+  constructor(level: LogLevel, write: (record: LogMessage) => void) {
     this.#severityMin = SEVERITY[level];
     this.#write = write;
   }
@@ -62,7 +62,7 @@ const AUDIT_LOGGER = "o.a.z.a.Slf4jAuditLogger";
  * Formats a record in Apache's default log layout, with the server's local time. Fields follow the message as
  * `key=value`, quoted if necessary. The result is always one line, even if it contains text from a client.
  */
-export function formatLine(record: LogRecord, serverId: number | null): string {
+export function formatLine(record: LogMessage, serverId: number | null): string {
   const { level, fields, origin } = record;
   const time = localTime(record.wallMs);
   const name = level.toUpperCase();

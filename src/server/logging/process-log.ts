@@ -2,7 +2,7 @@ import type { Log, LogLevel } from "../../base/ports.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { FloodLimit } from "./flood-limit.ts";
 import { formatJsonLine } from "./json-line.ts";
-import { formatLine, type LogRecord, RecordLog } from "./line-log.ts";
+import { formatLine, type LogMessage, RecordLog } from "./line-log.ts";
 
 export interface ProcessLogOptions {
   /** The lowest level that is written. */
@@ -19,7 +19,7 @@ export interface ProcessLogOptions {
 export class ProcessLog {
   readonly log: Log;
   readonly #options: ProcessLogOptions;
-  readonly #format: (record: LogRecord) => string;
+  readonly #format: (record: LogMessage) => string;
   readonly #limit = new FloodLimit((record) => this.#put(this.#format(record)));
   #lost = 0;
 

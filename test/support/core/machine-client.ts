@@ -1,8 +1,8 @@
 import { createPrng } from "../../../src/base/prng.ts";
 import { Call } from "../../../src/client/machine/call.ts";
 import { ClientMachine } from "../../../src/client/machine/client-machine.ts";
-import type { MachineOptions } from "../../../src/client/machine/machine-options.ts";
-import type { Delivery, Input, Ready } from "../../../src/client/machine/ready.ts";
+import type { ClientMachineOptions } from "../../../src/client/machine/machine-options.ts";
+import type { Delivery, ClientInput, ClientReady } from "../../../src/client/machine/ready.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { decodeConnectRequest } from "../../../src/protocol/handshake.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
@@ -33,7 +33,7 @@ export class MachineClient {
   #frames = new FrameReader(1 << 24);
   #sent: Uint8Array[] = [];
 
-  constructor(options: Partial<MachineOptions> = {}) {
+  constructor(options: Partial<ClientMachineOptions> = {}) {
     this.machine = new ClientMachine({
       servers: [{ host: "a", port: 1 }],
       isShuffled: false,
@@ -53,7 +53,7 @@ export class MachineClient {
     });
   }
 
-  step(input: Input): this {
+  step(input: ClientInput): this {
     this.machine.step(input, this.nowMs);
     this.#perform(this.machine.takeReady());
     return this;
@@ -67,7 +67,7 @@ export class MachineClient {
     return waitedMs;
   }
 
-  #perform(ready: Ready): void {
+  #perform(ready: ClientReady): void {
     if (ready.output !== null) this.#frames.push(ready.output);
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next())
       this.#sent.push(frame);

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { FloodLimit, SAME_LINES_MAX } from "../../../src/server/logging/flood-limit.ts";
-import type { LogRecord } from "../../../src/server/logging/line-log.ts";
+import type { LogMessage } from "../../../src/server/logging/line-log.ts";
 
 let written: string[];
 let limit: FloodLimit;
@@ -15,7 +15,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function warn(message: string, level: LogRecord["level"] = "warn"): void {
+function warn(message: string, level: LogMessage["level"] = "warn"): void {
   limit.take({ level, wallMs: 0, origin: "x@1", fields: {}, message });
 }
 

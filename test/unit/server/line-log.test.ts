@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { formatLine, type LogRecord, RecordLog } from "../../../src/server/logging/line-log.ts";
+import { formatLine, type LogMessage, RecordLog } from "../../../src/server/logging/line-log.ts";
 import { ProcessLog } from "../../../src/server/logging/process-log.ts";
 
 const AT = new Date(2026, 10, 21, 9, 5, 7, 42).getTime();
-const line = (message: string, fields: object = {}, level: LogRecord["level"] = "info"): string =>
+const line = (message: string, fields: object = {}, level: LogMessage["level"] = "info"): string =>
   formatLine({ level, wallMs: AT, origin: "LogWorker@12", fields, message }, 3);
 
 /** What log shippers look for in a line of ZooKeeper's log, and in one of its audit log. */

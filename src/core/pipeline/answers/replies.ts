@@ -1,7 +1,7 @@
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { Xid } from "../../../protocol/opcode.ts";
 import { ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
-import { KEEPER_STATE_SYNC_CONNECTED, type WatchEventType } from "../../watch/watch-types.ts";
+import { KEEPER_STATE_SYNC_CONNECTED, type WatchEventCode } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { Outbox } from "./outbox.ts";
@@ -92,7 +92,7 @@ export class Replies {
 }
 
 /** Appends a whole notification frame (client-protocol 5.4). */
-export function writeNotification(writer: JuteWriter, type: WatchEventType, path: string, zxid: Zxid): void {
+export function writeNotification(writer: JuteWriter, type: WatchEventCode, path: string, zxid: Zxid): void {
   const start = writer.length;
   writer.writeInt(0);
   writer.writeInt(Xid.notification);

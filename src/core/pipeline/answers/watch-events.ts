@@ -8,7 +8,7 @@ import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ChangeSink } from "../../tree/tree-types.ts";
 import { WatchManager } from "../../watch/watch-manager.ts";
-import type { DeliverWatchEvent, WatchEventType } from "../../watch/watch-types.ts";
+import type { DeliverWatchEvent, WatchEventCode } from "../../watch/watch-types.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { Connection } from "../connections/connection.ts";
 import { type Replies, writeNotification } from "./replies.ts";
@@ -78,7 +78,7 @@ export class WatchEvents implements ChangeSink {
   }
 
   /** Sends an event that a connection missed while disconnected. It has no zxid, and setWatches has checked READ. */
-  sendMissed(connection: Connection, type: WatchEventType, path: string): void {
+  sendMissed(connection: Connection, type: WatchEventCode, path: string): void {
     this.#encode(type, path, ZXID_NONE);
     this.#encodedType = 0;
     this.#replies.notify(connection, this.#encoded);
@@ -89,7 +89,7 @@ export class WatchEvents implements ChangeSink {
     this.#fired = 0;
   }
 
-  #deliver(id: ConnectionId, type: WatchEventType, path: string, aclId: number): void {
+  #deliver(id: ConnectionId, type: WatchEventCode, path: string, aclId: number): void {
     this.#fired++;
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
@@ -105,7 +105,7 @@ export class WatchEvents implements ChangeSink {
     this.#replies.notify(connection, this.#encoded);
   }
 
-  #encode(type: WatchEventType, path: string, zxid: Zxid): void {
+  #encode(type: WatchEventCode, path: string, zxid: Zxid): void {
     this.#frame.reset();
     writeNotification(this.#frame, type, path, zxid);
     this.#encoded = this.#frame.bytes();

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { restoreWatches, type WatchPaths } from "../../../../src/core/watch/set-watches.ts";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
-import { WatchEventType, WatcherType } from "../../../../src/core/watch/watch-types.ts";
+import { WatchEventCode, WatcherType } from "../../../../src/core/watch/watch-types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { apply, createBody, deleteBody, newTree, setDataBody } from "../../../support/data/tree.ts";
 
-const NAME = new Map<number, string>(Object.entries(WatchEventType).map(([name, type]) => [type, name]));
+const NAME = new Map<number, string>(Object.entries(WatchEventCode).map(([name, type]) => [type, name]));
 const NONE: WatchPaths = { data: [], exist: [], child: [], persistent: [], persistentRecursive: [] };
 
 describe("setWatches (client-protocol 5.8)", () => {

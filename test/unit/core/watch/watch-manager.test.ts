@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
-import { isWatcherType, WatchEventType, WatcherType } from "../../../../src/core/watch/watch-types.ts";
+import { isWatcherType, WatchEventCode, WatcherType } from "../../../../src/core/watch/watch-types.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import {
   apply,
@@ -12,7 +12,7 @@ import {
   setDataBody,
 } from "../../../support/data/tree.ts";
 
-const NAME = new Map<number, string>(Object.entries(WatchEventType).map(([name, type]) => [type, name]));
+const NAME = new Map<number, string>(Object.entries(WatchEventCode).map(([name, type]) => [type, name]));
 
 describe("WatchManager", () => {
   let events: string[];
