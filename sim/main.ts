@@ -58,7 +58,7 @@ async function detectBug({ name, source, detectedBy, seed: known }: KnownBug): P
   return false;
 }
 
-async function ringAll(): Promise<number> {
+async function detectAll(): Promise<number> {
   let missed = 0;
   for (const bug of KNOWN_BUGS) if (!(await detectBug(bug))) missed++;
   console.log(`${KNOWN_BUGS.length - missed} of ${KNOWN_BUGS.length} bugs caught`);
@@ -122,7 +122,7 @@ async function main(): Promise<number> {
     return await runJoiningSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
   }
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
-  if (values.bug === "all") return await ringAll();
+  if (values.bug === "all") return await detectAll();
   if (values.seed !== undefined) return await runOne(number("seed"));
   return await runMany(
     new SeedRange(number("from"), number("seeds")),

@@ -26,26 +26,26 @@ const CRASHES: readonly CrashKind[] = ["lost", "kept", "torn", "reordered"];
 interface FaultKind {
   readonly name: string;
   readonly weight: number;
-  readonly strike: (nemesis: Nemesis) => void;
+  readonly inject: (nemesis: Nemesis) => void;
 }
 
 const KINDS: readonly FaultKind[] = [
-  { name: "kill", weight: 4, strike: (n) => n.kill() },
-  { name: "power failure", weight: 4, strike: (n) => n.powerFailure() },
-  { name: "power failure at a write", weight: 5, strike: (n) => n.powerFailureAtWrite() },
-  { name: "power failure of all", weight: 1, strike: (n) => n.powerFailureOfAll() },
-  { name: "pause", weight: 4, strike: (n) => n.pause() },
-  { name: "partition", weight: 5, strike: (n) => n.partition() },
-  { name: "one-way cut", weight: 3, strike: (n) => n.cutOneWay() },
-  { name: "reset", weight: 5, strike: (n) => n.reset() },
-  { name: "slow link", weight: 2, strike: (n) => n.slowLink() },
-  { name: "client cut off", weight: 2, strike: (n) => n.cutClient() },
-  { name: "drift", weight: 2, strike: (n) => n.drift() },
-  { name: "wall clock jump", weight: 1, strike: (n) => n.jump() },
-  { name: "slow disk", weight: 2, strike: (n) => n.slowDisk() },
-  { name: "full disk", weight: 1, strike: (n) => n.fullDisk() },
-  { name: "write error", weight: 1, strike: (n) => n.diskError("sync") },
-  { name: "read error", weight: 1, strike: (n) => n.diskError("read") },
+  { name: "kill", weight: 4, inject: (n) => n.kill() },
+  { name: "power failure", weight: 4, inject: (n) => n.powerFailure() },
+  { name: "power failure at a write", weight: 5, inject: (n) => n.powerFailureAtWrite() },
+  { name: "power failure of all", weight: 1, inject: (n) => n.powerFailureOfAll() },
+  { name: "pause", weight: 4, inject: (n) => n.pause() },
+  { name: "partition", weight: 5, inject: (n) => n.partition() },
+  { name: "one-way cut", weight: 3, inject: (n) => n.cutOneWay() },
+  { name: "reset", weight: 5, inject: (n) => n.reset() },
+  { name: "slow link", weight: 2, inject: (n) => n.slowLink() },
+  { name: "client cut off", weight: 2, inject: (n) => n.cutClient() },
+  { name: "drift", weight: 2, inject: (n) => n.drift() },
+  { name: "wall clock jump", weight: 1, inject: (n) => n.jump() },
+  { name: "slow disk", weight: 2, inject: (n) => n.slowDisk() },
+  { name: "full disk", weight: 1, inject: (n) => n.fullDisk() },
+  { name: "write error", weight: 1, inject: (n) => n.diskError("sync") },
+  { name: "read error", weight: 1, inject: (n) => n.diskError("read") },
 ];
 
 const WEIGHT = KINDS.reduce((sum, { weight }) => sum + weight, 0);
@@ -67,7 +67,7 @@ export class Nemesis {
   /** Injects faults until {@link stop} is called. */
   start(): void {
     this.#later(this.#below(this.#options.pauseMs * 2), () => {
-      this.#strike();
+      this.#inject();
       this.start();
     });
   }
@@ -97,17 +97,17 @@ export class Nemesis {
     });
   }
 
-  #strike(): void {
+  #inject(): void {
     const { features = [] } = this.#options;
     let at = this.#below(features.reduce((sum, { weight }) => sum + weight, WEIGHT));
-    for (const { name, weight, strike } of KINDS) {
+    for (const { name, weight, inject } of KINDS) {
       at -= weight;
       if (at >= 0) continue;
       this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
-      strike(this);
+      inject(this);
       return;
     }
-    features.find(({ weight }) => (at -= weight) < 0)!.strike();
+    features.find(({ weight }) => (at -= weight) < 0)!.inject();
   }
 
   kill(): void {

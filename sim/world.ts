@@ -257,7 +257,7 @@ export class World implements Facts, NetworkTap {
         data: null,
         endsAt: packet.endsAt,
       });
-      this.#tellPacket(link, isFromLeader, packet);
+      this.#reportPacket(link, isFromLeader, packet);
       this.#countSync(link, packet);
       this.see({ kind: "sent", link, isFromLeader, packet });
     };
@@ -276,7 +276,7 @@ export class World implements Facts, NetworkTap {
     this.syncs.set(name, (this.syncs.get(name) ?? 0) + 1);
   }
 
-  #tellPacket({ learner, leader }: LearnerLink, isFromLeader: boolean, { type, zxid }: SeenPacket): void {
+  #reportPacket({ learner, leader }: LearnerLink, isFromLeader: boolean, { type, zxid }: SeenPacket): void {
     const { trace } = this.#options;
     if (!trace.isRead || type === PacketType.PING) return;
     const [from, to] = isFromLeader ? [leader, learner] : [learner, leader];

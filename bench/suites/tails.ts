@@ -87,7 +87,7 @@ function whileRolling(stage: Stage, servers: number, znodes: number, perRound: n
 }
 
 /** Servers that never roll their log or write a snapshot, so that a crowd is the only disturbance. */
-const calmShape = (servers: number): ClusterShape => ({
+const steadyShape = (servers: number): ClusterShape => ({
   servers,
   settings: { ...HERD_SETTINGS, snapCount: 100_000_000 },
   hasStallProbe: true,
@@ -100,7 +100,7 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
   const trickles = new Trickles(stage);
   let isCold = false;
   for (const name of subjects) {
-    const cluster = await stage.cluster(name, calmShape(servers));
+    const cluster = await stage.cluster(name, steadyShape(servers));
     using herd = new LoadProcess(false);
     if (!(await warm(stage, cluster))) isCold = true;
     await herd.run({ kind: "growCrowd", ports: cluster.ports, sessions });
@@ -155,7 +155,7 @@ export function tailWorkloads(servers: number): Workload[] {
       scene: `calm ${servers}`,
       group: "tail",
       title: "200 sets a second and nothing else (the floor)",
-      run: (stage) => timedRounds(stage, calmShape(servers)),
+      run: (stage) => timedRounds(stage, steadyShape(servers)),
     },
     {
       name: "tail-reconnect",

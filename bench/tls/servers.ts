@@ -21,10 +21,10 @@ export interface SecureSubject extends AsyncDisposable {
 /** Starts a server on an empty directory and prepares the load generator for it. */
 export async function startSecure(name: SubjectName, stage: Stage): Promise<SecureSubject> {
   const directory = mkdtempSync(join(stage.scratch, "tls-"));
-  const authority = new TestCa();
-  const stores = { keyStore: authority.issue("client"), trustStore: authority.pem };
-  writeFileSync(join(directory, "key.pem"), authority.issue("server"));
-  writeFileSync(join(directory, "trust.pem"), authority.pem);
+  const ca = new TestCa();
+  const stores = { keyStore: ca.issue("client"), trustStore: ca.pem };
+  writeFileSync(join(directory, "key.pem"), ca.issue("server"));
+  writeFileSync(join(directory, "trust.pem"), ca.pem);
   const securePort = await freePort();
   const settings = {
     secureClientPort: securePort,

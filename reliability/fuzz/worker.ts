@@ -12,12 +12,12 @@ const BATCH_MIN = 32;
 const BATCH_MAX = 4096;
 
 const job: WorkerJob = workerData;
-const tell = (message: Message): void => parentPort!.postMessage(message);
+const report = (message: Message): void => parentPort!.postMessage(message);
 const coverage = job.isBlind ? undefined : new Coverage(job.url);
 const target: Target = await (await import(job.url))[job.name]();
 const corpus: Buffer[] = [...target.seeds, ...job.corpus].map((input) => Buffer.from(input));
 const rng = createPrng(job.seed);
-const told = new Set<string>();
+const reported = new Set<string>();
 const made = new Set<number>();
 
 async function run(inputs: readonly Buffer[]): Promise<number[]> {
@@ -36,22 +36,22 @@ async function run(inputs: readonly Buffer[]): Promise<number[]> {
         .match(/^ +at .*/gm)
         ?.slice(0, 2)
         .join() ?? problem.kind;
-    if (!told.has(place)) tell({ finding: { ...problem, input } });
-    told.add(place);
+    if (!reported.has(place)) report({ finding: { ...problem, input } });
+    reported.add(place);
   }
   return coverage?.takeNew() ?? [];
 }
 
 /** Reading the coverage costs far more than an input does. So it is read per batch, and a batch with news is halved. */
-async function keepNews(inputs: readonly Buffer[]): Promise<boolean> {
+async function keepNewCoverage(inputs: readonly Buffer[]): Promise<boolean> {
   const places = await run(inputs);
   if (places.length === 0) return false;
   if (inputs.length === 1) {
     corpus.push(inputs[0]!);
-    tell({ kept: inputs[0]! });
+    report({ kept: inputs[0]! });
   } else {
-    await keepNews(inputs.slice(0, inputs.length >> 1));
-    await keepNews(inputs.slice(inputs.length >> 1));
+    await keepNewCoverage(inputs.slice(0, inputs.length >> 1));
+    await keepNewCoverage(inputs.slice(inputs.length >> 1));
   }
   coverage?.learn(places);
   return true;
@@ -69,9 +69,11 @@ function newInput(): Buffer {
 const reachedByCorpus = await run(corpus);
 coverage?.learn(reachedByCorpus);
 for (let size = BATCH_MIN; made.size < job.inputs; ) {
-  const hasNews = await keepNews(Array.from({ length: Math.min(size, job.inputs - made.size) }, newInput));
-  size = hasNews ? Math.max(BATCH_MIN, size / 2) : Math.min(BATCH_MAX, size * 2);
-  tell({ inputs: made.size });
+  const hasNewRequest = await keepNewCoverage(
+    Array.from({ length: Math.min(size, job.inputs - made.size) }, newInput),
+  );
+  size = hasNewRequest ? Math.max(BATCH_MIN, size / 2) : Math.min(BATCH_MAX, size * 2);
+  report({ inputs: made.size });
 }
 await target.close?.();
 process.exit(0);

@@ -26,9 +26,9 @@ async function staySilent(
   assert.equal(reset + closed, connections, "some connections did not reach the server");
   assert(slowest("slowestResetMs") < REJECTION_MS_MAX, "a refusal was slow");
   await logs(rejection ?? /nothing was received for more than/);
-  const refused =
+  const rejected =
     reset === 0 ? "" : `, ${count(reset)} refused within ${count(slowest("slowestResetMs"))} ms`;
-  return `${count(closed)} silent connections closed within ${count(slowest("slowestCloseMs") / 1000)} s${refused}`;
+  return `${count(closed)} silent connections closed within ${count(slowest("slowestCloseMs") / 1000)} s${rejected}`;
 }
 
 async function halfFrames({ port, size, logs }: Target): Promise<string> {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { processMemory } from "../../bench/proc.ts";
 import { connect, ZooKeeperError } from "../../src/client/index.ts";
 import { EnsembleProcesses, type Member } from "../../test/support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../test/support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../test/support/ensemble/ensemble-verdict.ts";
 import { until } from "../../test/support/until.ts";
 import { saveJson, saveText } from "../reports/files.ts";
 import { visit } from "./churn.ts";
@@ -51,7 +51,7 @@ export async function runSoak(durationMs: number, beatMs: number, folder: string
     soak.findings.leftovers = [];
     if (!(await until("the servers are empty", isEmpty, 60_000).catch(() => false)))
       soak.findings.leftovers.push(`before: ${before}; after: ${await counts(ensemble.members)}`);
-    soak.findings.equalTrees = await treeComplaints(ensemble);
+    soak.findings.equalTrees = await treeErrors(ensemble);
   } catch (error) {
     soak.findings.requests.push(`the run broke off: ${error}`);
   } finally {

@@ -65,20 +65,20 @@ export function revalidatesByItself(isMeant: (session: Uint8Array) => boolean = 
       return [{ ...input, bytes: withLong(input.bytes, 4, 0) }];
     },
     ready(ready) {
-      const isAsked = (send: LinkSend): boolean =>
+      const isRequested = (send: LinkSend): boolean =>
         send.kind === "packet" &&
         send.link < 0 &&
         typeOf(send.bytes) === PacketType.REVALIDATE &&
         isMeant(send.bytes.subarray(16, 24));
       for (const send of ready.sendNow) {
-        if (send.kind !== "packet" || !isAsked(send)) continue;
+        if (send.kind !== "packet" || !isRequested(send)) continue;
         const data = new Uint8Array(9);
         data.set(send.bytes.subarray(16, 24));
         data[8] = 1;
         const packet = { type: PacketType.REVALIDATE, zxid: zxidOf(send.bytes), data, authinfo: null };
         answers.push({ kind: "packet", link: send.link, packet });
       }
-      return { ...ready, sendNow: ready.sendNow.filter((send) => !isAsked(send)) };
+      return { ...ready, sendNow: ready.sendNow.filter((send) => !isRequested(send)) };
     },
     injected() {
       const inputs = answers;

@@ -16,7 +16,7 @@ import { ackCountedTwice, epochCountsTwice, staleVote } from "./false-messages.t
 import type { KnownBug } from "./known-bug.ts";
 
 /** Bugs in which a server sends a premature or false message to its peers. */
-export const BUGS_OF_WORDS: readonly KnownBug[] = [
+export const BUGS_OF_MESSAGES: readonly KnownBug[] = [
   {
     name: "ack-before-fsync",
     source: "ZOOKEEPER-4646",

@@ -3,7 +3,7 @@ import type { KnownBug } from "./known-bug.ts";
 import { BUGS_OF_DISKS } from "./of-disks.ts";
 import { BUGS_OF_FEATURES } from "./of-features.ts";
 import { BUGS_OF_HOLDS } from "./of-holds.ts";
-import { BUGS_OF_WORDS } from "./of-messages.ts";
+import { BUGS_OF_MESSAGES } from "./of-messages.ts";
 import { BUGS_OF_SERVICE } from "./of-service.ts";
 import { BUGS_OF_SYNC } from "./of-sync.ts";
 
@@ -11,7 +11,7 @@ export type { KnownBug };
 
 /** All known bugs. A bug is always planted on every server. */
 export const KNOWN_BUGS: readonly KnownBug[] = [
-  ...BUGS_OF_WORDS,
+  ...BUGS_OF_MESSAGES,
   ...BUGS_OF_SYNC,
   ...BUGS_OF_DISKS,
   ...BUGS_OF_SERVICE,

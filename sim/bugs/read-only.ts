@@ -65,7 +65,7 @@ export function readOnlyUninvited(): PeerMutation {
 }
 
 /** client-protocol 2.2 #4: a read-only server ignores the last zxid that the client has seen. */
-export function readOnlyShowsPast(): PeerMutation {
+export function readOnlyShowsStale(): PeerMutation {
   return firstFrames((bytes, peer) => (isReadOnly(peer) ? withLong(bytes, LAST_ZXID_AT, 0) : bytes));
 }
 

@@ -9,7 +9,7 @@ import type { PeerMutation } from "../observe/peer-hooks.ts";
 export function stoppedRoleAppends(): PeerMutation {
   let late: LogEntry | undefined;
   let wasServing = false;
-  let told: PeerInput[] = [];
+  let reported: PeerInput[] = [];
   return {
     ready(ready, peer) {
       const isOver = wasServing && !peer.isServing;
@@ -17,7 +17,7 @@ export function stoppedRoleAppends(): PeerMutation {
       const last = ready.append.at(-1);
       if (isOver && last !== undefined && late === undefined) {
         late = last;
-        told.push({ kind: "persisted", zxid: last.zxid });
+        reported.push({ kind: "persisted", zxid: last.zxid });
         return { ...ready, append: ready.append.slice(0, -1) };
       }
       if (late === undefined || !peer.isServing || last === undefined) return ready;
@@ -26,8 +26,8 @@ export function stoppedRoleAppends(): PeerMutation {
       return { ...ready, append };
     },
     injected() {
-      const inputs = told;
-      told = [];
+      const inputs = reported;
+      reported = [];
       return inputs;
     },
   };

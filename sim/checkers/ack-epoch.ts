@@ -34,8 +34,12 @@ export class AckEpoch implements Checker {
     // does not count towards the quorum.
     if (claimed === -1 && end === ZXID_ZERO) return undefined;
     // A damaged learner reports 0 too. The `repair` checker decides whether it may count.
-    const asksForAll = isDamaged === true && end === ZXID_ZERO;
-    if (!asksForAll && end !== lastZxid && facts.history.resolve(end) !== facts.history.resolve(lastZxid)) {
+    const requestsSnapshot = isDamaged === true && end === ZXID_ZERO;
+    if (
+      !requestsSnapshot &&
+      end !== lastZxid &&
+      facts.history.resolve(end) !== facts.history.resolve(lastZxid)
+    ) {
       return `${who} says that its history ends with ${show(end)}, on its disk it ends with ${show(lastZxid)}`;
     }
     if (claimed === -1) return undefined;

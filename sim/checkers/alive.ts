@@ -6,7 +6,7 @@ export class Alive implements Checker {
   readonly kinds = ["failed"] as const;
 
   see(seen: Observation): string | undefined {
-    if (seen.kind !== "failed" || seen.isExcused) return undefined;
+    if (seen.kind !== "failed" || seen.isExpected) return undefined;
     return `server ${seen.server} ended by itself: ${seen.reason}`;
   }
 }

@@ -24,9 +24,9 @@ export class ClientOrder implements Checker {
         const last = this.#last.get(seen.client);
         this.#last.set(seen.client, seen.zxid);
         if (last === undefined || seen.zxid >= last) return undefined;
-        const complaint = `${seen.client}: an answer as of ${show(seen.zxid)} behind one as of ${show(last)}`;
-        if (!history.hasComeToNothing(last)) return complaint;
-        this.#takenBack.set(last, complaint);
+        const problem = `${seen.client}: an answer as of ${show(seen.zxid)} behind one as of ${show(last)}`;
+        if (!history.hasComeToNothing(last)) return problem;
+        this.#takenBack.set(last, problem);
         return undefined;
       }
       case "committed":

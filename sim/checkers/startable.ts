@@ -13,7 +13,7 @@ export class Startable implements Checker {
     if (seen.kind === "damaged" || seen.kind === "snapshotDamaged") this.#damaged.add(seen.server);
     if (seen.kind === "said" && isCertainDamage(seen.message) && !this.#damaged.has(seen.server))
       return `server ${seen.server} does not start from its own data: ${seen.message}`;
-    if (seen.kind !== "refused" || seen.isExcused) return undefined;
+    if (seen.kind !== "refused" || seen.isExpected) return undefined;
     return `server ${seen.server} does not start from its own data: ${seen.reason}`;
   }
 }

@@ -19,7 +19,7 @@ export class Truncation implements Checker {
   /** By link, the epoch of its leader. */
   readonly #epochs = new Map<number, number>();
   /** For each epoch, the last txn that its leader announced as committed. */
-  readonly #told = new Map<number, Zxid>();
+  readonly #reported = new Map<number, Zxid>();
 
   see(seen: Observation, facts: Facts): string | undefined {
     if (seen.kind !== "sent" || !seen.isFromLeader) return undefined;
@@ -27,7 +27,7 @@ export class Truncation implements Checker {
     if (packet.type === LEADERINFO) this.#epochs.set(link.id, epochOf(packet.zxid));
     const epoch = this.#epochs.get(link.id);
     if (COMMITS.has(packet.type) && epoch !== undefined) {
-      this.#told.set(epoch, Math.max(packet.zxid, this.#told.get(epoch) ?? 0) as Zxid);
+      this.#reported.set(epoch, Math.max(packet.zxid, this.#reported.get(epoch) ?? 0) as Zxid);
     }
     return packet.type === TRUNC ? this.#cut(link, epoch, packet.zxid, facts) : undefined;
   }
@@ -48,7 +48,7 @@ export class Truncation implements Checker {
   /** Whether `txn` belongs to `epoch` and no leader up to that epoch has announced it as committed. */
   #isOnlyLater(txn: Zxid, epoch: number | undefined): boolean {
     if (epoch === undefined || epochOf(txn) !== epoch) return false;
-    for (const [other, told] of this.#told) if (other <= epoch && told >= txn) return false;
+    for (const [other, reported] of this.#reported) if (other <= epoch && reported >= txn) return false;
     return true;
   }
 }

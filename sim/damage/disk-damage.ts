@@ -21,7 +21,7 @@ export class DiskDamage implements Feature {
     this.#stage = stage;
   }
 
-  strike(): void {
+  inject(): void {
     const { members, rng, world, say, count, restartLater } = this.#stage;
     const member = pick(members, rng)!;
     if (!member.isOn) return;

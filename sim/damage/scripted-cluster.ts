@@ -72,7 +72,7 @@ export class ScriptedCluster {
     const ended = (member: VirtualMember): void => {
       if (restartsMembers) clock.after(RESTART_MS, () => member.start());
     };
-    const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeStranger: false };
+    const machine = { seed, clock, network: this.network, world: this.world, ended, mayBeNonMember: false };
     this.members = shape.voters.map(
       (sid) => new VirtualMember({ sid, config: zooCfgOf(sid, membership, shape), ...machine }),
     );

@@ -29,7 +29,7 @@ export class DeposedLeaders implements Feature {
     this.#stage = stage;
   }
 
-  strike(): void {
+  inject(): void {
     const { members, network, rng, say, count, createClient, splitActs } = this.#stage;
     const leader = members.find(({ peer }) => peer?.state === "leading" && peer.isServing);
     const others = members.filter((member) => member !== leader);

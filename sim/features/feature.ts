@@ -40,7 +40,7 @@ export interface Feature {
   /** Its frequency, relative to the weights in nemesis.ts. */
   readonly weight: number;
   /** Acts once, if that is possible now. */
-  strike(): void;
+  inject(): void;
   /** Cancels what it has scheduled. It runs when the faults end. */
   stop?(): void;
   /** Undoes what the servers cannot undo themselves. It runs after the last fault. */

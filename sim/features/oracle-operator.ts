@@ -24,7 +24,7 @@ export class OracleOperator implements Feature {
     for (const member of stage.members) member.disk.put(ORACLE_FILE, Buffer.from("0"));
   }
 
-  strike(): void {
+  inject(): void {
     if (this.#isAllowed) void this.#withdraw();
     else this.#allow();
   }

@@ -9,7 +9,7 @@ export class PlannedChanges implements Feature {
     this.#stage = stage;
   }
 
-  strike(): void {
+  inject(): void {
     const { members, rng, say, count } = this.#stage;
     const serving = members.filter(({ peer, isPaused }) => peer?.isServing && !isPaused);
     const leader = serving.find(({ peer }) => peer?.state === "leading");

@@ -25,7 +25,7 @@ export class Restores implements Feature {
     this.#stage = stage;
   }
 
-  strike(): void {
+  inject(): void {
     const { world, rng } = this.#stage;
     // The clients cannot work on a tree from before they had created their parent znodes.
     if (world.expected.tree.lookup("/shared") < 0) return;

@@ -30,7 +30,7 @@ export class WrongPasswords implements Feature {
     for (const member of stage.members) writeJaas(member, PEER_PASSWORD);
   }
 
-  strike(): void {
+  inject(): void {
     const { members, rng, clock, count } = this.#stage;
     const member = pick(members, rng)!;
     if (this.#lockedOut !== undefined || !member.isOn) return;

@@ -77,7 +77,7 @@ export async function runFeed(seed: number, faultsMs = 15_000): Promise<FeedRun>
   for (const client of clients) client.stop();
   // The end of this client's session deletes several znodes in one txn.
   clients[2]!.kill();
-  for (const reader of readers) reader.isCalm = true;
+  for (const reader of readers) reader.isFaultFree = true;
   const log = () => world.history.committed.map(({ bytes }) => bytes);
   let difference: string | undefined = "";
   for (let left = RECOVERY_MS; left > 0 && difference !== undefined; left -= SETTLE_MS) {
@@ -112,7 +112,7 @@ function setUp(seed: number) {
         seed,
         ended,
         config: zooCfgOf(sid, membership, shape),
-        mayBeStranger: false,
+        mayBeNonMember: false,
         feedLimits: feedLimitsOf(seed),
       }),
   );

@@ -13,7 +13,7 @@ export class VirtualReader implements ReadStream {
   /** Resets that the reader has not asked for. */
   forcedResets = 0;
   /** Set this to end the stalls and restarts. */
-  isCalm = false;
+  isFaultFree = false;
 
   constructor(path: string, isRecursive: boolean) {
     this.path = path;
@@ -23,7 +23,7 @@ export class VirtualReader implements ReadStream {
   /** Reads for ever. */
   async run(client: Client, rng: Rng, timer: Timer): Promise<never> {
     const rest = () => new Promise<void>((resolve) => timer.after(rng.below(1500), resolve));
-    const chance = (oneIn: number): boolean => !this.isCalm && rng.below(oneIn) === 0;
+    const chance = (oneIn: number): boolean => !this.isFaultFree && rng.below(oneIn) === 0;
     for (let from = "0"; ; await rest()) {
       for await (const event of client.changes(this.path, { from, recursive: this.isRecursive })) {
         if (event.kind === "reset" && from !== "state") this.forcedResets++;

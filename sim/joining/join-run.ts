@@ -82,7 +82,7 @@ class JoinRun {
     [this.#rng, this.#trace, this.#world, this.#network] = [rng, trace, world, network];
     this.#isAlwaysPermitted = seed % 2 === 0;
     const ended = (member: VirtualMember): void => this.#nemesis.restartLater(member);
-    const machine = { seed, clock, network, world, ended, mayBeStranger: false };
+    const machine = { seed, clock, network, world, ended, mayBeNonMember: false };
     this.members = [1, 2, 3, 4, 5].map(
       (sid) => new VirtualMember({ sid, config: this.#configOf(sid, seed), ...machine }),
     );
@@ -219,12 +219,12 @@ class JoinRun {
       this.#clients.every((client, at) => client.acknowledged > acknowledged[at]!);
     if (!(await this.#expect("not all servers become voters that serve", isWhole))) return false;
     for (const client of this.#clients) client.stop();
-    const isAtRest = (): boolean =>
+    const isQuiescent = (): boolean =>
       this.#clients.every(({ isEnded }) => isEnded) &&
       this.members.every(
         ({ database }) => database && world.history.resolve(database.lastProcessedZxid) === world.history.tip,
       );
-    if (!(await this.#expect("the servers do not come to rest", isAtRest))) return false;
+    if (!(await this.#expect("the servers do not come to rest", isQuiescent))) return false;
     for (const { sid, database } of this.members)
       world.see({ kind: "settled", server: sid, database: database! });
     return true;

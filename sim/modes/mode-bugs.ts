@@ -5,7 +5,7 @@ import {
   readOnlyAcceptsEpoch,
   readOnlyAnswersWrites,
   readOnlySessionLivesOn,
-  readOnlyShowsPast,
+  readOnlyShowsStale,
   readOnlyUninvited,
 } from "../bugs/read-only.ts";
 import { sessionsNeverExpire } from "../bugs/sessions-never-expire.ts";
@@ -35,7 +35,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
     detectedBy: ["client-order"],
     seed: 3,
     mode: "read-only",
-    mutate: readOnlyShowsPast,
+    mutate: readOnlyShowsStale,
   },
   {
     name: "read-only-accepts-epoch",

@@ -74,10 +74,10 @@ export class ModeFaults {
     this.#options.trace.say("FAULT", text);
   }
 
-  #again(pauseMs: number, strike: () => void): void {
+  #again(pauseMs: number, inject: () => void): void {
     this.#later(this.#options.rng.below(pauseMs), () => {
-      strike();
-      this.#again(pauseMs, strike);
+      inject();
+      this.#again(pauseMs, inject);
     });
   }
 

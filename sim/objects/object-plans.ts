@@ -1,6 +1,6 @@
 import type { Rng } from "../../src/base/ports.ts";
 import type { Model } from "./object-history.ts";
-import type { Answer, Call } from "./znode-calls.ts";
+import type { Call, CallResult } from "./znode-calls.ts";
 
 /** What a client needs to choose its next operation. */
 export interface Turn {
@@ -10,9 +10,9 @@ export interface Turn {
   readonly value: string;
   /** Names the session. */
   readonly owner: string;
-  send(call: Call): Promise<Answer>;
+  send(call: Call): Promise<CallResult>;
   /** Reads a state that is no older than the start of the operation. */
-  readLatest(type: "get" | "children", path: string): Promise<Answer>;
+  readLatest(type: "get" | "children", path: string): Promise<CallResult>;
 }
 
 /** An operation whose result is known from a read, or will be decided by one write. */
@@ -27,7 +27,7 @@ type Planner = (turn: Turn) => Promise<Plan | undefined>;
 const SET_ELEMENTS = 5;
 const SEQUENCE_DIGITS = 10;
 
-const isAnswered = ({ code }: Answer): boolean => code !== "unknown" && code !== "not-applied";
+const isAnswered = ({ code }: CallResult): boolean => code !== "unknown" && code !== "not-applied";
 
 async function read(turn: Turn, type: "get" | "children"): Promise<Plan | undefined> {
   const answer = await turn.readLatest(type, turn.path);

@@ -2,7 +2,7 @@ import type { Rng } from "../../src/base/ports.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { Model, ObjectHistory, ObjectOperation } from "./object-history.ts";
 import { PLANNERS } from "./object-plans.ts";
-import { type Answer, type Call, send } from "./znode-calls.ts";
+import { type Call, type CallResult, send } from "./znode-calls.ts";
 
 /**
  * A read is current if it follows a write of the same session ("fenced") or a sync ("synced"). A "plain" read may be
@@ -72,7 +72,7 @@ export class ObjectSession {
     return operation;
   }
 
-  async #send(call: Call): Promise<Answer> {
+  async #send(call: Call): Promise<CallResult> {
     return this.isOver ? { code: "not-applied" } : send(this.#client, call);
   }
 
@@ -83,14 +83,14 @@ export class ObjectSession {
     return this.#existing.has(path);
   }
 
-  async #write(call: Call): Promise<Answer> {
+  async #write(call: Call): Promise<CallResult> {
     const startedAt = this.#history.now();
     const answer = await this.#send(call);
     if (answer.code === "OK") this.#aliveAt = startedAt;
     return answer;
   }
 
-  async #readLatest(call: Call): Promise<Answer> {
+  async #readLatest(call: Call): Promise<CallResult> {
     if (this.#reads === "synced") return this.#send({ ...call, linearizable: true });
     const isReady = this.#reads === "plain" || (await this.#write({ type: "set", path: ROOT })).code === "OK";
     return isReady ? await this.#send(call) : { code: "not-applied" };

@@ -15,7 +15,7 @@ export interface Call {
 const REJECTIONS = ["NONODE", "NODEEXISTS", "BADVERSION"] as const;
 
 /** The answer to a {@link Call}. Any other failure is reduced to whether the request may have taken effect. */
-export interface Answer {
+export interface CallResult {
   readonly code: "OK" | (typeof REJECTIONS)[number] | "unknown" | "not-applied";
   readonly data?: string;
   readonly version?: number;
@@ -23,11 +23,11 @@ export interface Answer {
 }
 
 /** Sends a request. A failure that faults can cause is an answer too. */
-export function send(client: Client, call: Call): Promise<Answer> {
+export function send(client: Client, call: Call): Promise<CallResult> {
   return perform(client, call).catch(failure);
 }
 
-async function perform(client: Client, call: Call): Promise<Answer> {
+async function perform(client: Client, call: Call): Promise<CallResult> {
   const { type, path, data = "", version = -1, mode, linearizable = false } = call;
   if (type === "children")
     return { code: "OK", children: (await client.children(path, { linearizable })).children };
@@ -41,7 +41,7 @@ async function perform(client: Client, call: Call): Promise<Answer> {
   return { code: "OK" };
 }
 
-function failure(error: unknown): Answer {
+function failure(error: unknown): CallResult {
   if (!(error instanceof ZooKeeperError) || error instanceof MisuseError) throw error;
   return {
     code: REJECTIONS.find((code) => error instanceof KeeperError && error.code === code) ?? error.outcome,

@@ -60,11 +60,16 @@ export type Observation =
       readonly kind: "refused";
       readonly server: number;
       readonly reason: string;
-      readonly isExcused: boolean;
+      readonly isExpected: boolean;
     }
   | { readonly kind: "ended"; readonly server: number }
   /** A server has exited by itself. It is excused if a disk fault was injected. */
-  | { readonly kind: "failed"; readonly server: number; readonly reason: string; readonly isExcused: boolean }
+  | {
+      readonly kind: "failed";
+      readonly server: number;
+      readonly reason: string;
+      readonly isExpected: boolean;
+    }
   /** A server sends bytes to a client. */
   | { readonly kind: "served"; readonly server: number; readonly as: Speaker }
   /** A server writes its reply to a client's handshake or request. */

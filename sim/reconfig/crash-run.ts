@@ -91,7 +91,7 @@ class CrashRun {
     const network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: tapWithUsualPorts(world) });
     this.#world = world;
     this.#network = network;
-    const machine = { seed, clock, network, world, ended() {}, mayBeStranger: true };
+    const machine = { seed, clock, network, world, ended() {}, mayBeNonMember: true };
     const sids = new Set([...voters, ...observers, ...Object.keys(joining).map(Number)]);
     this.members = [...sids].map(
       (sid) => new VirtualMember({ sid, config: this.#configOf(sid), ...machine }),

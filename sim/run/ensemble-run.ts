@@ -164,10 +164,10 @@ class Run {
       const wrapped = bug?.wrapDisk === undefined ? {} : { wrapDisk: bug.wrapDisk };
       const ended = (member: VirtualMember): void => this.#nemesis.restartLater(member);
       const config = shape.spares.includes(sid) ? undefined : zooCfgOf(sid, membership, shape);
-      const mayBeStranger = shape.operator === "members";
+      const mayBeNonMember = shape.operator === "members";
       const process = { flags: modeFlags(mode), counterMax: mode.counterMax };
       const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };
-      return new VirtualMember({ sid, config, mayBeStranger, seed, ...machine });
+      return new VirtualMember({ sid, config, mayBeNonMember, seed, ...machine });
     });
     // If members change, all clients but one start with the initial voters and discover the others later.
     const isFollowing = shape.operator === "members";

@@ -27,7 +27,7 @@ const PROBE_WRITES = 3;
 const PROBE_WRITING_MS = (PROBE_WRITES + 1) * SLOW_THINK_MS;
 const SYNC_LIMIT_MS = TICK_MS * 5;
 /** How long the ensemble must stay stable after it has recovered. */
-const CALM_MS = 9_000;
+const FAULT_FREE_MS = 9_000;
 /**
  * The shortest epoch for which connections must stay stable. With shorter epochs, a learner can fall a whole epoch
  * behind and must reconnect.
@@ -130,7 +130,7 @@ export class RecoveryPhase {
     // The clients send only pings, for longer than the session timeout.
     for (const client of this.#run.clients) client.stop();
     this.#run.world.see({ kind: "calm", sessions: this.#livingSessions() });
-    await this.#advance(CALM_MS);
+    await this.#advance(FAULT_FREE_MS);
     const { session } = gone.client;
     const isSettled = await this.#run.advanceUntil(
       RECOVERY_MS,

@@ -89,10 +89,10 @@ export class MemberOperator {
       ...(this.#asked?.joining ?? []).filter((sid) => this.#roles.get(sid) === "participant"),
     ];
     const needed = [current, requested].flatMap((voters) => {
-      const refusing = voters
+      const rejecting = voters
         .map((sid) => this.#member(sid))
         .filter((each) => !each.listsItself && !each.isOn);
-      return 2 * refusing.length >= voters.length ? refusing : [];
+      return 2 * rejecting.length >= voters.length ? rejecting : [];
     });
     for (const member of new Set(needed)) this.#configureAnew(member);
     return needed.length > 0;

@@ -2,7 +2,7 @@ import type { Clock, Instant, Timer } from "../../src/base/ports.ts";
 import { EventQueue } from "./event-queue.ts";
 
 /** More callbacks than this at one instant indicate a busy loop that keeps time from advancing. */
-const CALLBACKS_PER_MOMENT_MAX = 200_000;
+const CALLBACKS_PER_INSTANT_MAX = 200_000;
 /**
  * Runs all pending ticks and microtasks. Node.js has no public function for that, and waiting for a tick after each
  * callback takes a tenth of the simulator's time.
@@ -20,8 +20,8 @@ export class VirtualClock implements Clock, Timer {
   #soon: (() => void)[] = [];
   /** How many of `#soon` have run. */
   #soonAt = 0;
-  #momentMs = -1;
-  #momentCallbacks = 0;
+  #instantMs = -1;
+  #instantCallbacks = 0;
 
   /** `wallMs` is what the wall clock shows at elapsed time 0. */
   constructor(options: { readonly elapsedMs?: number; readonly wallMs?: number } = {}) {
@@ -49,7 +49,7 @@ export class VirtualClock implements Clock, Timer {
 
   /** Advances to the next callback and runs it. Returns false if there is none. */
   runNext(): boolean {
-    this.#boundMoment();
+    this.#limitInstant();
     if (this.#soon.length > 0) {
       const soon = this.#soon[this.#soonAt++]!;
       if (this.#soonAt === this.#soon.length) {
@@ -66,15 +66,15 @@ export class VirtualClock implements Clock, Timer {
     return true;
   }
 
-  #boundMoment(): void {
-    if (this.#momentMs !== this.#elapsedMs) {
-      this.#momentMs = this.#elapsedMs;
-      this.#momentCallbacks = 0;
+  #limitInstant(): void {
+    if (this.#instantMs !== this.#elapsedMs) {
+      this.#instantMs = this.#elapsedMs;
+      this.#instantCallbacks = 0;
     }
-    if (++this.#momentCallbacks < CALLBACKS_PER_MOMENT_MAX) return;
-    this.#momentCallbacks = 0;
+    if (++this.#instantCallbacks < CALLBACKS_PER_INSTANT_MAX) return;
+    this.#instantCallbacks = 0;
     throw new Error(
-      `${CALLBACKS_PER_MOMENT_MAX} callbacks, and the virtual time is still ${this.#elapsedMs} ms`,
+      `${CALLBACKS_PER_INSTANT_MAX} callbacks, and the virtual time is still ${this.#elapsedMs} ms`,
     );
   }
 

@@ -108,7 +108,7 @@ export class VirtualLink implements NetLink, StreamEnd {
       to: peer,
       giveUpMs,
       gaveUp: () => this.break("the other side does not answer"),
-      refused: () => this.#refusedByPeer(),
+      refused: () => this.#rejectedByPeer(),
     });
   }
 
@@ -116,7 +116,7 @@ export class VirtualLink implements NetLink, StreamEnd {
   adopt(handler: NetLinkHandler): void {
     this.#handler = handler;
     // The connection may have been reset before the process received it.
-    if (this.#state !== "open") this.#tellClosed("the connection was reset");
+    if (this.#state !== "open") this.#reportClosed("the connection was reset");
     this.#peer.out.pump();
   }
 
@@ -157,7 +157,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     if (this.#state !== "open") return;
     this.#state = "closing";
     this.#out.end();
-    this.#tellClosed("closed here");
+    this.#reportClosed("closed here");
   }
 
   destroy(): void {
@@ -165,7 +165,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     const isOpen = this.#state === "open";
     // A reset may or may not overtake the data already written.
     if (isOpen && this.#options.rng.below(2) === 0) this.#out.drop();
-    this.#tellClosed("closed here");
+    this.#reportClosed("closed here");
     this.#leave(isOpen);
   }
 
@@ -185,7 +185,7 @@ export class VirtualLink implements NetLink, StreamEnd {
   break(reason: string): void {
     if (this.#state === "gone") return;
     this.#out.kill();
-    this.#tellClosed(reason);
+    this.#reportClosed(reason);
     this.#leave(false);
   }
 
@@ -211,7 +211,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     this.#peer.#finished();
     if (this.#state === "gone") return;
     this.#out.kill();
-    this.#tellClosed("closed by the other side");
+    this.#reportClosed("closed by the other side");
     this.#leave(false);
   }
 
@@ -230,7 +230,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     this.#connection.sideGone();
   }
 
-  #refusedByPeer(): void {
+  #rejectedByPeer(): void {
     const { clock, paths } = this.#options;
     const back = paths[this.#isDialer ? 1 : 0];
     clock.after(back.delayMs(0), () => {
@@ -238,7 +238,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     });
   }
 
-  #tellClosed(reason: string): void {
+  #reportClosed(reason: string): void {
     const handler = this.#handler;
     this.#handler = undefined;
     if (handler === undefined) return;

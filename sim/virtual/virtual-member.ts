@@ -27,7 +27,7 @@ export interface VirtualMemberOptions {
   /** The initial zoo.cfg, or undefined if the machine has no server yet (see {@link VirtualMember.configure}). */
   readonly config: string | undefined;
   /** Whether the server may be removed from the ensemble, in which case it is allowed to refuse to start. */
-  readonly mayBeStranger: boolean;
+  readonly mayBeNonMember: boolean;
   readonly feedLimits?: FeedLimits;
   /** The `-D` flags for the server process. */
   readonly flags?: readonly string[];
@@ -62,7 +62,7 @@ export class VirtualMember {
   /** The state machine of the running process, as captured by {@link hookPeers}. */
   peer: Peer | undefined;
   #server: ServerRun | undefined;
-  #isExcused = false;
+  #isExpected = false;
   #isStopping = false;
   #crash: CrashKind = "torn";
   #lives = 0;
@@ -169,7 +169,7 @@ export class VirtualMember {
     const process = new VirtualProcess(clock, this.clocks);
     this.#process = process;
     // The new process is still allowed to fail if the disk is still full or broken.
-    this.#isExcused = this.#disk.isFailing;
+    this.#isExpected = this.#disk.isFailing;
     this.#isStopping = false;
     this.#lives++;
     world.see({ kind: "started", server: sid });
@@ -205,9 +205,9 @@ export class VirtualMember {
       } catch (error) {
         if (process.isDead) return;
         const reason = error instanceof Error ? error.message : String(error);
-        const isExcused =
-          this.#isExcused || this.#isDamagedAndAlone || (this.#options.mayBeStranger && !this.listsItself);
-        world.see({ kind: "refused", server: sid, reason, isExcused });
+        const isExpected =
+          this.#isExpected || this.#isDamagedAndAlone || (this.#options.mayBeNonMember && !this.listsItself);
+        world.see({ kind: "refused", server: sid, reason, isExpected });
         this.#endedByItself(undefined);
       }
     })();
@@ -263,7 +263,7 @@ export class VirtualMember {
 
   /** Allows this server to fail or refuse to start, because a disk fault has been injected. */
   excuse(): void {
-    this.#isExcused = true;
+    this.#isExpected = true;
   }
 
   /** Restores the disk's free space and removes its injected faults. */
@@ -284,7 +284,7 @@ export class VirtualMember {
   #endedByItself(failure: string | undefined): void {
     const { world, ended, sid } = this.#options;
     if (failure !== undefined) {
-      world.see({ kind: "failed", server: sid, reason: failure, isExcused: this.#isExcused });
+      world.see({ kind: "failed", server: sid, reason: failure, isExpected: this.#isExpected });
     }
     this.kill();
     ended(this);

@@ -121,10 +121,10 @@ export class VirtualStream {
     const arrived = this.#takeArrived(nowMs);
     if (arrived !== undefined && arrived.length > 0) {
       const isCutShort = arrived.length > 1 && rng.below(8) === 0;
-      const portion = isCutShort ? arrived.subarray(0, 1 + rng.below(arrived.length - 1)) : arrived;
-      if (isCutShort) this.#putBack(arrived.subarray(portion.length), nowMs + rng.below(3));
-      this.#bytes -= portion.length;
-      if (!to.received(Buffer.from(portion))) {
+      const chunk = isCutShort ? arrived.subarray(0, 1 + rng.below(arrived.length - 1)) : arrived;
+      if (isCutShort) this.#putBack(arrived.subarray(chunk.length), nowMs + rng.below(3));
+      this.#bytes -= chunk.length;
+      if (!to.received(Buffer.from(chunk))) {
         refused();
         return;
       }

@@ -39,7 +39,7 @@ export type BackupQuery =
   | { readonly part: "txns"; readonly after: Zxid; readonly through: Zxid };
 
 /** The answer to a {@link BackupQuery}. */
-export interface BackupAnswer {
+export interface BackupReply {
   /** Describes the current data, or that of the snapshot. */
   readonly checkpoint: object;
   readonly chunks?: AsyncIterable<Uint8Array>;
@@ -49,7 +49,7 @@ export interface BackupAnswer {
 export interface Backups {
   /** Why a caller whom the ACL of `/` allows everything still must not copy or replace the data; else undefined. */
   rejection(credential: AdminCredential, isLocalProgram: boolean): string | undefined;
-  read(caller: HttpCaller, query: BackupQuery): Promise<BackupAnswer>;
+  read(caller: HttpCaller, query: BackupQuery): Promise<BackupReply>;
   snapshot(caller: HttpCaller): Promise<TakenSnapshot>;
   restore(caller: HttpCaller, stream: AsyncIterable<Uint8Array>): Promise<Restored>;
 }

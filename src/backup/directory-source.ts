@@ -32,20 +32,20 @@ export async function directorySource(
 ): Promise<Source> {
   const [snapDir, logDir] = [pathIn(dataDir, "version-2"), pathIn(dataLogDir ?? dataDir, "version-2")];
   const names = await namesIn(disk, snapDir);
-  const refuse = (problem: string) => new BackupRejectedError("usage", `${snapDir} ${problem}`);
+  const reject = (problem: string) => new BackupRejectedError("usage", `${snapDir} ${problem}`);
   if (installNames(names).length > 0)
-    throw refuse("is being replaced by a snapshot: let its server finish that");
-  if (snapshotNames(names).length === 0) throw refuse("has no snapshot: name the dataDir of a server");
+    throw reject("is being replaced by a snapshot: let its server finish that");
+  if (snapshotNames(names).length === 0) throw reject("has no snapshot: name the dataDir of a server");
   // A backup of the snapshot alone would silently lack all recent writes. Known damage is reported instead.
   const lacksLog = dataLogDir === undefined && logNames(names).length === 0;
   if (lacksLog && (await markedDamage(disk, snapDir)) === undefined) {
-    throw refuse(
+    throw reject(
       "has no txn log: add --data-log-dir. If the server has not written yet, name this dataDir there",
     );
   }
   const logs = logNames(await disk.list(logDir));
   if (logs.length === 0 && logNames(names).length > 0)
-    throw refuse(`has txn logs, and ${logDir} has none: leave out --data-log-dir`);
+    throw reject(`has txn logs, and ${logDir} has none: leave out --data-log-dir`);
   if (logs.length === 0)
     warn(
       `${logDir} has no txn log, so the backup lacks any write after the last snapshot. Check --data-log-dir`,
@@ -62,12 +62,12 @@ export async function directorySource(
     ...checkpointOf(database, timeMs),
     ...(damage !== undefined && { damage: shortened(damage) }),
   };
-  const past = new HistoryReader({ disk, directory: { snapDir, logDir } });
+  const history = new HistoryReader({ disk, directory: { snapDir, logDir } });
   return {
     name: dataDir,
     checkpoint: async () => checkpoint,
     snapshot: async () => ({ checkpoint, chunks: encodeSnapshot(database) }),
-    txns: (after, through) => loggedTxns(past, after, through),
+    txns: (after, through) => loggedTxns(history, after, through),
   };
 }
 

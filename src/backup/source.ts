@@ -19,10 +19,10 @@ export interface Source {
 }
 
 /** Implements {@link Source.txns} on a local log. */
-export async function* loggedTxns(past: HistoryReader, after: Zxid, through: Zxid): Txns {
+export async function* loggedTxns(history: HistoryReader, after: Zxid, through: Zxid): Txns {
   if (after === through) return;
   try {
-    for await (const records of past.txns(after, through)) for (const { bytes } of records) yield bytes;
+    for await (const records of history.txns(after, through)) for (const { bytes } of records) yield bytes;
   } catch (error) {
     throw error instanceof HistoryUnavailableError
       ? new BackupRejectedError("log-gone", error.message)

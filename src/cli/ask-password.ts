@@ -9,7 +9,7 @@ import { Secret } from "../base/secret.ts";
  * @param prompt the question, which is printed with `write`
  * @returns the password, or undefined after Ctrl-C, at the end of the input, or if it is empty or the entries differ
  */
-export async function askNewPassword(
+export async function promptNewPassword(
   input: Readable & { readonly isTTY?: boolean },
   prompt: string,
   write: (text: string) => void,

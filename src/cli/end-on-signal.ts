@@ -10,14 +10,14 @@ export type SignalledProcess = Pick<NodeJS.Process, "once" | "pid" | "kill" | "e
  */
 export function endOnSignal(
   started: () => Pick<RunningServer, "close"> | undefined,
-  asked: (signal: string) => void,
+  requested: (signal: string) => void,
   self: SignalledProcess = process,
 ): void {
   for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) {
     self.once(signal, () => {
       const server = started();
       if (server !== undefined) {
-        asked(signal);
+        requested(signal);
         void server.close();
         return;
       }

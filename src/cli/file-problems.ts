@@ -6,7 +6,7 @@ import type { Output } from "./output.ts";
  * Runs a command and resolves with its exit code. A configuration or file system error is printed and gives exit code
  * 1. Any other error is a bug and is rethrown with its stack trace.
  */
-export async function tellFileProblems(output: Output, command: () => Promise<number>): Promise<number> {
+export async function reportFileProblems(output: Output, command: () => Promise<number>): Promise<number> {
   try {
     return await command();
   } catch (error) {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { tellFileProblems } from "./file-problems.ts";
+import { reportFileProblems } from "./file-problems.ts";
 import type { Output } from "./output.ts";
 import {
   parseCall,
@@ -65,8 +65,8 @@ export async function callZkServer(
     );
     return 0;
   }
-  return tellFileProblems(output, async () => {
-    const rejection = NEEDS_NO_CONFIG.has(call.verb ?? "") ? undefined : refuseToRun(environment);
+  return reportFileProblems(output, async () => {
+    const rejection = NEEDS_NO_CONFIG.has(call.verb ?? "") ? undefined : failToRun(environment);
     if (rejection !== undefined) {
       output[rejection.stream](`${rejection.text}\n`);
       return 1;
@@ -85,7 +85,7 @@ interface Rejection {
  * Returns an error if the configuration file or a required data directory is missing. Without a configuration, Apache's
  * script continues with an empty `dataDir` and writes its pid file to the root of the file system.
  */
-function refuseToRun({ configFile, requiresData }: ScriptEnvironment): Rejection | undefined {
+function failToRun({ configFile, requiresData }: ScriptEnvironment): Rejection | undefined {
   if (!existsSync(configFile)) {
     return {
       stream: "err",

@@ -2,7 +2,7 @@ import type { ClientLink, ClientPorts } from "./client-ports.ts";
 import type { ServerAddress } from "./connect-string.ts";
 import { Deliverer } from "./deliverer.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
-import type { Delivery, ClientInput, LoginStep } from "./machine/ready.ts";
+import type { ClientInput, Delivery, LoginStep } from "./machine/ready.ts";
 import type { ClientState, GapEvent, WatchEvent } from "./types.ts";
 
 /** How long a server may take to answer `isro`. */

@@ -35,7 +35,10 @@ export function machineOptionsOf(
   };
 }
 
-function saslStartOf(sasl: ResolvedOptions["sasl"], { md5, rng }: ClientPorts): ClientMachineOptions["startSasl"] {
+function saslStartOf(
+  sasl: ResolvedOptions["sasl"],
+  { md5, rng }: ClientPorts,
+): ClientMachineOptions["startSasl"] {
   if (sasl === undefined) return undefined;
   if (sasl.mechanism !== "DIGEST-MD5") return "external";
   return () => createDigestMd5Initiator({ ...sasl, digestUri: SERVER_URI, md5, rng });

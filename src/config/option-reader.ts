@@ -88,13 +88,13 @@ export class OptionReader {
   }
 
   /** Whether one of these keys was reported as invalid. Callers use it to avoid reporting follow-up errors. */
-  hasRefused(...keys: readonly string[]): boolean {
+  hasRejected(...keys: readonly string[]): boolean {
     return this.problems.some(({ key }) => key !== undefined && keys.includes(key));
   }
 
   /** Records that a key is missing. A line that was probably meant for it is named. */
   missing(key: string, problem: ConfigProblem): void {
-    if (this.hasRefused(key)) return;
+    if (this.hasRejected(key)) return;
     const near = [...this.#file.values()].find((other) => other.key !== key && nearestKey(other.key) === key);
     const advice = `This line says ${near?.key}: write ${key}`;
     this.problems.push(near === undefined ? problem : { ...problem, origin: near.origin, advice });
@@ -119,10 +119,10 @@ export class OptionReader {
   #warnOfMissingFeature(option: Option<unknown>, setting: Setting): void {
     if (option.effect.kind !== "later") return;
     const { feature } = option.effect;
-    const told = this.#missing.get(feature);
-    const keys = told === undefined ? setting.key : `${told.keys}, ${setting.key}`;
-    const message = `${keys} ${told === undefined ? "has" : "have"} no effect: ${feature} is not part of this release yet`;
-    const at = told?.at ?? this.notices.length;
+    const reported = this.#missing.get(feature);
+    const keys = reported === undefined ? setting.key : `${reported.keys}, ${setting.key}`;
+    const message = `${keys} ${reported === undefined ? "has" : "have"} no effect: ${feature} is not part of this release yet`;
+    const at = reported?.at ?? this.notices.length;
     this.notices[at] = { level: "warn", key: setting.key, message };
     this.#missing.set(feature, { at, keys });
   }

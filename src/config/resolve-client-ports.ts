@@ -33,7 +33,7 @@ function checkPortIsSet(
   port: number | null,
   reader: OptionReader,
 ): void {
-  if (address === null || port !== null || reader.hasRefused(key)) return;
+  if (address === null || port !== null || reader.hasRejected(key)) return;
   reader.problems.push({
     reason: `${key}Address is set but ${key} is not set`,
     key: `${key}Address`,

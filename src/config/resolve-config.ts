@@ -143,7 +143,7 @@ function resolveSessions(reader: OptionReader): SessionsConfig {
   const { tickTimeMs } = sessions;
   const timeoutMinMs = sessions.timeoutMinMs === -1 ? tickTimeMs * 2 : sessions.timeoutMinMs;
   const timeoutMaxMs = sessions.timeoutMaxMs === -1 ? tickTimeMs * 20 : sessions.timeoutMaxMs;
-  const isGuess = reader.hasRefused("tickTime", "minSessionTimeout", "maxSessionTimeout");
+  const isGuess = reader.hasRejected("tickTime", "minSessionTimeout", "maxSessionTimeout");
   if (timeoutMinMs > timeoutMaxMs && !isGuess) {
     reader.problems.push({
       reason: "minSessionTimeout must not be larger than maxSessionTimeout",

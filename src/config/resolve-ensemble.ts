@@ -40,14 +40,14 @@ export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader):
   const sasl = reader.section(schema.quorumSasl);
   const { syncEnabled, observerSyncEnabled } = reader.section(schema.observersPersist);
   const rules = { allowsSeveralAddresses: multiAddress.isEnabled, hasOracle: options.oraclePath !== null };
-  const told = reader.problems.length;
+  const reported = reader.problems.length;
   const membership = readCurrent(sources, options.dynamicConfigFile, rules, reader);
-  const isSound = reader.problems.length === told;
+  const isSound = reader.problems.length === reported;
   const lastSeenMembership = options.dynamicConfigFile === null ? null : readLastSeen(sources, rules, reader);
   const voters = membership?.servers.filter(({ peerType }) => peerType === "participant").length ?? 0;
   const observers = (membership?.servers.length ?? 0) - voters;
   // An ensemble that grows by itself passes through sizes that would get a warning.
-  if (isSound && sources.implied === undefined && !reader.hasRefused("standaloneEnabled"))
+  if (isSound && sources.implied === undefined && !reader.hasRejected("standaloneEnabled"))
     checkMembers(voters, observers, membership !== null, options.allowsStandalone, reader);
   const isDistributed = !options.allowsStandalone || voters > 1;
   if (isDistributed)

@@ -50,15 +50,15 @@ export function resolveQuorumSecurity(
 /** Each of the three switches needs the one before it. */
 function checkSaslOrder(sasl: QuorumSaslConfig, reader: OptionReader): void {
   const keys = ["enableSasl", "serverRequireSasl", "learnerRequireSasl"].map((key) => `quorum.auth.${key}`);
-  if (reader.hasRefused(...keys)) return;
-  const refuse = (needed: string, wanted: string) =>
+  if (reader.hasRejected(...keys)) return;
+  const reject = (needed: string, wanted: string) =>
     reader.problems.push({
       reason: `quorum.auth.${needed} is disabled, so cannot enable quorum.auth.${wanted}`,
       advice: `Add the line quorum.auth.${needed}=true, or remove quorum.auth.${wanted}`,
     });
-  if (!sasl.isEnabled && sasl.serverRequires) refuse("enableSasl", "serverRequireSasl");
-  else if (!sasl.isEnabled && sasl.learnerRequires) refuse("enableSasl", "learnerRequireSasl");
-  else if (!sasl.learnerRequires && sasl.serverRequires) refuse("learnerRequireSasl", "serverRequireSasl");
+  if (!sasl.isEnabled && sasl.serverRequires) reject("enableSasl", "serverRequireSasl");
+  else if (!sasl.isEnabled && sasl.learnerRequires) reject("enableSasl", "learnerRequireSasl");
+  else if (!sasl.learnerRequires && sasl.serverRequires) reject("learnerRequireSasl", "serverRequireSasl");
 }
 
 function checkTlsStores({ ensemble, tls }: Config, reader: OptionReader): void {

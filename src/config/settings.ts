@@ -26,7 +26,7 @@ export type FileSettings = ReadonlyMap<string, Setting>;
 /** Reads a properties file in any text encoding. Throws {@link ConfigError} if it is not a properties file. */
 export function readSettings(file: string, bytes: Uint8Array): FileSettings {
   const { text, encoding } = decodeFile(bytes);
-  refuseZeros(file, text);
+  rejectZeros(file, text);
   const settings = new Map<string, Setting>();
   const properties = parse(file, text);
   const isUtf16 = encoding !== "utf8" && encoding !== "latin1";
@@ -73,7 +73,7 @@ function parse(file: string, text: string): Property[] {
 }
 
 /** Rejects zero bytes. Java would read them as part of the keys, and then ignore those keys as unknown. */
-function refuseZeros(file: string, text: string): void {
+function rejectZeros(file: string, text: string): void {
   const at = text.indexOf("\0");
   if (at < 0) return;
   const line = lineCount(text.slice(0, at));
@@ -109,10 +109,10 @@ export function splitFlags(text: string | undefined): string[] {
 }
 
 /** Takes the `-Dname=value` words apart from the rest. */
-export function parseJvmFlags(words: readonly string[]): JvmFlags {
+export function parseJvmFlags(tokens: readonly string[]): JvmFlags {
   const properties = new Map<string, string>();
   const ignored: string[] = [];
-  for (const word of words) {
+  for (const word of tokens) {
     const match = /^-D([^=]+)(?:=([\s\S]*))?$/.exec(word);
     if (match?.[1] === undefined) ignored.push(word);
     else properties.set(match[1], match[2] ?? "");

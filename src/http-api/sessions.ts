@@ -28,12 +28,12 @@ export interface Login {
  * it does for any other client.
  */
 export async function logIn(host: ApiHost, caller: ApiCaller, options: ConnectOptions = {}): Promise<Login> {
-  const refused = new AbortController();
+  const rejected = new AbortController();
   const open = () => {
     try {
       return host.connect(caller);
     } catch (error) {
-      refused.abort(new ApiError(503, "BUSY", (error as Error).message));
+      rejected.abort(new ApiError(503, "BUSY", (error as Error).message));
       throw error;
     }
   };
@@ -45,10 +45,10 @@ export async function logIn(host: ApiHost, caller: ApiCaller, options: ConnectOp
     ...options,
   });
   try {
-    return { client, identities: await client.whoAmI({ signal: refused.signal }) };
+    return { client, identities: await client.whoAmI({ signal: rejected.signal }) };
   } catch (error) {
     await client.close({ session: options.session === undefined ? "end" : "keep" });
-    throw refused.signal.reason ?? error;
+    throw rejected.signal.reason ?? error;
   }
 }
 

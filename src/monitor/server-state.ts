@@ -57,11 +57,11 @@ export async function readPairs(
   word: string,
   separator: string,
 ): Promise<Map<string, string>> {
-  const told = await monitor.either(
+  const reported = await monitor.either(
     async () => Object.entries(await askCommand<object>(monitor.member, command)),
     async () => [...pairsOf(await askWord(monitor.member, word), separator)],
   );
-  return new Map(told?.map(([key, value]) => [key, String(value)]));
+  return new Map(reported?.map(([key, value]) => [key, String(value)]));
 }
 
 /** Lets several readers share each answer, so that they describe the same moment and add no load. */

@@ -156,7 +156,7 @@ export class QuorumStream {
     while (length >= this.#need) {
       switch (this.#stage) {
         case Stage.head:
-          refuseForeign(bytes.readInt32BE(start));
+          rejectForeign(bytes.readInt32BE(start));
           this.#need += this.#checked(bytes.readInt32BE(start + HEAD_BYTES - 4), this.#limit, "data") + 4;
           this.#stage = Stage.count;
           break;
@@ -235,7 +235,7 @@ export class QuorumStream {
 }
 
 /** Throws if the type field is really the start of another protocol, in which case the stream is unreadable. */
-function refuseForeign(type: number): void {
+function rejectForeign(type: number): void {
   const foreign = foreignHello(type);
   if (foreign !== undefined) throw new JuteError(foreign);
 }

@@ -60,7 +60,7 @@ export class Barrier {
   async wait(options: WaitOptions = {}): Promise<void> {
     const deadline = new Deadline(`waiting at the barrier ${this.path}`, WAIT.given(options, "Barrier.wait"));
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
         try {

@@ -82,13 +82,13 @@ export class DoubleBarrier {
     const watch = (event: WatchEvent): void => {
       // The first kazoo member to leave deletes `ready` immediately, so remember that it was created.
       if (event.type === "created") isOpen = true;
-      wakeup.ring();
+      wakeup.notify();
     };
     try {
       // Set the watch before creating our znode, so that we cannot miss `ready` when our znode completes the group.
       await this.#isReady(watch, deadline);
       const own = await createOwned(this.#client, this.path, create, deadline);
-      const stop = wakeup.ringOnEnd(this.#client);
+      const stop = wakeup.notifyOnEnd(this.#client);
       try {
         while (
           !isOpen &&
@@ -158,7 +158,7 @@ export class DoubleBarrier {
       }
       const other = lowest === own.name ? members.at(-1)! : lowest;
       // If that member has already left, check again without waiting.
-      if (!(await this.#watch(other, wakeup, deadline))) wakeup.ring();
+      if (!(await this.#watch(other, wakeup, deadline))) wakeup.notify();
       return false;
     });
     // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in its
@@ -169,7 +169,7 @@ export class DoubleBarrier {
 
   async #looping(deadline: Deadline, isDone: (wakeup: Wakeup) => Promise<boolean>): Promise<void> {
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       while (!(await isDone(wakeup))) await wakeup.wait(deadline);
     } finally {

@@ -65,7 +65,7 @@ export class LockingQueue {
     const deadline = new Deadline(`taking from ${this.path}`, WAIT.given(options, "LockingQueue.take"));
     await ensurePersistent(this.#client, this.#taken, deadline);
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
         const names = await this.#items.namesToTake(deadline, wakeup);

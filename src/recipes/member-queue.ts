@@ -85,7 +85,7 @@ export class MemberQueue {
   async #gathered(own: OwnedZnode, leave: () => Promise<void>, deadline: Deadline): Promise<boolean> {
     const start = childOf(this.path, START);
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
         // Set the watch before counting, so that we are notified if a later member completes the group.

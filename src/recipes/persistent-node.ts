@@ -104,7 +104,7 @@ export class PersistentNode implements AsyncDisposable {
       } catch (error) {
         if (!isCode(error, "NONODE") && !isSessionExpired(error)) throw error;
         this.#isThere = false;
-        this.#wakeup.ring();
+        this.#wakeup.notify();
       }
     }
   }
@@ -126,7 +126,7 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const stop = this.#wakeup.ringOnEnd(this.#client);
+    const stop = this.#wakeup.notifyOnEnd(this.#client);
     try {
       while (!this.#stop.signal.aborted) {
         try {

@@ -111,7 +111,7 @@ export class Semaphore {
   /** Waits for a free lease and takes it, while holding the guard. Resolves with undefined if the guard is lost. */
   async #lease(deadline: Deadline, guard: Hold): Promise<OwnedZnode | undefined> {
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
         if (!guard.isHeld) return undefined;

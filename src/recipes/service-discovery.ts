@@ -290,8 +290,8 @@ export class Registration implements AsyncDisposable {
   /** Updates fields of the instance. Its name, id and type cannot be changed. */
   async update(changes: ServiceChanges): Promise<void> {
     const given = Object.entries(CHANGES.given(changes, "Registration.update"));
-    const said = given.filter(([, value]) => value !== undefined);
-    this.#instance = { ...this.#instance, ...Object.fromEntries(said) };
+    const defined = given.filter(([, value]) => value !== undefined);
+    this.#instance = { ...this.#instance, ...Object.fromEntries(defined) };
     await this.#node.setData(formatInstance(this.#instance));
   }
 

@@ -171,8 +171,8 @@ export class SetPartitioner implements AsyncDisposable {
     await ensurePersistent(this.#client, this.#partyPath, deadline);
     await this.#party.join(deadline.options);
     // Wake up on every state change, not only on final ones: a suspended connection also invalidates the partition.
-    const off = this.#client.on("state", () => this.#changed.ring());
-    const stop = this.#changed.ringOnEnd(this.#client);
+    const off = this.#client.on("state", () => this.#changed.notify());
+    const stop = this.#changed.notifyOnEnd(this.#client);
     try {
       while (!this.#stop.signal.aborted) {
         try {

@@ -146,12 +146,12 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     };
     const first = look();
     let work = first;
-    let isAsked = false;
+    let isRequested = false;
     watch.on((event) => {
-      if (isAsked || event.type === "childrenChanged" || event.type === "deleted") return;
-      isAsked = true;
+      if (isRequested || event.type === "childrenChanged" || event.type === "deleted") return;
+      isRequested = true;
       const again = (): Promise<void> => {
-        isAsked = false;
+        isRequested = false;
         return watch.isClosed ? Promise.resolve() : look();
       };
       work = work.then(again, again);

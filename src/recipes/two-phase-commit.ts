@@ -177,7 +177,7 @@ export class TwoPhaseCommit {
 
   async #looping<T>(look: (wakeup: Wakeup) => Promise<T | undefined>, deadline: Deadline): Promise<T> {
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
         const found = await look(wakeup);

@@ -75,7 +75,7 @@ export class ServerRun implements RunningServer {
     const storage = await openStorage(config, system, metrics.storage);
     try {
       const isMember = config.ensemble.isDistributed;
-      if (!isMember) refuseUnconfirmedEmpty(storage);
+      if (!isMember) rejectUnconfirmedEmpty(storage);
       const connect = isMember ? await system.prepareMember!(config, system, storage) : connectStandalone;
       const configText = await readConfigText(config, system);
       const ephemeralCount = storage.database.tree.ephemeralCount;
@@ -325,7 +325,7 @@ function adviceAfter(error: unknown): string {
 }
 
 /** With `db.autocreate=false`, an empty directory probably means that a volume is not mounted. */
-function refuseUnconfirmedEmpty({ recovered, directory }: OpenStorage): void {
+function rejectUnconfirmedEmpty({ recovered, directory }: OpenStorage): void {
   if (recovered.origin !== "untrusted-empty") return;
   throw new ServerFailure(
     ExitCode.dataDirInaccessible,

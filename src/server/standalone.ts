@@ -68,7 +68,7 @@ class Standalone {
         close: () => this.#restoring?.then(() => storageManager.close()) ?? storageManager.close(),
       },
       restorer: {
-        obstacle: () => undefined,
+        blocker: () => undefined,
         restore: (database) => (this.#restoring = this.#restore(database)),
       },
     };

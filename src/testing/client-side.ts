@@ -14,10 +14,10 @@ interface Drop {
 /** Sits between a test server and its client sockets, so that a test can drop connections or delay their requests. */
 export class ClientSide {
   readonly #connections = new Set<ClientConnection>();
-  readonly #heldWords: (() => void)[] = [];
+  readonly #heldCallbacks: (() => void)[] = [];
   #isStopped = false;
   /** The frames buffered since {@link deafen}, or undefined while frames are delivered normally. */
-  #unheard: (() => void)[] | undefined;
+  #undelivered: (() => void)[] | undefined;
   readonly #drops = new Set<Drop>();
 
   get connectionCount(): number {
@@ -45,19 +45,19 @@ export class ClientSide {
 
   go(): void {
     this.#isStopped = false;
-    for (const answer of this.#heldWords.splice(0)) answer();
+    for (const answer of this.#heldCallbacks.splice(0)) answer();
   }
 
   /** Buffers client frames until {@link hear}. The server keeps running and can still send to its clients. */
   deafen(): void {
-    this.#unheard ??= [];
+    this.#undelivered ??= [];
   }
 
   /** Ends {@link deafen} and delivers the buffered frames of connections that are still open. */
   hear(): void {
-    const unheard = this.#unheard ?? [];
-    this.#unheard = undefined;
-    for (const say of unheard) say();
+    const undelivered = this.#undelivered ?? [];
+    this.#undelivered = undefined;
+    for (const deliver of undelivered) deliver();
   }
 
   /** Wraps `handler` so that this object can track its connections and hold back their input. */
@@ -68,19 +68,19 @@ export class ClientSide {
         handler.opened(connection);
       },
       frame: (connection, bytes) => {
-        if (this.#unheard === undefined) {
+        if (this.#undelivered === undefined) {
           handler.frame(connection, bytes);
           return;
         }
         const kept = Buffer.from(bytes);
-        this.#unheard.push(() => {
+        this.#undelivered.push(() => {
           if (connection.isOpen) handler.frame(connection, kept);
         });
       },
       command: (connection, word, argument) => {
         const bytes = Buffer.from(argument);
         const answer = (): void => handler.command(connection, word, bytes);
-        if (this.#isStopped) this.#heldWords.push(answer);
+        if (this.#isStopped) this.#heldCallbacks.push(answer);
         else answer();
       },
       closed: (connection) => {

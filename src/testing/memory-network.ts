@@ -230,9 +230,9 @@ class MemoryLink implements NetLink {
     for (const callback of this.#whenDrained.splice(0)) callback();
   }
 
-  #end(told: End): void {
+  #end(reported: End): void {
     if (!this.#isOpen) return;
-    this.#sent.push(told);
+    this.#sent.push(reported);
     this.pump();
     this.#over("closed here");
   }

@@ -24,12 +24,12 @@ interface Violation {
 export class TestTime implements Clock, Timer {
   readonly #base: Clock;
   readonly #lateMs: number;
-  readonly #alarms = new Set<Violation>();
+  readonly #timers = new Set<Violation>();
   readonly #held: (() => void)[] = [];
   #soonCount = 0;
   #offsetMs = 0;
   /** The latest elapsed time that was reported. The clock never goes back before it. */
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #reportedMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   /** @param lateMs the timer delay that counts as a stall. Lower it if servers time out after a few milliseconds. */
@@ -50,20 +50,21 @@ export class TestTime implements Clock, Timer {
   now(): Instant {
     const { elapsedMs, wallMs } = this.#base.now();
     if (!this.#isStopped) {
-      const lostMs = elapsedMs + this.#offsetMs - Math.max(this.#toldMs, this.#nextDueMs() + this.#lateMs);
+      const lostMs =
+        elapsedMs + this.#offsetMs - Math.max(this.#reportedMs, this.#nextDueMs() + this.#lateMs);
       if (lostMs > 0) this.#offsetMs -= lostMs;
     }
-    this.#toldMs = elapsedMs + this.#offsetMs;
-    return { elapsedMs: this.#toldMs, wallMs: wallMs + this.#offsetMs };
+    this.#reportedMs = elapsedMs + this.#offsetMs;
+    return { elapsedMs: this.#reportedMs, wallMs: wallMs + this.#offsetMs };
   }
 
   after(delayMs: number, callback: () => void): () => void {
-    const alarm: Violation = { dueMs: this.now().elapsedMs + delayMs, callback, timeout: undefined };
-    this.#alarms.add(alarm);
-    this.#arm(alarm, delayMs);
+    const timer: Violation = { dueMs: this.now().elapsedMs + delayMs, callback, timeout: undefined };
+    this.#timers.add(timer);
+    this.#arm(timer, delayMs);
     return () => {
-      this.#alarms.delete(alarm);
-      clearTimeout(alarm.timeout);
+      this.#timers.delete(timer);
+      clearTimeout(timer.timeout);
     };
   }
 
@@ -80,7 +81,7 @@ export class TestTime implements Clock, Timer {
   advance(ms: number): void {
     this.now();
     this.#offsetMs += ms;
-    this.#toldMs += ms;
+    this.#reportedMs += ms;
     this.#ring();
   }
 
@@ -121,42 +122,42 @@ export class TestTime implements Clock, Timer {
     return new Promise((resolve) => setImmediate(resolve));
   }
 
-  #arm(alarm: Violation, delayMs: number): void {
-    alarm.timeout = setTimeout(() => this.#rang(alarm), Math.min(Math.max(0, delayMs), TIMEOUT_MS_MAX));
+  #arm(timer: Violation, delayMs: number): void {
+    timer.timeout = setTimeout(() => this.#rang(timer), Math.min(Math.max(0, delayMs), TIMEOUT_MS_MAX));
   }
 
   /**
    * Fires the alarm, or re-arms it if it is not due yet. The system timer also counts stalls that our clock leaves out,
    * and it may fire a millisecond early.
    */
-  #rang(alarm: Violation): void {
-    const leftMs = alarm.dueMs - this.now().elapsedMs;
-    if (leftMs > 1) this.#arm(alarm, leftMs);
-    else this.#fire(alarm);
+  #rang(timer: Violation): void {
+    const leftMs = timer.dueMs - this.now().elapsedMs;
+    if (leftMs > 1) this.#arm(timer, leftMs);
+    else this.#fire(timer);
   }
 
   #nextDueMs(): number {
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const { dueMs } of this.#alarms) nextMs = Math.min(nextMs, dueMs);
+    for (const { dueMs } of this.#timers) nextMs = Math.min(nextMs, dueMs);
     return nextMs;
   }
 
   #ring(): void {
     if (this.#isStopped) return;
     const nowMs = this.now().elapsedMs;
-    const due = [...this.#alarms].filter(({ dueMs }) => dueMs <= nowMs).sort((a, b) => a.dueMs - b.dueMs);
-    for (const alarm of due) if (this.#alarms.has(alarm)) this.#fire(alarm);
+    const due = [...this.#timers].filter(({ dueMs }) => dueMs <= nowMs).sort((a, b) => a.dueMs - b.dueMs);
+    for (const timer of due) if (this.#timers.has(timer)) this.#fire(timer);
     // The clock may have jumped, so re-arm the remaining alarms.
-    for (const alarm of this.#alarms) {
-      clearTimeout(alarm.timeout);
-      this.#arm(alarm, alarm.dueMs - nowMs);
+    for (const timer of this.#timers) {
+      clearTimeout(timer.timeout);
+      this.#arm(timer, timer.dueMs - nowMs);
     }
   }
 
-  #fire(alarm: Violation): void {
+  #fire(timer: Violation): void {
     if (this.#isStopped) return;
-    clearTimeout(alarm.timeout);
-    this.#alarms.delete(alarm);
-    alarm.callback();
+    clearTimeout(timer.timeout);
+    this.#timers.delete(timer);
+    timer.callback();
   }
 }

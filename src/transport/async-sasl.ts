@@ -1,9 +1,9 @@
-import type { SaslAnswer } from "../protocol/sasl/mechanism.ts";
+import type { SaslStep } from "../protocol/sasl/mechanism.ts";
 
 /** The server's side of one SASL exchange whose steps may wait for I/O. Await each call before the next one. */
 export interface AsyncSaslAcceptor {
   /** Takes the peer's next token. It never rejects: a failure is a refusal. */
-  answer(token: Uint8Array): Promise<SaslAnswer>;
+  answer(token: Uint8Array): Promise<SaslStep>;
 }
 
 /** The client's side of one SASL exchange whose steps may wait for I/O. Failures are returned, never thrown. */

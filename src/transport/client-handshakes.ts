@@ -44,7 +44,7 @@ export function shakeHands(socket: Socket, tls: ClientPortTls, { opened, refused
   let isOutstanding = false;
   tls.acceptor.accept(socket, {
     plain: tls.isUnified ? opened : undefined,
-    farewell: rejectionNote,
+    closingBytes: rejectionNote,
     admit() {
       const rejection = limitRejection(tls);
       isOutstanding = rejection === undefined;

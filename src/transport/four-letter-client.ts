@@ -33,7 +33,7 @@ export function askFourLetterWord(
  * The same over TLS. The whole exchange may take `timeoutMs`.
  * @throws Error that says why there is no answer
  */
-export function askOverTls(to: DialOptions, word: string, timeoutMs: number): Promise<string> {
+export function queryOverTls(to: DialOptions, word: string, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const pieces: Buffer[] = [];
     const timeout = setTimeout(() => {

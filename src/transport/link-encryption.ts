@@ -20,7 +20,7 @@ export interface LinkEncryptionOptions {
   readonly rejections: {
     refused(remote: string, reason: string): void;
     interrupted(remote: string, reason: string): void;
-    wasRefused(remote: string, reason: string): void;
+    wasRejected(remote: string, reason: string): void;
   };
 }
 
@@ -56,7 +56,7 @@ export class LinkEncryption {
     };
     const cancel = endpoint.accept(socket, {
       knownHosts: knownHosts(),
-      farewell: rejectionNote,
+      closingBytes: rejectionNote,
       plain: acceptsPlain ? finish : undefined,
       succeeded: (secure, { certificate }) => finish(secure, certificate),
       failed(reason, { code }) {
@@ -91,13 +91,13 @@ export class LinkEncryption {
   #watchForRejection(secure: Socket, remote: string): void {
     const { rejections } = this.#options;
     const alerted = (error: Error): void => {
-      if (error.message.includes("alert")) rejections.wasRefused(remote, handshakeRejection(error).reason);
+      if (error.message.includes("alert")) rejections.wasRejected(remote, handshakeRejection(error).reason);
     };
     secure.once("error", alerted).once("data", (bytes: Buffer) => {
       secure.off("error", alerted);
       const reason = readRejectionNote(bytes);
       if (reason === undefined) return;
-      rejections.wasRefused(remote, reason);
+      rejections.wasRejected(remote, reason);
       secure.destroy(new Error(reason));
     });
   }

@@ -33,11 +33,11 @@ export function withoutDefault(
   text: string,
   { name, fallback }: Pick<OptionDocRow, "name" | "fallback">,
 ): string {
-  const [, meaning, told] = /^(.*?) Default: (.*)\.$/.exec(text) ?? [];
+  const [, meaning, reported] = /^(.*?) Default: (.*)\.$/.exec(text) ?? [];
   if (meaning === undefined) return text;
-  if (told !== fallback)
+  if (reported !== fallback)
     throw new Error(
-      `the comment of ${name} says that the default is ${told}, but it is ${fallback || "none"}`,
+      `the comment of ${name} says that the default is ${reported}, but it is ${fallback || "none"}`,
     );
   return meaning;
 }

@@ -62,11 +62,11 @@ class Listener {
   }
 }
 
-function listen(isDialer: boolean, portions: readonly Uint8Array[]): Listener["heard"] {
+function listen(isDialer: boolean, chunks: readonly Uint8Array[]): Listener["heard"] {
   const listener = new Listener(isDialer);
-  for (const portion of portions) {
+  for (const chunk of chunks) {
     // The bytes of a portion are overwritten by the next one.
-    const shared = Buffer.from(portion);
+    const shared = Buffer.from(chunk);
     listener.push(shared);
     shared.fill(0xee);
   }
@@ -175,11 +175,11 @@ describe("what is no learner link", () => {
     ["more sessions than there can be", "01000001", "16777217 as the number of entries of the sessions"],
     ["text", "474554202f", "1195725856 as the number of entries of the sessions"],
     ["as many ACL lists", "00000000474554202f", "1195725856 as the number of entries of the ACL map"],
-  ])("a snapshot that is none: %s", (_what, bytes, told) => {
+  ])("a snapshot that is none: %s", (_what, bytes, reported) => {
     const stream = new QuorumStream();
     stream.expectSnapshot(new SnapshotDecoder(newDatabase(), { isBare: true }));
     stream.push(Buffer.from(bytes, "hex"));
-    expect(() => stream.next()).toThrow(told);
+    expect(() => stream.next()).toThrow(reported);
   });
 });
 

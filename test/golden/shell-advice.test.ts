@@ -120,12 +120,12 @@ describe("words that are not looked at are named", () => {
     ["set -s /a 5 6 7", "5", ["Ignored: 7"]],
     ["get /a true /m", undefined, ["Ignored: /m"]],
     ["sync /a /m", undefined, ["Ignored: /m"]],
-  ])("%s", async (line, data, told) => {
+  ])("%s", async (line, data, reported) => {
     await zk.set("/a", "5");
     const { version } = (await zk.get("/a")).stat;
     const { err, exitCode } = await type(line.replace("6", String(version)));
     expect(exitCode).toBe(0);
-    expect(err.filter((text) => /^(Ignored|Try): /.test(text))).toEqual(told);
+    expect(err.filter((text) => /^(Ignored|Try): /.test(text))).toEqual(reported);
     if (data !== undefined) expect(Buffer.from((await zk.get("/a")).data!).toString()).toBe(data);
   });
 });

@@ -45,7 +45,7 @@ const SERVER = "the server, not the shell: our server behaves as 3.9 here";
 const NO_TRACE = "a sentence instead of a stack trace";
 const REASON = "the reason is told";
 const BAD_VERSION = 'version must be an integer of 0 ... 2147483647, or -1 for any, not "abc"';
-const REFUSED = "ADDRESS refuses connections: no server listens there (is it started, is the port right?)";
+const REJECTED = "ADDRESS refuses connections: no server listens there (is it started, is the port right?)";
 const UNRESOLVED = "nosuchhost.invalid:22200 cannot be resolved: check the host name in the connect string";
 
 export const DIFFERENCES: readonly ShellDifference[] = [
@@ -87,7 +87,7 @@ export const DIFFERENCES: readonly ShellDifference[] = [
     nth: 1,
     why: "the recording ends before the answer; the reason is told",
     ours: {
-      err: ["KeeperErrorCode = ConnectionLoss for /", REFUSED],
+      err: ["KeeperErrorCode = ConnectionLoss for /", REJECTED],
     },
   },
   { at: ["T4", "stat /locked"], why: SERVER, ours: { out: [], err: ["Insufficient permission : /locked"] } },
@@ -128,12 +128,12 @@ export const DIFFERENCES: readonly ShellDifference[] = [
   {
     at: ["T6", "-timeout 3000 -server localhost:22299 ls /"],
     why: REASON,
-    ours: { err: ["KeeperErrorCode = ConnectionLoss for /", REFUSED] },
+    ours: { err: ["KeeperErrorCode = ConnectionLoss for /", REJECTED] },
   },
   {
     at: ["T6", "-waitforconnection -timeout 2000 -server localhost:22299 ls /"],
     why: NO_TRACE,
-    ours: { err: ["KeeperErrorCode = ConnectionLoss", REFUSED] },
+    ours: { err: ["KeeperErrorCode = ConnectionLoss", REJECTED] },
   },
   {
     at: ["T6", "-server localhost:22200/chroot/none ls /"],

@@ -15,9 +15,9 @@ const warnings = (output: string): string[] =>
   output.split("\n").filter((line) => /^npm (warn|error)/i.test(line));
 
 test("npm install on the oldest Node warns of nothing, and a clean clone stays clean", async () => {
-  const said = inject("installation");
-  expect(said).toContain("added ");
-  expect(warnings(said)).toEqual([]);
+  const messages = inject("installation");
+  expect(messages).toContain("added ");
+  expect(warnings(messages)).toEqual([]);
   expect(await status()).toBe("");
 });
 

@@ -12,12 +12,12 @@ const { clone, nodes, tarball } = inject("place");
 const place = { node: nodes.newest };
 
 let project: Project;
-let said: string;
+let messages: string;
 const processes: ChildProcess[] = [];
 
 beforeAll(async () => {
   project = await Project.create();
-  said = await project.install(`git+${pathToFileURL(clone)}`, nodes.newest);
+  messages = await project.install(`git+${pathToFileURL(clone)}`, nodes.newest);
 });
 afterAll(async () => {
   for (const child of processes) {
@@ -43,7 +43,7 @@ async function contents(directory: string): Promise<string[]> {
 }
 
 test("a git URL installs what the packed file does, in silence", async () => {
-  expect(said.trim()).toMatch(/^added 1 package in .*$/);
+  expect(messages.trim()).toMatch(/^added 1 package in .*$/);
   const other = await Project.create();
   try {
     await other.install(tarball);

@@ -13,11 +13,11 @@ const toolsRequire = createRequire(join(tools, "package.json"));
 const tool = (path: string): string => join(tools, "node_modules", path);
 
 let project: Project;
-let said: string;
+let output: string;
 
 beforeAll(async () => {
   project = await Project.create();
-  said = await project.install(tarball, nodes.oldest);
+  output = await project.install(tarball, nodes.oldest);
   await project.copy(PROGRAMS, ".");
 });
 afterAll(() => project.remove());
@@ -27,7 +27,7 @@ const packed = (name: string): string => join(project.directory, "node_modules/m
 
 describe("the package", () => {
   test("installs alone and in silence", () => {
-    expect(said.trim()).toMatch(/^added 1 package in .*$/);
+    expect(output.trim()).toMatch(/^added 1 package in .*$/);
   });
 
   test("is small", async () => {

@@ -31,7 +31,7 @@ describe("the log", () => {
         fc.array(batch, { minLength: 1, maxLength: 15 }),
         fc.constantFrom(0, 4096, 10_000, 65536),
         fc.integer({ min: 1, max: 9000 }),
-        async (batches, preAllocBytes, portion) => {
+        async (batches, preAllocBytes, chunk) => {
           const disk = newDisk();
           await disk.makeDirectory("/log");
           const log = new TxnLog({
@@ -57,7 +57,7 @@ describe("the log", () => {
           const names = (await rebooted.list("/log"))
             .map((name) => Number.parseInt(name.slice(4), 16))
             .sort((a, b) => a - b);
-          const scans = names.map((name) => scanLog(rebooted.get(`/log/log.${name.toString(16)}`)!, portion));
+          const scans = names.map((name) => scanLog(rebooted.get(`/log/log.${name.toString(16)}`)!, chunk));
           expect(scans.every(({ end }) => end.kind === "clean")).toBe(true);
           expect(scans.map(({ records }) => records[0]!.zxid)).toEqual(names);
           expect(scans.flatMap(({ records }) => records.map(({ bytes }) => bytes.toString("hex")))).toEqual(
@@ -117,10 +117,10 @@ describe("a snapshot", () => {
     return out.take(0);
   };
 
-  const decode = (bytes: Uint8Array, portion: number): ZxidDatabase => {
+  const decode = (bytes: Uint8Array, chunk: number): ZxidDatabase => {
     const target = new ZxidDatabase();
     const decoder = new SnapshotDecoder(target);
-    for (let at = 0; at < bytes.length; at += portion) decoder.push(bytes.subarray(at, at + portion));
+    for (let at = 0; at < bytes.length; at += chunk) decoder.push(bytes.subarray(at, at + chunk));
     decoder.finish();
     return target;
   };
@@ -131,13 +131,13 @@ describe("a snapshot", () => {
         fc.array(fc.integer({ min: 0, max: 6000 }), { maxLength: 40 }),
         fc.integer({ min: 1, max: 9000 }),
         fc.integer({ min: 1, max: 9000 }),
-        (lengths, sliceBytes, portion) => {
+        (lengths, sliceBytes, chunk) => {
           const database = new ZxidDatabase();
           for (const [i, length] of lengths.entries())
             database.replay(payloadOf(i + 1, new Uint8Array(length).fill(i)));
           const bytes = encode(database, sliceBytes);
           expect(bytes.equals(encode(database, 1_000_000))).toBe(true);
-          expect(decode(bytes, portion).txns).toEqual(database.txns);
+          expect(decode(bytes, chunk).txns).toEqual(database.txns);
         },
       ),
       { numRuns: 150 },
@@ -161,9 +161,9 @@ describe("a snapshot", () => {
             }),
         ),
         fc.integer({ min: 1, max: 3000 }),
-        (bytes, portion) => {
+        (bytes, chunk) => {
           try {
-            expect(decode(bytes, portion).txns).toEqual(database.txns);
+            expect(decode(bytes, chunk).txns).toEqual(database.txns);
             expect(Buffer.from(bytes).equals(sound)).toBe(true);
           } catch (error) {
             if (!(error instanceof NewerSnapshotError)) expect(error).toBeInstanceOf(JuteError);

@@ -36,8 +36,8 @@ class WatchModel {
         served.add(connection);
       }
     }
-    const told = [...served].filter((connection) => !skip.has(connection)).sort((a, b) => a - b);
-    for (const connection of told) this.heard.push(`${connection} ${type} ${path}`);
+    const reported = [...served].filter((connection) => !skip.has(connection)).sort((a, b) => a - b);
+    for (const connection of reported) this.heard.push(`${connection} ${type} ${path}`);
     return served;
   }
 

@@ -2,9 +2,7 @@ import { expect, test } from "vitest";
 import { parseSource, type SourceFile, sourceFiles } from "../support/repository/source-tree.ts";
 
 /** Names that two files still export. Rename the internal type and remove its name here; add none. */
-const KNOWN: readonly string[] = [
-  "Vote",
-];
+const KNOWN: readonly string[] = ["Vote"];
 
 /** The files of each type name that more than one file exports. */
 function sharedNames(files: readonly SourceFile[]): Record<string, string[]> {

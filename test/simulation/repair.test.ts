@@ -80,7 +80,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   it.each([
     ["mends its log", LOG, flipIn(2), "mended the log"],
     ["takes a snapshot", SNAPSHOT, scramble, "has taken the leader's data"],
-  ])("loses power at any write while it %s", async (_, path, harm, said) => {
+  ])("loses power at any write while it %s", async (_, path, harm, output) => {
     let cuts = 0;
     let trace = "";
     for (let wasCut = true; wasCut; cuts += CUT_STEP) {
@@ -95,7 +95,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
       });
     }
     expect(cuts).toBeGreaterThan(20);
-    expect(trace).toContain(said);
+    expect(trace).toContain(output);
   });
 
   it("fetches a record that is larger than a notification", async () => {

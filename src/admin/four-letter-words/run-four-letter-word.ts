@@ -41,7 +41,7 @@ export async function runFourLetterWord(
   if (!options.whitelist.has(word)) return write(rejectionOf(word));
   const entry = wordNamed(word);
   if (entry === undefined || argument.length < (entry.argumentBytes ?? 0)) return;
-  const answer = mustRefuse(entry, view) ? [notServing(entry)] : await entry.answer(view, argument);
+  const answer = mustReject(entry, view) ? [notServing(entry)] : await entry.answer(view, argument);
   await writeInChunks(answer, options.nextTurn, write);
 }
 
@@ -49,7 +49,7 @@ function wordNamed(word: string): FourLetterWord | undefined {
   return Object.hasOwn(FOUR_LETTER_WORDS, word) ? FOUR_LETTER_WORDS[word as WordName] : undefined;
 }
 
-function mustRefuse(entry: FourLetterWord, view: AdminView): boolean {
+function mustReject(entry: FourLetterWord, view: AdminView): boolean {
   return entry.whileNotServing !== "answers" && !view.isServing();
 }
 

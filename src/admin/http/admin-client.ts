@@ -19,7 +19,7 @@ export interface AdminIdentity {
 }
 
 /** A response whose body is still unread. */
-export type StreamedAnswer = IncomingMessage;
+export type StreamedResponse = IncomingMessage;
 
 /** The options of {@link fetchCommand}. */
 export interface FetchOptions {
@@ -71,7 +71,7 @@ export function streamCommand(
   url: URL,
   { authorization, ...pem }: AdminIdentity,
   body?: AsyncIterable<Uint8Array>,
-): Promise<StreamedAnswer> {
+): Promise<StreamedResponse> {
   // On a connection that it is to close, a server could reset an upload before its rejection has been read.
   const headers = { authorization, connection: "keep-alive", "content-type": "application/octet-stream" };
   return send(url, { ...pem, headers, agent: false, timeout: CONNECT_TIMEOUT_MS }, body);

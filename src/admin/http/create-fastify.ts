@@ -12,7 +12,7 @@ export async function createFastify(limits: AdminLimits, idleTimeoutMs: number):
     connectionTimeout: idleTimeoutMs,
     keepAliveTimeout: idleTimeoutMs,
     requestTimeout: limits.uploadTimeoutMs,
-    frameworkErrors: refuseUnroutable,
+    frameworkErrors: rejectUnroutable,
     forceCloseConnections: true,
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
     routerOptions: { maxParamLength: limits.headerBytesMax },
@@ -27,7 +27,7 @@ export async function createFastify(limits: AdminLimits, idleTimeoutMs: number):
 }
 
 /** A URL that cannot be decoded reaches no route, but callers of the HTTP API rely on the form of its errors. */
-function refuseUnroutable(error: FastifyError, { url }: FastifyRequest, reply: FastifyReply): void {
+function rejectUnroutable(error: FastifyError, { url }: FastifyRequest, reply: FastifyReply): void {
   const { code, message, statusCode = 400 } = error;
   const advice = "The URL is not percent-encoded UTF-8. Write a % in a name as %25.";
   const body =

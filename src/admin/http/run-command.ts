@@ -30,15 +30,15 @@ export async function runCommand(call: CommandCall, services: AdminServices): Pr
   const primaryName = COMMAND_NAMES.get(call.name);
   const command = primaryName === undefined ? undefined : ADMIN_COMMANDS[primaryName];
   if (primaryName === undefined || command === undefined) {
-    return refused(call.name, 200, `Unknown command: ${call.name}`);
+    return rejected(call.name, 200, `Unknown command: ${call.name}`);
   }
   if (command.method !== call.method) {
     const error = `Command ${call.name} takes ${command.method} only`;
-    return { ...refused(call.name, 405, error), headers: { Allow: command.method } };
+    return { ...rejected(call.name, 405, error), headers: { Allow: command.method } };
   }
   if (command.needsServer && !services.view.isServing()) {
     // With Apache's status 200, a backup script would keep this error in place of a snapshot.
-    return refused(call.name, command.requires?.reachesData || command.auditedAs ? 503 : 200, NOT_SERVING);
+    return rejected(call.name, command.requires?.reachesData || command.auditedAs ? 503 : 200, NOT_SERVING);
   }
   const outcome = authorize(call, command, services) ?? (await execute(call, command, primaryName, services));
   if (command.auditedAs !== undefined) {
@@ -61,7 +61,7 @@ async function execute(
     if (!(error instanceof BackupError)) throw error;
     const { status, message, retryAfterS } = error;
     const headers = retryAfterS === undefined ? {} : { "Retry-After": String(retryAfterS) };
-    return { ...refused(primaryName, status, message), headers };
+    return { ...rejected(primaryName, status, message), headers };
   }
 }
 
@@ -78,7 +78,7 @@ function authorize(
   if (result === "unauthenticated") return denied(name, 401, "Not authenticated");
   if (result === "unauthorized") return denied(name, 403, "Not authorized");
   const rejection = requires.reachesData ? backups.rejection(credential, isLocalProgram) : undefined;
-  return rejection === undefined ? null : refused(name, 403, `Not authorized. ${rejection}`);
+  return rejection === undefined ? null : rejected(name, 403, `Not authorized. ${rejection}`);
 }
 
 /**
@@ -98,10 +98,10 @@ function credentialOf(header: string, { address, encryption }: HttpCaller): Admi
 function denied(command: string, status: number, error: string): CommandOutcome {
   const hint =
     "Call as an administrator, as with curl -u USER:PASSWORD. If there is none yet, run: menagerie init-admin USER";
-  return { ...refused(command, status, error), headers: { Hint: hint } };
+  return { ...rejected(command, status, error), headers: { Hint: hint } };
 }
 
-function refused(command: string, status: number, error: string): CommandOutcome {
+function rejected(command: string, status: number, error: string): CommandOutcome {
   return { status, fields: Object.entries({ command, error }) };
 }
 

@@ -75,17 +75,16 @@ export class FrameSeal {
     where: string,
   ): Promise<FrameSeal> {
     checkPreamble(preamble, where);
-    const refuse = (problem: string) => new BackupRejectedError("password", `${where} ${problem}`);
+    const deny = (problem: string) => new BackupRejectedError("password", `${where} ${problem}`);
     if (preamble.readInt32BE(OFFSET.cipher) === CIPHER.none) {
       // Otherwise anybody who can write to the store could replace an encrypted backup by data of their own.
-      if (password !== undefined)
-        throw refuse("is not encrypted: omit the password, or use another location");
+      if (password !== undefined) throw deny("is not encrypted: omit the password, or use another location");
       return new FrameSeal(preamble, undefined);
     }
-    if (password === undefined) throw refuse("is encrypted: name the file with its password");
+    if (password === undefined) throw deny("is encrypted: name the file with its password");
     const field = (offset: number) => preamble.subarray(offset, offset + 16);
     const { key, check } = await password.partKey(field(OFFSET.salt), field(OFFSET.nonce));
-    if (!check.equals(field(OFFSET.keyCheck))) throw refuse("was encrypted with another password");
+    if (!check.equals(field(OFFSET.keyCheck))) throw deny("was encrypted with another password");
     return new FrameSeal(preamble, key);
   }
 

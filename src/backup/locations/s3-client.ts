@@ -9,7 +9,7 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export const IDLE_TIMEOUT_MS = 120_000;
 
 /** The calls that we make, with the fields of their answers that we read. The package is optional, as are its types. */
-export interface S3Answers {
+export interface S3Responses {
   listObjectsV2: {
     Contents?: { Key?: string; Size?: number }[];
     IsTruncated?: boolean;
@@ -26,7 +26,7 @@ export interface S3Answers {
 
 /** The calls of the official client. */
 export type S3Calls = {
-  [Call in keyof S3Answers]: (input: object, options: object) => Promise<S3Answers[Call]>;
+  [Call in keyof S3Responses]: (input: object, options: object) => Promise<S3Responses[Call]>;
 };
 
 /** The official client. */

@@ -1,20 +1,20 @@
 import { addAbortSignal, type Readable } from "node:stream";
 import { BackupRejectedError } from "../backup-rejected-error.ts";
 import type { Chunks } from "../format/byte-stream.ts";
-import { IDLE_TIMEOUT_MS, type S3Answers } from "./s3-client.ts";
+import { IDLE_TIMEOUT_MS, type S3Responses } from "./s3-client.ts";
 import { objectReplaced } from "./s3-errors.ts";
 
 /** A download fails after so many attempts in a row that bring no new byte. */
 const FRUITLESS_ATTEMPTS_MAX = 3;
 
-type Answer = S3Answers["getObject"];
+type ObjectResponse = S3Responses["getObject"];
 
 /** One object to download. */
 export interface Download {
   /** The URL of the object, for messages. */
   readonly where: string;
   /** Calls GetObject with these further fields. @throws BackupRejectedError */
-  readonly get: (input: { Range?: string; IfMatch?: string }) => Promise<Answer>;
+  readonly get: (input: { Range?: string; IfMatch?: string }) => Promise<ObjectResponse>;
   readonly signal: AbortSignal;
 }
 
@@ -70,7 +70,7 @@ interface Extent {
   readonly start: number;
 }
 
-function extentOf({ ETag: etag, ContentRange, ContentLength }: Answer): Extent {
+function extentOf({ ETag: etag, ContentRange, ContentLength }: ObjectResponse): Extent {
   if (ContentRange === undefined) return { etag, objectBytes: ContentLength, start: 0 };
   const [, start, total] = /^bytes (\d+)-\d+\/(?:(\d+)|\*)$/.exec(ContentRange) ?? [];
   return { etag, objectBytes: total === undefined ? undefined : Number(total), start: Number(start) };

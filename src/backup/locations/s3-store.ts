@@ -2,7 +2,7 @@ import { createHash, getFips } from "node:crypto";
 import { BackupRejectedError } from "../backup-rejected-error.ts";
 import { ByteStream, type Chunks } from "../format/byte-stream.ts";
 import { isPartName } from "../format/part-name.ts";
-import { createS3Client, type S3Answers, type S3Calls, type S3Client } from "./s3-client.ts";
+import { createS3Client, type S3Calls, type S3Client, type S3Responses } from "./s3-client.ts";
 import { download } from "./s3-download.ts";
 import { s3Failure } from "./s3-errors.ts";
 import type { BackupStore, StoredPart } from "./store.ts";
@@ -85,7 +85,7 @@ export class S3Store implements BackupStore {
     this.#client.destroy();
   }
 
-  *#partsIn({ Contents = [] }: S3Answers["listObjectsV2"]): Iterable<StoredPart> {
+  *#partsIn({ Contents = [] }: S3Responses["listObjectsV2"]): Iterable<StoredPart> {
     for (const { Key, Size = -1 } of Contents) {
       if (Key === undefined) throw this.#badListing("has an object without a key");
       const name = Key.slice(this.#prefix.length);
@@ -112,7 +112,7 @@ export class S3Store implements BackupStore {
     }
   }
 
-  async #call<Call extends keyof S3Answers>(call: Call, input: CallInput): Promise<S3Answers[Call]> {
+  async #call<Call extends keyof S3Responses>(call: Call, input: CallInput): Promise<S3Responses[Call]> {
     const calls: S3Calls = this.#client;
     try {
       return await calls[call]({ Bucket: this.#bucket, ...input }, { abortSignal: this.#closed.signal });

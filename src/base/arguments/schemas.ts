@@ -94,13 +94,13 @@ export const duration: Schema<number> = new Schema(
 );
 
 /** One of the given strings. The error message suggests a close match, if there is one. */
-export function oneOf<const T extends string>(...words: readonly T[]): Schema<T> {
-  const known = new Set<unknown>(words);
-  const expected = alternatives(words.map(literal));
+export function oneOf<const T extends string>(...choices: readonly T[]): Schema<T> {
+  const known = new Set<unknown>(choices);
+  const expected = alternatives(choices.map(literal));
   return new Schema<T>(expected, (value) => {
     if (known.has(value)) return undefined;
     if (typeof value !== "string") return mustBe(expected, value);
-    const near = words.length > 2 ? suggestedName(value, words) : undefined;
+    const near = choices.length > 2 ? suggestedName(value, choices) : undefined;
     const hint = near === undefined ? "" : `: did you mean ${literal(near)}?`;
     return { at: "", problem: `must be ${expected}, not ${literal(value)}${hint}` };
   });

@@ -67,10 +67,10 @@ function classOf(value: object): string {
 
 /** Returns the known name that `name` is probably a misspelling of, or undefined if none is close. */
 export function suggestedName(name: string, known: readonly string[]): string | undefined {
-  const asked = name.toLowerCase();
+  const requested = name.toLowerCase();
   // Fall back to a substring match, which suggests `sessionTimeoutMs` for `timeout` and `ttlMs` for `ttl`.
   return (
     nearest(name, known) ??
-    (asked.length < 3 ? undefined : known.find((k) => k.toLowerCase().includes(asked)))
+    (requested.length < 3 ? undefined : known.find((k) => k.toLowerCase().includes(requested)))
   );
 }

@@ -21,14 +21,14 @@ export async function backup(context: BackupContext): Promise<number> {
   const { flags, archive, rng, print, warn } = context;
   const { dataDir, dataLogDir } = flags;
   archive.progress(dataDir === undefined ? "Connecting" : "Reading the data directory");
-  const doubts: string[] = [];
+  const caveats: string[] = [];
   const source = await (dataDir === undefined
     ? findServer(context)
-    : directorySource(context, { dataDir, dataLogDir }, (text) => doubts.push(text)));
+    : directorySource(context, { dataDir, dataLogDir }, (text) => caveats.push(text)));
   const policy = { isFull: flags.full, keepCount: flags.keep, allowsPartial: flags.allowPartial };
   const result = await takeBackup(source, archive, rng, policy);
   const { checkpoint, added, removed } = result;
-  const warnings = [...doubts, ...result.warnings];
+  const warnings = [...caveats, ...result.warnings];
   for (const warning of warnings) warn(warning);
   const parts = added.filter(({ name }) => !removed.includes(name)).map(partJson);
   if (added.length === 0) print("Nothing is new since the last backup.");

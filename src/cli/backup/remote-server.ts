@@ -1,4 +1,4 @@
-import { type AdminIdentity, type StreamedAnswer, streamCommand } from "../../admin/http/admin-client.ts";
+import { type AdminIdentity, type StreamedResponse, streamCommand } from "../../admin/http/admin-client.ts";
 import type { MemberLocation } from "../../admin/insights.ts";
 import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import type { Checkpoint } from "../../backup/checkpoint.ts";
@@ -14,7 +14,7 @@ const CHECK_TLS = "Check --ca, --cert and --key, and that the server's certifica
 const OUTCOME_UNKNOWN = "The restore may still have taken effect: check that with --dry-run";
 
 /** The fields that we read in the answers of admin commands. */
-interface Answer {
+interface AdminResponse {
   readonly error?: string | null;
   readonly is_leader?: boolean;
   readonly leader_id?: number;
@@ -59,18 +59,18 @@ export class RemoteServer implements Source {
     const url = members.find((member) => member.server_id === leaderId)?.admin_url;
     // The password must not travel over plain HTTP if the operator chose HTTPS.
     if (url?.startsWith(this.#url.protocol)) return new RemoteServer(new URL(url), this.#identity);
-    throw this.#refused(`is not the leader: add the AdminServer of server ${leaderId} to --admin`);
+    throw this.#rejected(`is not the leader: add the AdminServer of server ${leaderId} to --admin`);
   }
 
   /** Replaces all data by a snapshot, and returns the zxid of that change in hex. */
   async restore(snapshot: Chunks): Promise<{ zxid: string; warnings: readonly string[] }> {
     const answer = await this.#call("restore", snapshot);
     const { error, warnings = [] } = await this.#json(answer);
-    if (answer.statusCode !== 200 || error) throw this.#refused(`did not confirm the restore: ${error}`);
+    if (answer.statusCode !== 200 || error) throw this.#rejected(`did not confirm the restore: ${error}`);
     return { zxid: String(answer.headers.restore_zxid), warnings };
   }
 
-  async #read(query: string): Promise<{ checkpoint: Checkpoint; answer: StreamedAnswer }> {
+  async #read(query: string): Promise<{ checkpoint: Checkpoint; answer: StreamedResponse }> {
     const answer = await this.#call(`backup?${query}`);
     const { statusCode, headers } = answer;
     const checkpoint = headers["backup-checkpoint"];
@@ -78,10 +78,10 @@ export class RemoteServer implements Source {
       return { checkpoint: JSON.parse(checkpoint), answer };
     const { error } = await this.#json(answer);
     if (error?.startsWith("Unknown command")) {
-      throw this.#refused("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
+      throw this.#rejected("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
     }
     const advice = statusCode === 401 || statusCode === 403 ? `. ${this.#nextStep(error)}` : "";
-    throw this.#refused(`answered with status ${statusCode}: ${error}${advice}`);
+    throw this.#rejected(`answered with status ${statusCode}: ${error}${advice}`);
   }
 
   #nextStep(error: string | null | undefined): string {
@@ -93,7 +93,7 @@ export class RemoteServer implements Source {
       : `${step}. \`menagerie acl get /\` shows who is one, and \`menagerie init-admin USER\` creates the first`;
   }
 
-  async #call(command: string, body?: Chunks): Promise<StreamedAnswer> {
+  async #call(command: string, body?: Chunks): Promise<StreamedResponse> {
     try {
       return await streamCommand(
         new URL(`${this.#url.href.replace(/\/+$/, "")}/${command}`),
@@ -103,29 +103,31 @@ export class RemoteServer implements Source {
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
       const advice = /CERT|SSL|TLS|SIGNATURE/.test(code ?? "") ? CHECK_TLS : NAME_THE_SERVER;
-      throw this.#refused(`did not respond (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : advice}`);
+      throw this.#rejected(`did not respond (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : advice}`);
     }
   }
 
-  async #json(answer: StreamedAnswer): Promise<Answer> {
+  async #json(answer: StreamedResponse): Promise<AdminResponse> {
     const bytes = await new ByteStream(this.#body(answer)).take(JSON_BYTES_MAX);
     answer.destroy();
     try {
       return { ...JSON.parse(bytes.toString()) };
     } catch {
-      throw this.#refused(`answered with status ${answer.statusCode} and no JSON. ${NAME_THE_SERVER}`);
+      throw this.#rejected(`answered with status ${answer.statusCode} and no JSON. ${NAME_THE_SERVER}`);
     }
   }
 
-  async *#body(answer: StreamedAnswer): Chunks {
+  async *#body(answer: StreamedResponse): Chunks {
     try {
       yield* answer;
     } catch (error) {
-      throw this.#refused(`broke off its answer (${(error as Error).message}): check its log, and try again`);
+      throw this.#rejected(
+        `broke off its answer (${(error as Error).message}): check its log, and try again`,
+      );
     }
   }
 
-  #refused(problem: string): BackupRejectedError {
+  #rejected(problem: string): BackupRejectedError {
     return new BackupRejectedError("unreachable", `${this.name} ${problem}`);
   }
 }

@@ -23,10 +23,10 @@ const BEFORE_THE_START =
 /** `menagerie restore`. */
 export async function restore(context: BackupContext): Promise<number> {
   const { at, dataDir, dataLogDir } = context.flags;
-  const moment = at === undefined ? undefined : parsePointInTime(at, context.clock.now().wallMs);
+  const point = at === undefined ? undefined : parsePointInTime(at, context.clock.now().wallMs);
   return dataDir === undefined
-    ? intoEnsemble(context, moment)
-    : intoDirectory(context, moment, { dataDir, dataLogDir });
+    ? intoEnsemble(context, point)
+    : intoDirectory(context, point, { dataDir, dataLogDir });
 }
 
 async function intoDirectory(

@@ -16,7 +16,7 @@ import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";
 import { pemOf, storesOf } from "./stores.ts";
 
 /** The folder of the authority; no server or client can have this name. */
-export const AUTHORITY = "authority";
+export const CA_FOLDER = "authority";
 
 const DAY_MS = 86_400_000;
 /** Certificates are backdated by this much, so that machines whose clocks are behind accept them. */
@@ -55,18 +55,18 @@ export class CertificateFolders {
   /** Creates the authority. @throws CertsError if it exists already */
   makeCa(subject: string, days: number): Certified {
     const key = newKey();
-    const certificate = this.#certificate({ name: subject, use: AUTHORITY, hosts: [], key, days });
-    makeFolder(this.directory, AUTHORITY, { [KEY_FILE]: pemOf(key), [CERTIFICATE_FILE]: `${certificate}` });
-    return this.find(AUTHORITY);
+    const certificate = this.#certificate({ name: subject, use: CA_FOLDER, hosts: [], key, days });
+    makeFolder(this.directory, CA_FOLDER, { [KEY_FILE]: pemOf(key), [CERTIFICATE_FILE]: `${certificate}` });
+    return this.find(CA_FOLDER);
   }
 
   /** Creates a server's or client's folder. @throws CertsError without an authority, or if the name is taken */
   make(name: string, use: "server" | "client", hosts: readonly string[], days: number): Certified {
-    const authority = this.find(AUTHORITY);
+    const issuer = this.find(CA_FOLDER);
     const key = newKey();
-    const certificate = this.#certificate({ name, use, hosts, key, days }, authority);
+    const certificate = this.#certificate({ name, use, hosts, key, days }, issuer);
     const password = randomBytes(24).toString("base64url");
-    const stores = storesOf({ alias: name, key, certificate, password }, authority.certificate, this.#nowMs);
+    const stores = storesOf({ alias: name, key, certificate, password }, issuer.certificate, this.#nowMs);
     makeFolder(this.directory, name, { ...stores, [PASSWORD_FILE]: `${password}\n` });
     return this.find(name);
   }
@@ -78,7 +78,7 @@ export class CertificateFolders {
   renew(name: string, days?: number): Certified {
     const { certificate: old, key, use, hosts } = this.find(name);
     const content = { name: old.subject.replace(/^CN=/, ""), use, hosts, key, days: days ?? daysOf(old) };
-    if (use === AUTHORITY) {
+    if (use === CA_FOLDER) {
       replaceFiles(join(this.directory, name), { [CERTIFICATE_FILE]: `${this.#certificate(content)}` });
       // The list is valid for as long as the authority is.
       if (this.#readIfThere(REVOCATION_FILE) !== undefined) this.revoke([]);
@@ -89,11 +89,11 @@ export class CertificateFolders {
         `${name} is revoked, and a renewal would keep its key: delete its folder and make it again`,
       );
     const replaced = `${this.#readIfThere(REPLACED_FILE) ?? ""}${name} ${old.serialNumber}\n`;
-    replaceFiles(join(this.directory, AUTHORITY), { [REPLACED_FILE]: replaced });
-    const authority = this.find(AUTHORITY);
-    const certificate = this.#certificate(content, authority);
+    replaceFiles(join(this.directory, CA_FOLDER), { [REPLACED_FILE]: replaced });
+    const issuer = this.find(CA_FOLDER);
+    const certificate = this.#certificate(content, issuer);
     const password = this.#read(name, PASSWORD_FILE).trimEnd();
-    const stores = storesOf({ alias: name, key, certificate, password }, authority.certificate, this.#nowMs);
+    const stores = storesOf({ alias: name, key, certificate, password }, issuer.certificate, this.#nowMs);
     replaceFiles(join(this.directory, name), stores);
     return this.find(name);
   }
@@ -103,9 +103,9 @@ export class CertificateFolders {
    * @returns the path of the list
    */
   revoke(names: readonly string[]): string {
-    if (names.includes(AUTHORITY))
+    if (names.includes(CA_FOLDER))
       throw new CertsError("the authority cannot revoke itself: make a new one in another --dir");
-    const authority = this.find(AUTHORITY);
+    const issuer = this.find(CA_FOLDER);
     const replaced = (this.#readIfThere(REPLACED_FILE) ?? "").split(/\r?\n/).map((line) => line.split(" "));
     const serialNumbers = new Set([
       ...names.map((name) => this.find(name).certificate.serialNumber),
@@ -114,11 +114,11 @@ export class CertificateFolders {
     const content = {
       serialNumbers: [...serialNumbers],
       validFromMs: this.#nowMs - CLOCKS_APART_MS,
-      validToMs: Date.parse(authority.certificate.validTo),
+      validToMs: Date.parse(issuer.certificate.validTo),
     };
-    const list = this.#withList((previous) => newRevocationList({ ...content, previous }, authority));
-    replaceFiles(join(this.directory, AUTHORITY), { [REVOCATION_FILE]: list });
-    return join(this.directory, AUTHORITY, REVOCATION_FILE);
+    const list = this.#withList((previous) => newRevocationList({ ...content, previous }, issuer));
+    replaceFiles(join(this.directory, CA_FOLDER), { [REVOCATION_FILE]: list });
+    return join(this.directory, CA_FOLDER, REVOCATION_FILE);
   }
 
   isRevoked({ serialNumber }: X509Certificate): boolean {
@@ -127,20 +127,20 @@ export class CertificateFolders {
 
   /** The names of all folders, the authority first. @throws CertsError when there is no authority */
   names(): string[] {
-    this.find(AUTHORITY);
+    this.find(CA_FOLDER);
     const others = readdirSync(this.directory).filter(
-      (name) => name !== AUTHORITY && existsSync(join(this.directory, name, KEY_STORE)),
+      (name) => name !== CA_FOLDER && existsSync(join(this.directory, name, KEY_STORE)),
     );
-    return [AUTHORITY, ...others.sort()];
+    return [CA_FOLDER, ...others.sort()];
   }
 
   /** Reads a folder. @throws CertsError if it does not exist, or its files cannot be used */
   find(name: string): Certified {
-    const isAuthority = name === AUTHORITY;
-    const [keyFile, certificateFile] = isAuthority ? [KEY_FILE, CERTIFICATE_FILE] : [KEY_STORE, KEY_STORE];
+    const isCa = name === CA_FOLDER;
+    const [keyFile, certificateFile] = isCa ? [KEY_FILE, CERTIFICATE_FILE] : [KEY_STORE, KEY_STORE];
     if (!existsSync(join(this.directory, name, certificateFile))) {
       throw new CertsError(
-        isAuthority
+        isCa
           ? `there is no authority in ${this.directory}: make one with \`menagerie certs init\`, or name its directory with --dir`
           : `there is no certificate for ${name} in ${this.directory}: \`menagerie certs list\` lists the names`,
       );
@@ -151,7 +151,7 @@ export class CertificateFolders {
       if (key.asymmetricKeyType !== "ec" || !certificate.checkPrivateKey(key))
         throw new Error("the key does not match the certificate");
       const isServer = certificate.keyUsage?.includes(SERVER_USE) === true;
-      const use = certificate.ca ? AUTHORITY : isServer ? "server" : "client";
+      const use = certificate.ca ? CA_FOLDER : isServer ? "server" : "client";
       return { name, use, hosts: hostsOf(certificate), certificate, key };
     } catch (cause) {
       const files = [...new Set([keyFile, certificateFile])].map((file) => join(this.directory, name, file));
@@ -168,16 +168,15 @@ export class CertificateFolders {
       days,
       ...content
     }: Pick<CertificateContent, "name" | "use" | "hosts"> & { key: KeyObject; days: number },
-    authority?: Certified,
+    issuer?: Certified,
   ): X509Certificate {
-    const endMs =
-      authority === undefined ? Number.POSITIVE_INFINITY : Date.parse(authority.certificate.validTo);
+    const endMs = issuer === undefined ? Number.POSITIVE_INFINITY : Date.parse(issuer.certificate.validTo);
     const validity = {
       validFromMs: this.#nowMs - CLOCKS_APART_MS,
       validToMs: Math.min(this.#nowMs + days * DAY_MS, endMs),
     };
     return new X509Certificate(
-      newCertificate({ ...content, publicKey: createPublicKey(key), ...validity }, authority ?? { key }),
+      newCertificate({ ...content, publicKey: createPublicKey(key), ...validity }, issuer ?? { key }),
     );
   }
 
@@ -186,14 +185,14 @@ export class CertificateFolders {
     try {
       return use(list);
     } catch (cause) {
-      const path = join(this.directory, AUTHORITY, REVOCATION_FILE);
+      const path = join(this.directory, CA_FOLDER, REVOCATION_FILE);
       throw new CertsError(`${path} is damaged: restore it from the copy on a server`, { cause });
     }
   }
 
   /** Reads a file of the authority's folder. */
   #readIfThere(file: string): string | undefined {
-    return existsSync(join(this.directory, AUTHORITY, file)) ? this.#read(AUTHORITY, file) : undefined;
+    return existsSync(join(this.directory, CA_FOLDER, file)) ? this.#read(CA_FOLDER, file) : undefined;
   }
 
   #read(name: string, file: string): string {

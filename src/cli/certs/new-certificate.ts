@@ -74,12 +74,8 @@ function extensionsOf({ use, hosts, publicKey }: CertificateContent, { certifica
   ];
   if (use === "authority") {
     // The path length 0 forbids intermediate authorities. The key usage bits are keyCertSign and cRLSign.
-    const isAuthority = sequence(TRUE, integer(0));
-    return [
-      extension(19, isAuthority, TRUE),
-      extension(15, bitString(Buffer.from([0b110]), 1), TRUE),
-      ...common,
-    ];
+    const isCa = sequence(TRUE, integer(0));
+    return [extension(19, isCa, TRUE), extension(15, bitString(Buffer.from([0b110]), 1), TRUE), ...common];
   }
   // A server is a client of the other servers, too.
   const uses = use === "server" ? [SERVER_USE, CLIENT_USE] : [CLIENT_USE];

@@ -16,18 +16,18 @@ export interface Holder {
 /** The key store and the trust store in all three formats, by file name. */
 export function storesOf(
   { alias, key, certificate, password }: Holder,
-  authority: X509Certificate,
+  ca: X509Certificate,
   nowMs: number,
 ): Record<string, string | Buffer> {
   const own = { alias, key: key.export({ type: "pkcs8", format: "der" }), chain: [certificate.raw] };
-  const trusted = { alias: "authority", certificate: authority.raw };
+  const trusted = { alias: "authority", certificate: ca.raw };
   const binary = (name: string, entry: NewEntry) => ({
     [`${name}.p12`]: writePkcs12([entry], password),
     [`${name}.jks`]: writeJks([entry], password, nowMs),
   });
   return {
     // The trust stores are written first, so that the folder is consistent at every moment.
-    "truststore.pem": authority.toString(),
+    "truststore.pem": ca.toString(),
     ...binary("truststore", trusted),
     // Java servers need the key and the certificate in one file. Other programs can use this file for both settings.
     "keystore.pem": `${pemOf(key)}${certificate}`,

@@ -3,7 +3,7 @@ import { parseWholeUnits } from "../../base/duration.ts";
 import { formatTable } from "../../base/table.ts";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
-import { AUTHORITY, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
+import { CA_FOLDER, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
 import { CertsError } from "../certs/certs-problem.ts";
 import { clientSettings, serverSettings } from "../certs/settings-text.ts";
 import type { Output } from "../output.ts";
@@ -38,7 +38,7 @@ export function certs(
   try {
     if (options.dir === "") throw new CertsError("--dir is empty: name a directory");
     const folders = new CertificateFolders(resolve(options.dir), nowMs);
-    VERBS[verb]({ folders, args, options, nowMs, say: (text) => output.out(`${text}\n`) });
+    VERBS[verb]({ folders, args, options, nowMs, print: (text) => output.out(`${text}\n`) });
     return 0;
   } catch (error) {
     const isOfSystem = error instanceof Error && "syscall" in error;
@@ -53,7 +53,7 @@ interface Call {
   readonly args: readonly string[];
   readonly options: CertsOptions;
   readonly nowMs: number;
-  readonly say: (text: string) => void;
+  readonly print: (text: string) => void;
 }
 
 const VERBS: Readonly<Record<CertsVerb, (call: Call) => void>> = {
@@ -65,15 +65,15 @@ const VERBS: Readonly<Record<CertsVerb, (call: Call) => void>> = {
   list,
 };
 
-function init({ folders, options: { name = "ZooKeeper authority", days }, say }: Call): void {
+function init({ folders, options: { name = "ZooKeeper authority", days }, print }: Call): void {
   if (name === "" || name.length > NAME_CHARACTERS_MAX)
     throw new CertsError(`--name must have 1 to ${NAME_CHARACTERS_MAX} characters`);
-  const authority = folders.makeCa(name, daysIn(days) ?? 3650);
-  say(`${folders.directory}/${AUTHORITY}: an authority, valid until ${endOf(authority)}.`);
-  say("Anyone with its key.pem can make certificates that your servers trust. Keep it off the servers.");
+  const ca = folders.makeCa(name, daysIn(days) ?? 3650);
+  print(`${folders.directory}/${CA_FOLDER}: an authority, valid until ${endOf(ca)}.`);
+  print("Anyone with its key.pem can make certificates that your servers trust. Keep it off the servers.");
 }
 
-function server({ folders, args: hosts, options, say }: Call): void {
+function server({ folders, args: hosts, options, print }: Call): void {
   for (const host of hosts) {
     const isAddress = /^[\d.]+$|:/.test(host);
     if (isAddress ? parseIpAddress(host) === undefined || /[%+]/.test(host) : !HOST.test(host))
@@ -83,19 +83,19 @@ function server({ folders, args: hosts, options, say }: Call): void {
   if (first.startsWith("*")) throw new CertsError(`"${first}" is for many servers: name one of them first`);
   // Windows has no colon in names of files.
   const made = folders.make(first.replaceAll(":", "-"), "server", hosts, daysIn(options.days) ?? 365);
-  tellOf(made, { folders, options, say });
+  reportCreated(made, { folders, options, print });
 }
 
-function client({ folders, args: [name = ""], options, say }: Call): void {
+function client({ folders, args: [name = ""], options, print }: Call): void {
   if (!/^\w[\w.-]*$/.test(name) || name.length > NAME_CHARACTERS_MAX)
     throw new CertsError(
       `"${name}" cannot be the name of a client: letters, digits, "_", "-" and "." can, ${NAME_CHARACTERS_MAX} at the most`,
     );
-  tellOf(folders.make(name, "client", [], daysIn(options.days) ?? 365), { folders, options, say });
+  reportCreated(folders.make(name, "client", [], daysIn(options.days) ?? 365), { folders, options, print });
 }
 
 /** Renews the named certificates, or all that are due. */
-function renew({ folders, args: names, options, nowMs, say }: Call): void {
+function renew({ folders, args: names, options, nowMs, print }: Call): void {
   const days = daysIn(options.days);
   const { found: all, problems } = everybody(folders);
   const found = all.filter(({ certificate }) => !folders.isRevoked(certificate));
@@ -104,23 +104,25 @@ function renew({ folders, args: names, options, nowMs, say }: Call): void {
     (names.length === 0 ? due : names.map((name) => folders.find(name))).map(({ name }) => name),
   );
   // A renewed authority changes every trust store. It is first in the list, so it is renewed first.
-  for (const name of chosen.has(AUTHORITY) ? found.map((one) => one.name) : chosen) {
+  for (const name of chosen.has(CA_FOLDER) ? found.map((one) => one.name) : chosen) {
     const renewed = folders.renew(name, chosen.has(name) ? days : undefined);
-    say(`${name}: valid until ${endOf(renewed)}`);
+    print(`${name}: valid until ${endOf(renewed)}`);
   }
-  say(chosen.size === 0 ? "No certificate is due." : "Copy the new files to the machines that they are for.");
-  if (names.length === 0) complain(problems);
+  print(
+    chosen.size === 0 ? "No certificate is due." : "Copy the new files to the machines that they are for.",
+  );
+  if (names.length === 0) warn(problems);
 }
 
-function revoke({ folders, args: names, say }: Call): void {
+function revoke({ folders, args: names, print }: Call): void {
   const path = folders.revoke(names);
-  for (const name of names) say(`${name}: revoked`);
-  say(`Copy ${path} to every server, and name it in ssl.crl.location and ssl.quorum.crl.location.`);
+  for (const name of names) print(`${name}: revoked`);
+  print(`Copy ${path} to every server, and name it in ssl.crl.location and ssl.quorum.crl.location.`);
 }
 
-function list({ folders, args: [name], options, nowMs, say }: Call): void {
+function list({ folders, args: [name], options, nowMs, print }: Call): void {
   if (name !== undefined && !options.json) {
-    tellOf(folders.find(name), { folders, options, say });
+    reportCreated(folders.find(name), { folders, options, print });
     return;
   }
   const { found, problems } =
@@ -129,18 +131,18 @@ function list({ folders, args: [name], options, nowMs, say }: Call): void {
     const isOver = Date.parse(one.certificate.validTo) < nowMs;
     const age = isOver ? "expired" : isDue(one, nowMs) ? "due" : "";
     const state = folders.isRevoked(one.certificate) ? "revoked" : age;
-    return [one.name, one.use === AUTHORITY ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
+    return [one.name, one.use === CA_FOLDER ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
   });
   if (options.json)
     for (const [name, use, until, state] of rows) {
       const { hosts } = found.find((one) => one.name === name)!;
-      say(JSON.stringify({ name, use: use || "ca", until, state: state || "valid", hosts }));
+      print(JSON.stringify({ name, use: use || "ca", until, state: state || "valid", hosts }));
     }
-  else for (const line of formatTable([["NAME", "FOR", "UNTIL", "", "HOSTS"], ...rows])) say(line);
-  complain(problems);
+  else for (const line of formatTable([["NAME", "FOR", "UNTIL", "", "HOSTS"], ...rows])) print(line);
+  warn(problems);
 }
 
-function complain(problems: readonly string[]): void {
+function warn(problems: readonly string[]): void {
   if (problems.length > 0) throw new CertsError(problems.join("\n"));
 }
 
@@ -159,18 +161,21 @@ function everybody(folders: CertificateFolders): { found: Certified[]; problems:
 }
 
 /** Prints where the files are and how to configure the program that uses them. */
-function tellOf(one: Certified, { folders, options, say }: Pick<Call, "folders" | "options" | "say">): void {
+function reportCreated(
+  one: Certified,
+  { folders, options, print }: Pick<Call, "folders" | "options" | "print">,
+): void {
   const { name, use } = one;
   const folder = resolve(folders.directory, name);
   const head = `${folder}: valid until ${endOf(one)}.`;
   const there = (options.at ?? folder).replace(/[\\/]+$/, "").replaceAll("\\", "/");
-  if (use === AUTHORITY) say(head);
+  if (use === CA_FOLDER) print(head);
   // All of it can be appended to a zoo.cfg.
-  else if (use === "server") say(`# ${head} These files belong on the server.\n${serverSettings(there)}`);
+  else if (use === "server") print(`# ${head} These files belong on the server.\n${serverSettings(there)}`);
   else {
     const servers = everybody(folders).found.filter((other) => other.use === "server");
     const hosts = servers.length === 0 ? ["localhost"] : servers.map(({ hosts: [first] }) => first!);
-    say(`${head} In ACLs: x509:CN=${name}\n\n${clientSettings(there, hosts)}`);
+    print(`${head} In ACLs: x509:CN=${name}\n\n${clientSettings(there, hosts)}`);
   }
 }
 

@@ -23,7 +23,7 @@ export interface EnsembleFlags {
 const SIZE_MAX = 9;
 const PORT_MAX = 65_535;
 /** How often the servers are polled for their roles. */
-const ASK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** The status of a server whose original process has exited, unless a manually started one is serving on its port. */
 const GONE = "serves nobody";
 /** The number of log lines shown when a server exits unexpectedly. */
@@ -102,11 +102,11 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
   );
   output.out(serverVariableHint(connectStringOf(members)));
   output.out("Ctrl-C stops all of them.\n");
-  const end = { isAsked: false, isOver: false };
+  const end = { isRequested: false, isOver: false };
   const stopped = new Promise<void>((resolve) => {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       process.on(signal, () => {
-        end.isAsked = true;
+        end.isRequested = true;
         resolve();
       });
     }
@@ -117,7 +117,7 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
   await Promise.all(processes.map((each) => each.stop()));
   const goOn = await Promise.all(watched);
   output.out(goOn.includes(true) ? "The others have ended.\n" : "All servers have ended.\n");
-  return end.isAsked ? 0 : 1;
+  return end.isRequested ? 0 : 1;
 }
 
 /**
@@ -127,15 +127,15 @@ async function run(processes: readonly MemberProcess[], output: Output): Promise
 async function watch(
   server: MemberProcess,
   output: Output,
-  end: { readonly isAsked: boolean; readonly isOver: boolean },
+  end: { readonly isRequested: boolean; readonly isOver: boolean },
 ): Promise<boolean> {
   const { sid, configFile } = server.member;
-  const say = (what: string): void => output.out(`${timeOfDay()} server ${sid}: ${what}\n`);
+  const print = (what: string): void => output.out(`${timeOfDay()} server ${sid}: ${what}\n`);
   let before: string | undefined;
   let isOther = false;
-  const told = server.ended.then((how) => {
-    if (end.isAsked) return;
-    say(how);
+  const reported = server.ended.then((how) => {
+    if (end.isRequested) return;
+    print(how);
     before = GONE;
     const lines = server.lastLines(SHOWN_LINES);
     for (const line of lines) output.out(`  ${line}\n`);
@@ -149,14 +149,14 @@ async function watch(
     // If the process exited during the poll, the answer is out of date, so ignore it.
     if (hadEnded === server.hasEnded) {
       isOther = hadEnded && now !== GONE;
-      if (now !== before) say(now);
+      if (now !== before) print(now);
       before = now;
     }
-    await Promise.race([sleep(ASK_MS), ...(server.hasEnded ? [] : [server.ended])]);
+    await Promise.race([sleep(POLL_INTERVAL_MS), ...(server.hasEnded ? [] : [server.ended])]);
   }
-  await told;
+  await reported;
   if (isOther)
-    say(`keeps running, because it was started manually; to stop it: ${serverScript()} stop ${configFile}`);
+    print(`keeps running, because it was started manually; to stop it: ${serverScript()} stop ${configFile}`);
   return isOther;
 }
 

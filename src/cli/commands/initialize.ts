@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { makeDirectory } from "../../storage/node-directory.ts";
-import { tellFileProblems } from "../file-problems.ts";
+import { reportFileProblems } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import { isZooKeeper, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";
@@ -30,8 +30,8 @@ export async function initialize(
     output.out(options);
     return 1;
   }
-  return tellFileProblems(output, async () => {
-    const rejection = await refuse(options);
+  return reportFileProblems(output, async () => {
+    const rejection = await reject(options);
     if (rejection !== undefined) {
       output.out(`${rejection}\n`);
       return 1;
@@ -75,7 +75,7 @@ function usage(configFile: string): string {
   ].join("");
 }
 
-async function refuse({ configFile, isForced }: InitializeOptions): Promise<string | undefined> {
+async function reject({ configFile, isForced }: InitializeOptions): Promise<string | undefined> {
   if (!existsSync(configFile)) return `Unable to find config file at ${configFile}`;
   const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
   if (dataDir === null) return `Unable to determine dataDir from ${configFile}`;

@@ -147,7 +147,7 @@ function migrationOf(
     writeStep: (step) => directory.writeStep(step),
     elapsedMs: performance.now,
     sleep,
-    say: (line) => output.out(textOf([line])),
+    print: (line) => output.out(textOf([line])),
   });
 }
 

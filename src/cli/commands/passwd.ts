@@ -35,16 +35,16 @@ const NEW_FILE_MODE = 0o600;
 /**
  * Runs `menagerie passwd FILE USER`, which sets a user's password in the file. Resolves with the exit code.
  *
- * @param ask reads a password, and returns undefined if none was entered
+ * @param readSecret reads a password, and returns undefined if none was entered
  */
 export async function passwd(
   file: string,
   user: string,
   options: PasswdOptions,
-  ask: (prompt: string) => Promise<Secret | undefined>,
+  readSecret: (prompt: string) => Promise<Secret | undefined>,
   output: Output,
 ): Promise<number> {
-  const refused = (message: string, code: number = ExitCode.invalidInvocation): number => {
+  const rejected = (message: string, code: number = ExitCode.invalidInvocation): number => {
     output.err(`${message}\n`);
     return code;
   };
@@ -53,24 +53,24 @@ export async function passwd(
     const users = parsePasswordFile(Buffer.from(old ?? "")).filter(({ realm }) => realm === CLIENT_REALM);
     const isKnown = users.some((entry) => entry.user === user);
     if (options.delete === true) {
-      if (!isKnown) return refused(`${file} has no user ${user}`, ExitCode.unexpected);
+      if (!isKnown) return rejected(`${file} has no user ${user}`, ExitCode.unexpected);
       replace(file, withoutPassword(old ?? "", user, CLIENT_REALM));
       output.out(`${user} is no longer in ${file}\n`);
       return ExitCode.ok;
     }
     const problem = nameProblem(user);
-    if (problem !== undefined) return refused(`${JSON.stringify(user)} cannot be a user: ${problem}`);
-    const password = await ask(`New password of ${user}`);
-    if (password === undefined) return refused(`No password: ${file} stays as it is`, ExitCode.unexpected);
+    if (problem !== undefined) return rejected(`${JSON.stringify(user)} cannot be a user: ${problem}`);
+    const password = await readSecret(`New password of ${user}`);
+    if (password === undefined) return rejected(`No password: ${file} stays as it is`, ExitCode.unexpected);
     const secret = hashed(user, password.reveal());
     replace(file, withPassword(old ?? "", { user, realm: CLIENT_REALM, secret }));
     output.out(isKnown ? `${user} has a new password in ${file}\n` : `${user} is in ${file} now\n`);
     return ExitCode.ok;
   } catch (error) {
-    if (error instanceof PasswordFileError) return refused(`${file} line ${error.line}: ${error.message}`);
+    if (error instanceof PasswordFileError) return rejected(`${file} line ${error.line}: ${error.message}`);
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    return refused(`${file} cannot be changed: ${message}`, ExitCode.unexpected);
+    return rejected(`${file} cannot be changed: ${message}`, ExitCode.unexpected);
   }
 }
 

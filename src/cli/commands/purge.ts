@@ -10,7 +10,7 @@ import {
   purge as purgeDirectory,
   SNAP_RETAIN_COUNT_MIN,
 } from "../../storage/retention.ts";
-import { fileProblem, tellFileProblems } from "../file-problems.ts";
+import { fileProblem, reportFileProblems } from "../file-problems.ts";
 import type { Output } from "../output.ts";
 import { parseCall, scriptEnvironment, type Variables } from "../script-environment.ts";
 import { dataDirectoriesOf } from "../static-config.ts";
@@ -27,37 +27,41 @@ PurgeTxnLog dataLogDir [snapDir] -n count
  * only `-n COUNT`, it takes the directories from the configuration (command-line 1.3). Resolves with the exit code.
  */
 export function purge(args: readonly string[], variables: Variables, output: Output): Promise<number> {
-  return tellFileProblems(output, () => purgeAsAsked(args, variables, output));
+  return reportFileProblems(output, () => purgeAsRequested(args, variables, output));
 }
 
-async function purgeAsAsked(args: readonly string[], variables: Variables, output: Output): Promise<number> {
+async function purgeAsRequested(
+  args: readonly string[],
+  variables: Variables,
+  output: Output,
+): Promise<number> {
   const call = parseCall(args);
   const given = call.configDir === undefined ? args : args.slice(2);
   const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
   const operands = [...configuredDirectories(configFile), ...given];
-  const refused = (message = ""): number => {
+  const rejected = (message = ""): number => {
     output.err(message);
     if (variables.ZOOSCRIPT) output.out(USAGE);
     else output.err("Usage: menagerie purge [--config DIR] [DATA_LOG_DIR [DATA_DIR]] -n COUNT\n");
     return 1;
   };
   if (operands.length < 3 && !existsSync(configFile))
-    return refused(
+    return rejected(
       `There is no ${configFile}, so the data directories are unknown: pass them as arguments, or use --config\n`,
     );
-  if (operands.length < 3 || operands.length > 4) return refused();
+  if (operands.length < 3 || operands.length > 4) return rejected();
   const [dataLogDir = "", snapDir = dataLogDir] = operands.slice(0, -2);
   for (const directory of [dataLogDir, snapDir]) {
-    if (!existsSync(directory)) return refused(`Path '${resolve(directory)}' does not exist. \n`);
+    if (!existsSync(directory)) return rejected(`Path '${resolve(directory)}' does not exist. \n`);
   }
   const [option, countText = ""] = operands.slice(-2);
   const count = parseDecimal(countText);
-  if (count === undefined) return refused(`'${countText}' can not be parsed to integer.\n`);
-  if (count < SNAP_RETAIN_COUNT_MIN) return refused("count should be greater than or equal to 3\n");
-  if (option !== "-n") return refused();
+  if (count === undefined) return rejected(`'${countText}' can not be parsed to integer.\n`);
+  if (count < SNAP_RETAIN_COUNT_MIN) return rejected("count should be greater than or equal to 3\n");
+  if (option !== "-n") return rejected();
   const keepText = existsSync(configFile) ? loadSettings(configFile).get("history.keep")?.value : undefined;
   const keep = keepLimits.parse(keepText ?? "", "property");
-  if (!keep.ok) return refused(`history.keep in ${configFile} ${keep.reason}. Write ${keepLimits.range}\n`);
+  if (!keep.ok) return rejected(`history.keep in ${configFile} ${keep.reason}. Write ${keepLimits.range}\n`);
   const history = keep.value === null ? undefined : { ...keep.value, nowMs: Date.now() };
   await remove(dataLogDir, snapDir, { snapRetainCount: count, history }, output);
   return 0;

@@ -51,13 +51,13 @@ export async function server(
 
 /** Returns the quickstart options that were given, each with its equivalent configuration key. */
 function givenOptions({ port, address, data, adminPort }: ServerFlags): (readonly [string, string])[] {
-  const told = [
+  const reported = [
     ["--port", port, "clientPort"],
     ["--address", address, "clientPortAddress"],
     ["--data-dir", data, "dataDir"],
     ["--admin-port", adminPort, "admin.serverPort"],
   ] as const;
-  return told.flatMap(([option, value, key]) => (value === undefined ? [] : [[option, key] as const]));
+  return reported.flatMap(([option, value, key]) => (value === undefined ? [] : [[option, key] as const]));
 }
 
 /** Returns the error message for a quickstart option used outside quickstart mode, where it would have no effect. */
@@ -82,7 +82,7 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
   };
   // An entry overrides a system property, as in zoo.cfg, so leave out the defaults that the user has set with -D.
   const isProperty = (key: string) => flags.some((flag) => flag.startsWith(`-Dzookeeper.${key}=`));
-  const unsaid = Object.entries(defaults).filter(([key]) => !isProperty(key));
+  const unset = Object.entries(defaults).filter(([key]) => !isProperty(key));
   try {
     const config = configFromEntries(
       {
@@ -90,7 +90,7 @@ async function quickstart(options: ServerFlags, flags: readonly string[], output
         clientPortAddress: address,
         dataDir: data,
         tickTime: "2000",
-        ...Object.fromEntries(unsaid),
+        ...Object.fromEntries(unset),
       },
       flags,
     );

@@ -1,6 +1,6 @@
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import { askFourLetterWord, askOverTls } from "../../transport/four-letter-client.ts";
+import { askFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
 import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";
@@ -25,7 +25,7 @@ export const status: ServerVerb = async ({ environment, output }) => {
   if (found === undefined) return 1;
   const { host, port, isSecure } = found;
   output.out(`Client port found: ${port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
-  const answer = await ask(found, environment).catch((error: Error) => {
+  const answer = await queryServer(found, environment).catch((error: Error) => {
     if (isSecure) output.out(`${tlsNote(port, error.message).join("\n")}\n`);
     return undefined;
   });
@@ -39,13 +39,13 @@ export const status: ServerVerb = async ({ environment, output }) => {
 };
 
 /** The server's answer to `srvr`. Rejects when there is none. */
-async function ask(
+async function queryServer(
   { host, port, isSecure }: ClientPortAddress,
   environment: ScriptEnvironment,
 ): Promise<string> {
   if (!isSecure) return askFourLetterWord(host, Number(port), "srvr", TIMEOUT_MS);
   const { statusTls } = await import("../status-tls.ts");
-  return askOverTls({ host, port: Number(port), tls: statusTls(environment) }, "srvr", TIMEOUT_MS);
+  return queryOverTls({ host, port: Number(port), tls: statusTls(environment) }, "srvr", TIMEOUT_MS);
 }
 
 /** Says why there is no mode to report. Apache's script always says that the server is probably not running. */

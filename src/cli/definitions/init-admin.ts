@@ -17,7 +17,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
   examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181"],
   async run(invocation) {
     const { args, flags, variables, output, readInput } = invocation;
-    const [{ checkUserName, initAdmin }, { withSession }, { serverOf }, { askNewPassword }, { Readable }] =
+    const [{ checkUserName, initAdmin }, { withSession }, { serverOf }, { promptNewPassword }, { Readable }] =
       await Promise.all([
         import("../commands/init-admin.ts"),
         import("../data/session.ts"),
@@ -30,7 +30,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
     if (/\/./.test(serverOf(flags, variables)))
       throw new CliError("The administrator belongs to the real root, so --server must have no chroot");
     const input = process.stdin.isTTY ? process.stdin : Readable.from([await readInput()]);
-    const password = await askNewPassword(input, `New password of ${user}`, output.err);
+    const password = await promptNewPassword(input, `New password of ${user}`, output.err);
     if (password === undefined) throw new CliError("No password was given, and nothing was changed.");
     // Credentials from the environment would be further identities of the session.
     const own = { ...variables, MENAGERIE_AUTH: undefined, MENAGERIE_AUTH_FILE: undefined };

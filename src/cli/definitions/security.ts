@@ -101,7 +101,7 @@ const passwd = defineCommand<PasswdOptions>({
   flags: [{ syntax: "--delete", description: "remove the user from the file" }],
   examples: ["menagerie passwd conf/passwords alice"],
   async run({ args, flags, output }) {
-    const [{ passwd }, { askNewPassword }] = await Promise.all([
+    const [{ passwd }, { promptNewPassword }] = await Promise.all([
       import("../commands/passwd.ts"),
       import("../ask-password.ts"),
     ]);
@@ -109,7 +109,7 @@ const passwd = defineCommand<PasswdOptions>({
       args[0]!,
       args[1]!,
       flags,
-      (text) => askNewPassword(process.stdin, text, output.err),
+      (text) => promptNewPassword(process.stdin, text, output.err),
       output,
     );
   },

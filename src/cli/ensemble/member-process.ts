@@ -5,7 +5,7 @@ import { askFourLetterWord } from "../../transport/four-letter-client.ts";
 import { PARENT_VARIABLE } from "../parent-watch.ts";
 import type { LocalMember } from "./ensemble-directory.ts";
 
-const ASK_MAX_MS = 2000;
+const POLL_TIMEOUT_MS = 2000;
 const KILL_AFTER_MS = 10_000;
 
 /** A server of a local ensemble in a process of its own. */
@@ -59,7 +59,7 @@ export class MemberProcess {
    */
   async role(): Promise<string | undefined> {
     try {
-      const answer = await askFourLetterWord("127.0.0.1", this.member.clientPort, "srvr", ASK_MAX_MS);
+      const answer = await askFourLetterWord("127.0.0.1", this.member.clientPort, "srvr", POLL_TIMEOUT_MS);
       return /^Mode: (.+)$/m.exec(answer)?.[1];
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === "ETIMEDOUT" ? "does not answer" : undefined;

@@ -22,7 +22,7 @@ export interface FileFlags {
 }
 
 /** Answers questions from a data directory. It takes no lock and writes nothing there, so a server may be running. */
-export function askFiles(options: FileFlags): QueryHistory {
+export function queryFiles(options: FileFlags): QueryHistory {
   return async function* (query) {
     const bar = await stepProgress();
     const notes = new Set<string>();

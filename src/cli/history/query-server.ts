@@ -9,7 +9,7 @@ import type { QueryHistory } from "./historical-context.ts";
  *
  * @param guarded the same client behind `guardedClient`, which explains a missing connection or a failed login
  */
-export function askServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): QueryHistory {
+export function queryServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): QueryHistory {
   return async function* (query) {
     await guarded.sync("/");
     const bar = await stepProgress();

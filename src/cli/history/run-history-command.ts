@@ -14,8 +14,8 @@ import { plainConsole } from "../shell/output/console.ts";
 import { painter } from "../shell/output/painter.ts";
 import type { QueryHistory } from "./historical-context.ts";
 import { withOrigins } from "./other-members.ts";
-import { askFiles, type FileFlags } from "./query-files.ts";
-import { askServer } from "./query-server.ts";
+import { type FileFlags, queryFiles } from "./query-files.ts";
+import { queryServer } from "./query-server.ts";
 import { READS, runHistorical } from "./run-historical.ts";
 import type { HistoryCommandName } from "./usage.ts";
 
@@ -59,7 +59,7 @@ export async function runHistoryCommand(
       const { signal } = new AbortController();
       await runHistorical(name, shellArgs, {
         ...terminal,
-        ask: limited(askFiles(files)),
+        ask: limited(queryFiles(files)),
         client: undefined,
         signal,
       });
@@ -77,12 +77,12 @@ export async function runHistoryCommand(
     const ask =
       files === undefined
         ? withOrigins(
-            askServer(connection.client, client, signal),
+            queryServer(connection.client, client, signal),
             connection.connectString,
             connectOptionsOf(flags, variables),
             signal,
           )
-        : askFiles(files);
+        : queryFiles(files);
     return runHistorical(name, shellArgs, { ...terminal, ask: limited(ask), client, signal });
   });
 }

@@ -127,9 +127,9 @@ function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): G
 
 /** Without a fixed range, a second run would also take back what others have written in the meantime. */
 function resumeAdvice({ zxid }: HistoryQuery, { range }: UndoPlan): string {
-  const moments =
+  const zxids =
     zxid === undefined && range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
-  return `run the same command again${moments} to continue`;
+  return `run the same command again${zxids} to continue`;
 }
 
 async function confirm(count: number, { prompt }: HistoricalContext): Promise<void> {

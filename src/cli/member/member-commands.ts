@@ -38,17 +38,17 @@ const TIMEOUT_MS = 15_000;
 /** `menagerie member list`. */
 export function listMembers(invocation: MemberInvocation): Promise<number> {
   return withEditor(invocation, async (editor) => {
-    const survey = await editor.survey();
-    const { membership } = survey;
+    const memberStates = await editor.memberStates();
+    const { membership } = memberStates;
     const members = membership.servers.map((server) => {
-      const probe = probeOf(survey, server.id);
+      const probe = probeOf(memberStates, server.id);
       const zxid = probe.zxid === undefined ? null : zxidText(probe.zxid);
-      const isBehind = isServingMember(probe) && !isInSync(survey, server.id);
+      const isBehind = isServingMember(probe) && !isInSync(memberStates, server.id);
       return { ...describe(server), state: probe.state, zxid, isBehind };
     });
     const version = zxidToHex(membership.version);
     const voters = voterIds(membership).length;
-    const tolerates = failuresTolerated(survey, membership) ?? null;
+    const tolerates = failuresTolerated(memberStates, membership) ?? null;
     const rows = members.map(({ id, role, state, isBehind, zxid, address }) => [
       String(id),
       role,

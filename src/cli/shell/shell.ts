@@ -284,14 +284,14 @@ export class Shell implements ShellControl {
   }
 
   async past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
-    const [{ runHistorical }, { askServer }] = await Promise.all([
+    const [{ runHistorical }, { queryServer }] = await Promise.all([
       import("../history/run-historical.ts"),
       import("../history/query-server.ts"),
     ]);
     const { console, paint, prompt, timeoutMs } = this.#options;
     const [connection, signal] = [this.#connection!, this.#signal];
     const client = guardedClient(connection, timeoutMs, signal);
-    const ask = askServer(connection.client, client, signal);
+    const ask = queryServer(connection.client, client, signal);
     await runHistorical(name, args, { ask, client, prompt, console, paint, isJson, signal });
   }
 

@@ -30,7 +30,7 @@ function arg(value: unknown): string {
 }
 
 /** Formats each entry as `scheme:id:permissions`. Unlike the client's `formatAcl`, it accepts whatever a file holds. */
-export function aclWords(acl: readonly ACL[] | null | undefined): string[] | undefined {
+export function aclTexts(acl: readonly ACL[] | null | undefined): string[] | undefined {
   return acl?.map(({ perms, id }) => `${id.scheme}:${id.id}:${formatPerms(perms & 0b11111)}`);
 }
 

@@ -8,7 +8,7 @@ import { decodeRecord, RawLog } from "../../tools/toolkits/raw-log.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
 import { dataJson } from "../shell/output/data-text.ts";
-import { aclWords, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
+import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** `menagerie log`: prints one line for each operation in txn logs. Returns 1 if any of them is damaged. */
 export function listLog(places: readonly string[], options: ListingOptions, output: Output): number {
@@ -33,7 +33,7 @@ function* intactTxns(file: string, reportDamage: (message: string) => void): Gen
       const damage = record.isChecksumRight ? "lacks its end byte" : "has a wrong checksum and is left out";
       reportDamage(`${file}: the record at byte ${record.offset} ${damage}`);
     }
-    const rest = log.unreadRest();
+    const rest = log.unreadTail();
     if (rest !== undefined) reportDamage(rest.message);
   } catch (error) {
     if (!(error instanceof ToolkitError)) throw error;
@@ -45,7 +45,7 @@ function* intactTxns(file: string, reportDamage: (message: string) => void): Gen
 
 function txnLines({ header, body }: LoggedTxn, filter: EntryFilter, options: ListingOptions): string {
   const { clientId, cxid, zxid, time } = header;
-  if (!filter.hasSession(clientId) || !filter.hasMoment({ zxid, timeMs: time })) return "";
+  if (!filter.hasSession(clientId) || !filter.hasPoint({ zxid, timeMs: time })) return "";
   const operations = body.type === OpCode.multi && body.txns.length > 0 ? body.txns : [body];
   // The log keeps the operations that came before the error of a multi, although none of them took effect.
   const failed = operations.some(({ type }) => type === OpCode.error) || undefined;
@@ -70,7 +70,7 @@ function txnLines({ header, body }: LoggedTxn, filter: EntryFilter, options: Lis
 function detailsOf(operation: TxnBody): ListingFields {
   return {
     ...("data" in operation && dataJson(operation.data)),
-    ...("acl" in operation && { acl: aclWords(operation.acl) }),
+    ...("acl" in operation && { acl: aclTexts(operation.acl) }),
     ...("ephemeral" in operation && { ephemeral: operation.ephemeral }),
     ...("ttl" in operation && { ttlMs: operation.ttl }),
     ...("version" in operation && { version: operation.version }),

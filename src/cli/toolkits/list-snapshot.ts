@@ -7,7 +7,7 @@ import { readSnapshotFile } from "../../tools/toolkits/snapshot-file.ts";
 import { ToolkitError } from "../../tools/toolkits/toolkit.ts";
 import type { Output } from "../output.ts";
 import { dataJson } from "../shell/output/data-text.ts";
-import { aclWords, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
+import { aclTexts, entryLine, isoTime, type ListingFields, type ListingOptions } from "./entry-line.ts";
 
 /** The options of `menagerie snapshot`. */
 export interface SnapshotListingOptions extends ListingOptions {
@@ -28,10 +28,10 @@ export async function listSnapshot(
       if (options.sessions && filter.hasSession(id))
         out(entryLine({ session: String(id) }, { timeoutMs }, options));
     },
-    acl: (id, acl) => acls.set(id, aclWords(acl)),
+    acl: (id, acl) => acls.set(id, aclTexts(acl)),
     node(path, data, aclId, stat) {
       if (options.sessions || !filter.hasPath([path]) || !filter.hasSession(stat.ephemeralOwner)) return;
-      if (!filter.hasMoment({ zxid: stat.mzxid, timeMs: stat.mtime })) return;
+      if (!filter.hasPoint({ zxid: stat.mzxid, timeMs: stat.mtime })) return;
       const details = {
         dataLength: data?.length ?? 0,
         version: stat.version,

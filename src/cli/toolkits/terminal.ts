@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
 import { type Terminal, ToolkitError } from "../../tools/toolkits/toolkit.ts";
-import { tellFileProblems } from "../file-problems.ts";
+import { reportFileProblems } from "../file-problems.ts";
 import { processOutput, writeWhileRead } from "../output.ts";
 
 const BUFFERED_CHARACTERS = 64 * 1024;
@@ -35,7 +35,7 @@ export async function onTerminal(
       return (await lines.next()).value;
     },
   };
-  return tellFileProblems(terminal, () => exitCodeOf(tool, terminal).finally(flush));
+  return reportFileProblems(terminal, () => exitCodeOf(tool, terminal).finally(flush));
 }
 
 /** Runs a tool and resolves with its exit code, also if it ends with a ToolkitError, which is printed. */

@@ -22,7 +22,7 @@ import { FeedError } from "./feed-error.ts";
 const PAGE_BYTES = 512 * 1024;
 
 /** What comes back for a request. `lost` means that there will be no reply. */
-export type FeedAnswer = FeedPage | FeedEndedError | FeedError | ConnectionError | "lost";
+export type FeedOutcome = FeedPage | FeedEndedError | FeedError | ConnectionError | "lost";
 
 /** A page of a history result, null if there is none, or the reason why there is no reply. */
 type HistoryOutcome = Uint8Array | null | ConnectionError | "lost" | "unimplemented";
@@ -46,7 +46,7 @@ export interface FeedClient {
 export class FeedConnection {
   readonly client: FeedClient;
   readonly #frameBytesMax: number;
-  readonly #waiting = new Map<number, (answer: FeedAnswer) => void>();
+  readonly #waiting = new Map<number, (answer: FeedOutcome) => void>();
   /** The history queries that are open on the current link, each with the callback of its latest request. */
   readonly #queries = new Map<number, (outcome: HistoryOutcome) => void>();
   #current: { readonly link: ClientLink; readonly handler: ClientLinkHandler } | undefined;
@@ -61,7 +61,7 @@ export class FeedConnection {
   }
 
   /** Waits for a connection and asks for a page. Rejects if `signal` is aborted first, or if the login fails. */
-  async ask(request: FeedRequest, signal: AbortSignal): Promise<FeedAnswer> {
+  async ask(request: FeedRequest, signal: AbortSignal): Promise<FeedOutcome> {
     await this.client.when("connected", { signal });
     if (signal.aborted || !this.#send(encodeFeedRequest(request))) return "lost";
     return new Promise((resolve) => this.#waiting.set(request.feed, resolve));
@@ -180,11 +180,11 @@ export class FeedConnection {
     this.#endQueries("lost");
   }
 
-  #answerAll(answer: FeedAnswer): void {
+  #answerAll(answer: FeedOutcome): void {
     for (const feed of this.#waiting.keys()) this.#answer(feed, answer);
   }
 
-  #answer(feed: number, answer: FeedAnswer): void {
+  #answer(feed: number, answer: FeedOutcome): void {
     this.#waiting.get(feed)?.(answer);
     this.#waiting.delete(feed);
   }

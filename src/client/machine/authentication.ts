@@ -16,7 +16,7 @@ const SASL_XID = 1;
 export const NO_SASL_TOKEN =
   "the server does not do SASL, or it has refused the login: see its log, or leave the option `sasl` out";
 
-const SASL_REFUSED =
+const SASL_REJECTED =
   "the server refused the credentials of the SASL login: wrong password, unknown user, or it expects Kerberos";
 
 /** The state of authentication after a reply. A `failure` is permanent. */
@@ -109,7 +109,7 @@ export class Authentication {
   /** Any frame that comes during the exchange is its reply (client-protocol 6.6). @throws JuteError */
   saslAnswered(frame: Uint8Array, nowMs: number): Verdict {
     const { err, token } = readSaslReply(frame);
-    if (err !== ErrorCode.OK) return { failure: SASL_REFUSED };
+    if (err !== ErrorCode.OK) return { failure: SASL_REJECTED };
     if (token === null) return { failure: NO_SASL_TOKEN };
     const next = this.#sasl!.respond(token);
     if (next instanceof Error) return { failure: next.message };

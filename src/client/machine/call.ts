@@ -1,4 +1,4 @@
-import type { Asked } from "../../protocol/operations/asked.ts";
+import type { CallArguments } from "../../protocol/operations/asked.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
@@ -22,7 +22,7 @@ export interface CallFields {
  * One request, from submission to reply. The same object is passed into the state machine and delivered back once it is
  * settled, so each request needs one object, and all of them have the same shape.
  */
-export class Call implements Asked {
+export class Call implements CallArguments {
   readonly kind = "call";
   readonly op: number;
   /** The path on the server, including the chroot. */

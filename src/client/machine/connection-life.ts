@@ -13,7 +13,7 @@ import { Liveness } from "./liveness.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
-import type { LinkFailure, LoginResult, LoginStep, ClientReady } from "./ready.ts";
+import type { ClientReady, LinkFailure, LoginResult, LoginStep } from "./ready.ts";
 import { authRequiredMessage, type RequestFlow } from "./request-flow.ts";
 import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
@@ -241,9 +241,9 @@ export class ConnectionLife {
 
   #connected(frame: Uint8Array, nowMs: number): void {
     const { session, isReadOnly } = readConnectResponse(frame);
-    const asked = this.#hasSeenReadWrite ? this.session : undefined;
-    if (session === undefined || (asked !== undefined && !asked.id.equals(session.id))) {
-      if (asked === undefined) this.#drop(REJECTED, nowMs);
+    const requested = this.#hasSeenReadWrite ? this.session : undefined;
+    if (session === undefined || (requested !== undefined && !requested.id.equals(session.id))) {
+      if (requested === undefined) this.#drop(REJECTED, nowMs);
       else this.#expired(nowMs);
       return;
     }
@@ -259,17 +259,18 @@ export class ConnectionLife {
       return;
     }
     this.#phase = "authenticating";
-    if (this.#options.startSasl === "external") this.#askHost({ kind: "start", host: this.#server!.host });
+    if (this.#options.startSasl === "external")
+      this.#requestFromHost({ kind: "start", host: this.#server!.host });
     else this.#auth.startSasl(this.#options.startSasl(), nowMs);
   }
 
   #saslAnswered(frame: Uint8Array, nowMs: number): void {
     if (this.#options.startSasl !== "external") this.#proceed(this.#auth.saslAnswered(frame, nowMs), nowMs);
     else if (this.#awaitsLoginStep) this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
-    else this.#askHost(loginStepOf(frame));
+    else this.#requestFromHost(loginStepOf(frame));
   }
 
-  #askHost(step: LoginStep): void {
+  #requestFromHost(step: LoginStep): void {
     this.#awaitsLoginStep = true;
     this.login = { link: this.#link, step };
   }

@@ -1,6 +1,6 @@
 import { FRAME_HEADER_BYTES } from "../../protocol/frame.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
-import type { Asked } from "../../protocol/operations/asked.ts";
+import type { CallArguments } from "../../protocol/operations/asked.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
 import type { Call } from "./call.ts";
 
@@ -8,7 +8,8 @@ import type { Call } from "./call.ts";
 export const XID_AT = FRAME_HEADER_BYTES;
 
 const writeBodyOf = byOpcode(
-  ({ write, request }) => write ?? ((writer: JuteWriter, { extra }: Asked) => request?.write(writer, extra)),
+  ({ write, request }) =>
+    write ?? ((writer: JuteWriter, { extra }: CallArguments) => request?.write(writer, extra)),
 );
 
 /**

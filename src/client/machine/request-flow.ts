@@ -292,10 +292,10 @@ export class RequestFlow {
  */
 function partialHint({ op, extra }: Call, value: unknown): string | undefined {
   if (op !== OpCode.multi && op !== OpCode.multiRead) return undefined;
-  const asked = (extra as readonly unknown[]).length;
+  const requested = (extra as readonly unknown[]).length;
   const { length } = value as readonly unknown[];
-  if (length === asked) return undefined;
-  return `the server answered ${asked} operations with ${length} results: it may have left out some of them`;
+  if (length === requested) return undefined;
+  return `the server answered ${requested} operations with ${length} results: it may have left out some of them`;
 }
 
 function chrootHint(chroot: string): string {
@@ -322,7 +322,11 @@ export function unwritable(call: Call, error: unknown): MisuseError {
   return new MisuseError(`the arguments of the ${opName(call.op)} cannot be written: ${reason}`);
 }
 
-function tooLong(call: Call, payloadBytes: number, { requestBytesMax, chroot }: ClientMachineOptions): MisuseError {
+function tooLong(
+  call: Call,
+  payloadBytes: number,
+  { requestBytesMax, chroot }: ClientMachineOptions,
+): MisuseError {
   const where = call.path === null ? "" : ` on ${withoutChroot(call.path, chroot)}`;
   const size =
     payloadBytes === Number.POSITIVE_INFINITY ? "more than fits in memory" : `${payloadBytes} bytes`;

@@ -39,11 +39,11 @@ export interface ConnectReply {
  */
 export function readConnectResponse(frame: Uint8Array): ConnectReply {
   const { record } = decodeConnectResponse(frame);
-  const isRefused = record.timeOut <= 0 || record.sessionId.isZero();
+  const isRejected = record.timeOut <= 0 || record.sessionId.isZero();
   const session = {
     id: record.sessionId,
     password: new Uint8Array(record.passwd ?? []),
     timeoutMs: record.timeOut,
   };
-  return { session: isRefused ? undefined : session, isReadOnly: record.readOnly };
+  return { session: isRejected ? undefined : session, isReadOnly: record.readOnly };
 }

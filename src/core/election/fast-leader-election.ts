@@ -5,7 +5,7 @@ import type { MembershipRules } from "../quorum/build-membership.ts";
 import { type Membership, MembershipError, sameMembers } from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
 import { type QuorumView, votersOf } from "../quorum/quorum-view.ts";
-import { AnswerLimit, type ElectionReply } from "./answer-limit.ts";
+import { type ElectionReply, ReplyLimit } from "./answer-limit.ts";
 import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
 import { describeSearch } from "./search-report.ts";
@@ -54,7 +54,7 @@ const NOTHING: ElectionOutput = Object.freeze({
 /** The delay before an unreachable peer is tried again during a search. */
 const RETRY_MS = 1000;
 /** Limits the memory that servers outside of the configuration can use. No ensemble is this large. */
-const ASKED_MAX = 1024;
+const LOOKING_PEERS_MAX = 1024;
 const LENIENT: MembershipRules = { allowsSeveralAddresses: true, hasOracle: false };
 
 /**
@@ -63,7 +63,7 @@ const LENIENT: MembershipRules = { allowsSeveralAddresses: true, hasOracle: fals
  */
 export class FastLeaderElection {
   readonly #options: ElectionOptions;
-  readonly #answers: AnswerLimit;
+  readonly #answers: ReplyLimit;
   #self: ElectionSelf | undefined;
   #config: Uint8Array = new Uint8Array(0);
   /** The search; null while this server has a leader. */
@@ -77,7 +77,7 @@ export class FastLeaderElection {
   /** Peers to which the last notification could not be delivered. See {@link unreachable}. */
   readonly #unreached = new Set<number>();
   /** Peers that have looked for a leader since {@link setEstablished}, and have not said since that they have one. */
-  readonly #asked = new Set<number>();
+  readonly #lookingPeers = new Set<number>();
   /** See {@link historyOf}. */
   readonly #histories = new Map<number, Candidate>();
   /** The last vote of each voter during this search, unless the voter has become unreachable since. */
@@ -98,7 +98,7 @@ export class FastLeaderElection {
 
   constructor(options: ElectionOptions) {
     this.#options = options;
-    this.#answers = new AnswerLimit(options.minIntervalMs);
+    this.#answers = new ReplyLimit(options.minIntervalMs);
   }
 
   /** Begins a new round, on entering LOOKING or after a change of the configuration. */
@@ -131,8 +131,8 @@ export class FastLeaderElection {
    */
   setEstablished(state: PeerState, vote: Vote): void {
     this.setServing(state, vote);
-    this.#tellServing(this.#asked, { ...vote, state });
-    this.#asked.clear();
+    this.#notifyServing(this.#lookingPeers, { ...vote, state });
+    this.#lookingPeers.clear();
     this.#histories.clear();
   }
 
@@ -196,7 +196,7 @@ export class FastLeaderElection {
     if (self === undefined || fromSid === self.sid) return;
     const notification = this.#decode(fromSid, payload);
     if (notification === undefined) return;
-    this.#noteAsking(fromSid, notification.state);
+    this.#noteRequest(fromSid, notification.state);
     this.#gone.delete(fromSid);
     const search = this.#search;
     const voters = search?.voters ?? votersOf(self.view);
@@ -242,7 +242,7 @@ export class FastLeaderElection {
       this.#intervalMs = Math.min(2 * this.#intervalMs, this.#options.maxIntervalMs);
       this.#broadcast(search, nowMs);
     } else if (nowMs >= this.#retryAtMs) {
-      this.#tell(search, this.#unreached);
+      this.#notify(search, this.#unreached);
     }
   }
 
@@ -316,9 +316,9 @@ export class FastLeaderElection {
       this.#histories.set(reported.leader, reported);
   }
 
-  #noteAsking(sid: number, state: PeerState): void {
-    if (state !== "looking") this.#asked.delete(sid);
-    else if (this.#asked.size < ASKED_MAX) this.#asked.add(sid);
+  #noteRequest(sid: number, state: PeerState): void {
+    if (state !== "looking") this.#lookingPeers.delete(sid);
+    else if (this.#lookingPeers.size < LOOKING_PEERS_MAX) this.#lookingPeers.add(sid);
   }
 
   /** Tells an observer or an unknown server this server's vote. Their own votes are not counted. */
@@ -359,24 +359,24 @@ export class FastLeaderElection {
     this.#round = search.round;
     this.setServing(vote.state, vote);
     this.#decided = { state: vote.state, vote };
-    const waiting = new Set(this.#send.map(({ to }) => to).filter((to) => this.#asked.has(to)));
+    const waiting = new Set(this.#send.map(({ to }) => to).filter((to) => this.#lookingPeers.has(to)));
     this.#send = [];
-    this.#tellServing(waiting, vote);
+    this.#notifyServing(waiting, vote);
   }
 
   #broadcast(search: ElectionRound, nowMs: number): void {
     this.#repeatAtMs = nowMs + this.#intervalMs;
-    this.#tell(search, search.voters);
+    this.#notify(search, search.voters);
   }
 
-  #tell(search: ElectionRound, peers: ReadonlySet<number>): void {
+  #notify(search: ElectionRound, peers: ReadonlySet<number>): void {
     const payload = encodeNotification(search.vote, this.#config);
     for (const to of peers) if (to !== search.self.sid) this.#send.push({ to, payload });
     this.#unreached.clear();
     this.#retryAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #tellServing(peers: ReadonlySet<number>, vote: Vote): void {
+  #notifyServing(peers: ReadonlySet<number>, vote: Vote): void {
     const self = this.#self;
     if (self === undefined || peers.size === 0) return;
     const voters = votersOf(self.view);

@@ -18,7 +18,7 @@ export interface FoundingFacts {
 }
 
 /** Returns why this server must not create an ensemble, or undefined if it may (decision 50). */
-export function foundingObstacle({ id, isPermitted, isNew, seeds }: FoundingFacts): string | undefined {
+export function bootstrapBlocker({ id, isPermitted, isNew, seeds }: FoundingFacts): string | undefined {
   const silent = [...seeds].filter(([, { state }]) => state === "unreachable").map(([seed]) => seed);
   const unreachable = silent.length === 0 ? "" : ` Unreachable: ${silent.join(", ")}.`;
   if (

@@ -17,7 +17,7 @@ export interface MemberEdit {
 }
 
 /** An ensemble's configuration, and how its members were found after `zxid` had been committed. */
-export interface MemberSurvey {
+export interface MemberStates {
   readonly membership: Membership;
   readonly zxid: Zxid;
   readonly probes: ReadonlyMap<number, MemberProbe>;
@@ -40,29 +40,33 @@ export type MemberPlan =
  *
  * @param isForced allows a change after which the ensemble no longer survives the failure of a voter
  */
-export function planMemberChange(survey: MemberSurvey, request: MemberRequest, isForced = false): MemberPlan {
-  const plan = draft(survey, request);
+export function planMemberChange(
+  memberStates: MemberStates,
+  request: MemberRequest,
+  isForced = false,
+): MemberPlan {
+  const plan = draft(memberStates, request);
   if (plan.edits === undefined || plan.edits.length === 0) return plan;
-  const rejection = dangerOf(survey, plan.edits, isForced);
+  const rejection = dangerOf(memberStates, plan.edits, isForced);
   return rejection === undefined ? plan : { rejection };
 }
 
-function draft(survey: MemberSurvey, request: MemberRequest): MemberPlan {
+function draft(memberStates: MemberStates, request: MemberRequest): MemberPlan {
   switch (request.kind) {
     case "add":
-      return draftAdd(survey, request.server);
+      return draftAdd(memberStates, request.server);
     case "move":
-      return draftMove(survey, request.server);
+      return draftMove(memberStates, request.server);
     case "promote":
-      return draftPromote(survey, request.id);
+      return draftPromote(memberStates, request.id);
     case "remove":
-      return draftRemove(survey, request.ids);
+      return draftRemove(memberStates, request.ids);
     case "replace":
-      return draftReplace(survey, request.id, request.by);
+      return draftReplace(memberStates, request.id, request.by);
   }
 }
 
-function draftAdd({ membership }: MemberSurvey, server: ServerSpec): MemberPlan {
+function draftAdd({ membership }: MemberStates, server: ServerSpec): MemberPlan {
   const { id } = server;
   const listed = memberOf(membership, id);
   if (listed === undefined)
@@ -71,41 +75,41 @@ function draftAdd({ membership }: MemberSurvey, server: ServerSpec): MemberPlan 
   return { rejection: `server ${id} is a member at another address. Choose another id, or use replace` };
 }
 
-function draftMove(survey: MemberSurvey, server: ServerSpec): MemberPlan {
+function draftMove(memberStates: MemberStates, server: ServerSpec): MemberPlan {
   const { id } = server;
-  const listed = memberOf(survey.membership, id);
+  const listed = memberOf(memberStates.membership, id);
   if (listed === undefined) return notListed(id);
   if (sameQuorumAddresses(listed, server))
     return { edits: [], summary: `server ${id} has that address already` };
-  if (probeOf(survey, id).state !== "unreachable")
+  if (probeOf(memberStates, id).state !== "unreachable")
     return {
       rejection: `server ${id} is still running. Stop it first, or replace it by a server with a new id`,
     };
   return { edits: [enter(server, "observer")], summary: `make server ${id} an observer at its new address` };
 }
 
-function draftPromote(survey: MemberSurvey, id: number): MemberPlan {
-  const listed = memberOf(survey.membership, id);
+function draftPromote(memberStates: MemberStates, id: number): MemberPlan {
+  const listed = memberOf(memberStates.membership, id);
   if (listed === undefined) return notListed(id);
   if (listed.peerType === "participant") return { edits: [], summary: `server ${id} is a voter already` };
-  if (!isInSync(survey, id)) return notInSync(survey, id);
-  return { edits: promotionOf(survey.membership, listed), summary: `make server ${id} a voter` };
+  if (!isInSync(memberStates, id)) return notInSync(memberStates, id);
+  return { edits: promotionOf(memberStates.membership, listed), summary: `make server ${id} a voter` };
 }
 
-function draftRemove({ membership }: MemberSurvey, ids: readonly number[]): MemberPlan {
+function draftRemove({ membership }: MemberStates, ids: readonly number[]): MemberPlan {
   const leaving = membership.servers.map(({ id }) => id).filter((id) => ids.includes(id));
   if (leaving.length === 0) return { edits: [], summary: "no such server is a member" };
   return { edits: [{ joining: [], leaving }], summary: `remove ${serversText(leaving)}` };
 }
 
-function draftReplace(survey: MemberSurvey, id: number, by: number): MemberPlan {
-  const [old, successor] = [memberOf(survey.membership, id), memberOf(survey.membership, by)];
+function draftReplace(memberStates: MemberStates, id: number, by: number): MemberPlan {
+  const [old, successor] = [memberOf(memberStates.membership, id), memberOf(memberStates.membership, by)];
   if (id === by) return { rejection: `server ${id} cannot replace itself` };
   if (successor === undefined) return notListed(by);
   if (old === undefined && successor.peerType === "participant")
     return { edits: [], summary: `server ${id} is no member, and server ${by} is a voter` };
   if (old === undefined) return notListed(id);
-  if (!isInSync(survey, by)) return notInSync(survey, by);
+  if (!isInSync(memberStates, by)) return notInSync(memberStates, by);
   const isPromoted = old.peerType === "participant" && successor.peerType === "observer";
   const joining = isPromoted ? enter(successor, "participant").joining : [];
   return { edits: [{ joining, leaving: [id] }], summary: `replace server ${id} by server ${by}` };
@@ -115,8 +119,8 @@ function notListed(id: number): MemberPlan {
   return { rejection: `server ${id} is not a member. See menagerie member list` };
 }
 
-function notInSync(survey: MemberSurvey, id: number): MemberPlan {
-  return { rejection: `${troubleOf(survey, id)}. Only a server that has caught up becomes a voter` };
+function notInSync(memberStates: MemberStates, id: number): MemberPlan {
+  return { rejection: `${problemOf(memberStates, id)}. Only a server that has caught up becomes a voter` };
 }
 
 /** The edit that lists a server in this role. */
@@ -133,8 +137,12 @@ export function promotionOf(members: Members, observer: ServerSpec): MemberEdit[
   return voterIds(members).length === 1 ? [{ joining: [], leaving: [observer.id] }, promotion] : [promotion];
 }
 
-function dangerOf(survey: MemberSurvey, edits: readonly MemberEdit[], isForced: boolean): string | undefined {
-  const { membership: before } = survey;
+function dangerOf(
+  memberStates: MemberStates,
+  edits: readonly MemberEdit[],
+  isForced: boolean,
+): string | undefined {
+  const { membership: before } = memberStates;
   if (before.hierarchy !== null)
     return "the ensemble has groups or weights. Change it with reconfig -members in the shell";
   const after = applyEdits(before, edits);
@@ -143,20 +151,28 @@ function dangerOf(survey: MemberSurvey, edits: readonly MemberEdit[], isForced: 
   const [oldVoters, voters] = [voterIds(before), voterIds(after)];
   if (voters.join() === oldVoters.join()) return undefined;
   if (voters.length === 0) return "no voter would remain";
-  const troubles = voters.filter((id) => !isInSync(survey, id)).map((id) => troubleOf(survey, id));
-  const because = troubles.length === 0 ? "" : ` (${troubles.join(", ")})`;
+  const problems = voters
+    .filter((id) => !isInSync(memberStates, id))
+    .map((id) => problemOf(memberStates, id));
+  const because = problems.length === 0 ? "" : ` (${problems.join(", ")})`;
   // A server that is an observer when the last edit is proposed cannot acknowledge it.
   const last = applyEdits(before, edits.slice(0, -1));
-  const acking = voters.filter((id) => isInSync(survey, id) && memberOf(last, id)?.peerType !== "observer");
+  const acking = voters.filter(
+    (id) => isInSync(memberStates, id) && memberOf(last, id)?.peerType !== "observer",
+  );
   if (acking.length < majorityOf(voters)) {
     const advice =
-      troubles.length === 0 ? "Promote the new server first" : "Start or remove those servers first";
+      problems.length === 0 ? "Promote the new server first" : "Start or remove those servers first";
     return (
       `the change needs ${majorityOf(voters)} of the ${voters.length} new voters, and only ${acking.length} ` +
       `can confirm it${because}. ${advice}`
     );
   }
-  if (isForced || failuresTolerated(survey, after) !== 0 || failuresTolerated(survey, before) === 0)
+  if (
+    isForced ||
+    failuresTolerated(memberStates, after) !== 0 ||
+    failuresTolerated(memberStates, before) === 0
+  )
     return undefined;
   return (
     `the ensemble survives the failure of a voter now, and with ${serversText(voters)} as voters it would not` +
@@ -187,10 +203,10 @@ export function applyEdits({ servers, hierarchy }: Members, edits: readonly Memb
 }
 
 /** How many more voters may fail. It is undefined with groups or weights, where that depends on which ones do. */
-export function failuresTolerated(survey: MemberSurvey, members: Members): number | undefined {
+export function failuresTolerated(memberStates: MemberStates, members: Members): number | undefined {
   if (members.hierarchy !== null) return undefined;
   const voters = voterIds(members);
-  return Math.max(0, voters.filter((id) => isInSync(survey, id)).length - majorityOf(voters));
+  return Math.max(0, voters.filter((id) => isInSync(memberStates, id)).length - majorityOf(voters));
 }
 
 export function voterIds({ servers }: Members): number[] {
@@ -198,17 +214,17 @@ export function voterIds({ servers }: Members): number[] {
 }
 
 /** Whether the member serves, and has applied every txn that was committed when the survey began. */
-export function isInSync(survey: MemberSurvey, id: number): boolean {
-  const probe = probeOf(survey, id);
-  return isServingMember(probe) && probe.zxid !== undefined && probe.zxid >= survey.zxid;
+export function isInSync(memberStates: MemberStates, id: number): boolean {
+  const probe = probeOf(memberStates, id);
+  return isServingMember(probe) && probe.zxid !== undefined && probe.zxid >= memberStates.zxid;
 }
 
-export function probeOf({ probes }: MemberSurvey, id: number): MemberProbe {
+export function probeOf({ probes }: MemberStates, id: number): MemberProbe {
   return probes.get(id) ?? UNREACHABLE;
 }
 
-function troubleOf(survey: MemberSurvey, id: number): string {
-  const probe = probeOf(survey, id);
+function problemOf(memberStates: MemberStates, id: number): string {
+  const probe = probeOf(memberStates, id);
   return `server ${id} is ${isServingMember(probe) ? "behind the leader" : probe.state}`;
 }
 

@@ -40,32 +40,32 @@ export class TxnGrowth {
     this.#isInMulti = false;
   }
 
-  /** Postpones the decision until {@link affordsMulti}, because a later operation may free what an earlier one takes. */
+  /** Postpones the decision until {@link hasRoomForMulti}, because a later operation may free what an earlier one takes. */
   beginMulti(): void {
     this.#isInMulti = true;
   }
 
-  affordsMulti(): boolean {
+  hasRoomForMulti(): boolean {
     this.#isInMulti = false;
-    return this.#affords("");
+    return this.#hasRoomFor("");
   }
 
-  affordsCreate(path: string, dataLength: number, acl: readonly ACL[], isOwned: boolean): boolean {
+  hasRoomForCreate(path: string, dataLength: number, acl: readonly ACL[], isOwned: boolean): boolean {
     this.#bytes += znodeBytes(path, dataLength, isOwned) + this.#tree.addedAclBytes(acl);
-    return this.#affords(path);
+    return this.#hasRoomFor(path);
   }
 
-  affordsData(node: ChangeRecord, dataLength: number): boolean {
+  hasRoomForData(node: ChangeRecord, dataLength: number): boolean {
     if (dataLength !== node.dataLength)
       this.#bytes += payloadBytes(dataLength) - payloadBytes(node.dataLength);
     if (dataLength >= node.dataLength) this.#extend(node);
-    return this.#affords(node.path);
+    return this.#hasRoomFor(node.path);
   }
 
-  affordsAcl(node: ChangeRecord, acl: readonly ACL[]): boolean {
+  hasRoomForAcl(node: ChangeRecord, acl: readonly ACL[]): boolean {
     this.#bytes += this.#tree.addedAclBytes(acl);
     this.#extend(node);
-    return this.#affords(node.path);
+    return this.#hasRoomFor(node.path);
   }
 
   /** Credits a deleted znode. */
@@ -78,7 +78,7 @@ export class TxnGrowth {
       this.#extensionBytes += EXTENSION_BYTES;
   }
 
-  #affords(path: string): boolean {
+  #hasRoomFor(path: string): boolean {
     const { bytes } = this;
     if (this.#isInMulti || bytes <= 0) return true;
     // An operator must still be able to set a quota for the client that has filled the tree.

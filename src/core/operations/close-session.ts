@@ -16,7 +16,7 @@ export const closeSession = writeOperation("closeSession", {
     const paths = context.changes.ephemeralsOf(context.session);
     recordDeletes(context, paths);
     // The list is optional: without it, each server finds the same ephemerals in its own tree (storage-formats 3.6).
-    const isListed = context.listsEphemeralsInCloseSession && context.budget.affordsPaths(paths);
+    const isListed = context.listsEphemeralsInCloseSession && context.budget.hasRoomForPaths(paths);
     return { type: OpCode.closeSession, paths2Delete: isListed ? paths : null };
   },
   respond() {},

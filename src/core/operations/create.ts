@@ -59,7 +59,7 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   if (!hasSlashAndNoNul(create.path)) return ErrorCode.BADARGUMENTS;
   const fixed = context.authority.fixUp(create.acl, context.ids);
   if ("err" in fixed) return fixed.err;
-  if (!context.budget.affordsAcl(create.acl, fixed.acl)) return ErrorCode.INVALIDACL;
+  if (!context.budget.hasRoomForAcl(create.acl, fixed.acl)) return ErrorCode.INVALIDACL;
   const parent = context.changes.find(parentPath(create.path));
   if (parent === undefined) return ErrorCode.NONODE;
   if (!context.authority.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;
@@ -74,7 +74,7 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   }
   const dataLength = create.data === null ? 0 : create.data.length;
   if (context.exceedsQuota(path, 1, dataLength)) return ErrorCode.QUOTAEXCEEDED;
-  if (!context.growth.affordsCreate(path, dataLength, fixed.acl, !ownerOf(context, create).isZero()))
+  if (!context.growth.hasRoomForCreate(path, dataLength, fixed.acl, !ownerOf(context, create).isZero()))
     return TREE_FULL;
   const body = createTxn(create, path, fixed.acl, nextSequence(context, parent, path));
   recordCreate(context, parent, create, path, fixed.acl);

@@ -122,7 +122,7 @@ export const multi = writeOperation("multi", {
         txns.push(asLogged(prepared));
       }
     }
-    if (!hasFailed && !context.growth.affordsMulti()) {
+    if (!hasFailed && !context.growth.hasRoomForMulti()) {
       rollBack(context);
       hasFailed = true;
       txns.fill(errorPart(ErrorCode.RUNTIMEINCONSISTENCY), grownAt)[grownAt] = errorPart(TREE_FULL);

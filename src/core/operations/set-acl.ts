@@ -16,12 +16,12 @@ export const setACL = writeOperation("setACL", {
     if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
     const fixed = context.authority.fixUp(acl, context.ids);
     if ("err" in fixed) return fixed.err;
-    if (!context.budget.affordsAcl(acl, fixed.acl)) return ErrorCode.INVALIDACL;
+    if (!context.budget.hasRoomForAcl(acl, fixed.acl)) return ErrorCode.INVALIDACL;
     const node = context.changes.find(path);
     if (node === undefined) return ErrorCode.NONODE;
     if (!context.authority.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
     if (!isExpectedVersion(version, node.aversion)) return ErrorCode.BADVERSION;
-    if (!context.growth.affordsAcl(node, fixed.acl)) return TREE_FULL;
+    if (!context.growth.hasRoomForAcl(node, fixed.acl)) return TREE_FULL;
     const { changes } = context;
     changes.change(node);
     node.acl = fixed.acl;

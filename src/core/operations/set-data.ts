@@ -31,7 +31,7 @@ export function prepareSetData(
   const bytesDelta = dataLength - node.dataLength;
   if (bytesDelta !== 0 && context.exceedsQuota(path, 0, bytesDelta)) return ErrorCode.QUOTAEXCEEDED;
   if (!isExpectedVersion(version, node.version)) return ErrorCode.BADVERSION;
-  if (!context.growth.affordsData(node, dataLength)) return TREE_FULL;
+  if (!context.growth.hasRoomForData(node, dataLength)) return TREE_FULL;
   const { changes } = context;
   changes.change(node);
   node.data = data;

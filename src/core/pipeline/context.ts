@@ -4,9 +4,9 @@ import type { ConnectionId } from "../connection-id.ts";
 import { MemoryGuard } from "../memory/memory-guard.ts";
 import { SessionTracker, type TrackedSession } from "../session/session-tracker.ts";
 import type { Database } from "../tree/database.ts";
-import { AnswerCounts } from "./accounting/answer-counts.ts";
+import { ReplyCounts } from "./accounting/answer-counts.ts";
 import { ServerStats } from "./accounting/server-stats.ts";
-import { ConnectAnswers } from "./answers/connect-answers.ts";
+import { ConnectResponder } from "./answers/connect-answers.ts";
 import { Outbox } from "./answers/outbox.ts";
 import { Replies } from "./answers/replies.ts";
 import { WatchEvents } from "./answers/watch-events.ts";
@@ -61,8 +61,8 @@ export class Context {
   readonly broadcast: Broadcast;
 
   readonly replies: Replies;
-  readonly connectAnswers: ConnectAnswers;
-  readonly answerCounts: AnswerCounts;
+  readonly connectAnswers: ConnectResponder;
+  readonly answerCounts: ReplyCounts;
   /** Turns changes of the tree into watch events. */
   readonly watchEvents: WatchEvents;
 
@@ -124,8 +124,8 @@ export class Context {
     });
     const confirm = confirmOf(given);
     this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn);
-    this.answerCounts = new AnswerCounts(database, stats, turn);
-    this.connectAnswers = new ConnectAnswers({
+    this.answerCounts = new ReplyCounts(database, stats, turn);
+    this.connectAnswers = new ConnectResponder({
       replies: this.replies,
       connections: this.connections,
       outbox,

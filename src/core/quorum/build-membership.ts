@@ -29,7 +29,7 @@ export function buildMembership<Line extends MemberLine>(
   lines: readonly Line[],
   version: Zxid,
   rules: MembershipRules,
-  refuse: (line: Line | null, reason: string) => void,
+  reject: (line: Line | null, reason: string) => void,
 ): Membership {
   const servers: ServerSpec[] = [];
   const groups: Group[] = [];
@@ -38,25 +38,25 @@ export function buildMembership<Line extends MemberLine>(
   for (const line of lines) {
     try {
       const id = parseId(line.key.slice(line.key.indexOf(".") + 1));
-      refuseTwin(keys, line.key, id);
+      rejectDuplicate(keys, line.key, id);
       if (line.key.startsWith("server."))
         servers.push(parseServerLine(id, line.value, rules.allowsSeveralAddresses));
       else if (line.key.startsWith("group")) groups.push({ id, members: line.value.split(":").map(parseId) });
       else weights.push({ id, weight: parseWeight(line.value) });
     } catch (error) {
       if (!(error instanceof MembershipError)) throw error;
-      refuse(line, error.message);
+      reject(line, error.message);
     }
   }
   servers.sort(byId);
   if (groups.length + weights.length === 0 || rules.hasOracle) return { version, servers, hierarchy: null };
   const hierarchy = { groups: groups.sort(byId), weights: weights.sort(byId) };
-  checkHierarchy(servers, hierarchy, (reason) => refuse(null, reason));
+  checkHierarchy(servers, hierarchy, (reason) => reject(null, reason));
   return { version, servers, hierarchy };
 }
 
 /** `server.1` and `server.01` name the same server. Apache would pick one of the lines arbitrarily. */
-function refuseTwin(keys: Map<string, string>, key: string, id: number): void {
+function rejectDuplicate(keys: Map<string, string>, key: string, id: number): void {
   const name = `${/^(server|group|weight)/.exec(key)?.[0]}.${id}`;
   const twin = keys.get(name);
   if (twin !== undefined) throw new MembershipError(`${key} is the same as ${twin}: remove one of the lines`);
@@ -72,28 +72,28 @@ function checkHierarchy(
   report: (reason: string) => void,
 ): void {
   let isSound = true;
-  const refuse = (reason: string) => {
+  const reject = (reason: string) => {
     isSound = false;
     report(reason);
   };
   const grouped = new Set<number>();
   for (const member of hierarchy.groups.flatMap(({ members }) => members)) {
-    if (grouped.has(member)) refuse(`Server ${member} is in multiple groups: name it in one group only`);
+    if (grouped.has(member)) reject(`Server ${member} is in multiple groups: name it in one group only`);
     grouped.add(member);
   }
   for (const server of servers) {
     if (server.peerType === "participant" && !grouped.has(server.id))
-      refuse(
+      reject(
         `Server ${server.id} is not in a group: where there are groups or weights, every participant has to be in one`,
       );
   }
   const known = new Set([...servers, ...hierarchy.weights].map(({ id }) => id));
   for (const member of grouped) {
-    if (!known.has(member)) refuse(`Server ${member} is in a group, but there is no line server.${member}`);
+    if (!known.has(member)) reject(`Server ${member} is in a group, but there is no line server.${member}`);
   }
   const hasVoters = servers.some(({ peerType }) => peerType === "participant");
   if (isSound && hasVoters && !isQuorumPossible({ servers, hierarchy })) {
-    refuse(
+    reject(
       "The groups and weights make no quorum: not even all participants together are one. " +
         "Give servers of more than half of the groups a weight above 0",
     );

@@ -72,7 +72,7 @@ function newMembersOf(
 ) {
   if (newMembers === null) return changedMembers(joining ?? "", leaving ?? "", current, rules);
   const { servers, hierarchy } = parseMembershipText(newMembers.replaceAll(",", "\n"), rules);
-  for (const server of servers) refuseSharedAddress(server, servers);
+  for (const server of servers) rejectSharedAddress(server, servers);
   return { servers, hierarchy };
 }
 
@@ -85,7 +85,7 @@ function changedMembers(joining: string, leaving: string, current: Members, rule
   for (const id of entries(leaving)) servers.delete(parseSid(id));
   for (const entry of entries(joining)) {
     const server = parseJoining(entry, rules);
-    refuseSharedAddress(server, servers.values());
+    rejectSharedAddress(server, servers.values());
     servers.set(server.id, server);
   }
   return { servers: [...servers.values()].sort((a, b) => a.id - b.id), hierarchy: null };
@@ -106,7 +106,7 @@ function parseJoining(entry: string, rules: ReconfigRules): ServerSpec {
   return server;
 }
 
-function refuseSharedAddress(server: ServerSpec, others: Iterable<ServerSpec>): void {
+function rejectSharedAddress(server: ServerSpec, others: Iterable<ServerSpec>): void {
   for (const other of others) {
     const address = other.id === server.id ? undefined : sharedAddress(server, other);
     if (address === undefined) continue;

@@ -1,13 +1,13 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { SaslAcceptor, SaslAnswer, TicketCheck } from "../../protocol/sasl/mechanism.ts";
+import type { SaslAcceptor, SaslStep, TicketCheck } from "../../protocol/sasl/mechanism.ts";
 import type { AuthId } from "../auth/auth-scheme.ts";
 import { saslIds } from "../auth/sasl-scheme.ts";
 import type { AuthOptions } from "../pipeline/server-options.ts";
 import type { SaslLogin } from "./sasl-login.ts";
 
 /** What a step of an exchange means for the client's connection. */
-export type LoginAnswer =
-  | Extract<SaslAnswer, { readonly kind: "challenge" }>
+export type LoginResult =
+  | Extract<SaslStep, { readonly kind: "challenge" }>
   | { readonly kind: "accepted"; readonly token: Uint8Array | null; readonly ids: readonly AuthId[] }
   | {
       readonly kind: "refused";
@@ -43,7 +43,7 @@ export class SaslManager {
   }
 
   /** Takes a client's next token. Returns undefined if this server has no SASL login. */
-  answer(place: SaslPlace, token: Uint8Array, wallMs: number): LoginAnswer | undefined {
+  answer(place: SaslPlace, token: Uint8Array, wallMs: number): LoginResult | undefined {
     if (this.#login === undefined) return undefined;
     const exchange = place.exchange ?? this.#login.begin(token);
     if (exchange === "ticket") {
@@ -56,21 +56,21 @@ export class SaslManager {
   }
 
   /** Continues the exchange after the host has checked its ticket. */
-  ticketChecked(place: SaslPlace, { answer, rest }: TicketCheck): LoginAnswer {
+  ticketChecked(place: SaslPlace, { answer, rest }: TicketCheck): LoginResult {
     place.exchange = rest ?? WITHOUT_TICKET;
     return this.#interpret(answer);
   }
 
-  #interpret(answer: SaslAnswer): LoginAnswer {
+  #interpret(answer: SaslStep): LoginResult {
     if (answer.kind === "challenge") return answer;
-    if (answer.kind === "refused") return this.#refused(answer.reason, answer.token);
+    if (answer.kind === "refused") return this.#rejected(answer.reason, answer.token);
     const name = this.#login?.aclNameOf(answer.user);
-    if (name === undefined) return this.#refused(`${JSON.stringify(answer.user)} is not a valid ACL id`);
+    if (name === undefined) return this.#rejected(`${JSON.stringify(answer.user)} is not a valid ACL id`);
     return { kind: "accepted", token: answer.token, ids: saslIds(name, this.#options.saslSuperUsers) };
   }
 
   /** The code OK keeps the connection open (client-protocol 6.6). A token would then look like a challenge. */
-  #refused(reason: string, token: Uint8Array | null = null): LoginAnswer {
+  #rejected(reason: string, token: Uint8Array | null = null): LoginResult {
     const { requiredSchemes, keepsSaslFailedClients } = this.#options;
     let err: ErrorCode = keepsSaslFailedClients ? ErrorCode.OK : ErrorCode.AUTHFAILED;
     if (requiredSchemes.includes("sasl")) err = ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;

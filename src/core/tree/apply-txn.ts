@@ -100,8 +100,8 @@ export class TxnApplier {
 
   /** Applies a multi. An operation can fail here only in replay over a fuzzy snapshot, so the others still run. */
   #multi(header: TxnHeader, txns: readonly TxnBody[], sink: ChangeSink): TxnResult {
-    const isRefused = txns.some((part) => part.type === OpCode.error);
-    const parts = isRefused ? refusedParts(txns) : txns.map((part) => this.apply(header, part, sink));
+    const isRejected = txns.some((part) => part.type === OpCode.error);
+    const parts = isRejected ? rejectedParts(txns) : txns.map((part) => this.apply(header, part, sink));
     const err = parts.find((part) => part.err !== 0)?.err ?? 0;
     return result(OpCode.multi, err, null, null, parts);
   }
@@ -124,7 +124,7 @@ export class TxnApplier {
  * Builds the results of a rejected multi, of which nothing is applied. Operations without an error of their own report
  * OK before the failed one and RUNTIMEINCONSISTENCY after it.
  */
-function refusedParts(txns: readonly TxnBody[]): TxnResult[] {
+function rejectedParts(txns: readonly TxnBody[]): TxnResult[] {
   let isBehind = false;
   return txns.map((part) => {
     if (part.type === OpCode.error) {

@@ -36,7 +36,7 @@ export class OwnerRules {
    * Throws a JuteError if a znode in a snapshot has an unknown extended type. A newer server may have written it, and
    * treating it as a TTL could delete it.
    */
-  refuseUnknownType(hi: number, lo: number, path: string): void {
+  rejectUnknownType(hi: number, lo: number, path: string): void {
     if (!this.#extendedTypes || this.#emulate353 || hi >>> 24 !== 0xff || (hi & 0x00ff_ff00) === 0) return;
     throw new JuteError(
       `znode ${path} has ephemeralOwner ${new Int64(hi, lo)}, an extended type unknown to this server; ` +

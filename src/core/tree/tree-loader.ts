@@ -77,7 +77,7 @@ export class TreeLoader {
   /** Loads one znode. The root has the path "". If a fuzzy snapshot has a path twice, the later entry wins. */
   node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void {
     const { hi, lo } = stat.ephemeralOwner;
-    if (hi < 0) this.#ownerRules.refuseUnknownType(hi, lo, path);
+    if (hi < 0) this.#ownerRules.rejectUnknownType(hi, lo, path);
     const row = this.#rowFor(path);
     const { rows } = this.#store;
     rows.setInt(row, IntField.aclSlot, this.#acls.acquireById(aclId));

@@ -10,7 +10,7 @@ export interface OracleMember {
   readonly tickMs: number;
   readonly syncLimitMs: number;
   readonly durable: Zxid;
-  readonly out: { askOracle(): void };
+  readonly out: { queryOracle(): void };
   notice(level: "info" | "warn", message: string): void;
 }
 
@@ -18,7 +18,7 @@ export interface OracleMember {
 interface Query {
   /** Counts from 1. */
   readonly number: number;
-  readonly askedAtMs: number;
+  readonly queriedAtMs: number;
   /** How far this server's log was on disk at that moment. */
   readonly durable: Zxid;
 }
@@ -36,7 +36,7 @@ export class Oracle {
   #unanswered: Query | undefined;
   /** The last question, if its answer was a grant. */
   #granted: Query | undefined;
-  #askAtMs = 0;
+  #queryAtMs = 0;
   #queries = 0;
   /** The followers that receive this leader's proposals. A reconfig can make any of them the partner. */
   readonly #followers = new Set<number>();
@@ -64,15 +64,15 @@ export class Oracle {
   /** An old grant expires, because the file may be on a device that has stopped answering. */
   get #isGranted(): boolean {
     const { nowMs, syncLimitMs } = this.#member;
-    return this.#granted !== undefined && nowMs - this.#granted.askedAtMs <= syncLimitMs;
+    return this.#granted !== undefined && nowMs - this.#granted.queriedAtMs <= syncLimitMs;
   }
 
   get nextDeadline(): number {
-    return this.#unanswered === undefined ? this.#askAtMs : NEVER;
+    return this.#unanswered === undefined ? this.#queryAtMs : NEVER;
   }
 
   tick(): void {
-    if (this.#member.nowMs >= this.#askAtMs) this.#ask();
+    if (this.#member.nowMs >= this.#queryAtMs) this.#ask();
   }
 
   /** The host has read the file. */
@@ -164,9 +164,9 @@ export class Oracle {
   #ask(): void {
     if (this.#unanswered !== undefined) return;
     const { nowMs, tickMs, durable, out } = this.#member;
-    this.#askAtMs = nowMs + tickMs / QUERIES_PER_TICK;
+    this.#queryAtMs = nowMs + tickMs / QUERIES_PER_TICK;
     if (this.partner === undefined) return;
-    this.#unanswered = { number: ++this.#queries, askedAtMs: nowMs, durable };
-    out.askOracle();
+    this.#unanswered = { number: ++this.#queries, queriedAtMs: nowMs, durable };
+    out.queryOracle();
   }
 }

@@ -16,7 +16,7 @@ import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
-import type { Holdings } from "./lineage/lineage.ts";
+import type { StoredHistory } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { Oracle } from "./oracle.ts";
 import type { DamagedExtent, StorageJob } from "./peer-io.ts";
@@ -127,8 +127,8 @@ export class PeerContext {
   }
 
   /** What this member holds, for the comparison with a leader's lineage. */
-  get holdings(): Holdings | undefined {
-    return this.lineage?.holdings(this.sid, this.currentEpoch, this.extent?.lastZxid ?? this.lastZxid);
+  get storedHistory(): StoredHistory | undefined {
+    return this.lineage?.storedHistory(this.sid, this.currentEpoch, this.extent?.lastZxid ?? this.lastZxid);
   }
 
   /** Everything up to here is on disk. */

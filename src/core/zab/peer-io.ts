@@ -129,7 +129,7 @@ export interface LinkProgress {
   readonly link: LinkId;
 }
 
-/** The answer to {@link PeerReady.asksOracle}. */
+/** The answer to {@link PeerReady.usesOracle}. */
 export interface OracleAnswered {
   readonly kind: "oracleAnswered";
   /** The oracle allows this server to work without the other voter. */
@@ -276,7 +276,7 @@ export interface PeerReady extends Ready {
   /** Peers whose election links must be closed because they sent an invalid notification. */
   readonly endElectionLinks: readonly { readonly peer: number; readonly reason: string }[] | undefined;
   /** The host reads the file of `oraclePath` now, and answers with {@link OracleAnswered}. */
-  readonly asksOracle: boolean;
+  readonly usesOracle: boolean;
   readonly dial: readonly Dial[];
   /** Links to close after their queued packets. No further input is reported for them. */
   readonly closeLinks: readonly LinkId[];

@@ -32,7 +32,7 @@ export class PeerOutbox {
   #listen: PeerReady["listen"];
   #endElectionLinks: { peer: number; reason: string }[] | undefined;
   #forgets = false;
-  #asksOracle = false;
+  #usesOracle = false;
   /** The last ACK of this turn. It implies all earlier ones. */
   #ack: { readonly link: LinkId; readonly zxid: Zxid } | undefined;
 
@@ -101,8 +101,8 @@ export class PeerOutbox {
     this.#part.notify = [];
   }
 
-  askOracle(): void {
-    this.#asksOracle = true;
+  queryOracle(): void {
+    this.#usesOracle = true;
   }
 
   dial(dial: Dial): void {
@@ -145,7 +145,7 @@ export class PeerOutbox {
       notify,
       forgetsNotifications: this.#forgets,
       endElectionLinks: this.#endElectionLinks,
-      asksOracle: this.#asksOracle,
+      usesOracle: this.#usesOracle,
       dial,
       closeLinks,
       listen: this.#listen,
@@ -156,7 +156,7 @@ export class PeerOutbox {
     this.#listen = undefined;
     this.#endElectionLinks = undefined;
     this.#forgets = false;
-    this.#asksOracle = false;
+    this.#usesOracle = false;
     return taken;
   }
 }

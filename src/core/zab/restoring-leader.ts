@@ -9,7 +9,7 @@ import type { LinkAccepted } from "./peer-io.ts";
 import type { Role } from "./role.ts";
 
 /** Says why a member cannot restore a snapshot at the moment, or returns undefined if it can. */
-export function restoreObstacle(role: Role | null, view: QuorumView): string | undefined {
+export function restoreBlocker(role: Role | null, view: QuorumView): string | undefined {
   if (role === null || !role.isServing) return "The ensemble has no leader: try again when it has one";
   if (!(role instanceof Leader)) {
     return `Send the restore to the leader, server ${role.leaderSid}. It passes the data on to all members`;
@@ -31,7 +31,7 @@ export function beginRestore(
   database: Database,
   end: (reason: string) => void,
 ): Role | undefined {
-  if (restoreObstacle(role, context.view) !== undefined) return undefined;
+  if (restoreBlocker(role, context.view) !== undefined) return undefined;
   if (!(role instanceof Leader) || role.isChangingEpoch) return undefined;
   if (database.lastProcessedZxid <= role.lastProposed)
     return new RestoringLeader(context, role, database, end);

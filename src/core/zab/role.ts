@@ -2,7 +2,7 @@ import type { QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { LogEntry } from "../ready.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "./peer-io.ts";
-import type { TransferAnswer } from "./transfer/transfer-packets.ts";
+import type { TransferReply } from "./transfer/transfer-packets.ts";
 
 /** The Zab phases that a role goes through after the election (quorum-protocol 0.1). */
 export type ZabPhase = "discovery" | "synchronization" | "broadcast";
@@ -46,9 +46,9 @@ export interface RoleEnd {
   /** Ends the role, because the leader has named `successor`. The peer joins it without an election. */
   handedOver(successor: number): void;
   /** On a leader: a learner has requested a hand-over. */
-  transferRequested(successor: number | undefined, answer: (answer: TransferAnswer) => void): void;
+  transferRequested(successor: number | undefined, answer: (answer: TransferReply) => void): void;
   /** On a learner: the leader has answered its request for a hand-over. */
-  transferAnswered(answer: TransferAnswer): void;
+  transferAnswered(answer: TransferReply): void;
   /** Reports that the server is now serving in `epoch`. Its vote is updated to that epoch (quorum-protocol 2.7). */
   established(epoch: number): void;
   /**

@@ -15,7 +15,7 @@ export function encodeProbe(sid: number): Packet {
 }
 
 /** Encodes the answer to a probe: session 0 is not valid. */
-export function encodeProbeAnswer(): Packet {
+export function encodeProbeReply(): Packet {
   return encodeWithData(PacketType.REVALIDATE, ZXID_NONE, new Uint8Array(9));
 }
 

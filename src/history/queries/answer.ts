@@ -6,7 +6,7 @@ import { InvalidQueryError } from "../history-errors.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { parsePointInTime } from "../point-in-time.ts";
 import type { Archive } from "../replay/archive.ts";
-import { refuseFuture, refuseUnused, zxidAtTime } from "../replay/reach.ts";
+import { rejectFuture, rejectUnused, zxidAtTime } from "../replay/reach.ts";
 import { ChangeList } from "./changes.ts";
 import { checkQuery } from "./check-query.ts";
 import { HistoricalAccess, type Viewer } from "./historical-access.ts";
@@ -62,16 +62,16 @@ async function rangeOf(
 ): Promise<{ from: Zxid; to: Zxid }> {
   const { ask, at, zxid } = query;
   const resolve = async (text: string, side: "start" | "end"): Promise<Zxid> => {
-    const moment = text === "now" ? { zxid: archive.present } : parsePointInTime(text, nowMs);
-    if ("timeMs" in moment) {
+    const point = text === "now" ? { zxid: archive.present } : parsePointInTime(text, nowMs);
+    if ("timeMs" in point) {
       if (zxid !== undefined)
         throw new InvalidQueryError(`"${zxid}" is not a zxid. To undo what came after a time, use "from"`);
       // A list names its gaps itself, so it may begin at a time of which nothing is known.
-      return zxidAtTime(archive, moment.timeMs, ask === "changes" && side === "start");
+      return zxidAtTime(archive, point.timeMs, ask === "changes" && side === "start");
     }
-    refuseFuture(archive, moment.zxid);
-    if (ask !== "changes") await refuseUnused(archive, moment.zxid);
-    return moment.zxid;
+    rejectFuture(archive, point.zxid);
+    if (ask !== "changes") await rejectUnused(archive, point.zxid);
+    return point.zxid;
   };
   const to = await resolve(zxid ?? at ?? query.to ?? "now", "end");
   if (ask === "state") return { from: to, to };
@@ -85,9 +85,9 @@ async function rangeOf(
 
 function* notesAboutFuture({ at, from, to }: HistoryQuery, nowMs: number): Generator<HistoryLine> {
   for (const text of [at, from, to]) {
-    const moment = parsePointInTime(text ?? "now", nowMs);
-    if (!("timeMs" in moment) || moment.timeMs <= nowMs) continue;
-    const time = new Date(moment.timeMs).toISOString();
+    const point = parsePointInTime(text ?? "now", nowMs);
+    if (!("timeMs" in point) || point.timeMs <= nowMs) continue;
+    const time = new Date(point.timeMs).toISOString();
     yield { type: "note", text: `${time} is in the future. Check the date and the time zone` };
   }
 }

@@ -21,21 +21,21 @@ export interface Compared {
 }
 
 /** Walks the scope at several moments side by side, parents first. */
-export async function* walkMoments(
+export async function* walkZxids(
   queryContext: QueryContext,
-  moments: readonly Zxid[],
+  zxids: readonly Zxid[],
 ): AsyncGenerator<Compared> {
   const { archive, scope, focus, access, nextTurn } = queryContext;
   const held = focus?.held ?? heldFor(scope, true);
   const trees: PartialTree[] = [];
-  for (const zxid of moments) {
-    trees.push(trees[moments.indexOf(zxid)] ?? (await replayAt(archive, held, zxid, zxid)).tree);
+  for (const zxid of zxids) {
+    trees.push(trees[zxids.indexOf(zxid)] ?? (await replayAt(archive, held, zxid, zxid)).tree);
   }
   const pending = [scope];
   for (let count = 1; pending.length > 0; count++) {
     const { path, depth } = pending.pop()!;
     const znodes = trees.map((tree) => tree.znode(path));
-    const isDenied = znodes.some((znode, at) => znode && !access.mayRead(path, znode.acl, moments[at]!));
+    const isDenied = znodes.some((znode, at) => znode && !access.mayRead(path, znode.acl, zxids[at]!));
     // The undo of one txn only passes through the ancestors, and does not load their data.
     const hasData = held.keepsData?.(path) !== false;
     const isHidden = isDenied || (hasData && znodes.some((znode) => access.isRedacted(path, znode)));
@@ -50,7 +50,7 @@ export async function* walkMoments(
 
 /** The znodes of the scope just after a txn. */
 export async function* stateLines(queryContext: QueryContext, at: Zxid): AsyncGenerator<HistoryLine> {
-  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [at])) {
+  for await (const { path, znodes, isHidden } of walkZxids(queryContext, [at])) {
     const [znode] = znodes;
     if (isHidden) yield { type: "hidden", path };
     if (isHidden || znode === undefined) continue;
@@ -71,7 +71,7 @@ export async function* differenceLines(
   from: Zxid,
   to: Zxid,
 ): AsyncGenerator<HistoryLine> {
-  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [from, to])) {
+  for await (const { path, znodes, isHidden } of walkZxids(queryContext, [from, to])) {
     const [before, after] = znodes;
     if (isHidden) yield { type: "hidden", path };
     else if (!isAlike(before, after)) {

@@ -11,7 +11,7 @@ import type { HistoricalZnode } from "../history-types.ts";
 import type { Held, PartialTree } from "../replay/partial-tree.ts";
 import { replayAt } from "../replay/reach.ts";
 import { type QueryContext, znodeJson } from "./query-context.ts";
-import { hasSameAcl, hasSameData, hasSameType, isAlike, walkMoments } from "./states.ts";
+import { hasSameAcl, hasSameData, hasSameType, isAlike, walkZxids } from "./states.ts";
 
 /** The most znodes that a plan holds in memory until its walk has ended. Other steps are sent as they are found. */
 const POSTPONED_MAX = 250_000;
@@ -51,7 +51,7 @@ export async function* undoLines(
   }
   const plan = new UndoPlan(queryContext, from);
   const [deletions, postponed, ancestors]: [Case[], Case[], Case[]] = [[], [], []];
-  for await (const { path, znodes, isHidden } of walkMoments(queryContext, [
+  for await (const { path, znodes, isHidden } of walkZxids(queryContext, [
     from,
     to,
     queryContext.archive.present,

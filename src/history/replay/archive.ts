@@ -101,7 +101,7 @@ export class Archive {
     // A new epoch can only be joined to a zxid that a file vouches for. Any other may have had successors.
     let mark = this.snapshots.some(({ zxid }) => zxid === end) ? from : undefined;
     for await (const segment of this.segmentsFrom(end)) {
-      refuseReusedZxids(segments.at(-1), segment);
+      rejectReusedZxids(segments.at(-1), segment);
       if (end >= through) break;
       if (segment.last > end) {
         const isJoined =
@@ -169,7 +169,7 @@ export class Archive {
 }
 
 /** A learner may log the same txns twice. If the second ones are younger, they are different txns. */
-function refuseReusedZxids(previous: Segment | undefined, next: Segment): void {
+function rejectReusedZxids(previous: Segment | undefined, next: Segment): void {
   if (previous === undefined || next.first > previous.last || next.firstTimeMs <= previous.timeMsMax) return;
   throw new HistoryUnavailableError(
     `${next.logName} uses the zxid ${zxidText(next.first)} for a second txn, so the files mix two different histories`,

@@ -8,7 +8,7 @@ import { Replay } from "./replay.ts";
 
 /** Returns the tree at `zxid`, ready to move on to `through`. @throws HistoryUnavailableError, which says how far history reaches */
 export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through: Zxid): Promise<Replay> {
-  refuseFuture(archive, Math.max(zxid, through) as Zxid);
+  rejectFuture(archive, Math.max(zxid, through) as Zxid);
   const replay = await Replay.before(archive, held, zxid, through);
   if (replay === undefined) throw await beforeReach(archive, held, zxid);
   if (replay.end < through) throw gapAfter(replay.end);
@@ -18,7 +18,7 @@ export async function replayAt(archive: Archive, held: Held, zxid: Zxid, through
 
 /** The log above `after` up to `through`. @throws HistoryUnavailableError if a txn is missing */
 export async function wholeSpan(archive: Archive, after: Zxid, through: Zxid): Promise<LogSpan> {
-  refuseFuture(archive, Math.max(after, through) as Zxid);
+  rejectFuture(archive, Math.max(after, through) as Zxid);
   const span = await archive.span({ zxid: after }, through);
   if (span.end < through) throw gapAfter(span.end);
   return span;
@@ -59,7 +59,7 @@ export async function replayAfter(
 }
 
 /** @throws HistoryUnavailableError if the txn has not happened yet */
-export function refuseFuture({ present }: Archive, zxid: Zxid): void {
+export function rejectFuture({ present }: Archive, zxid: Zxid): void {
   if (zxid > present)
     throw new HistoryUnavailableError(
       `There is no zxid ${zxidText(zxid)} yet. History ends at ${zxidText(present)}`,
@@ -71,7 +71,7 @@ export function refuseFuture({ present }: Archive, zxid: Zxid): void {
  *
  * @throws HistoryUnavailableError if the log passes over this zxid without a gap
  */
-export async function refuseUnused(archive: Archive, zxid: Zxid): Promise<void> {
+export async function rejectUnused(archive: Archive, zxid: Zxid): Promise<void> {
   const start = archive.snapshots.find((snapshot) => snapshot.zxid <= zxid);
   if (start === undefined || start.zxid === zxid || counterOf(zxid) === 0) return;
   if ((await archive.segmentWith(zxid)) || (await archive.span(start, zxid)).end < zxid) return;

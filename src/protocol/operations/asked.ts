@@ -2,7 +2,7 @@ import type { JuteWriter } from "../jute-writer.ts";
 import type { ACL } from "../records/data.ts";
 
 /** The arguments of a client call. All operations use the same fields, so that V8 sees a single object shape. */
-export interface Asked {
+export interface CallArguments {
   readonly path: string | null;
   readonly data: Uint8Array | null;
   readonly acl: readonly ACL[] | null;
@@ -13,16 +13,16 @@ export interface Asked {
   readonly extra: unknown;
 }
 
-export function writePath(writer: JuteWriter, { path }: Asked): void {
+export function writePath(writer: JuteWriter, { path }: CallArguments): void {
   writer.writeString(path);
 }
 
-export function writePathAndFlag(writer: JuteWriter, { path, number }: Asked): void {
+export function writePathAndFlag(writer: JuteWriter, { path, number }: CallArguments): void {
   writer.writeString(path);
   writer.writeBoolean(number !== 0);
 }
 
-export function writePathAndNumber(writer: JuteWriter, { path, number }: Asked): void {
+export function writePathAndNumber(writer: JuteWriter, { path, number }: CallArguments): void {
   writer.writeString(path);
   writer.writeInt(number);
 }

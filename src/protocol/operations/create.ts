@@ -5,7 +5,7 @@ import { boolean, buffer, int, long, record, ustring, type ValueOf, vector } fro
 import { ACL, Stat } from "../records/data.ts";
 import { readStat } from "../stat-reader.ts";
 import type { Zxid } from "../zxid.ts";
-import type { Asked } from "./asked.ts";
+import type { CallArguments } from "./asked.ts";
 import type { Operation } from "./operation.ts";
 
 const acls = vector(ACL);
@@ -69,16 +69,16 @@ export const CreateTTLTxn = record("CreateTTLTxn", {
 });
 export type CreateTTLTxn = ValueOf<typeof CreateTTLTxn>;
 
-function writeCreate(writer: JuteWriter, { path, data, acl, number }: Asked): void {
+function writeCreate(writer: JuteWriter, { path, data, acl, number }: CallArguments): void {
   writer.writeString(path);
   writer.writeBuffer(data);
   acls.write(writer, acl);
   writer.writeInt(number);
 }
 
-function writeCreateTTL(writer: JuteWriter, asked: Asked): void {
-  writeCreate(writer, asked);
-  writer.writeLong(asked.ttlMs);
+function writeCreateTTL(writer: JuteWriter, requested: CallArguments): void {
+  writeCreate(writer, requested);
+  writer.writeLong(requested.ttlMs);
 }
 
 function readCreated(reader: JuteReader, zxid: Zxid, chroot: string) {

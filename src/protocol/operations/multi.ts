@@ -12,7 +12,7 @@ import {
   writeMultiResponse,
 } from "../multi.ts";
 import type { Codec } from "../record.ts";
-import type { Asked } from "./asked.ts";
+import type { CallArguments } from "./asked.ts";
 import { getData } from "./get-data.ts";
 import type { Operation } from "./operation.ts";
 
@@ -27,7 +27,7 @@ const reply: Codec<readonly MultiResult[]> = {
   write: writeMultiResponse,
 };
 
-function writeParts(writer: JuteWriter, { extra }: Asked): void {
+function writeParts(writer: JuteWriter, { extra }: CallArguments): void {
   writeMultiRequest(writer, extra as readonly MultiOp[]);
 }
 

@@ -2,7 +2,7 @@ import type { JuteReader } from "../jute-reader.ts";
 import type { JuteWriter } from "../jute-writer.ts";
 import type { Codec } from "../record.ts";
 import type { Zxid } from "../zxid.ts";
-import type { Asked } from "./asked.ts";
+import type { CallArguments } from "./asked.ts";
 
 /**
  * Describes an operation for the client, the server and monitoring. A field is `null` if it does not apply. The
@@ -29,7 +29,7 @@ export interface Operation {
    * A specialized encoder for the client's request. If it is missing, `request` encodes the call's `extra` field, which
    * works but is half as fast.
    */
-  readonly write?: (writer: JuteWriter, asked: Asked) => void;
+  readonly write?: (writer: JuteWriter, requested: CallArguments) => void;
   /**
    * Decodes the reply into the value that the client's call resolves with. It must copy any bytes, because the frame is
    * valid only during this call. If it is missing, the call resolves with undefined.

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Rng } from "../../base/ports.ts";
 import { type DigestFields, digestProof, type Md5, NONCE_COUNT } from "./digest-md5.ts";
 import { parseDirectives, quoted, readText } from "./directives.ts";
-import type { SaslAcceptor, SaslAnswer } from "./mechanism.ts";
+import type { SaslAcceptor, SaslStep } from "./mechanism.ts";
 
 /** This gives 40 characters in base64, the same length as Java's nonce. */
 const NONCE_BYTES = 30;
@@ -34,8 +34,8 @@ export class DigestMd5Acceptor implements SaslAcceptor {
   }
 
   /** The first token may hold anything, as with Java. */
-  answer(token: Uint8Array): SaslAnswer {
-    if (this.#phase === "over") return refused("the exchange is over, and its nonce is used up");
+  answer(token: Uint8Array): SaslStep {
+    if (this.#phase === "over") return rejected("the exchange is over, and its nonce is used up");
     if (this.#phase === "challenged") {
       this.#phase = "over";
       return this.#judge(token);
@@ -51,15 +51,15 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     return { kind: "challenge", token: Buffer.from(fields.join(","), "utf8") };
   }
 
-  #judge(token: Uint8Array): SaslAnswer {
+  #judge(token: Uint8Array): SaslStep {
     if (token.length > RESPONSE_BYTES_MAX)
-      return refused(`the response has ${token.length} bytes, more than ${RESPONSE_BYTES_MAX}`);
+      return rejected(`the response has ${token.length} bytes, more than ${RESPONSE_BYTES_MAX}`);
     const fields = parseDirectives(token);
-    if (typeof fields === "string") return refused(`the response cannot be read: ${fields}`);
+    if (typeof fields === "string") return rejected(`the response cannot be read: ${fields}`);
     const charset = fields.get("charset");
     const user = readText(fields.get("username") ?? "", charset !== undefined);
     const problem = this.#mismatch(fields);
-    if (problem !== undefined) return refused(`${problem} (user ${JSON.stringify(user)})`);
+    if (problem !== undefined) return rejected(`${problem} (user ${JSON.stringify(user)})`);
     const { md5, secretOf } = this.#options;
     const secret = secretOf(user);
     const shared: DigestFields = {
@@ -71,8 +71,8 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     // The proof is computed for unknown users too, so that timing does not reveal which users exist.
     const expected = digestProof(md5, "AUTHENTICATE", secret ?? new Uint8Array(16), shared);
     const isRight = isSameText(expected, fields.get("response")!);
-    if (secret === undefined) return refused(`there is no user ${JSON.stringify(user)}`);
-    if (!isRight) return refused(`wrong password for user ${JSON.stringify(user)}`);
+    if (secret === undefined) return rejected(`there is no user ${JSON.stringify(user)}`);
+    if (!isRight) return rejected(`wrong password for user ${JSON.stringify(user)}`);
     return {
       kind: "accepted",
       token: Buffer.from(`rspauth=${digestProof(md5, "", secret, shared)}`),
@@ -106,7 +106,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
   }
 }
 
-function refused(reason: string): SaslAnswer {
+function rejected(reason: string): SaslStep {
   return { kind: "refused", reason };
 }
 

@@ -2,7 +2,7 @@
 // carry those tokens in their own way.
 
 /** The server's reaction to a token. */
-export type SaslAnswer =
+export type SaslStep =
   | { readonly kind: "challenge"; readonly token: Uint8Array }
   /** The exchange is complete. `token` is null if the mechanism has no final message. */
   | { readonly kind: "accepted"; readonly token: Uint8Array | null; readonly user: string }
@@ -16,12 +16,12 @@ export interface SaslAcceptor {
    *
    * @param wallMs the time of day, for mechanisms whose proofs have a timestamp
    */
-  answer(token: Uint8Array, wallMs: number): SaslAnswer;
+  answer(token: Uint8Array, wallMs: number): SaslStep;
 }
 
 /** The result of verifying a Kerberos ticket, which is the only step of a server that needs I/O. */
 export interface TicketCheck {
-  readonly answer: SaslAnswer;
+  readonly answer: SaslStep;
   /** Takes the remaining tokens of the exchange. It is absent after a refusal. */
   readonly rest?: SaslAcceptor;
 }

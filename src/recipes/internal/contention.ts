@@ -109,7 +109,7 @@ export class Contention {
    */
   async waitTurn(place: OwnedZnode, deadline: Deadline, listed?: Promise<string[]>): Promise<OwnedZnode> {
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       let blocker = await this.#blocker(place, deadline, listed);
       while (blocker !== undefined) {

@@ -86,7 +86,7 @@ export class ItemStore {
         if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, deadline);
         else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
           throw sequenceEndError(this.path);
-        else if (!this.#mayAskAgain(error, options)) throw error;
+        else if (!this.#mayRetry(error, options)) throw error;
       }
     }
   }
@@ -99,7 +99,7 @@ export class ItemStore {
   }
 
   /** Whether a failed put may be retried: either it was certainly not applied, or the caller accepts duplicates. */
-  #mayAskAgain(error: unknown, { onLoss }: PutOptions): boolean {
+  #mayRetry(error: unknown, { onLoss }: PutOptions): boolean {
     if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return true;
     return onLoss === "again" && (isConnectionLost(error) || isSessionRenewed(this.#client, error));
   }
@@ -108,7 +108,7 @@ export class ItemStore {
   async take(options: TakeOptions): Promise<Uint8Array> {
     const deadline = new Deadline(`taking from ${this.path}`, options);
     const wakeup = new Wakeup();
-    const stop = wakeup.ringOnEnd(this.#client);
+    const stop = wakeup.notifyOnEnd(this.#client);
     try {
       for (;;) {
         const item = await this.#takeNow(deadline, options, wakeup);

@@ -11,13 +11,13 @@ export class Wakeup {
   #isRung = false;
   #answer: (() => void) | undefined;
 
-  /** Returns a watch callback that rings, and records `path` for the cleanup function of {@link ringOnEnd}. */
+  /** Returns a watch callback that rings, and records `path` for the cleanup function of {@link notifyOnEnd}. */
   at(path: string): () => void {
     this.#paths.add(path);
-    return this.ring;
+    return this.notify;
   }
 
-  readonly ring = (): void => {
+  readonly notify = (): void => {
     this.#isRung = true;
     this.#answer?.();
   };
@@ -42,13 +42,13 @@ export class Wakeup {
    * Also rings when the session or the client ends, because the awaited event may then never arrive. Returns a cleanup
    * function that removes this listener and all watches that have not fired.
    */
-  ringOnEnd(client: Client): () => void {
+  notifyOnEnd(client: Client): () => void {
     const off = client.on("state", (state) => {
-      if (state === "expired" || state === "closed" || state === "authFailed") this.ring();
+      if (state === "expired" || state === "closed" || state === "authFailed") this.notify();
     });
     return () => {
       off();
-      for (const path of this.#paths) client.unwatch(path, this.ring);
+      for (const path of this.#paths) client.unwatch(path, this.notify);
       this.#paths.clear();
     };
   }

@@ -1,8 +1,8 @@
 import type { AdminCredential } from "../../admin/admin-view.ts";
 import {
-  type BackupAnswer,
   BackupError,
   type BackupQuery,
+  type BackupReply,
   type Backups,
   type Restored,
   type TakenSnapshot,
@@ -80,7 +80,7 @@ export class BackupService implements Backups {
     });
   }
 
-  async read(caller: HttpCaller, query: BackupQuery): Promise<BackupAnswer> {
+  async read(caller: HttpCaller, query: BackupQuery): Promise<BackupReply> {
     const { config, ports } = this.#context;
     if (!config.admin.allowsSnapshot)
       throw new BackupError(503, "The command is disabled by admin.snapshot.enabled=false");
@@ -111,8 +111,8 @@ export class BackupService implements Backups {
   #requireRestorable(): void {
     const { view, restorer } = this.#context;
     if (!view.isServing()) throw new BackupError(503, NOT_SERVING);
-    const obstacle = restorer.obstacle();
-    if (obstacle !== undefined) throw new BackupError(409, obstacle);
+    const blocker = restorer.blocker();
+    if (blocker !== undefined) throw new BackupError(409, blocker);
   }
 
   /** A full disk ends the server, so a command must not fill it. */

@@ -1,7 +1,7 @@
 import { BackupError } from "../../admin/backups.ts";
 import type { Database } from "../../core/tree/database.ts";
 import type { Peer } from "../../core/zab/peer.ts";
-import { restoreObstacle } from "../../core/zab/restoring-leader.ts";
+import { restoreBlocker } from "../../core/zab/restoring-leader.ts";
 import type { ServerContext } from "../server-context.ts";
 import type { Restorer } from "./restorer.ts";
 
@@ -24,7 +24,7 @@ export function memberRestorer(
 ): Restorer {
   const { clock, timer } = ports;
   const limitMs = INIT_LIMITS_MAX * config.ensemble.initLimitTicks * config.sessions.tickTimeMs;
-  const obstacle = () => restoreObstacle(peer.role, peer.view);
+  const blocker = () => restoreBlocker(peer.role, peer.view);
   const pause = async (deadlineMs: number): Promise<void> => {
     await new Promise<void>((resolve) => timer.after(POLL_MS, resolve));
     if (isRunning() && clock.now().elapsedMs < deadlineMs) return;
@@ -33,11 +33,11 @@ export function memberRestorer(
     throw new BackupError(500, `No quorum confirmed the restore ${when}. ${pending}. ${SAME_DATA}`);
   };
   return {
-    obstacle,
+    blocker,
     async restore(database) {
       const deadlineMs = clock.now().elapsedMs + limitMs;
       for (offer(database); peer.database !== database; offer(database)) {
-        const reason = obstacle();
+        const reason = blocker();
         if (reason !== undefined) throw new BackupError(409, reason);
         await pause(deadlineMs);
       }

@@ -1,4 +1,4 @@
-import { type BackupAnswer, BackupError, type BackupQuery } from "../../admin/backups.ts";
+import { BackupError, type BackupQuery, type BackupReply } from "../../admin/backups.ts";
 import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
 import type { Chunks } from "../../backup/format/byte-stream.ts";
@@ -43,7 +43,7 @@ export function serverSource(context: ServerBackupContext): Source {
 }
 
 /** Answers the admin command `backup`. */
-export async function answerBackup(context: ServerBackupContext, query: BackupQuery): Promise<BackupAnswer> {
+export async function answerBackup(context: ServerBackupContext, query: BackupQuery): Promise<BackupReply> {
   const source = serverSource(context);
   const { timer } = context.ports;
   if (query.part === "snapshot") {

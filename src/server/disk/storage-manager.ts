@@ -77,7 +77,7 @@ export class StorageManager {
     const { disk, storage } = this.#options;
     const { logDir } = storage.directory;
     const durable = this.#log.lastDurableZxid;
-    const portions = readLog({
+    const chunks = readLog({
       disk,
       directory: logDir,
       from: after,
@@ -85,7 +85,7 @@ export class StorageManager {
       recordBytesMax: storage.storageFactory.recordBytesMax,
     });
     let isFirst = true;
-    for await (const records of portions) {
+    for await (const records of chunks) {
       if (isFirst && records[0]!.zxid !== after)
         throw new Error(`it does not have ${zxidText(after)} any more`);
       isFirst = false;

@@ -45,7 +45,7 @@ export interface ElectionNetworkOptions {
 /** How many links may wait for their initial message. The oldest is closed to make room for a new one. */
 const HANDSHAKES_MAX = 64;
 /** How many servers outside of the configuration may be connected at once. New members find the leader this way. */
-const STRANGERS_MAX = 64;
+const NON_MEMBERS_MAX = 64;
 
 /**
  * The election links of one server (quorum-protocol 1.2 to 1.5): one per peer, dialed by the larger id. Notifications
@@ -248,12 +248,12 @@ export class ElectionNetwork {
       return "it has the id of this server: a mistake in a myid file or in the configuration";
     if (this.#isMember(sid)) return undefined;
     if (sid < 0) return `server ${sid} is not in the configuration`;
-    const strangers = [...this.#peers.values()].filter((peer) => !this.#isMember(peer.sid));
-    for (const peer of strangers) if (peer.isIdle) this.#peers.delete(peer.sid);
+    const nonMembers = [...this.#peers.values()].filter((peer) => !this.#isMember(peer.sid));
+    for (const peer of nonMembers) if (peer.isIdle) this.#peers.delete(peer.sid);
     const isTooMany =
-      strangers.filter(({ isIdle }) => !isIdle).length >= STRANGERS_MAX && !this.#peers.has(sid);
+      nonMembers.filter(({ isIdle }) => !isIdle).length >= NON_MEMBERS_MAX && !this.#peers.has(sid);
     return isTooMany
-      ? `server ${sid} is not in the configuration, and neither are ${STRANGERS_MAX} others`
+      ? `server ${sid} is not in the configuration, and neither are ${NON_MEMBERS_MAX} others`
       : undefined;
   }
 

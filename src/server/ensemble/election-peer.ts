@@ -23,7 +23,7 @@ const UNANSWERED_DIALS_MAX = 6;
  */
 const NEW_LINK_GRACE_MS = 1000;
 
-const COMPLAINTS_MAX = 16;
+const WARNINGS_MAX = 16;
 
 /** What all links of one server have in common. */
 export interface ElectionContext {
@@ -68,7 +68,7 @@ export class ElectionPeer {
   #grace: { readonly cancel: () => void; askedAt?: readonly Endpoint[] } | undefined;
   readonly #race: AddressRace;
   /** The warnings that were logged, so that a peer that is down causes one line and not one per notification. */
-  readonly #complaints = new Set<string>();
+  readonly #problems = new Set<string>();
 
   constructor(sid: number, context: ElectionContext) {
     this.sid = sid;
@@ -80,7 +80,7 @@ export class ElectionPeer {
       hasTcpKeepAlive: context.hasTcpKeepAlive,
       opened: (link) => this.#opened(link),
       failed: (reason) =>
-        this.#complain(`cannot connect to the election port of server ${this.sid}: ${reason}`),
+        this.#report(`cannot connect to the election port of server ${this.sid}: ${reason}`),
       lost: () => context.unreachable(this.sid),
     });
   }
@@ -199,7 +199,7 @@ export class ElectionPeer {
     this.#link = link;
     this.#unanswered = 0;
     former?.destroy();
-    this.#complaints.clear();
+    this.#problems.clear();
     this.#isNewestWritten = false;
     this.#flush(link);
     return {
@@ -257,16 +257,16 @@ export class ElectionPeer {
   }
 
   #reportSilence(): void {
-    this.#complain(
+    this.#report(
       `server ${this.sid} accepts election connections but does not answer. If it refuses this server, its log ` +
         "says why: compare myid, server.N, sslQuorum and quorum.auth.* on both",
     );
   }
 
-  #complain(complaint: string): void {
-    if (this.#complaints.has(complaint)) return;
-    if (this.#complaints.size >= COMPLAINTS_MAX) this.#complaints.clear();
-    this.#complaints.add(complaint);
-    this.#context.log.warn({ peer: this.sid }, complaint);
+  #report(problem: string): void {
+    if (this.#problems.has(problem)) return;
+    if (this.#problems.size >= WARNINGS_MAX) this.#problems.clear();
+    this.#problems.add(problem);
+    this.#context.log.warn({ peer: this.sid }, problem);
   }
 }

@@ -49,7 +49,7 @@ export class LearnerLink implements NetLinkHandler {
   readonly #input: Mutable<PacketReceived>;
   /** The database into which a snapshot is being read, and the zxid from its SNAP packet. */
   #snapshot: { readonly database: Database; readonly zxid: Zxid } | undefined;
-  #progressToldMs: number;
+  #progressReportedMs: number;
   #hasSpoken = false;
   #isOver = false;
 
@@ -57,7 +57,7 @@ export class LearnerLink implements NetLinkHandler {
     this.id = id;
     this.#net = net;
     this.#context = context;
-    this.#progressToldMs = context.clock.now().elapsedMs;
+    this.#progressReportedMs = context.clock.now().elapsedMs;
     const dataBytesMax = packetDataBytesMax(context.fieldBytesMax);
     this.#stream = new QuorumStream(dataBytesMax, id > 0 ? INTRODUCTION_BYTES_MAX : dataBytesMax);
     this.#input = { kind: "packet", link: id, packet: NO_PACKET };
@@ -69,7 +69,7 @@ export class LearnerLink implements NetLinkHandler {
       logFailed,
       bytesMax,
       progress: () => this.#progress(),
-      snapshotSent: () => this.#tellSoon({ kind: "snapshotSent", link: id }),
+      snapshotSent: () => this.#reportSoon({ kind: "snapshotSent", link: id }),
       failed: (reason) => this.giveUp(reason),
     });
   }
@@ -167,13 +167,13 @@ export class LearnerLink implements NetLinkHandler {
   #progress(): void {
     const { clock } = this.#context;
     const { elapsedMs } = clock.now();
-    if (elapsedMs - this.#progressToldMs < PROGRESS_MS) return;
-    this.#progressToldMs = elapsedMs;
-    this.#tellSoon({ kind: "linkProgress", link: this.id });
+    if (elapsedMs - this.#progressReportedMs < PROGRESS_MS) return;
+    this.#progressReportedMs = elapsedMs;
+    this.#reportSoon({ kind: "linkProgress", link: this.id });
   }
 
   /** Notifies the machine in a later turn, because the host may be in the middle of performing a Ready. */
-  #tellSoon(input: PeerInput): void {
+  #reportSoon(input: PeerInput): void {
     const { timer, step } = this.#context;
     timer.soon(() => {
       if (!this.#isOver) step(input);

@@ -6,7 +6,7 @@ import type { AssembledServer } from "../assembled-server.ts";
 import type { OpenStorage } from "../disk/open-storage.ts";
 import { modulesOf } from "../lazy-modules.ts";
 import type { ServerContext } from "../server-context.ts";
-import { refuseStranger } from "../startup/prepare-start.ts";
+import { rejectNonMember } from "../startup/prepare-start.ts";
 import { connectMember } from "./member.ts";
 import { MembershipKeeper } from "./membership-keeper.ts";
 import { SafetyFiles } from "./safety/safety-files.ts";
@@ -25,7 +25,7 @@ export async function prepareMember(
   const { disk, log } = ports;
   const { membership } = config.ensemble;
   invariant(membership !== null, "a distributed configuration without servers");
-  refuseStranger(config);
+  rejectNonMember(config);
   const epochs = await openEpochs(
     new EpochFiles(disk, directory.snapDir),
     directory.snapDir,

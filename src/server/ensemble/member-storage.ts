@@ -22,7 +22,7 @@ export interface MemberStorage {
   /** Finds out whether the log can bring a learner up to date from `zxid`, and tells the machine. */
   inspection(link: LinkId, zxid: Zxid): void;
   /** Reads the file of `oraclePath`, and tells the machine. */
-  askOracle(): void;
+  queryOracle(): void;
 }
 
 /** What the storage needs from the rest of a member. */
@@ -61,7 +61,7 @@ export function connectMemberStorage(context: DiskContext, options: MemberStorag
     storageManager,
     durable,
     inspection: (link, zxid) => void storageManager.inspection(link, zxid).then(step),
-    askOracle: () =>
+    queryOracle: () =>
       void oracle?.isGranted().then((isGranted) => step({ kind: "oracleAnswered", isGranted })),
   };
 }

@@ -168,7 +168,7 @@ function perform(
   storage.durable.add(ready);
   if (ready.sendNow.length > 0) network.links.send(ready.sendNow);
   for (const { link, zxid } of ready.inspections) storage.inspection(link, zxid);
-  if (ready.asksOracle) storage.askOracle();
+  if (ready.usesOracle) storage.queryOracle();
   if (ready.memberships !== undefined) {
     moveClientPort(context, network.view.committed, ready.memberships.committed);
     network.setView(ready.memberships);

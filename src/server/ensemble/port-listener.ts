@@ -84,12 +84,12 @@ export class PortListener {
       const listener = await network.listen(bind.address, accepted);
       if (bind.isReleased) return await listener.close();
       bind.listener = listener;
-      this.#tellBound(bind);
+      this.#reportBound(bind);
     } catch (error) {
       if (bind.isReleased) return;
       bind.failures++;
       bind.error = error as Error;
-      this.#tellUnbound(bind);
+      this.#reportUnbound(bind);
       bind.cancelRetry = timer.after(RETRY_MS, () => {
         bind.working = this.#tryToBind(bind);
       });
@@ -112,13 +112,13 @@ export class PortListener {
     }
   }
 
-  #tellUnbound({ address, failures, error }: Bind): void {
+  #reportUnbound({ address, failures, error }: Bind): void {
     const { log, what, quietTries } = this.#options;
     if (failures !== quietTries) return;
     log.error({ ...address }, `the ${what} cannot be opened, trying again every second: ${error!.message}`);
   }
 
-  #tellBound({ address, failures, listener }: Bind): void {
+  #reportBound({ address, failures, listener }: Bind): void {
     const { log, what, quietTries } = this.#options;
     for (const why of listener?.unbound ?? []) {
       log.warn({ ...address }, `the ${what} is not open at every address of ${address.host}: ${why}`);

@@ -46,7 +46,7 @@ export class FeedHub {
   readonly #turns: ReaderTurns;
   readonly #walks: StateWalks;
   readonly #readers = new Map<FeedReader, Subscriber>();
-  #recording: { readonly recorder: ChangeRecorder; readonly past: HistoricalSpans } | undefined;
+  #recording: { readonly recorder: ChangeRecorder; readonly history: HistoricalSpans } | undefined;
   #usedAtMs = 0;
   #isClosed = false;
   #cancelCheck = (): void => {};
@@ -109,7 +109,7 @@ export class FeedHub {
       this.#walks.trim();
       this.#turns.wake();
     });
-    this.#recording = { recorder, past: new HistoricalSpans(readHistorical, limits, () => recorder.span) };
+    this.#recording = { recorder, history: new HistoricalSpans(readHistorical, limits, () => recorder.span) };
     this.#cancelCheck = timer.after(CHECK_MS, this.#check);
   }
 

@@ -25,7 +25,7 @@ import type { StateWalks } from "./state-walks.ts";
 export interface ReaderSources {
   readonly machine: ServerMachine;
   readonly recorder: ChangeRecorder;
-  readonly past: HistoricalSpans;
+  readonly history: HistoricalSpans;
 }
 
 interface ReaderOptions {
@@ -142,7 +142,7 @@ export class FeedReader {
   }
 
   /** Returns changes that are no longer among the recent ones, or begins to load them from the logs. */
-  #historicalSpan(after: Zxid, { past, recorder }: ReaderSources): ChangeSpan | undefined {
+  #historicalSpan(after: Zxid, { history, recorder }: ReaderSources): ChangeSpan | undefined {
     const { scope, limits, turns } = this.#options;
     if (this.#hasCaughtUp) {
       const advice = `Continue from ${feedStartText(this.#position)}.`;
@@ -152,10 +152,10 @@ export class FeedReader {
       );
     }
     if (this.#isLoading) return undefined;
-    const span = past.find(scope, after);
+    const span = history.find(scope, after);
     if (span !== undefined) return span;
     this.#isLoading = true;
-    void past
+    void history
       .load(scope, after, recorder.span.through, () => this.#end === undefined)
       .then((whyGone) => {
         if (whyGone !== undefined)

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { Config } from "../../config/config.ts";
-import { admissionStep, foundingObstacle, showsEnsemble } from "../../core/members/join-rules.ts";
+import { admissionStep, bootstrapBlocker, showsEnsemble } from "../../core/members/join-rules.ts";
 import {
   isServingMember,
   type MemberProbe,
@@ -124,8 +124,8 @@ class Admission {
     const { own, bootstrapUntilMs } = this.#context.joining;
     const isInTime = bootstrapUntilMs !== null && this.#ports.clock.now().wallMs < bootstrapUntilMs;
     const isPermitted = isInTime || (await this.#files.hasInitializeMarker());
-    const obstacle = foundingObstacle({ id: own.id, isPermitted, isNew: this.#isNew, seeds });
-    if (obstacle !== undefined) return void this.#context.explain(obstacle);
+    const blocker = bootstrapBlocker({ id: own.id, isPermitted, isNew: this.#isNew, seeds });
+    if (blocker !== undefined) return void this.#context.explain(blocker);
     this.#ports.log.info({}, "every seed is empty: this server creates a new ensemble");
     await this.#files.writeInitializeMarker();
     const servers = [{ ...own, peerType: "participant" } as const];

@@ -5,7 +5,7 @@ import {
   isInSync,
   type MemberEdit,
   type MemberRequest,
-  type MemberSurvey,
+  type MemberStates,
   planMemberChange,
 } from "../../core/members/member-change.ts";
 import {
@@ -49,20 +49,20 @@ export class MemberEditor {
   }
 
   /** Reads the configuration, and then probes every member. */
-  async survey(): Promise<MemberSurvey> {
+  async memberStates(): Promise<MemberStates> {
     const { client, status, pause } = this.#ports;
     const probes = new Map<number, MemberProbe>();
-    const survey = { ...(await readCurrentMembers(client)), probes };
+    const memberStates = { ...(await readCurrentMembers(client)), probes };
     const probe = async (server: ServerSpec): Promise<void> => {
       for (let count = 1; ; count++) {
-        const found = await status(server, survey.membership).then(parseProbe, () => UNREACHABLE);
+        const found = await status(server, memberStates.membership).then(parseProbe, () => UNREACHABLE);
         probes.set(server.id, found);
-        if (!isServingMember(found) || isInSync(survey, server.id) || count === PROBES_MAX) return;
+        if (!isServingMember(found) || isInSync(memberStates, server.id) || count === PROBES_MAX) return;
         await pause();
       }
     };
-    await Promise.all(survey.membership.servers.map(probe));
-    return survey;
+    await Promise.all(memberStates.membership.servers.map(probe));
+    return memberStates;
   }
 
   /**
@@ -79,9 +79,10 @@ export class MemberEditor {
     let begun: { readonly edits: readonly MemberEdit[]; readonly summary: string } | undefined;
     for (let attempt = 1; ; attempt++) {
       try {
-        const survey = await this.survey();
-        const { membership } = survey;
-        const plan = restOf(begun, membership) ?? planMemberChange(survey, requestFor(membership), isForced);
+        const memberStates = await this.memberStates();
+        const { membership } = memberStates;
+        const plan =
+          restOf(begun, membership) ?? planMemberChange(memberStates, requestFor(membership), isForced);
         if (plan.edits === undefined) return plan;
         const summary = (plan.edits.length === 0 ? (begun ?? plan) : plan).summary;
         const isChange = plan.edits.length > 0 || begun !== undefined;

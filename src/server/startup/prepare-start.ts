@@ -22,7 +22,7 @@ export async function prepareStart(
   config: Config,
   system: { readonly disk: Disk; readonly clock: Clock; readonly log: Log },
 ): Promise<StartNeeds> {
-  refuseStranger(config);
+  rejectNonMember(config);
   await checkKerberosSetup(config.auth);
   const conflict = portConflict(config);
   if (conflict !== undefined) throw new ServerFailure(ExitCode.unexpected, conflict);
@@ -34,7 +34,7 @@ export async function prepareStart(
  * already in its own list, though not yet in the other servers' lists. One with `member.seeds` needs no line.
  * @throws {@link ServerFailure} if the id is not listed
  */
-export function refuseStranger({ ensemble, files, joining }: Config): void {
+export function rejectNonMember({ ensemble, files, joining }: Config): void {
   if (joining !== undefined) return;
   const { membership, isDistributed, dynamicConfigFile } = ensemble;
   const { serverId: sid, dataDir, configFile } = files;

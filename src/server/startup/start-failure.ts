@@ -1,7 +1,7 @@
 import { DiskError } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import { refuseInaccessible } from "../../storage/recovery/recovery-rejections.ts";
+import { rejectInaccessible } from "../../storage/recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../../storage/start-rejected-error.ts";
 import { ExitCode, ServerFailure } from "./exit-code.ts";
 
@@ -30,7 +30,7 @@ export function startFailure(error: unknown, config: Config): ServerFailure {
   if (syscall === "listen" || syscall === "bind" || syscall === "getaddrinfo") {
     return new ServerFailure(ExitCode.unexpected, bindProblem(code, port, config), error);
   }
-  if (error instanceof DiskError) return startFailure(refuseInaccessible(error), config);
+  if (error instanceof DiskError) return startFailure(rejectInaccessible(error), config);
   return new ServerFailure(
     ExitCode.unexpected,
     `unexpected error: ${error instanceof Error ? error.message : String(error)}`,

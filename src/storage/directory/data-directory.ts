@@ -39,7 +39,7 @@ export async function inspectDataDirectory(options: DataDirectoryOptions): Promi
   const hasSnapDir = await isThere(disk, snapDir, isAutocreated, "dataDir");
   if (logDir === snapDir) return;
   const hasLogDir = await isThere(disk, logDir, isAutocreated, "dataLogDir");
-  if (hasSnapDir && hasLogDir) await refuseMisplacedFiles(disk, snapDir, logDir);
+  if (hasSnapDir && hasLogDir) await rejectMisplacedFiles(disk, snapDir, logDir);
 }
 
 /**
@@ -60,7 +60,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     locks.push(await claim(disk, dataDir, "dataDir"));
     if (logDir !== snapDir) {
       locks.push(await claim(disk, dataLogDir, "dataLogDir"));
-      await refuseMisplacedFiles(disk, snapDir, logDir);
+      await rejectMisplacedFiles(disk, snapDir, logDir);
     }
   } catch (error) {
     await release();
@@ -142,7 +142,7 @@ function inaccessible(directory: string, key: string, error: unknown): Error {
  * Refuses to start if a log is in the snapshot directory or a snapshot is in the log directory. That means the
  * configuration changed and data was left behind, which recovery would silently miss.
  */
-async function refuseMisplacedFiles(disk: Disk, snapDir: string, logDir: string): Promise<void> {
+async function rejectMisplacedFiles(disk: Disk, snapDir: string, logDir: string): Promise<void> {
   const log = (await disk.list(snapDir)).find(isLogFileName);
   if (log !== undefined) throw misplaced("log", pathIn(snapDir, log), logDir, "dataLogDir");
   const snapshot = (await disk.list(logDir)).find(isSnapshotFileName);

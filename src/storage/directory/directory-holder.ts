@@ -1,4 +1,4 @@
-import { holderIn, isClaim, type LockHolder, type LockSystem, socketOf } from "./directory-lock.ts";
+import { holderIn, isLockFile, type LockHolder, type LockSystem, socketOf } from "./directory-lock.ts";
 
 /**
  * Returns the server that has locked `directory`, or undefined if no claim's socket accepts a connection. It neither
@@ -8,7 +8,7 @@ export async function holderOf(
   system: Pick<LockSystem, "list" | "read" | "isAnswered">,
   directory: string,
 ): Promise<LockHolder | undefined> {
-  for (const name of (await system.list(directory)).filter(isClaim)) {
+  for (const name of (await system.list(directory)).filter(isLockFile)) {
     if ((await system.isAnswered(directory, socketOf(name))) !== true) continue;
     const holder = holderIn((await system.read(`${directory}/${name}`)) ?? "");
     if (holder !== undefined) return holder;

@@ -61,13 +61,13 @@ const STEP_BACK_MS = 1_000;
 const POLL_MS = 50;
 
 /** A claim file found in the directory. */
-interface Claim {
+interface LockFile {
   readonly name: string;
   /** The file's contents, or undefined if they cannot be parsed. */
-  readonly holder: (LockHolder & ClaimState) | undefined;
+  readonly holder: (LockHolder & LockState) | undefined;
 }
 
-interface ClaimState {
+interface LockState {
   /** The file system of the claim's socket (see {@link LockSystem.deviceOf}), or "" if it has no socket. */
   readonly device: string;
   /** Whether the process has acquired the lock, and so will not withdraw in favour of another. */
@@ -112,7 +112,7 @@ class Rivals {
   readonly #own: string;
   readonly #log: Pick<Log, "info">;
   /** Claims already found to be alive. Checking again could take seconds, and a released claim's file disappears. */
-  readonly #living = new Map<string, Claim>();
+  readonly #living = new Map<string, LockFile>();
 
   constructor(system: LockSystem, directory: string, own: string, log: Pick<Log, "info">) {
     this.#system = system;
@@ -131,47 +131,47 @@ class Rivals {
       const mayStepBack = this.#own < living.name && living.holder?.isHeld !== true;
       if (!mayStepBack || waitedMs >= STEP_BACK_MS) throw this.#inUse(living);
       if (waitedMs === 0)
-        this.#tell(living, `waiting up to ${STEP_BACK_MS / 1000} s for it to withdraw its claim`);
+        this.#report(living, `waiting up to ${STEP_BACK_MS / 1000} s for it to withdraw its claim`);
       await this.#system.sleep(POLL_MS);
     }
   }
 
   /** Deletes all dead claims. Resolves with one live claim, if there is any. */
-  async #removeDead(): Promise<Claim | undefined> {
+  async #removeDead(): Promise<LockFile | undefined> {
     const names = await this.#system.list(this.#directory);
-    const others = names.filter((name) => isClaim(name) && name !== this.#own);
+    const others = names.filter((name) => isLockFile(name) && name !== this.#own);
     const found = await Promise.all(others.map((name) => this.#judge(name)));
-    const living = found.find((claim) => claim !== undefined);
+    const living = found.find((lockFile) => lockFile !== undefined);
     if (living === undefined) await this.#removeStraySockets(names);
     return living;
   }
 
   /** Returns the claim if its process is alive. Otherwise deletes it, if it still exists, and returns undefined. */
-  async #judge(name: string): Promise<Claim | undefined> {
+  async #judge(name: string): Promise<LockFile | undefined> {
     const known = this.#living.get(name);
     if (known !== undefined) return known;
     const text = await this.#system.read(this.#path(name));
     if (text === undefined) return undefined;
-    const claim = { name, holder: holderIn(text) };
-    if (await this.#isAlive(claim)) {
-      this.#living.set(name, claim);
-      return claim;
+    const lockFile = { name, holder: holderIn(text) };
+    if (await this.#isAlive(lockFile)) {
+      this.#living.set(name, lockFile);
+      return lockFile;
     }
     await this.#system.remove(this.#path(name));
     await this.#system.remove(this.#path(socketOf(name)));
     return undefined;
   }
 
-  async #isAlive(claim: Claim): Promise<boolean> {
-    const { holder } = claim;
+  async #isAlive(lockFile: LockFile): Promise<boolean> {
+    const { holder } = lockFile;
     const { self } = this.#system;
-    const isAnswered = await this.#system.isAnswered(this.#directory, socketOf(claim.name));
+    const isAnswered = await this.#system.isAnswered(this.#directory, socketOf(lockFile.name));
     if (isAnswered === true) return true;
     if (isAnswered === false && holder !== undefined && (await this.#isWithinReach(holder))) return false;
     if (holder !== undefined && holder.scope !== "" && holder.scope === self.scope) {
       return (await this.#system.startTicksOf(holder.pid)) === holder.startTicks;
     }
-    return await this.#isBeating(claim);
+    return await this.#isBeating(lockFile);
   }
 
   /**
@@ -179,18 +179,18 @@ class Rivals {
    * refuses connections. So does one on a network file system that this kernel has mounted twice, because the kernel
    * treats the two paths as different files.
    */
-  async #isWithinReach({ kernel, device }: NonNullable<Claim["holder"]>): Promise<boolean> {
+  async #isWithinReach({ kernel, device }: NonNullable<LockFile["holder"]>): Promise<boolean> {
     if (kernel === "" || kernel !== this.#system.self.kernel) return false;
     return device !== "" && device === (await this.#system.deviceOf(this.#directory));
   }
 
   /** Watches for a claim's heartbeat. This is the fallback for claims from another host, boot or version. */
-  async #isBeating(claim: Claim): Promise<boolean> {
-    const path = this.#path(claim.name);
+  async #isBeating(lockFile: LockFile): Promise<boolean> {
+    const path = this.#path(lockFile.name);
     const before = await this.#system.modifiedAt(path);
     if (before === undefined) return false;
-    this.#tell(
-      claim,
+    this.#report(
+      lockFile,
       `which cannot be checked from here: waiting up to ${SILENCE_MS / 1000} s for its heartbeat`,
     );
     for (let waited = 0; waited < SILENCE_MS; waited += POLL_MS) {
@@ -204,9 +204,9 @@ class Rivals {
 
   /** Removes dead sockets whose claim was deleted manually or by a version without socket support. */
   async #removeStraySockets(names: readonly string[]): Promise<void> {
-    const claimed = new Set(names.filter(isClaim).map(socketOf));
+    const locked = new Set(names.filter(isLockFile).map(socketOf));
     for (const name of names) {
-      if (!name.startsWith(SOCKET_PREFIX) || claimed.has(name)) continue;
+      if (!name.startsWith(SOCKET_PREFIX) || locked.has(name)) continue;
       // Keep a socket that accepts connections, because its process is about to publish its claim.
       if ((await this.#system.isAnswered(this.#directory, name)) === false) {
         await this.#system.remove(this.#path(name));
@@ -218,41 +218,41 @@ class Rivals {
     return `${this.#directory}/${name}`;
   }
 
-  #tell(claim: Claim, what: string): void {
+  #report(lockFile: LockFile, what: string): void {
     this.#log.info(
-      { file: this.#path(claim.name) },
-      `${this.#directory} was claimed by ${describeHolder(claim)}, ${what}`,
+      { file: this.#path(lockFile.name) },
+      `${this.#directory} was claimed by ${describeHolder(lockFile)}, ${what}`,
     );
   }
 
-  #inUse(claim: Claim): DiskError {
+  #inUse(lockFile: LockFile): DiskError {
     return new DiskError(
       "EBUSY",
       "lock",
       this.#directory,
-      `${this.#directory} is in use by ${describeHolder(claim)} (its claim is the file ${claim.name})`,
+      `${this.#directory} is in use by ${describeHolder(lockFile)} (its claim is the file ${lockFile.name})`,
     );
   }
 }
 
 /** Whether a file of a data directory is a claim. */
-export function isClaim(name: string): boolean {
+export function isLockFile(name: string): boolean {
   return name.startsWith(PREFIX) && !name.endsWith(".tmp");
 }
 
 /** The file name of the socket that belongs to a claim. */
-export function socketOf(claim: string): string {
-  return `${SOCKET_PREFIX}${claim.slice(PREFIX.length)}`;
+export function socketOf(lockFile: string): string {
+  return `${SOCKET_PREFIX}${lockFile.slice(PREFIX.length)}`;
 }
 
-function describeHolder({ holder }: Claim): string {
+function describeHolder({ holder }: LockFile): string {
   return holder === undefined ? "another process" : `process ${holder.pid} on host ${holder.host}`;
 }
 
 /** Parses a claim file. Returns undefined if it is malformed. */
-export function holderIn(text: string): Claim["holder"] {
+export function holderIn(text: string): LockFile["holder"] {
   try {
-    const value = JSON.parse(text) as Partial<NonNullable<Claim["holder"]>>;
+    const value = JSON.parse(text) as Partial<NonNullable<LockFile["holder"]>>;
     if (typeof value.pid !== "number") return undefined;
     return {
       pid: value.pid,

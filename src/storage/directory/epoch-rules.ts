@@ -26,7 +26,7 @@ export async function openEpochs(files: EpochFiles, snapDir: string, lastZxid: Z
   const accepted = stored.accepted ?? dataEpoch;
   const current = Math.max(stored.current ?? dataEpoch, dataEpoch);
   if (current > accepted) {
-    throw refuse(
+    throw reject(
       dataEpoch > accepted
         ? `the last txn ${zxidText(lastZxid)} is of epoch ${dataEpoch}, but acceptedEpoch is ${accepted}`
         : `currentEpoch is ${current}, but acceptedEpoch is ${stored.accepted === undefined ? `missing (the last txn is of epoch ${dataEpoch})` : accepted}`,
@@ -38,7 +38,7 @@ export async function openEpochs(files: EpochFiles, snapDir: string, lastZxid: Z
   return { accepted, current };
 }
 
-function refuse(what: string, snapDir: string): StartRejectedError {
+function reject(what: string, snapDir: string): StartRejectedError {
   return new StartRejectedError(
     "epoch-order",
     `${what}: these are data and epoch files of different ensembles or times, or an epoch file was lost. Nothing on disk was changed. ` +

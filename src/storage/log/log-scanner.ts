@@ -136,7 +136,7 @@ export class LogScanner {
     const checksum = b.readUInt32BE(at + 4);
     if (adlerOf(bytes) !== checksum) return this.#breakHere();
     const zxid = payloadZxid(bytes);
-    if (zxid === undefined) return this.#refuseZxid(bytes);
+    if (zxid === undefined) return this.#rejectZxid(bytes);
     this.#from = start + length + 1;
     return { zxid, bytes, offset: this.#base + at, checksum };
   }
@@ -146,7 +146,7 @@ export class LogScanner {
     return undefined;
   }
 
-  #refuseZxid(bytes: Buffer): undefined {
+  #rejectZxid(bytes: Buffer): undefined {
     const detail = `a zxid of 0x${bytes.toString("hex", 12, 20)}: its epoch is above 0x1fffff`;
     this.#end = { kind: "newer", offset: this.#base + this.#from, detail, recordsBehind: 0 };
     return undefined;

@@ -11,10 +11,10 @@ import type { StartRejectedError } from "../start-rejected-error.ts";
 import { type EpochGap, EpochGapFinder } from "./epoch-gap.ts";
 import {
   type RejectionContext,
-  refuseDamage,
-  refuseGap,
-  refuseNewer,
-  refuseOrder,
+  rejectDamage,
+  rejectGap,
+  rejectNewer,
+  rejectOrder,
 } from "./recovery-rejections.ts";
 import type { SkippedSnapshot } from "./snapshot-load.ts";
 
@@ -114,7 +114,7 @@ class LogReplay {
     const bridge = context.skipped.find(({ zxid }) => zxid > last && zxid < record.zxid);
     const isNext = follows(last, record.zxid) && bridge === undefined;
     if (!isNext && (this.#tornBefore !== undefined || !isNewEpoch)) {
-      throw refuseGap(context, last, record, path, { torn: this.#tornBefore, bridge });
+      throw rejectGap(context, last, record, path, { torn: this.#tornBefore, bridge });
     }
     const before = isNewEpoch ? this.#judge() : "unknown";
     // A standalone server, whose txns are of epoch 0, deletes stale ephemeral znodes without a txn.
@@ -144,7 +144,7 @@ class LogReplay {
   }
 
   #damaged(file: string, offset: number, detail: string, zxid?: Zxid): StartRejectedError {
-    return refuseDamage(this.#options.context, { file, offset, lastZxid: this.#lastZxid }, detail, zxid);
+    return rejectDamage(this.#options.context, { file, offset, lastZxid: this.#lastZxid }, detail, zxid);
   }
 
   /**
@@ -167,7 +167,7 @@ class LogReplay {
     const isCutOff = this.#tornBefore !== undefined && before === "agrees" && verdict === "differs";
     const isWhole = isNext && !isCutOff && (verdict !== "differs" || context.snapshot !== undefined);
     if (verdict !== "agrees" && !isWhole) {
-      throw refuseGap(context, this.#lastZxid, record, path, { torn: this.#tornBefore, bridge });
+      throw rejectGap(context, this.#lastZxid, record, path, { torn: this.#tornBefore, bridge });
     }
     if (verdict === "differs" && before !== "differs") {
       this.#notices.push(
@@ -183,7 +183,7 @@ class LogReplay {
    */
   async #takeRepeated(record: LogRecord, path: string): Promise<void> {
     if (!(await hasIdenticalRecord(this.#options, record, path))) {
-      throw refuseOrder(this.#options.context, this.#lastZxid, record, path);
+      throw rejectOrder(this.#options.context, this.#lastZxid, record, path);
     }
     this.#notices.push(
       `${path} holds txn ${zxidText(record.zxid)} a second time at offset ${record.offset}: ignored`,
@@ -204,7 +204,7 @@ class LogReplay {
         this.#closeTorn(name, path, end, isNewest);
         return;
       case "newer":
-        throw refuseNewer(path, end);
+        throw rejectNewer(path, end);
       case "foreign":
       case "corrupt":
         throw this.#damaged(path, end.offset, end.detail);

@@ -57,7 +57,7 @@ function goOnWithout({ skipped }: RejectionContext, { file, offset, lastZxid }: 
 }
 
 /** Builds the error for log corruption that a crash cannot explain. */
-export function refuseDamage(
+export function rejectDamage(
   context: RejectionContext,
   place: Place,
   detail: string,
@@ -87,7 +87,7 @@ export interface GapCause {
 }
 
 /** Builds the error for txns that are missing between `lastZxid` and `record`. */
-export function refuseGap(
+export function rejectGap(
   context: RejectionContext,
   lastZxid: Zxid,
   record: LogRecord,
@@ -117,7 +117,7 @@ export function refuseGap(
 }
 
 /** Builds the error for a log whose zxids go backwards, which suggests that two histories were mixed. */
-export function refuseOrder(
+export function rejectOrder(
   context: RejectionContext,
   lastZxid: Zxid,
   record: LogRecord,
@@ -138,7 +138,7 @@ export function refuseOrder(
   );
 }
 
-export function refuseNewer(file: string, end: LogEnd): StartRejectedError {
+export function rejectNewer(file: string, end: LogEnd): StartRejectedError {
   return new StartRejectedError(
     "newer-format",
     `${file} was written by a newer version: ${end.detail}. Start the version that wrote it. ${NOTHING_CHANGED}`,
@@ -173,7 +173,7 @@ function fromLogAlone(beginning: LogBeginning | undefined): string {
 }
 
 /** Builds the error for a directory that has snapshots, none of which is readable. */
-export function refuseSnapshots(
+export function rejectSnapshots(
   directory: string,
   skipped: readonly SkippedSnapshot[],
   beginning: LogBeginning | undefined,
@@ -193,7 +193,7 @@ export function refuseSnapshots(
 }
 
 /** Builds the error for a log that has no snapshot to start from. */
-export function refuseMissingSnapshot(
+export function rejectMissingSnapshot(
   logDir: string,
   snapDir: string,
   beginning: LogBeginning,
@@ -215,7 +215,7 @@ export function refuseMissingSnapshot(
 }
 
 /** Builds the error for an I/O failure during recovery. */
-export function refuseInaccessible(error: DiskError): StartRejectedError {
+export function rejectInaccessible(error: DiskError): StartRejectedError {
   return new StartRejectedError(
     "data-inaccessible",
     `the data of this server cannot be read or prepared: ${error.message}. Check the disk, its free space, and that the ` +

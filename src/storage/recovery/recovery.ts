@@ -22,9 +22,9 @@ import { StartRejectedError } from "../start-rejected-error.ts";
 import { type Replayed, replayLog } from "./log-replay.ts";
 import {
   type LogBeginning,
-  refuseInaccessible,
-  refuseMissingSnapshot,
-  refuseSnapshots,
+  rejectInaccessible,
+  rejectMissingSnapshot,
+  rejectSnapshots,
 } from "./recovery-rejections.ts";
 import { loadNewestSnapshot, type SkippedSnapshot, type SnapshotSearch } from "./snapshot-load.ts";
 
@@ -89,7 +89,7 @@ export async function recover<T extends Target>(options: RecoverOptions<T>): Pro
   try {
     return await recoverUnguarded(options);
   } catch (error) {
-    if (error instanceof DiskError) throw refuseInaccessible(error);
+    if (error instanceof DiskError) throw rejectInaccessible(error);
     throw error;
   }
 }
@@ -177,10 +177,10 @@ async function recoverWithoutSnapshot<T extends Target>(
   const { snapDir, logDir } = directory;
   const { skipped } = search;
   const beginning = await judgeBeginning(options, logs);
-  if (skipped.some((snapshot) => snapshot.wasComplete)) throw refuseSnapshots(snapDir, skipped, beginning);
+  if (skipped.some((snapshot) => snapshot.wasComplete)) throw rejectSnapshots(snapDir, skipped, beginning);
   if (beginning !== undefined) {
     if (!isEmptySnapshotTrusted || beginning === "late") {
-      throw refuseMissingSnapshot(logDir, snapDir, beginning, skipped);
+      throw rejectMissingSnapshot(logDir, snapDir, beginning, skipped);
     }
     const replayed = await recoverFrom(options, search, options.createTarget(), ZXID_ZERO, logs);
     // Write a snapshot, so that the next startup does not need `snapshot.trust.empty`.
@@ -188,10 +188,10 @@ async function recoverWithoutSnapshot<T extends Target>(
   }
   // An interrupted first startup can leave an unfinished snapshot.0 or log.1. Other names mean that txns were lost.
   if (skipped.some((snapshot) => snapshot.zxid !== ZXID_ZERO)) {
-    throw refuseSnapshots(snapDir, skipped, undefined);
+    throw rejectSnapshots(snapDir, skipped, undefined);
   }
   if (logs.some((log) => !follows(ZXID_ZERO, log.zxid))) {
-    throw refuseMissingSnapshot(logDir, snapDir, "late", skipped);
+    throw rejectMissingSnapshot(logDir, snapDir, "late", skipped);
   }
   // Log files without records are still validated, because they may be corrupt rather than just new.
   const empty = await recoverFrom(options, search, options.createTarget(), ZXID_ZERO, logs);

@@ -2,7 +2,7 @@ import { DiskError } from "../../base/ports.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { Recovered } from "../recovery/recovery.ts";
-import { findingOf, refuseInaccessible } from "../recovery/recovery-rejections.ts";
+import { findingOf, rejectInaccessible } from "../recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 
 /** A loss that the other members of an ensemble can make good. */
@@ -66,7 +66,7 @@ function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {
 function lostSnapshot({ skippedSnapshots, lastZxid }: Recovered<unknown>): Damage | undefined {
   const lost = skippedSnapshots.find(({ zxid, wasComplete }) => wasComplete && zxid > lastZxid);
   if (lost === undefined) return undefined;
-  if (lost.diskError !== undefined) throw refuseInaccessible(lost.diskError);
+  if (lost.diskError !== undefined) throw rejectInaccessible(lost.diskError);
   return {
     finding: `${lost.file} cannot be used: ${lost.reason}. The other files reach only to ${zxidText(lastZxid)}.`,
   };

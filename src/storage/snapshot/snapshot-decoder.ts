@@ -91,10 +91,10 @@ export class SnapshotDecoder {
 
   /** Decodes the next chunk. The caller may reuse the buffer afterwards. */
   push(bytes: Uint8Array): void {
-    const portion = asBuffer(bytes);
-    const from = this.#finishRest(portion);
-    const used = this.#consume(portion.subarray(from));
-    this.#keep(portion.subarray(from + used));
+    const chunk = asBuffer(bytes);
+    const from = this.#finishRest(chunk);
+    const used = this.#consume(chunk.subarray(from));
+    this.#keep(chunk.subarray(from + used));
     if (this.#part === "end" && this.#rest.length > END_BYTES_MAX) {
       throw new JuteError(`more than ${END_BYTES_MAX} bytes follow the nodes of the snapshot`);
     }
@@ -105,11 +105,11 @@ export class SnapshotDecoder {
    * how many bytes belonged to it. Otherwise returns undefined.
    */
   take(bytes: Uint8Array): number | undefined {
-    const portion = asBuffer(bytes);
-    const from = this.#finishRest(portion);
-    const used = this.#part === "end" ? from : from + this.#consume(portion.subarray(from));
+    const chunk = asBuffer(bytes);
+    const from = this.#finishRest(chunk);
+    const used = this.#part === "end" ? from : from + this.#consume(chunk.subarray(from));
     if (this.#part === "end") return used;
-    this.#keep(portion.subarray(used));
+    this.#keep(chunk.subarray(used));
     return undefined;
   }
 
@@ -130,20 +130,20 @@ export class SnapshotDecoder {
    * Completes the item left over from the previous chunk, copying as little of `portion` as possible. Returns the
    * offset in `portion` at which to continue, or its length if the item is still incomplete.
    */
-  #finishRest(portion: Buffer): number {
+  #finishRest(chunk: Buffer): number {
     const rest = this.#rest;
     if (rest.length === 0 || this.#part === "end") return 0;
-    if (rest.length + portion.length < this.#restNeeded) {
-      this.#keep(portion);
-      return portion.length;
+    if (rest.length + chunk.length < this.#restNeeded) {
+      this.#keep(chunk);
+      return chunk.length;
     }
     for (let take = JOIN_BYTES; ; take *= 8) {
-      const joined = Buffer.concat([rest, portion.subarray(0, take)]);
+      const joined = Buffer.concat([rest, chunk.subarray(0, take)]);
       const used = this.#consume(joined);
       const isDone = used >= rest.length;
       this.#rest = this.#idleMemory = isDone ? EMPTY : joined.subarray(used);
       if (isDone) return used - rest.length;
-      if (take >= portion.length) return portion.length;
+      if (take >= chunk.length) return chunk.length;
     }
   }
 

@@ -66,7 +66,7 @@ export function whenSet(id: string, pattern: RegExp): Detector {
 }
 
 /** Makes a detector for the errors of the configuration loader that match. */
-export function whenRefused(id: string, pattern: RegExp): Detector {
+export function whenRejected(id: string, pattern: RegExp): Detector {
   return detector(id, "refused", ({ loadErrors }) =>
     loadErrors.filter((text) => pattern.test(text)).map((text) => `Menagerie would refuse ${text}`),
   );

@@ -45,7 +45,7 @@ export async function readSetup(file: string, sources: SetupSources): Promise<Se
   const gaps: string[] = [];
   const { environmentDir = dirname(file) } = sources;
   const variables = readVariables(environmentDir, sources.variables, gaps);
-  const words = FLAG_VARIABLES.flatMap((name) => splitFlags(variables[name])).flatMap((word) => {
+  const tokens = FLAG_VARIABLES.flatMap((name) => splitFlags(variables[name])).flatMap((word) => {
     if (!word.includes(UNKNOWN)) return word;
     // An agent is recognized by its name, even if its directory is unknown.
     if (word.startsWith("-javaagent:") || word.includes("jmxremote.port="))
@@ -56,7 +56,7 @@ export async function readSetup(file: string, sources: SetupSources): Promise<Se
       );
     return [];
   });
-  const setup = setupOf(settings, words, readFileOnDisk);
+  const setup = setupOf(settings, tokens, readFileOnDisk);
   const reader = new OptionReader(settings, setup.flags.properties);
   return {
     ...setup,

@@ -48,10 +48,10 @@ export interface Setup {
 /** Makes a set-up from settings and JVM flags. It opens files only through `readFile`. */
 export function setupOf(
   settings: FileSettings,
-  words: readonly string[] = [],
+  tokens: readonly string[] = [],
   readFile: ReadFile = () => undefined,
 ): Setup {
-  const flags = parseJvmFlags(words);
+  const flags = parseJvmFlags(tokens);
   const reader = new OptionReader(settings, flags.properties);
   for (const option of allOptions()) reader.read(option);
   const values = new Map([

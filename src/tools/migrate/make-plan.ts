@@ -8,7 +8,7 @@ import { examineServers } from "../doctor/live/examine-servers.ts";
 import type { ServerFacts } from "../doctor/live/server-checks.ts";
 import { type Compatibility, compatibilityOf } from "./compatibility.ts";
 import { COMMAND_FLAGS, type CommandName, type Commands, type Plan } from "./plan.ts";
-import { unreadiness } from "./readiness.ts";
+import { readinessProblems } from "./readiness.ts";
 
 /** What a plan is made from. */
 export interface PlanSources {
@@ -51,7 +51,7 @@ export function makePlan({ states, observed, files, templates, accepted }: PlanS
       .filter(({ level }) => level === wanted)
       .map(({ id, problems }) => `The doctor reports ${id}: ${problems.join(" ")}`);
   const blockers = [
-    ...unreadiness(plan, states),
+    ...readinessProblems(plan, states),
     ...found("error"),
     ...verdicts.flatMap((each) => each.blockers),
   ];

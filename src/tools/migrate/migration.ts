@@ -2,7 +2,7 @@ import { hasReached, isServing } from "../../monitor/health-rules.ts";
 import type { ServerReport } from "../../monitor/server-state.ts";
 import type { Fleet } from "./fleet.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
-import { programOf, remaining, unreadiness } from "./readiness.ts";
+import { programOf, readinessProblems, remaining } from "./readiness.ts";
 
 /** Everything outside of the migration's own logic. */
 export interface MigrationPorts extends Fleet {
@@ -12,7 +12,7 @@ export interface MigrationPorts extends Fleet {
   writeStep(step: OpenStep | null): Promise<void>;
   elapsedMs(): number;
   sleep(ms: number): Promise<void>;
-  say(line: string): void;
+  print(line: string): void;
 }
 
 /** What one run is to do. */
@@ -71,10 +71,10 @@ export class Migration {
       // The order is decided anew for each step, because the leader may have changed.
       const left = remaining(await this.#awaitHealthy(), target);
       if (left[0] === undefined || steps >= stepsMax) return left.length;
-      this.#ports.say(
+      this.#ports.print(
         `Replacing server ${left[0].serverId} (${left[0].role}). Servers left after it: ${left.length - 1}.`,
       );
-      if (left[0].role === "leader") this.#ports.say(LEADER_CHANGE[programOf(left[0])]);
+      if (left[0].role === "leader") this.#ports.print(LEADER_CHANGE[programOf(left[0])]);
       await this.#replace(this.#serverOf(left[0].serverId), programOf(left[0]));
     }
   }
@@ -84,12 +84,12 @@ export class Migration {
     const step = (await this.#ports.readStep()) ?? (await this.#casualty());
     if (step === null) return false;
     const server = this.#serverOf(step.id);
-    this.#ports.say(`Resuming at server ${server.id}.`);
+    this.#ports.print(`Resuming at server ${server.id}.`);
     // This server may be the unhealthy one, and that must not block the way back.
     const states = await this.#await(`the servers other than ${server.id} are healthy`, (all) => {
       const own = this.#stateOf(server, all);
-      if (!isServing(own) || own.role === "standalone") return unreadiness(this.#plan, all, server.id);
-      return unreadiness(
+      if (!isServing(own) || own.role === "standalone") return readinessProblems(this.#plan, all, server.id);
+      return readinessProblems(
         this.#plan,
         all.map((each) => (each === own ? this.#excused(own, server, all) : each)),
       );
@@ -143,7 +143,7 @@ export class Migration {
     await this.#await(`server ${server.id} is down and the others serve without it`, async (all) => {
       if (!isDown(this.#stateOf(server, all)))
         return [`${server.address} does not refuse connections. Check the stop command.`];
-      const problems = unreadiness(this.#plan, all, server.id);
+      const problems = readinessProblems(this.#plan, all, server.id);
       if (all.some(isServing) || this.#ports.elapsedMs() < rescueAtMs) return problems;
       await this.#command(server, `start${stopped}`);
       throw new MigrationStoppedError(
@@ -160,7 +160,7 @@ export class Migration {
         `Server ${server.id} runs ${programOf(state)} again. Check the start command, and what else restarts it.`,
       );
     await this.#ports.writeStep(null);
-    this.#ports.say(`Server ${server.id} runs ${programOf(state)} and is in sync.`);
+    this.#ports.print(`Server ${server.id} runs ${programOf(state)} and is in sync.`);
   }
 
   /** A server that starts with the wrong zoo.cfg accepts writes that no other server sees, so it is stopped at once. */
@@ -183,13 +183,13 @@ export class Migration {
     let leaderZxid: string | undefined;
     await this.#await("all servers are healthy", async (all) => {
       leaderZxid = all.find(({ role }) => role === "leader")?.zxid;
-      const problems = unreadiness(this.#plan, all);
+      const problems = readinessProblems(this.#plan, all);
       return problems.length > 0
         ? problems
         : (await Promise.all(all.map((state) => this.#probe(state)))).flat();
     });
     return this.#await("all servers are in sync", (all) => [
-      ...unreadiness(this.#plan, all),
+      ...readinessProblems(this.#plan, all),
       ...all
         .filter((state) => !hasReached(state, leaderZxid))
         .map(({ name }) => `${name} has not reached ${leaderZxid}.`),
@@ -214,13 +214,13 @@ export class Migration {
         throw new MigrationStoppedError(
           `The check that ${what} did not pass within ${timeoutMs / 1000} s. ${problems.join(" ")}`,
         );
-      if (isFirst) this.#ports.say(`  Waiting until ${what}. ${problems[0]}`);
+      if (isFirst) this.#ports.print(`  Waiting until ${what}. ${problems[0]}`);
       await this.#ports.sleep(POLL_MS);
     }
   }
 
   async #command(server: PlannedServer, name: CommandName): Promise<void> {
-    this.#ports.say(`  $ ${server.commands[name]}`);
+    this.#ports.print(`  $ ${server.commands[name]}`);
     const failure = await this.#ports.execute(server.commands[name]);
     if (failure !== undefined)
       throw new MigrationStoppedError(`The command ${name} of server ${server.id} ${failure}.`);

@@ -23,7 +23,7 @@ type Verdict = "has" | "lacks" | "differs" | "uncompared";
 
 /** Compares what `holder` can read with the tree of `kept`. If they are the same, it finds the txns after damage. */
 export function lossOf(kept: MemberReport, holder: MemberReport): Loss {
-  const history = new History(kept, holder);
+  const history = new MemberLog(kept, holder);
   const ranges: { first: Zxid; last: Zxid }[] = [];
   const counts: Record<Verdict, number> = { has: 0, lacks: 0, differs: 0, uncompared: 0 };
   for (const { first, last, fingerprints } of holder.txns) {
@@ -53,13 +53,13 @@ export function isLoss({ txns, snapshotZxid }: Loss): boolean {
   return txns > 0 || snapshotZxid !== null;
 }
 
-function isSnapshotUncompared(kept: MemberReport, history: History, { tree }: MemberReport): boolean {
+function isSnapshotUncompared(kept: MemberReport, history: MemberLog, { tree }: MemberReport): boolean {
   if (tree === null || tree.snapshotZxid === ZXID_ZERO || tree.snapshotZxid === kept.tree?.snapshotZxid)
     return false;
   return history.compare(tree.snapshotZxid) === "uncompared";
 }
 
-function lostSnapshot(kept: MemberReport, history: History, { tree, txns }: MemberReport): Zxid | null {
+function lostSnapshot(kept: MemberReport, history: MemberLog, { tree, txns }: MemberReport): Zxid | null {
   if (tree === null || tree.snapshotZxid === ZXID_ZERO) return null;
   const { snapshotZxid } = tree;
   const isLacking = (zxid: Zxid): boolean => ["lacks", "differs"].includes(history.compare(zxid));
@@ -74,7 +74,7 @@ function lostSnapshot(kept: MemberReport, history: History, { tree, txns }: Memb
 }
 
 /** The txns that make up a member's tree. */
-class History {
+class MemberLog {
   readonly #tree: MemberReport["tree"];
   readonly #ranges: readonly { readonly first: Zxid; readonly last: Zxid; readonly hashes: Buffer }[];
   readonly #lineage: readonly EpochStart[];

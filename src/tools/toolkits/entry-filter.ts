@@ -49,7 +49,7 @@ export class EntryFilter {
   }
 
   /** Whether a change lies between `--from` and `--to`. Both are included. */
-  hasMoment(change: { readonly zxid: Zxid; readonly timeMs: number }): boolean {
+  hasPoint(change: { readonly zxid: Zxid; readonly timeMs: number }): boolean {
     return !(this.from && isLater(this.from, change)) && !(this.to && isLater(change, this.to));
   }
 }

@@ -28,7 +28,7 @@ export interface RawRecord {
 }
 
 /** Data that follows the last readable record. */
-export interface UnreadRest {
+export interface UnreadTail {
   readonly message: string;
   /** Whether a crash may have left this length. Apache then takes the place for the end of the log. */
   readonly isLengthPlausible: boolean;
@@ -81,7 +81,7 @@ export class RawLog {
   }
 
   /** After {@link records} has ended, describes any data that follows them. Undefined if there are only zeros. */
-  unreadRest(): UnreadRest | undefined {
+  unreadTail(): UnreadTail | undefined {
     const head = this.#read(this.#end, RECORD_HEAD_BYTES);
     const zeros = Buffer.alloc(CHUNK_BYTES);
     for (let offset = this.#end; ; offset += CHUNK_BYTES) {

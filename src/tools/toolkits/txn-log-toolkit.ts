@@ -79,7 +79,7 @@ async function visitRecords(
     if (!record.hasEndByte) throw new ToolkitError("Last transaction was partial.");
     count++;
   }
-  const rest = log.unreadRest();
+  const rest = log.unreadTail();
   if (rest?.isLengthPlausible === false) throw new ToolkitError(rest.message);
   terminal.out(`EOF reached after ${count} txns.\n`);
   if (rest !== undefined) terminal.err(`${rest.message}\n`);

@@ -52,8 +52,8 @@ export class KerberosService {
       return await this.#accept(token);
     } catch (error) {
       const { text, code } = describeFailure(error, "server");
-      const told = code === undefined ? {} : { token: errorToken(code, wallMs()) };
-      return { answer: { kind: "refused", reason: `Kerberos: ${text}`, ...told } };
+      const reported = code === undefined ? {} : { token: errorToken(code, wallMs()) };
+      return { answer: { kind: "refused", reason: `Kerberos: ${text}`, ...reported } };
     }
   }
 

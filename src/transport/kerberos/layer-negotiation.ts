@@ -1,4 +1,4 @@
-import type { SaslAcceptor, SaslAnswer } from "../../protocol/sasl/mechanism.ts";
+import type { SaslAcceptor, SaslStep } from "../../protocol/sasl/mechanism.ts";
 import type { SecurityContext } from "./security-context.ts";
 
 /** The bit for "authentication only". ZooKeeper never signs or encrypts requests through SASL. */
@@ -19,9 +19,9 @@ export class LayerNegotiation implements SaslAcceptor {
     this.#user = user;
   }
 
-  answer(token: Uint8Array): SaslAnswer {
+  answer(token: Uint8Array): SaslStep {
     const context = this.#context;
-    if (context === undefined) return this.#refused("sent a token after the exchange had ended");
+    if (context === undefined) return this.#rejected("sent a token after the exchange had ended");
     if (!this.#hasOffered) {
       this.#hasOffered = true;
       return { kind: "challenge", token: context.wrap(OFFER) };
@@ -29,14 +29,14 @@ export class LayerNegotiation implements SaslAcceptor {
     this.#context = undefined;
     const choice = context.unwrap(token);
     if (choice === undefined)
-      return this.#refused("sent a last token that is not signed with its session key");
+      return this.#rejected("sent a last token that is not signed with its session key");
     if (choice.length < OFFER.length || choice[0] !== NO_SECURITY_LAYER)
-      return this.#refused("asked for a SASL security layer. Use qop=auth, and TLS for encryption");
+      return this.#rejected("asked for a SASL security layer. Use qop=auth, and TLS for encryption");
     // The choice may end with an authorization id. It is ignored, so that nobody can act as another user.
     return { kind: "accepted", token: null, user: this.#user };
   }
 
-  #refused(what: string): SaslAnswer {
+  #rejected(what: string): SaslStep {
     return { kind: "refused", reason: `Kerberos: ${this.#user} ${what}` };
   }
 }

@@ -66,7 +66,7 @@ export function chainRejection(
       first ??= rejection;
     }
   }
-  return first ?? unknownAuthority(chain, trust, use);
+  return first ?? unknownCa(chain, trust, use);
 }
 
 /** Names the first extension of a certificate that this module cannot evaluate. */
@@ -106,7 +106,7 @@ function pathRejection(
     const issuer = path[at + 1];
     const what = at === 0 ? "its certificate" : "an authority of its certificate";
     const code =
-      (at === 0 ? leafCode(certificate, use) : authorityCode(path, at, use)) ??
+      (at === 0 ? leafCode(certificate, use) : caCode(path, at, use)) ??
       (issuer === undefined ? anchorCode(certificate, trust) : statusCode(certificate, issuer, trust, use));
     if (code !== undefined)
       return certificateRejection({ code, message: code }, certificate, use.nowMs, what);
@@ -128,11 +128,7 @@ function leafCode(leaf: X509Certificate, { role, decrypts }: CertificateUse): st
   return fits ? undefined : "INVALID_PURPOSE";
 }
 
-function authorityCode(
-  path: readonly X509Certificate[],
-  at: number,
-  { role }: CertificateUse,
-): string | undefined {
+function caCode(path: readonly X509Certificate[], at: number, { role }: CertificateUse): string | undefined {
   const authority = path[at]!;
   // Version 1 has no extensions, so such a root cannot say that it is an authority.
   const isOldRoot =
@@ -180,7 +176,7 @@ function weakness(
   return { code: "TOO_WEAK", reason: `${named(what, certificate)} ${found.text}: replace it${option}` };
 }
 
-function unknownAuthority(chain: readonly X509Certificate[], trust: Trust, use: CertificateUse): Rejection {
+function unknownCa(chain: readonly X509Certificate[], trust: Trust, use: CertificateUse): Rejection {
   const leaf = chain[0]!;
   const namesake = trust.anchors.find(({ subject }) => chain.some(({ issuer }) => issuer === subject));
   const code = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";

@@ -68,10 +68,10 @@ export class TlsHandshake {
   }
 
   /** Closes the socket, after sending `farewell` if there is one, and tells the observer. */
-  fail(rejection: Rejection, farewell?: Uint8Array): void {
+  fail(rejection: Rejection, closingBytes?: Uint8Array): void {
     if (!this.finish()) return;
-    if (farewell === undefined) this.#socket.destroy();
-    else closeWith(this.#socket, farewell);
+    if (closingBytes === undefined) this.#socket.destroy();
+    else closeWith(this.#socket, closingBytes);
     this.#observer.failed(rejection.reason, rejection);
   }
 
@@ -82,15 +82,15 @@ export class TlsHandshake {
 }
 
 /** How long a refused peer may take to read why it was refused. */
-const FAREWELL_MS = 1_000;
+const LINGER_MS = 1_000;
 
 /**
  * Sends `farewell` and closes. Input is discarded meanwhile, because unread bytes would turn the close into a reset.
  */
-export function closeWith(socket: Socket, farewell: Uint8Array): void {
-  const timeout = setTimeout(() => socket.destroy(), FAREWELL_MS);
+export function closeWith(socket: Socket, closingBytes: Uint8Array): void {
+  const timeout = setTimeout(() => socket.destroy(), LINGER_MS);
   socket.once("close", () => clearTimeout(timeout));
-  socket.resume().end(farewell);
+  socket.resume().end(closingBytes);
 }
 
 function ignore(): void {}

@@ -33,7 +33,7 @@ export interface Negotiation {
   readonly ciphers?: string;
 }
 
-type Wishes = Pick<TlsSettings, "protocol" | "enabledProtocols" | "cipherSuites">;
+type TlsPreferences = Pick<TlsSettings, "protocol" | "enabledProtocols" | "cipherSuites">;
 type Warn = (warning: string) => void;
 
 /**
@@ -43,10 +43,11 @@ type Warn = (warning: string) => void;
  * @param warn is told of each name that is left out
  * @throws Error that names the key, when nothing is left to agree on
  */
-export function negotiationOf(wishes: Wishes, prefix: string, warn: Warn): Negotiation {
-  const versions = versionsOf(wishes, prefix, warn);
-  if (wishes.cipherSuites.length === 0) return { minVersion: versions[0]!, maxVersion: versions.at(-1)! };
-  const suites = wishes.cipherSuites.flatMap((name) => {
+export function negotiationOf(preferences: TlsPreferences, prefix: string, warn: Warn): Negotiation {
+  const versions = versionsOf(preferences, prefix, warn);
+  if (preferences.cipherSuites.length === 0)
+    return { minVersion: versions[0]!, maxVersion: versions.at(-1)! };
+  const suites = preferences.cipherSuites.flatMap((name) => {
     const suite = openSslName(name);
     if (suite === undefined && name !== "TLS_EMPTY_RENEGOTIATION_INFO_SCSV")
       warn(`${prefix}ciphersuites: ${name} is unknown or no longer safe, and is left out`);
@@ -58,7 +59,7 @@ export function negotiationOf(wishes: Wishes, prefix: string, warn: Warn): Negot
   );
   if (usable.length === 0) {
     throw new Error(
-      `${prefix}ciphersuites=${wishes.cipherSuites} has no usable suite for ${versions.join(" or ")}: ` +
+      `${prefix}ciphersuites=${preferences.cipherSuites} has no usable suite for ${versions.join(" or ")}: ` +
         "add TLS_AES_128_GCM_SHA256 (TLSv1.3) or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 (TLSv1.2), or remove the key",
     );
   }
@@ -71,7 +72,11 @@ function openSslName(name: string): string | undefined {
   return TLS12_SUITES.get(name.replace(/^SSL_/, "TLS_"));
 }
 
-function versionsOf({ protocol, enabledProtocols }: Wishes, prefix: string, warn: Warn): readonly Version[] {
+function versionsOf(
+  { protocol, enabledProtocols }: TlsPreferences,
+  prefix: string,
+  warn: Warn,
+): readonly Version[] {
   if (enabledProtocols.length === 0) {
     if (protocol === null || /^(TLS|SSL|Default|TLSv1\.3)$/i.test(protocol)) return VERSIONS;
     if (/^TLSv1\.2$/i.test(protocol)) return ["TLSv1.2"];

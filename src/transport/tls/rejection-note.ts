@@ -1,4 +1,4 @@
-import { refusedByPeer } from "./rejection.ts";
+import { rejectedByPeer } from "./rejection.ts";
 
 /*
  * Node verifies a certificate after the handshake and cannot send the TLS alert that would say what is wrong with it.
@@ -24,5 +24,5 @@ export function rejectionNote(code: string): Buffer {
 /** The reason in the first bytes of an encrypted connection; undefined when they are not a note. */
 export function readRejectionNote(bytes: Buffer): string | undefined {
   const code = NOTE.exec(bytes.toString("latin1", LENGTH_BYTES, NOTE_BYTES_MAX))?.[1];
-  return code === undefined ? undefined : refusedByPeer(code);
+  return code === undefined ? undefined : rejectedByPeer(code);
 }

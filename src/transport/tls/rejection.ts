@@ -8,7 +8,7 @@ export interface Rejection {
   readonly reason: string;
 }
 
-const UNKNOWN_AUTHORITY = "comes from an unknown authority";
+const UNKNOWN_CA = "comes from an unknown authority";
 
 /** What is wrong with a certificate, by the code of OpenSSL's verification. */
 const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
@@ -26,12 +26,12 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
     CRL_HAS_EXPIRED: "cannot be checked, because the revocation list has expired",
     CRL_NOT_YET_VALID: "cannot be checked, because the revocation list is not valid yet",
     CRL_SIGNATURE_FAILURE: "cannot be checked, because its authority did not sign the revocation list",
-    CERT_SIGNATURE_FAILURE: UNKNOWN_AUTHORITY,
-    DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_AUTHORITY,
-    SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
-    UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
-    UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_AUTHORITY,
-    UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
+    CERT_SIGNATURE_FAILURE: UNKNOWN_CA,
+    DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_CA,
+    SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
+    UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_CA,
+    UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_CA,
+    UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
   }),
 );
 
@@ -39,9 +39,9 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
 const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/did not return a certificate/, "it showed no certificate, and one is required (clientAuth=need)"],
   [/alert certificate required/, "it requires a certificate, and we showed none"],
-  [/alert certificate expired/, refusedByPeer("CERT_HAS_EXPIRED")],
-  [/alert certificate revoked/, refusedByPeer("CERT_REVOKED")],
-  [/alert unknown ca/, refusedByPeer("UNABLE_TO_GET_ISSUER_CERT")],
+  [/alert certificate expired/, rejectedByPeer("CERT_HAS_EXPIRED")],
+  [/alert certificate revoked/, rejectedByPeer("CERT_REVOKED")],
+  [/alert unknown ca/, rejectedByPeer("UNABLE_TO_GET_ISSUER_CERT")],
   [/alert (bad |unsupported )?certificate/, "it refused our certificate; its log says why"],
   [/unsupported protocol|protocol version/, "there is no TLS version in common; compare enabledProtocols"],
   [/no shared cipher/, "there is no cipher suite in common that fits our key; compare ciphersuites"],
@@ -63,7 +63,7 @@ export const CLOSED: Rejection = {
 };
 
 /** The line for a certificate of ours that the other side refused with `code`. */
-export function refusedByPeer(code: string): string {
+export function rejectedByPeer(code: string): string {
   const problem = CERTIFICATE_PROBLEMS.get(code);
   return `it refused our certificate${problem === undefined ? "; its log says why" : `, which ${problem}`}`;
 }
@@ -71,7 +71,7 @@ export function refusedByPeer(code: string): string {
 /** Explains an error of a socket during its handshake. */
 export function handshakeRejection(error: NodeJS.ErrnoException & { readonly reason?: string }): Rejection {
   const { code = "UNKNOWN", message, reason = message } = error;
-  const known = HANDSHAKE_PROBLEMS.find(([words]) => words.test(message));
+  const known = HANDSHAKE_PROBLEMS.find(([pattern]) => pattern.test(message));
   if (known === undefined && (code === "ECONNRESET" || code === "EPIPE")) return CLOSED;
   return { code, reason: known?.[1] ?? `the handshake failed: ${oneLine(reason)}` };
 }
@@ -96,7 +96,7 @@ function detailOf(code: string, certificate: X509Certificate, nowMs: number): st
       ? `the dates of its authority (${oneLine(issuer)}) are the cause, and ${clock}`
       : `it is valid from ${validFrom} to ${validTo}, and ${clock}`;
   }
-  return CERTIFICATE_PROBLEMS.get(code) === UNKNOWN_AUTHORITY
+  return CERTIFICATE_PROBLEMS.get(code) === UNKNOWN_CA
     ? `the trust store does not have its issuer (${oneLine(issuer)})`
     : `serial number ${oneLine(serialNumber)}, issued by ${oneLine(issuer)}`;
 }

@@ -23,7 +23,7 @@ export interface AcceptObserver extends HandshakeObserver {
   /** Configured names that the peer may have; a wildcard certificate is checked by them. */
   readonly knownHosts?: readonly string[] | undefined;
   /** The last bytes to send to a peer whose certificate is refused with `code`, or that does not speak TLS. */
-  readonly farewell?: ((code: string) => Uint8Array) | undefined;
+  readonly closingBytes?: ((code: string) => Uint8Array) | undefined;
 }
 
 /** Turns accepted sockets into encrypted connections. */

@@ -57,9 +57,9 @@ export class TlsEndpoint implements TlsAcceptor {
 
   accept(socket: Socket, observer: AcceptObserver): () => void {
     const handshake = this.#begin(socket, observer);
-    const withoutTls = (rejection: Rejection, farewell?: AcceptObserver["farewell"]): void => {
+    const withoutTls = (rejection: Rejection, closingBytes?: AcceptObserver["closingBytes"]): void => {
       putBack();
-      if (observer.plain === undefined) handshake.fail(rejection, farewell?.(rejection.code));
+      if (observer.plain === undefined) handshake.fail(rejection, closingBytes?.(rejection.code));
       else if (handshake.finish()) observer.plain(socket);
     };
     const start = (): void => {
@@ -67,7 +67,7 @@ export class TlsEndpoint implements TlsAcceptor {
       if (!socket.destroyed) this.#answer(socket, handshake, observer);
     };
     const putBack = holdFirstBytes(socket, (isTls) => {
-      if (!isTls) return withoutTls(NOT_TLS, observer.farewell);
+      if (!isTls) return withoutTls(NOT_TLS, observer.closingBytes);
       handshake.whenClosed = CLOSED;
       // The time in the queue is not the peer's fault.
       handshake.clearDeadline();
@@ -154,7 +154,7 @@ export class TlsEndpoint implements TlsAcceptor {
     secure.on("_tlsError", destroyWith);
     secure.once("secure", async () => {
       const verdict = await peerVerdict(secure, { ...rules, resolve, nowMs: clock.now().wallMs });
-      if ("code" in verdict) handshake.fail(verdict, observer.farewell?.(verdict.code));
+      if ("code" in verdict) handshake.fail(verdict, observer.closingBytes?.(verdict.code));
       else if (!secure.destroyed && handshake.finish()) observer.succeeded(secure, verdict);
     });
   }

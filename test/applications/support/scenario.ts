@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { readServerTree, type ServerTree } from "../../support/data/server-tree.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { until } from "../../support/until.ts";
 import type { Application } from "./application.ts";
 import { DEADLINE_MS } from "./java-process.ts";
@@ -30,7 +30,7 @@ export async function runScenario(application: Application): Promise<void> {
     await Promise.all(application.processes.map((each) => each.kill()));
     if (process.env.INTEROP_KEEP === undefined) rmSync(directory, { recursive: true, force: true });
   }
-  expect(await treeComplaints(ensemble)).toEqual([]);
+  expect(await treeErrors(ensemble)).toEqual([]);
 }
 
 async function runFaults(application: Application, ensemble: EnsembleProcesses): Promise<void> {

@@ -130,28 +130,28 @@ export class Reader implements AsyncDisposable {
       return;
     }
     const code = await this.#ask(`{ ${command}\n} <${typed} >${output} 2>&1; echo $?`);
-    const said = readFileSync(output, "utf8");
-    if (code !== "0") throw new Error(`exit code ${code} of: ${command}\n${said}`);
-    const missing = this.#firstMissing(step, said);
-    if (missing !== undefined) throw new Error(`${command}\ndoes not print: ${missing}\nbut:\n${said}`);
+    const messages = readFileSync(output, "utf8");
+    if (code !== "0") throw new Error(`exit code ${code} of: ${command}\n${messages}`);
+    const missing = this.#firstMissing(step, messages);
+    if (missing !== undefined) throw new Error(`${command}\ndoes not print: ${missing}\nbut:\n${messages}`);
   }
 
   async #untilShown(step: CommandStep, output: string, pid: number): Promise<void> {
-    const said = (): string => (existsSync(output) ? readFileSync(output, "utf8") : "");
-    const isShown = (): boolean => said() !== "" && this.#firstMissing(step, said()) === undefined;
+    const messages = (): string => (existsSync(output) ? readFileSync(output, "utf8") : "");
+    const isShown = (): boolean => messages() !== "" && this.#firstMissing(step, messages()) === undefined;
     const hasEnded = async (): Promise<boolean> =>
       (await this.#ask(`kill -0 ${pid} 2>/dev/null; echo $?`)) !== "0";
     // The error below says more than a timeout would.
     await until("the output", () => isShown() || hasEnded(), TIMEOUT_MS).catch(() => {});
     if (!isShown())
       throw new Error(
-        `${step.command}\ndoes not print: ${this.#firstMissing(step, said())}\nbut:\n${said()}`,
+        `${step.command}\ndoes not print: ${this.#firstMissing(step, messages())}\nbut:\n${messages()}`,
       );
   }
 
   /** The first line of the page that does not come, in the page's order. More may be printed than is shown. */
-  #firstMissing({ shown }: CommandStep, said: string): string | undefined {
-    const lines = this.#asInPages(said).split("\n").map(withoutFigures);
+  #firstMissing({ shown }: CommandStep, messages: string): string | undefined {
+    const lines = this.#asInPages(messages).split("\n").map(withoutFigures);
     let from = 0;
     return shown.find((line) => {
       const at = lines.indexOf(withoutFigures(line), from);

@@ -10,7 +10,7 @@ import { readSnapshot } from "../../../src/storage/snapshot/snapshot-reader.ts";
 import { menagerie, scratch, serveWithAdmin } from "./backup-world.ts";
 
 const ZNODES = Number(process.env.BACKUP_ZNODES ?? 10_000);
-const MOMENTS = 20;
+const POINTS_IN_TIME = 20;
 const BATCH = 100;
 const FOLDERS = 100;
 const ABSENT = -1;
@@ -79,7 +79,7 @@ async function expectData(dataDir: string, writes: readonly Write[]): Promise<vo
   expect(found).toBe(model.writtenBy.filter((number) => number !== ABSENT).length);
 }
 
-test(`backups of ${ZNODES} changing znodes restore to ${MOMENTS} random moments`, {
+test(`backups of ${ZNODES} changing znodes restore to ${POINTS_IN_TIME} random moments`, {
   timeout: 3_600_000,
 }, async () => {
   const [backups, target] = [scratch(), scratch()];
@@ -113,7 +113,7 @@ test(`backups of ${ZNODES} changing znodes restore to ${MOMENTS} random moments`
     ({ timeMs }) => timeMs > covered[1]!.timeMs && timeMs < covered.at(-1)!.timeMs,
   );
   const rng = createPrng(ZNODES);
-  for (let count = 0; count < MOMENTS; count++) {
+  for (let count = 0; count < POINTS_IN_TIME; count++) {
     const moment = inside[rng.below(inside.length)]!;
     const by = count % 2 === 0 ? "zxid" : "timeMs";
     const at = by === "zxid" ? `${moment.zxid}` : new Date(moment.timeMs).toISOString();
@@ -125,6 +125,6 @@ test(`backups of ${ZNODES} changing znodes restore to ${MOMENTS} random moments`
     rmSync(join(target, "version-2"), { recursive: true });
   }
   console.log(
-    `${MOMENTS} moments among ${covered.length * BATCH} changes of ${ZNODES} znodes equal the model`,
+    `${POINTS_IN_TIME} moments among ${covered.length * BATCH} changes of ${ZNODES} znodes equal the model`,
   );
 });

@@ -14,8 +14,8 @@ class Certificates {
   readonly directory = mkdtempSync(join(tmpdir(), "client-tls-"));
 
   constructor() {
-    const authority = ["-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=Test Authority"];
-    this.openssl("req", ...authority, "-keyout", this.path("ca.key"), "-out", this.path("ca.pem"));
+    const issuer = ["-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=Test Authority"];
+    this.openssl("req", ...issuer, "-keyout", this.path("ca.key"), "-out", this.path("ca.pem"));
     this.issue("server", "subjectAltName=DNS:localhost,IP:127.0.0.1");
     this.issue("client", "subjectAltName=DNS:client.test");
     this.bundle("server");
@@ -234,8 +234,8 @@ describe("SASL DIGEST-MD5 to Apache 3.8", () => {
     await using zk = await as("bob", "bobsecret");
     expect(await zk.whoAmI()).toContainEqual({ scheme: "sasl", user: "bob" });
     await zk.create("/bobs", { acl: [{ perms: 31, id: { scheme: "sasl", id: "bob" } }] });
-    await using stranger = await connect(server.address);
-    await expect(stranger.get("/bobs")).rejects.toMatchObject({ code: "NOAUTH" });
+    await using outsider = await connect(server.address);
+    await expect(outsider.get("/bobs")).rejects.toMatchObject({ code: "NOAUTH" });
     const suspended = zk.when("suspended");
     await server.stop();
     await suspended;

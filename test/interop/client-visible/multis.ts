@@ -19,7 +19,7 @@ import {
 import { type Scenario, scenario } from "../support/scenario.ts";
 
 /** Each alone on the stage: the versions of Apache differ in the zxids that these spend. */
-const REFUSED_MULTIS = [
+const REJECTED_MULTIS = [
   multi(create("/t/n1f99", { flags: 99 })),
   multi(create("/t/ok"), create("/t/n1f99", { flags: 99 })),
   multi(create("/t/n21f99", { op: 21, flags: 99, ttl: 1000n })),
@@ -35,7 +35,7 @@ const REFUSED_MULTIS = [
 
 /** multi and multiRead: which parts they take, and what each is answered (client-protocol 3.3). */
 export const MULTIS: readonly Scenario[] = [
-  ...REFUSED_MULTIS.map((refused) =>
+  ...REJECTED_MULTIS.map((refused) =>
     scenario(`refused: ${refused.label}`, async (t) => {
       const a = await t.connect("a");
       await a.call(refused);

@@ -163,8 +163,8 @@ defineDifferentialSuite("scheme key", { config: KEY_PROVIDER }, [
         else await b.untilClosed();
       }
     }
-    const stranger = await t.connect("stranger");
-    await stranger.call(getData("/t/own"));
+    const outsider = await t.connect("stranger");
+    await outsider.call(getData("/t/own"));
     await a.call(remove("/key"));
   }),
 ]);

@@ -19,12 +19,12 @@ function file(name: string, text: string): string {
   return join(directory, name);
 }
 
-const authority = new TestCa();
-const trust = file("trust.pem", authority.pem);
-const alice = file("alice.pem", authority.issue("alice", { use: "client", hosts: [] }));
+const issuer = new TestCa();
+const trust = file("trust.pem", issuer.pem);
+const alice = file("alice.pem", issuer.issue("alice", { use: "client", hosts: [] }));
 const SERVER = {
   serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
-  "ssl.keyStore.location": file("server.pem", authority.issue("server")),
+  "ssl.keyStore.location": file("server.pem", issuer.issue("server")),
   "ssl.trustStore.location": trust,
 };
 
@@ -103,7 +103,7 @@ describe("over TLS, real clients see the same on our server and on Apache 3.8", 
 });
 
 describe("an expired certificate is named when the other side is Apache's", () => {
-  const { pem } = badKeyStores(authority).expired;
+  const { pem } = badKeyStores(issuer).expired;
   const expired = file("expired.pem", pem);
 
   test.each([
@@ -124,7 +124,7 @@ describe("an expired certificate is named when the other side is Apache's", () =
     const server = await startSubject("apache-3.9", { config: { ...SERVER, secureClientPort } });
     onTestFinished(() => server.dispose());
     await using zk = connectLazily(`127.0.0.1:${secureClientPort}`, {
-      tls: { ca: authority.pem, key: pem, cert: pem },
+      tls: { ca: issuer.pem, key: pem, cert: pem },
     });
     const failure = await until(
       "a refusal",

@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { COMMON_CONFIG, SUBJECT } from "../support/suite.ts";
-import { type CliAnswer, type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
+import { type CliResult, type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 import { CLI_SCRIPTS } from "./zk-cli-scripts.ts";
 
 const KINDS: readonly SubjectKind[] = [SUBJECT, "apache-3.8"];
 const CONFIG = { ...COMMON_CONFIG, enforceQuota: true };
 
-async function playOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<CliAnswer[]> {
+async function playOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<CliResult[]> {
   const subject = await startSubject(kind, { config: CONFIG });
   const cli = await ZkCli.start(subject.address);
   try {
-    const answers: CliAnswer[] = [];
+    const answers: CliResult[] = [];
     for (const step of steps) answers.push(await cli.type(step));
     await cli.quit();
     return answers;

@@ -25,7 +25,7 @@ async function writeUntilTheEnd(port: number, path: string): Promise<number> {
   let acknowledged = 0;
   try {
     for (;;) {
-      const replies = await session.askAll(
+      const replies = await session.sendAll(
         Array.from({ length: DEPTH }, () => setData(path, "x".repeat(100))),
       );
       acknowledged += replies.filter((reply) => reply.err === 0).length;

@@ -48,7 +48,7 @@ async function changesAndErrors(s: WireSession, home: string): Promise<void> {
     request(16, "reconfig", Buffer.alloc(20, 0xff)),
     request(1, "cut short", Buffer.from([0, 0])),
   ];
-  for (const reply of await s.askAll(refused)) {
+  for (const reply of await s.sendAll(refused)) {
     if (reply.err === 0) throw new Error("a request that must be refused passed");
   }
 }
@@ -92,7 +92,7 @@ async function manyWrites(s: WireSession, home: string): Promise<void> {
       ? remove(`${home}/many/n${i}`)
       : setAcl(`${home}/many/n${i}`, [acl(31, "world", "anyone"), acl(1, "ip", `10.0.${i % 7}.1`)]),
   ]).flat();
-  for (const reply of await s.askAll(requests)) {
+  for (const reply of await s.sendAll(requests)) {
     if (reply.err !== 0) throw new Error(`a pipelined write failed: ${reply.err}`);
   }
 }
@@ -127,10 +127,10 @@ export async function writeEverything(port: number, home: string): Promise<Sessi
 
 /** What a later server does with what an earlier one left: changes, deletes, and ends the session that was open. */
 export async function changeEarlier(port: number, home: string, key: SessionKey): Promise<void> {
-  const heir = await WireSession.open(port, LONG_SESSION_MS, key);
-  await heir.must(setData(`${home}/alive`, "seen by the next server"));
-  await heir.ask(closeSession);
-  heir.drop();
+  const successor = await WireSession.open(port, LONG_SESSION_MS, key);
+  await successor.must(setData(`${home}/alive`, "seen by the next server"));
+  await successor.ask(closeSession);
+  successor.drop();
   const s = await WireSession.open(port);
   await s.must(setData(`${home}/plain`, "by the next server", 1));
   await s.must(remove(`${home}/container/child`));

@@ -114,14 +114,14 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
       memberAt({ host: "127.0.0.1", port, adminUrl: undefined }, {}),
     );
     const servers = await observeServers(members, async () => 1);
-    const isTold = new Map<string, boolean>();
+    const isReported = new Map<string, boolean>();
     const get = (numbers: Record<string, number>, name: string) => {
-      isTold.set(name, (isTold.get(name) ?? true) && name in numbers);
+      isReported.set(name, (isReported.get(name) ?? true) && name in numbers);
       return numbers[name];
     };
     examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
-    expect(isTold.size).toBeGreaterThan(20);
-    expect([...isTold.keys()].filter((name) => !isTold.get(name))).toEqual([]);
+    expect(isReported.size).toBeGreaterThan(20);
+    expect([...isReported.keys()].filter((name) => !isReported.get(name))).toEqual([]);
   });
 
   it("gets a plan with the leader last", async () => {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
@@ -47,7 +47,7 @@ describe.each(APACHE_KINDS)("%s, ahead of a leader of ours", (apache) => {
     await client.create("/next");
     await ensemble.kill(3);
     await ensemble.startMembers(3);
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
     await client.sync("/");
     expect(await client.exists("/uncommitted")).toBeNull();
     expect(await client.exists("/next")).not.toBeNull();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { APACHE_KINDS } from "../support/suite.ts";
 
 /** Uses the bulk calls through `member`, and returns how many txns the recursive delete took. */
@@ -21,14 +21,14 @@ describe.each(APACHE_KINDS)("bulk operations in an ensemble with %s", (apache) =
   it("are logged as txns that it follows and recovers, and are not sent to it as the leader", async () => {
     await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", apache, "menagerie"] }, 3);
     expect(await exercise(ensemble.member(1), "/under-ours")).toBe(1);
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
     await ensemble.kill(1, 2, 3);
     // With equal logs the higher id wins, so Apache leads with what it has recovered.
     await ensemble.startMembers(1, 2);
     expect((await ensemble.leader()).sid).toBe(2);
     expect(await exercise(ensemble.member(1), "/under-apache")).toBeGreaterThan(1);
     await ensemble.startMembers(3);
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
     expect(ensemble.member(2).log()).not.toMatch(/digests are not matching|First digest mismatch/i);
   });
 });

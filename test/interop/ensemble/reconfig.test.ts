@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
@@ -65,7 +65,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     });
     expect(voting.members.map(({ role }) => role)).toEqual(Array(4).fill("participant"));
     await standsAs(ensemble, 4, "follower");
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
     expect(await configTexts(ensemble)).toEqual(new Set([voting.text]));
 
     // All go over to a new leader, so the answer may be lost with the connection.
@@ -79,7 +79,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     await direct.create("/after", { data: "y" });
     expect(await idsOf(direct)).toEqual(["1 participant", "2 participant", "4 participant"]);
     expect((await configTexts(ensemble)).size).toBe(1);
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
 
     await direct.reconfig({ leaving: ["1"] });
     await ensemble.kill(1);
@@ -90,7 +90,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     await using last = await connect(ensemble.member(4).address);
     expect(await idsOf(last)).toEqual(["2 participant", "4 participant"]);
     expect(await last.exists("/after")).not.toBeNull();
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
   });
 
   it("a leader that was removed follows without a vote, and gets it back", async () => {
@@ -112,7 +112,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     await using direct = await connect(next.address);
     await direct.create("/without", { data: "x" });
     await standsAs(ensemble, 3, "follower");
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
 
     const { members } = await direct.reconfig({ joining: removed.serverLine("participant") });
     expect(members.map(({ id, role }) => `${id} ${role}`)).toContain("3 participant");
@@ -122,7 +122,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     await direct.create("/with", { data: "y" });
     await ensemble.awaitServing([next.sid, 3]);
     await ensemble.startMembers(other);
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
     expect((await configTexts(ensemble)).size).toBe(1);
   });
 });

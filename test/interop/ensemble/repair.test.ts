@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import { QuorumSecrets, SASL_REQUIRED } from "../../support/ensemble/quorum-secrets.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
@@ -98,7 +98,7 @@ it("a member never lacks a txn for which an Apache leader counts its earlier ACK
   await ensemble.heal();
   await second.answer;
   expect(fileWith(member, "snapshot.", VALUES[1]!)).toBeDefined();
-  expect(await treeComplaints(ensemble)).toEqual([]);
+  expect(await treeErrors(ensemble)).toEqual([]);
 });
 
 describe("damaged members, as real processes", () => {
@@ -116,7 +116,7 @@ describe("damaged members, as real processes", () => {
     await ensemble.startMembers(1, 2, 3);
     for (const member of ensemble.members)
       await expectRepaired(member, "the data of this server is repaired");
-    expect(await treeComplaints(ensemble)).toEqual([]);
+    expect(await treeErrors(ensemble)).toEqual([]);
   });
 
   it.each(APACHE_KINDS)(
@@ -152,7 +152,7 @@ describe("damaged members, as real processes", () => {
       expect((await ensemble.leader()).sid).toBe(3);
       await expectRepaired(member, "it has taken the leader's data");
       await ensemble.replaceKind(1, apache);
-      expect(await treeComplaints(ensemble)).toEqual([]);
+      expect(await treeErrors(ensemble)).toEqual([]);
     },
   );
 });

@@ -14,10 +14,11 @@ export async function syncModeOf(learner: Member, start: () => Promise<void>): P
   const before = learner.log().length;
   await start();
   let last: SyncMode | undefined;
-  const said = learner.log().slice(before);
-  for (const line of said.split("\n")) {
+  const output = learner.log().slice(before);
+  for (const line of output.split("\n")) {
     for (const [mode, words] of WORDS) if (words.test(line)) last = mode;
   }
-  if (last === undefined) throw new Error(`server ${learner.sid} says nothing of a synchronisation\n${said}`);
+  if (last === undefined)
+    throw new Error(`server ${learner.sid} says nothing of a synchronisation\n${output}`);
   return last;
 }

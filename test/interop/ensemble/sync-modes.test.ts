@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { EnsembleProcesses, type Member } from "../../support/ensemble/ensemble.ts";
-import { treeComplaints } from "../../support/ensemble/ensemble-verdict.ts";
+import { treeErrors } from "../../support/ensemble/ensemble-verdict.ts";
 import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
@@ -67,12 +67,12 @@ async function leaveUncommitted(ensemble: EnsembleProcesses): Promise<void> {
  * An Apache that was killed over a snapshot may count other digests when it reads its own files (seen of its servers
  * only, with equal trees): there its tree is held to account, of ours the count as well.
  */
-async function complaintsAfterKill(ensemble: EnsembleProcesses): Promise<string[]> {
+async function errorsAfterKill(ensemble: EnsembleProcesses): Promise<string[]> {
   const ofApache = ensemble.members
     .filter(({ kind }) => kind !== SUBJECT)
     .map(({ sid }) => new RegExp(`^server ${sid} saw \\d+ other digests$`));
-  const complaints = await treeComplaints(ensemble);
-  return complaints.filter((line) => !ofApache.some((count) => count.test(line)));
+  const problems = await treeErrors(ensemble);
+  return problems.filter((line) => !ofApache.some((count) => count.test(line)));
 }
 
 describe.each(DIRECTIONS)(
@@ -101,7 +101,7 @@ describe.each(DIRECTIONS)(
       await ensemble.kill(3);
       await write(leader, MANY);
       expect(await syncModeOf(learner, joins), "a server that missed too much").toBe("SNAP");
-      expect(await treeComplaints(ensemble)).toEqual([]);
+      expect(await treeErrors(ensemble)).toEqual([]);
 
       await ensemble.stop(1, 2, 3);
       await ensemble.startAll(3);
@@ -112,7 +112,7 @@ describe.each(DIRECTIONS)(
       const back = leader.kind === "menagerie" ? "SNAP" : "TRUNC";
       expect(await syncModeOf(learner, joins), "a server that is ahead").toBe(back);
       await write(learner, 5);
-      expect(await treeComplaints(ensemble)).toEqual([]);
+      expect(await treeErrors(ensemble)).toEqual([]);
       await withClient(learner, async (client) => {
         expect(await client.exists("/committed")).not.toBeNull();
         expect(await client.exists("/uncommitted-1")).toBeNull();
@@ -121,7 +121,7 @@ describe.each(DIRECTIONS)(
       // What was cut away stays away.
       await ensemble.kill(1, 2, 3);
       await ensemble.startAll();
-      expect(await treeComplaints(ensemble)).toEqual([]);
+      expect(await treeErrors(ensemble)).toEqual([]);
       await withClient(learner, async (client) => expect(await client.exists("/uncommitted-1")).toBeNull());
     });
 
@@ -142,18 +142,18 @@ describe.each(DIRECTIONS)(
       const logs = readdirSync(join(leader.dataDir, "version-2")).filter((name) => name.startsWith("log."));
       expect(logs.length).toBeGreaterThan(2);
       expect(await syncModeOf(learner, () => ensemble.startMembers(3))).toBe("DIFF");
-      expect(await treeComplaints(ensemble)).toEqual([]);
+      expect(await treeErrors(ensemble)).toEqual([]);
       await write(learner, 5);
 
       // Its own log goes on behind what it was sent.
       await ensemble.kill(3);
       await ensemble.startMembers(3);
-      expect(await complaintsAfterKill(ensemble)).toEqual([]);
+      expect(await errorsAfterKill(ensemble)).toEqual([]);
 
       // And everybody's does.
       await ensemble.kill(1, 2, 3);
       await ensemble.startAll();
-      expect(await complaintsAfterKill(ensemble)).toEqual([]);
+      expect(await errorsAfterKill(ensemble)).toEqual([]);
     });
   },
 );

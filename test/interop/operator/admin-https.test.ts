@@ -11,16 +11,16 @@ import { freePort, type SubjectKind, startSubject } from "../../support/servers/
 import { until } from "../../support/until.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-const authority = new TestCa();
-const operator = (name: string) => authority.issue(name, { use: "client", hosts: [] });
+const issuer = new TestCa();
+const operator = (name: string) => issuer.issue(name, { use: "client", hosts: [] });
 
 async function start(kind: SubjectKind, keys: Record<string, string | boolean>) {
   const directory = mkdtempSync(join(tmpdir(), "admin-https-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const config = { ...keys, "admin.enableServer": true, "admin.serverAddress": "127.0.0.1" };
   for (const [store, pem] of Object.entries({
-    keyStore: authority.issue("server"),
-    trustStore: authority.pem,
+    keyStore: issuer.issue("server"),
+    trustStore: issuer.pem,
   })) {
     const file = join(directory, `${store}.pem`);
     writeFileSync(file, pem);
@@ -32,7 +32,7 @@ async function start(kind: SubjectKind, keys: Record<string, string | boolean>) 
   onTestFinished(() => subject.dispose());
   const https = async (command: string, pem?: string) => {
     const options = {
-      ca: authority.pem,
+      ca: issuer.pem,
       key: pem,
       cert: pem,
       headers: { Authorization: "x509" },

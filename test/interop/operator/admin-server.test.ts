@@ -3,7 +3,7 @@ import { COMMAND_NAMES } from "../../../src/admin/http/command-table.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
 import { freePort, type Subject, type SubjectKind, startSubject } from "../../support/servers/apache.ts";
 import { Actor } from "../support/actor.ts";
-import { type AdminAnswer, getCommand, shape } from "../support/admin-answers.ts";
+import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
 import { RawConnection } from "../support/raw-connection.ts";
 import { create, exists, getData } from "../support/requests.ts";
 import { SUBJECT } from "../support/suite.ts";
@@ -39,7 +39,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
     await Promise.all(subjects.map((subject) => subject.dispose()));
   });
 
-  async function both(path: string): Promise<readonly [AdminAnswer, AdminAnswer]> {
+  async function both(path: string): Promise<readonly [AdminReply, AdminReply]> {
     const answers = await Promise.all(ports.map((port) => getCommand(port, path)));
     return [answers[0]!, answers[1]!];
   }

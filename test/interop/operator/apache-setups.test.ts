@@ -17,9 +17,9 @@ const SASL_CONFIG = {
   "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 };
 
-const oldAuthority = buildCa("Authority");
-const newAuthority = buildCa("Authority");
-const expiredAuthority = buildCa("Expired Authority", { days: EXPIRED });
+const oldCa = buildCa("Authority");
+const newCa = buildCa("Authority");
+const expiredCa = buildCa("Expired Authority", { days: EXPIRED });
 const expiredSelfSigned = build("self-signed", { days: EXPIRED });
 
 let directory: string;
@@ -27,9 +27,9 @@ const path = (name: string) => join(directory, name);
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "apache-setups-"));
-  const trusted = [oldAuthority, newAuthority, expiredAuthority, expiredSelfSigned];
+  const trusted = [oldCa, newCa, expiredCa, expiredSelfSigned];
   writeFileSync(path("trust.pem"), trusted.map(({ pem }) => pem).join(""));
-  writeFileSync(path("server.pem"), build("localhost", { issuer: oldAuthority }).store);
+  writeFileSync(path("server.pem"), build("localhost", { issuer: oldCa }).store);
   const users = USERS.map((user) => `"user_${user}"="${PASSWORD}"`).join(" ");
   writeFileSync(
     path("jaas.conf"),
@@ -65,7 +65,7 @@ function isAdmitted(port: number, client?: Built): Promise<boolean> {
       port,
       servername: "localhost",
       minVersion: "TLSv1.3",
-      ca: oldAuthority.pem,
+      ca: oldCa.pem,
       ...identity,
     });
     let answer = "";
@@ -113,20 +113,20 @@ describe.each<SubjectKind>(["menagerie", "apache-3.9"])("set-ups that work on Ap
     const admitsClientOf = (issuer: Built) => isAdmitted(securePort, build("client", { issuer }));
 
     it("detects the store types and requires a client certificate", async () => {
-      expect(await admitsClientOf(oldAuthority)).toBe(true);
+      expect(await admitsClientOf(oldCa)).toBe(true);
       expect(await isAdmitted(securePort)).toBe(false);
     });
 
     it("admits clients of both trusted authorities with the same name, but not of a third", async () => {
-      expect(await admitsClientOf(oldAuthority)).toBe(true);
-      expect(await admitsClientOf(newAuthority)).toBe(true);
+      expect(await admitsClientOf(oldCa)).toBe(true);
+      expect(await admitsClientOf(newCa)).toBe(true);
       expect(await admitsClientOf(buildCa("Authority"))).toBe(false);
     });
 
     it("ignores the expiry of a trust anchor, but not of a certificate that it issued", async () => {
-      expect(await admitsClientOf(expiredAuthority)).toBe(true);
+      expect(await admitsClientOf(expiredCa)).toBe(true);
       expect(await isAdmitted(securePort, expiredSelfSigned)).toBe(true);
-      const expiredClient = build("client", { issuer: expiredAuthority, days: EXPIRED });
+      const expiredClient = build("client", { issuer: expiredCa, days: EXPIRED });
       expect(await isAdmitted(securePort, expiredClient)).toBe(false);
     });
 

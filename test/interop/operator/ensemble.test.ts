@@ -3,7 +3,7 @@ import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
 import { EnsembleProcesses, type Member, type Standing } from "../../support/ensemble/ensemble.ts";
 import { freePort, type SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
-import { type AdminAnswer, getCommand, shape } from "../support/admin-answers.ts";
+import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts";
 import { keysOf } from "../support/four-letter-mask.ts";
 import { SUBJECT } from "../support/suite.ts";
 
@@ -51,7 +51,7 @@ class Observed {
     throw new Error(`there is no ${standing}`);
   }
 
-  admin(member: Member, path: string): Promise<AdminAnswer> {
+  admin(member: Member, path: string): Promise<AdminReply> {
     return getCommand(this.#adminPorts[member.sid - 1]!, path);
   }
 }

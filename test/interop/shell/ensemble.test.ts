@@ -6,7 +6,7 @@ import { ADVICE } from "../../support/clients/zk-cli-transcript.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { REPOSITORY } from "../support/peers.ts";
 import { COMMON_CONFIG } from "../support/suite.ts";
-import { type CliAnswer, type CliStep, ZkCli } from "../support/zk-cli.ts";
+import { type CliResult, type CliStep, ZkCli } from "../support/zk-cli.ts";
 
 /**
  * What only an ensemble answers: members, reconfig, read-only mode. Apache's servers, under Apache's shell and ours.
@@ -61,11 +61,11 @@ async function playOn(
   steps: readonly CliStep[],
   options: readonly string[],
   command?: readonly string[],
-): Promise<CliAnswer[]> {
+): Promise<CliResult[]> {
   const inverse = new Map([...names].map(([port, name]) => [name, port]));
   const cli = await ZkCli.start(subject.address, options, command);
   try {
-    const answers: CliAnswer[] = [];
+    const answers: CliResult[] = [];
     for (const step of steps) {
       const [typed, events] = typeof step === "string" ? [step, 0] : step;
       const line = typed.replace(/[A-Z]{6,}/g, (name) => inverse.get(name) ?? name);

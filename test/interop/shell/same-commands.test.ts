@@ -8,7 +8,7 @@ import { CLI_SCRIPTS } from "../clients/zk-cli-scripts.ts";
 import { REPOSITORY } from "../support/peers.ts";
 import { COMMON_CONFIG } from "../support/suite.ts";
 import {
-  type CliAnswer,
+  type CliResult,
   type CliStep,
   maskCli,
   type OneShot,
@@ -48,10 +48,10 @@ async function playOn(
   server: Server,
   steps: readonly CliStep[],
   command?: readonly string[],
-): Promise<CliAnswer[]> {
+): Promise<CliResult[]> {
   const cli = await ZkCli.start(server.address, [], command);
   try {
-    const answers: CliAnswer[] = [];
+    const answers: CliResult[] = [];
     for (const step of steps) {
       const replaced = typeof step === "string" ? (REPLACED[step] ?? step) : step;
       answers.push(comparable(await cli.type(replaced)));
@@ -68,7 +68,7 @@ function withoutAdvice(printed: readonly string[]): string[] {
 }
 
 /** The two streams come together in any order, and 3.8 prints no zxid of an event. */
-function comparable({ line, printed, events }: CliAnswer): CliAnswer {
+function comparable({ line, printed, events }: CliResult): CliResult {
   return {
     line,
     printed: withoutAdvice(printed)

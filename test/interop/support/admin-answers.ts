@@ -1,12 +1,12 @@
 /** What an AdminServer has answered. */
-export interface AdminAnswer {
+export interface AdminReply {
   readonly status: number;
   readonly contentType: string | null;
   readonly body: unknown;
 }
 
 /** `path` below `/commands`. */
-export async function getCommand(port: number, path: string): Promise<AdminAnswer> {
+export async function getCommand(port: number, path: string): Promise<AdminReply> {
   const response = await fetch(`http://127.0.0.1:${port}/commands${path}`);
   const contentType = response.headers.get("content-type")?.split(";")[0] ?? null;
   const text = await response.text();

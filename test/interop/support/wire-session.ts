@@ -41,12 +41,12 @@ export class WireSession {
 
   /** Sends a request and returns its reply; notifications in between are passed over. */
   async ask(request: WireRequest): Promise<WireReply> {
-    const replies = await this.askAll([request]);
+    const replies = await this.sendAll([request]);
     return replies[0]!;
   }
 
   /** Sends all requests at once and returns their replies in order. */
-  async askAll(requests: readonly WireRequest[]): Promise<WireReply[]> {
+  async sendAll(requests: readonly WireRequest[]): Promise<WireReply[]> {
     const frames = requests.map((request, i) =>
       frame(
         new Packer()

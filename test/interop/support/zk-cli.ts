@@ -6,7 +6,7 @@ import { peers } from "./peers.ts";
 /** One line typed into zkCli, and how many watch events are expected because of it. */
 export type CliStep = string | readonly [line: string, events: number];
 
-export interface CliAnswer {
+export interface CliResult {
   readonly line: string;
   /** Everything printed, without the watcher blocks and what is of this run only. */
   readonly printed: readonly string[];
@@ -82,7 +82,7 @@ export class ZkCli {
   }
 
   /** Types a line and waits until it has been carried out and its events have come. */
-  async type(step: CliStep): Promise<CliAnswer> {
+  async type(step: CliStep): Promise<CliResult> {
     const [line, events] = typeof step === "string" ? [step, 0] : step;
     // Commands run one after the other: what `printwatches` prints ends what the line before it printed.
     const markers = line.trim() === "printwatches" ? 2 : 1;

@@ -26,11 +26,11 @@ const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
 const THROUGH_PROXY = { via: "1.1 proxy" };
 const NEW = { path: "/new", data: "", acl: ["world:anyone:cdrwa"] };
 const WAIT_MS = 30_000;
-const authority = new TestCa();
+const issuer = new TestCa();
 
 const FILES = new Map([
-  ["/key.pem", Buffer.from(authority.issue("server"))],
-  ["/ca.pem", Buffer.from(authority.pem)],
+  ["/key.pem", Buffer.from(issuer.issue("server"))],
+  ["/ca.pem", Buffer.from(issuer.pem)],
   [
     "/passwords",
     Buffer.from(`ann:zk-sasl-md5:${createHash("md5").update("ann:zk-sasl-md5:ann-s3cr3t").digest("hex")}`),
@@ -225,8 +225,8 @@ describe("signing in", () => {
       "admin.needClientAuth": "true",
     });
     const tlsOf = (name: string) => {
-      const pem = authority.issue(name, { hosts: [], use: "client" });
-      return { ca: authority.pem, key: pem, cert: pem };
+      const pem = issuer.issue(name, { hosts: [], use: "client" });
+      return { ca: issuer.pem, key: pem, cert: pem };
     };
     await expect(api.call("znode", { path: "/" })).rejects.toThrow("NOTADMITTED");
     const ann = new ApiCaller(port, {}, tlsOf("ann"));
@@ -343,11 +343,11 @@ describe("menagerie dashboard", () => {
       [{ port: "http" }, "from 0 to 65535"],
       [{ clientConfiguration: "missing.properties" }, "cannot be read"],
     ] as const) {
-      const said: string[] = [];
+      const messages: string[] = [];
       const options = { port: "0", address: "127.0.0.1", admin: "none", allowHost: [], ...wrong };
-      const output = { out() {}, err: (text: string) => void said.push(text) };
+      const output = { out() {}, err: (text: string) => void messages.push(text) };
       expect(await dashboardCommand(`127.0.0.1:${server.clientPort}`, options, output)).toBe(2);
-      expect(said.join()).toContain(reason);
+      expect(messages.join()).toContain(reason);
     }
   });
 });

@@ -320,14 +320,14 @@ describe("access", () => {
     ["need", "with a certificate"],
     ["none", "over TLS"],
   ])("needs TLS where clients do (clientAuth=%s)", async (clientAuth, text) => {
-    const authority = new TestCa("Test");
+    const ca = new TestCa("Test");
     const { api } = await start(
       {
         secureClientPort: "0",
         secureClientPortAddress: "127.0.0.1",
         "ssl.clientAuth": clientAuth,
-        "ssl.keyStore.location": saved(authority.issue("server"), "key.pem"),
-        "ssl.trustStore.location": saved(authority.pem, "trust.pem"),
+        "ssl.keyStore.location": saved(ca.issue("server"), "key.pem"),
+        "ssl.trustStore.location": saved(ca.pem, "trust.pem"),
         dataDir: dirname(saved("", "empty")),
       },
       { disk: createNodeDisk() },

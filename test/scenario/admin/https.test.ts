@@ -12,8 +12,8 @@ import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";
 import { AS_ROOT, localClient, startWithAdmin } from "../../support/servers/admin-server.ts";
 import { until } from "../../support/until.ts";
 
-const authority = new TestCa();
-const ann = authority.issue("ann", { hosts: [], use: "client" });
+const issuer = new TestCa();
+const ann = issuer.issue("ann", { hosts: [], use: "client" });
 const stores = (prefix: string) => ({
   [`${prefix}keyStore.location`]: "/key.pem",
   [`${prefix}trustStore.location`]: "/ca.pem",
@@ -24,14 +24,14 @@ const SNAPSHOT = "/commands/snapshot?streaming=false";
 
 async function start(entries: Record<string, string>, sid?: number) {
   const disk = new VirtualDisk({ rng: createPrng(1) });
-  disk.put("/key.pem", Buffer.from(authority.issue("server")));
-  disk.put("/ca.pem", Buffer.from(authority.pem));
+  disk.put("/key.pem", Buffer.from(issuer.issue("server")));
+  disk.put("/ca.pem", Buffer.from(issuer.pem));
   const warnings: string[] = [];
   const log = { ...SILENT_LOG, warn: (_fields: object, message: string) => void warnings.push(message) };
   const network = new MemoryNetwork(nodeTimer).at("zk1");
   const fixture = await startWithAdmin({ ...stores("ssl.quorum."), ...entries }, { disk, log, network }, sid);
   const https = async (path: string, pem?: string, headers = {}) => {
-    const options = { ca: authority.pem, key: pem, cert: pem, headers, agent: false };
+    const options = { ca: issuer.pem, key: pem, cert: pem, headers, agent: false };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       get(`https://127.0.0.1:${fixture.server.adminPort}${path}`, options, resolve).on("error", reject);
     });
@@ -57,7 +57,7 @@ describe("HTTPS", () => {
 
   test("admin.needClientAuth refuses missing and bad certificates, and logs why", async () => {
     const { https, warnings } = await start(MUTUAL);
-    const bad = badKeyStores(authority);
+    const bad = badKeyStores(issuer);
     await expect(https("/commands/ruok")).rejects.toThrow();
     for (const { pem, words } of [bad.expired, bad["clock off"], bad["unknown authority"]]) {
       await expect(https("/commands/ruok", pem)).rejects.toThrow();
@@ -131,7 +131,7 @@ describe("authorisation", () => {
     await (await localClient(visits[0]!)).setAcl("/", CREATOR_ACL);
     const headers = { Authorization: "x509" };
     expect((await https(SNAPSHOT, ann, headers)).status).toBe(200);
-    expect((await https(SNAPSHOT, authority.issue("bob"), headers)).status).toBe(403);
+    expect((await https(SNAPSHOT, issuer.issue("bob"), headers)).status).toBe(403);
   });
 
   test("a server that requires certificates gives no data to a caller without one, unless it is told to", async () => {

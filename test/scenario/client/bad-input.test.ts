@@ -90,14 +90,14 @@ describe("what cannot work is refused with a reason", () => {
   });
 
   it("a server that never answers", async () => {
-    let isAsked = false;
+    let isRequested = false;
     const address = await strange((socket) => {
       socket.once("data", () => {
-        isAsked = true;
+        isRequested = true;
       });
     });
     const options = { sessionTimeoutMs: 1000, connectDeadlineMs: 1300 };
-    const error = await failing(address, options, () => isAsked);
+    const error = await failing(address, options, () => isRequested);
     expect(error).toMatchObject({ kind: "timeout" });
     expect(error.message).toMatch(/gave up waiting for the answer to the handshake/);
   });
@@ -307,12 +307,12 @@ describe("what cannot work is refused with a reason", () => {
         stdio: ["pipe", "pipe", "inherit"],
       });
       child.stdin.end(outputFiles[0]!.text);
-      let said = "";
+      let output = "";
       child.stdout.on("data", (bytes) => {
-        said += bytes;
+        output += bytes;
       });
       const [exitCode] = await once(child, "close");
-      expect([exitCode, said]).toEqual([0, "closed\n"]);
+      expect([exitCode, output]).toEqual([0, "closed\n"]);
     });
   });
 });

@@ -89,11 +89,11 @@ describe("handshake", () => {
     expect(thief.session).toMatchObject({ timeOut: 0, sessionId: Int64.ZERO });
     expect(await thief.closed).toBe("end");
     expect((await client.ping()).err).toBe(0);
-    const stranger = await WireClient.connect(port, {
+    const outsider = await WireClient.connect(port, {
       sessionId: new Int64(7, 7),
       passwd: new Uint8Array(16),
     });
-    expect(stranger.session.timeOut).toBe(0);
+    expect(outsider.session.timeOut).toBe(0);
   });
 
   it("closes on a client that has seen more than the server has", async () => {

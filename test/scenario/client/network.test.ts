@@ -46,11 +46,11 @@ describe("addresses", () => {
     servers[1]!.listen(port, "127.0.0.2");
     await once(servers[1]!, "listening");
     let address = "127.0.0.1";
-    const asked: string[] = [];
+    const requested: string[] = [];
     const attempt = () =>
       new Promise<void>((resolve) => {
         const lookup = (host: string, _options: unknown, done: (...args: never[]) => void): void => {
-          asked.push(host);
+          requested.push(host);
           (done as (error: null, found: { address: string; family: number }[]) => void)(null, [
             { address, family: 4 },
           ]);
@@ -62,7 +62,7 @@ describe("addresses", () => {
     address = "127.0.0.2";
     await attempt();
     expect(accepted).toEqual([1, 1]);
-    expect(asked).toEqual(["zk.test", "zk.test"]);
+    expect(requested).toEqual(["zk.test", "zk.test"]);
     for (const server of servers) server.close();
   });
 

@@ -72,8 +72,8 @@ describe("zkServer-initialize.sh", () => {
     const file = checkout.path("none.cfg");
     expect((await initialize("--configfile", file)).stdout).toBe(`Unable to find config file at ${file}\n`);
     checkout.write("conf/zoo.cfg", "clientPort=1\n");
-    const told = await initialize();
-    expect([told.code, told.stdout]).toEqual([
+    const reported = await initialize();
+    expect([reported.code, reported.stdout]).toEqual([
       1,
       `Unable to determine dataDir from ${checkout.root}/bin/../conf/zoo.cfg\n`,
     ]);

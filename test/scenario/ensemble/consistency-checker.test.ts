@@ -293,8 +293,8 @@ describe("the checker of histories", () => {
         e.reads[place] = { ...last, stat: { ...last.stat, mzxid: 1 as Stat["mzxid"] } };
       },
     ],
-  ])("notices when %s", (_, complaint, tamper) => {
-    expect(judge(tamper).join("\n")).toMatch(complaint);
+  ])("notices when %s", (_, problem, tamper) => {
+    expect(judge(tamper).join("\n")).toMatch(problem);
   });
 });
 

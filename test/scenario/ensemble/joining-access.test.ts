@@ -109,12 +109,12 @@ it("keeps a server without a credential out until an operator adds and promotes 
 
 it("joins an ensemble that accepts only TLS and SASL", async () => {
   const { start, file } = stage();
-  const authority = new TestCa();
+  const ca = new TestCa();
   const secret = createHash("md5").update("member:zk-sasl-md5:s3cr3t").digest("hex");
   const bases = [await ports(), await ports()];
   const closed = {
-    "ssl.keyStore.location": file("key.pem", authority.issue("server")),
-    "ssl.trustStore.location": file("ca.pem", authority.pem),
+    "ssl.keyStore.location": file("key.pem", ca.issue("server")),
+    "ssl.trustStore.location": file("ca.pem", ca.pem),
     "sasl.passwordFile": file("users", `member:zk-sasl-md5:${secret}\n`),
     sessionRequireClientSASLAuth: "true",
     superUser: "member",

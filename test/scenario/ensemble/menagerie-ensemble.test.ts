@@ -125,10 +125,10 @@ describe("menagerie ensemble", () => {
     [["3", "--dir", ""], "--data-dir is empty: name a directory"],
     [["3", "--dir", "bin/zkServer.sh"], "the ensemble cannot be kept in bin/zkServer.sh: ENOTDIR"],
     [["3", "--base-port", "70000"], '--base-port is "70000": it must be 1 to'],
-  ])("refuses %j", async (words, told) => {
+  ])("refuses %j", async (words, reported) => {
     const ensemble = new Ensemble(...words);
     expect(await ensemble.exited).toEqual([2, null]);
-    expect(ensemble.output).toContain(told);
+    expect(ensemble.output).toContain(reported);
     expect(existsSync(checkout.path("data-ensemble"))).toBe(false);
   });
 

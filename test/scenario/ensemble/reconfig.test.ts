@@ -112,7 +112,7 @@ it("the leader is taken out, another one goes on, and it comes back", async () =
 /** A real disk on which no configuration file can be written, as when it is mounted into a container. */
 function withFixedConfiguration(code: string): Disk {
   const disk = createNodeDisk();
-  const refuse = (operation: string, path: string): void => {
+  const reject = (operation: string, path: string): void => {
     if (path.includes("zoo.cfg")) throw new DiskError(code, operation, path);
   };
   return new Proxy(disk, {
@@ -120,7 +120,7 @@ function withFixedConfiguration(code: string): Disk {
       const method = target[name].bind(target) as (...args: string[]) => unknown;
       if (name !== "create" && name !== "rename") return method;
       return async (...args: string[]) => {
-        refuse(name, args[name === "rename" ? 1 : 0]!);
+        reject(name, args[name === "rename" ? 1 : 0]!);
         return await method(...args);
       };
     },
@@ -146,9 +146,9 @@ it.each(["EACCES", "EROFS", "EBUSY"])(
     await reader.sync("/");
     expect((await reader.children("/")).children).toContain("after-3");
     const { log } = ensemble.member(fixed);
-    const told = log.messages("warn").filter((message) => message.includes("zoo.cfg"));
-    expect(told).toHaveLength(1);
-    expect(told[0]).toMatch(/^reconfigs cannot be kept in .*zoo\.cfg: .*\. The server goes on/);
+    const reported = log.messages("warn").filter((message) => message.includes("zoo.cfg"));
+    expect(reported).toHaveLength(1);
+    expect(reported[0]).toMatch(/^reconfigs cannot be kept in .*zoo\.cfg: .*\. The server goes on/);
     expect(file(fixed, "zoo.cfg")).toBe(kept);
     await ensemble.stop(fixed);
     await ensemble.start(fixed);

@@ -28,7 +28,7 @@ async function client(...ids: number[]) {
 }
 
 /** What a server complains of, but for the machine that it runs on being slow. */
-function complaints(id: number): string[] {
+function problems(id: number): string[] {
   const { log } = ensemble.member(id);
   const isOfMachine = (message: string): boolean => /^this process did not run:/.test(message);
   return [...log.messages("warn"), ...log.messages("error")].filter((message) => !isOfMachine(message));
@@ -122,9 +122,9 @@ describe("three servers", () => {
     await (await client(...ensemble.ids)).create("/a");
     const unopened = (what: string): string => `the ${what} cannot be opened, trying again every second`;
     await ensemble.until("the quorum port that is not open is named", () =>
-      complaints(leader).some((line) => line.startsWith(unopened("quorum port"))),
+      problems(leader).some((line) => line.startsWith(unopened("quorum port"))),
     );
-    for (const id of ensemble.ids) expect(complaints(id).join()).toContain(unopened("election port"));
+    for (const id of ensemble.ids) expect(problems(id).join()).toContain(unopened("election port"));
   });
 
   it("bring a wiped one back with a snapshot, which is on its disk then", async () => {
@@ -138,7 +138,7 @@ describe("three servers", () => {
     await ensemble.start(1);
     await ensemble.untilServing();
     expect(ensemble.server(1).view.nodeCount()).toBe(ensemble.server(2).view.nodeCount());
-    expect(complaints(1)).toEqual([]);
+    expect(problems(1)).toEqual([]);
     const reader = await client(1);
     await reader.sync("/");
     expect((await reader.children("/")).children).toHaveLength(31);
@@ -179,11 +179,11 @@ describe("three servers", () => {
     isStopped = true;
     await writing;
     // Every txn tells the digest that the tree must have.
-    expect(complaints(1)).toEqual([]);
+    expect(problems(1)).toEqual([]);
     await ensemble.stop(1);
     await ensemble.start(1);
     await ensemble.untilServing();
-    expect(complaints(1)).toEqual([]);
+    expect(problems(1)).toEqual([]);
   });
 
   it("lose one whose disk breaks: it ends with one line, and the others go on", async () => {

@@ -16,13 +16,13 @@ import { until } from "../../support/until.ts";
 
 /** Every access setting against every way to the data: all of them must give the same answer. */
 
-const authority = new TestCa();
-const CERTIFICATE = authority.issue("ann", { hosts: [], use: "client" });
+const issuer = new TestCa();
+const CERTIFICATE = issuer.issue("ann", { hosts: [], use: "client" });
 const hash = (algorithm: string, text: string) => createHash(algorithm).update(text);
 const digestOf = (user: string) => `${user}:${hash("sha1", `${user}:pw`).digest("base64")}`;
 const FILES = new Map([
-  ["/key.pem", Buffer.from(authority.issue("server"))],
-  ["/ca.pem", Buffer.from(authority.pem)],
+  ["/key.pem", Buffer.from(issuer.issue("server"))],
+  ["/ca.pem", Buffer.from(issuer.pem)],
   ["/passwords", Buffer.from(`ann:zk-sasl-md5:${hash("md5", "ann:zk-sasl-md5:pw").digest("hex")}`)],
 ]);
 const BASE = {
@@ -134,7 +134,7 @@ async function start(settings: Record<string, string>) {
     const port = (tls === undefined ? server.clientPort : null) ?? server.secureClientPort;
     const client = connectLazily(`127.0.0.1:${port}`, {
       ...(tls && {
-        tls: { ca: authority.pem, ...(tls === "certificate" && { keyStore: Buffer.from(CERTIFICATE) }) },
+        tls: { ca: issuer.pem, ...(tls === "certificate" && { keyStore: Buffer.from(CERTIFICATE) }) },
       }),
       ...(login?.[0] === "digest" && { auth: [{ scheme: "digest", auth: `${login[1]}:pw` }] }),
       ...(login?.[0] === "sasl" && { sasl: { mechanism: "DIGEST-MD5", username: login[1], password: "pw" } }),
@@ -160,7 +160,7 @@ type Fixture = Awaited<ReturnType<typeof start>>;
 
 function tlsOptions({ tls }: Caller) {
   return {
-    ...(tls && { ca: authority.pem }),
+    ...(tls && { ca: issuer.pem }),
     ...(tls === "certificate" && { key: CERTIFICATE, cert: CERTIFICATE }),
   };
 }

@@ -59,12 +59,12 @@ afterAll(async () => {
   secrets.dispose();
 });
 
-const UNKNOWN_AUTHORITY = ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"];
+const UNKNOWN_CA = ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"];
 /** All that a stranger may receive: nothing, a TLS alert, or the reason why its certificate was refused. */
 const REJECTIONS = [
   "",
   "\x15\x03\x03\0\x02\x02F",
-  ...UNKNOWN_AUTHORITY.map((code) => rejectionNote(code).toString("latin1")),
+  ...UNKNOWN_CA.map((code) => rejectionNote(code).toString("latin1")),
 ];
 
 interface Endpoint {

@@ -108,9 +108,9 @@ describe("the secure port", () => {
     const text = Object.entries(entries).map((entry) => entry.join("=").replaceAll("\\", "/"));
     const environment = scriptEnvironment(parseCall(["status", write("zoo", text.join("\n"))]), {});
     const run = async () => {
-      const said: string[] = [];
-      const say = (line: string) => void said.push(line);
-      return `${await status({ environment, output: { out: say, err: say } })} ${said.join("")}`;
+      const messages: string[] = [];
+      const say = (line: string) => void messages.push(line);
+      return `${await status({ environment, output: { out: say, err: say } })} ${messages.join("")}`;
     };
     expect(await run()).toMatch(/^0 .*Client SSL: true.\nMode: standalone\n$/s);
     vi.stubEnv("CLIENT_JVMFLAGS", `-Dzookeeper.ssl.trustStore.location=${paths["ssl.trustStore.location"]}`);

@@ -154,10 +154,10 @@ test.each([
   [["server", "zoo.cfg", "--address", "::1"], 2, "set clientPortAddress in it"],
   [["server", "status"], 1, "zoo.cfg: no such file"],
   [["nonsense"], 1, "unknown command 'nonsense'"],
-])("menagerie %j ends with %i", async (words, code, told) => {
+])("menagerie %j ends with %i", async (words, code, reported) => {
   const outcome = await checkout.run(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...words]);
   expect(outcome.code).toBe(code);
-  expect(outcome.stderr).toContain(told);
+  expect(outcome.stderr).toContain(reported);
 });
 
 test("--version names both versions", async () => {

@@ -182,8 +182,8 @@ describe("start", () => {
 
   test("refuses without data when creating it is forbidden", async () => {
     const { code, stdout } = await zkServerWith({ ZOO_DATADIR_AUTOCREATE_DISABLE: "1" }, "start");
-    const told = `ZooKeeper data directory is missing at ${checkout.path("data")} fix the path or run initialize\n`;
-    expect([code, stdout]).toEqual([1, told]);
+    const reported = `ZooKeeper data directory is missing at ${checkout.path("data")} fix the path or run initialize\n`;
+    expect([code, stdout]).toEqual([1, reported]);
     mkdirSync(checkout.path("data/version-2"), { recursive: true });
     expect((await zkServerWith({ ZOO_DATADIR_AUTOCREATE_DISABLE: "1" }, "start")).code).toBe(0);
   });
@@ -280,8 +280,8 @@ describe("environment", () => {
     checkout.write("conf/java.env", 'SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist=ruok -Xmx512m"\n');
     expect((await zkServer("start")).code).toBe(0);
     expect(await askFourLetterWord("127.0.0.1", port, "ruok", 5000)).toBe("imok");
-    const told = "these JVM flags mean nothing to this server and are ignored: -Xmx512m";
-    await untilLogged("log2", told);
+    const reported = "these JVM flags mean nothing to this server and are ignored: -Xmx512m";
+    await untilLogged("log2", reported);
   });
 
   test("the file wins over JVMFLAGS, JVMFLAGS win over SERVER_JVMFLAGS", async () => {
@@ -398,7 +398,7 @@ describe("start-foreground", () => {
       "TLS",
       "secureClientPort=2281: a TLS port needs a key. Add a line ssl.keyStore.location",
     ],
-  ])("a configuration that is %s ends with exit code 2", async (_what, text, told) => {
+  ])("a configuration that is %s ends with exit code 2", async (_what, text, reported) => {
     const base = `dataDir=${checkout.path("data")}\nclientPort=${port}\n`;
     const members = [1, 2, 3].map((id) => `server.${id}=h${id}:2888:3888\n`).join("");
     checkout.write("data/myid", "1\n");
@@ -410,7 +410,7 @@ describe("start-foreground", () => {
     const { code, stderr } = await zkServer("start-foreground");
     expect(code).toBe(2);
     expect(stderr).toContain("\nInvalid config, exiting abnormally\n");
-    expect(stderr).toContain(told);
+    expect(stderr).toContain(reported);
     expect(existsSync(checkout.path("data/version-2"))).toBe(false);
   });
 

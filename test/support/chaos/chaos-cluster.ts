@@ -180,7 +180,7 @@ export class ChaosCluster {
   happen(): boolean {
     const things: Thing[] = this.running.flatMap((node) => this.#disks.things(node));
     things.push(...this.#network.arrivals());
-    if (this.#soon.length > 0) things.push(() => this.#tellSoon());
+    if (this.#soon.length > 0) things.push(() => this.#reportSoon());
     things.push(...this.#network.calls());
     if (things.length === 0) return false;
     this.pick(things)();
@@ -222,7 +222,7 @@ export class ChaosCluster {
     });
   }
 
-  #tellSoon(): void {
+  #reportSoon(): void {
     const { process, input } = this.#soon.shift()!;
     const node = this.running.find((each) => each.process === process);
     if (node !== undefined) this.#step(node, input);

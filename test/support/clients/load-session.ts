@@ -96,7 +96,7 @@ export class LoadSession {
     if (choice < 70) return this.#increment();
     if (choice < 84) return this.#delete();
     if (choice < 91) return this.#multi();
-    if (choice < 94) return this.#refusedMulti();
+    if (choice < 94) return this.#rejectedMulti();
     return this.#read(`${this.#home}/state`);
   }
 
@@ -172,7 +172,7 @@ export class LoadSession {
     });
   }
 
-  #refusedMulti(): Promise<void> {
+  #rejectedMulti(): Promise<void> {
     const path = (id: number): string => `${this.#home}/r${id}`;
     const state = `${this.#home}/state`;
     const actions = (id: number): Action[] => [

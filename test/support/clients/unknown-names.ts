@@ -8,9 +8,9 @@ export class UnknownNames implements Disposable {
   readonly #lookup: MockInstance;
 
   constructor() {
-    const refuse = (name: string, _options: object, done: (error: Error) => void): void =>
+    const reject = (name: string, _options: object, done: (error: Error) => void): void =>
       done(Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), { code: "ENOTFOUND" }));
-    this.#lookup = vi.spyOn(dns, "lookup").mockImplementation(refuse as never);
+    this.#lookup = vi.spyOn(dns, "lookup").mockImplementation(reject as never);
   }
 
   [Symbol.dispose](): void {

@@ -61,7 +61,7 @@ function expectRejection(error: unknown, name: string, what: string): void {
 export async function refuses(
   args: readonly Argument[],
   call: Call,
-  asked: readonly string[],
+  requested: readonly string[],
 ): Promise<void> {
   const right = args.map((argument) => argument.right);
   for (const [i, { name, takes, fields }] of args.entries()) {
@@ -85,7 +85,7 @@ export async function refuses(
       expectRejection(error, `"${misspelt}"`, misspelt);
     }
   }
-  expect(asked).toEqual([]);
+  expect(requested).toEqual([]);
 }
 
 /** Names of all methods, those of the classes above included. */

@@ -1,16 +1,16 @@
 import {
   acknowledgement,
   describeWrite,
-  type HistoryIndex,
   isCreate,
   type LoadNode,
   mayHaveHappened,
+  type OperationIndex,
   pathOf,
 } from "./operation-index.ts";
 import type { WriteRecord } from "./operation-log.ts";
 
 /** What was created and acknowledged is there unless it was deleted, and what was deleted and acknowledged is not. */
-export function* createdZnodes({ writes, tree, deletes, zxids }: HistoryIndex): Generator<string> {
+export function* createdZnodes({ writes, tree, deletes, zxids }: OperationIndex): Generator<string> {
   for (const record of writes) {
     if (acknowledgement(record) === undefined) continue;
     for (const [place, action] of record.actions.entries()) {
@@ -31,7 +31,7 @@ export function* createdZnodes({ writes, tree, deletes, zxids }: HistoryIndex): 
 }
 
 /** What was refused has left nothing. */
-export function* refusedWrites({ writes, tree }: HistoryIndex): Generator<string> {
+export function* refusedWrites({ writes, tree }: OperationIndex): Generator<string> {
   for (const record of writes) {
     if (record.outcome.kind !== "refused") continue;
     for (const [place, action] of record.actions.entries()) {
@@ -45,7 +45,7 @@ export function* refusedWrites({ writes, tree }: HistoryIndex): Generator<string
 }
 
 /** What is there was asked for, there. */
-export function* invented({ nodes, writes }: HistoryIndex): Generator<string> {
+export function* invented({ nodes, writes }: OperationIndex): Generator<string> {
   for (const node of nodes) {
     const record = writes[node.writer];
     if (record === undefined) yield `${node.path} holds the data of write ${node.writer}, which nobody made`;
@@ -75,7 +75,7 @@ function asksFor(record: WriteRecord, { path, stat }: LoadNode): boolean {
 }
 
 /** A multi is there as a whole or not at all. */
-export function* multis({ writes, tree }: HistoryIndex): Generator<string> {
+export function* multis({ writes, tree }: OperationIndex): Generator<string> {
   for (const record of writes) {
     const paths = record.actions.flatMap((action, place) =>
       isCreate(action) ? [pathOf(record, place)!] : [],
@@ -87,7 +87,7 @@ export function* multis({ writes, tree }: HistoryIndex): Generator<string> {
 }
 
 /** No write gets two sequence numbers, no number is given twice, and later creates get higher ones. */
-export function* sequenceNumbers({ writes, nodes, zxids }: HistoryIndex): Generator<string> {
+export function* sequenceNumbers({ writes, nodes, zxids }: OperationIndex): Generator<string> {
   const items = new Map<number, { path: string; zxid: number }>();
   const isSequential = (record: WriteRecord | undefined): boolean =>
     record?.actions[0]?.kind === "createSequential";

@@ -1,14 +1,14 @@
-import { describeWrite, type HistoryIndex } from "./operation-index.ts";
+import { describeWrite, type OperationIndex } from "./operation-index.ts";
 import type { WriteRecord } from "./operation-log.ts";
 
-const known = ({ writes, zxids }: HistoryIndex): { record: WriteRecord; zxid: number }[] =>
+const known = ({ writes, zxids }: OperationIndex): { record: WriteRecord; zxid: number }[] =>
   writes.flatMap((record) => {
     const zxid = zxids.get(record.id);
     return zxid === undefined ? [] : [{ record, zxid }];
   });
 
 /** The writes of a session were executed in the order in which it asked for them. */
-export function* sessionOrder(index: HistoryIndex): Generator<string> {
+export function* sessionOrder(index: OperationIndex): Generator<string> {
   const last = new Map<string, { record: WriteRecord; zxid: number }>();
   for (const each of known(index)) {
     const before = last.get(each.record.session);
@@ -19,7 +19,7 @@ export function* sessionOrder(index: HistoryIndex): Generator<string> {
 }
 
 /** No two writes have one zxid, and what was asked for after another write was acknowledged has a higher one. */
-export function* oneOrder(index: HistoryIndex): Generator<string> {
+export function* oneOrder(index: OperationIndex): Generator<string> {
   const inOrder = known(index).sort((a, b) => a.zxid - b.zxid);
   let latest: WriteRecord | undefined;
   for (const [place, { record, zxid }] of inOrder.entries()) {

@@ -1,16 +1,16 @@
-import { describeWrite, type HistoryIndex, mayHaveHappened } from "./operation-index.ts";
+import { describeWrite, mayHaveHappened, type OperationIndex } from "./operation-index.ts";
 import type { ReadRecord } from "./operation-log.ts";
 
 const describeRead = ({ session, path, writer, stat }: ReadRecord): string =>
   `session ${session} read write ${writer} (version ${stat.version}, 0x${stat.mzxid.toString(16)}) from ${path}`;
 
 /** Reads showed what was written, the same to all, and to no session anything older than it knew. */
-export function* reads(index: HistoryIndex): Generator<string> {
+export function* reads(index: OperationIndex): Generator<string> {
   yield* shownWrites(index);
   yield* neverBackwards(index);
 }
 
-function* shownWrites({ reads, writes, zxids }: HistoryIndex): Generator<string> {
+function* shownWrites({ reads, writes, zxids }: OperationIndex): Generator<string> {
   const writers = new Map<string, ReadRecord>();
   for (const read of reads) {
     const { path, writer, stat } = read;
@@ -29,7 +29,7 @@ function* shownWrites({ reads, writes, zxids }: HistoryIndex): Generator<string>
 }
 
 /** A read that was asked for after a session knew of a zxid of this path shows that or a later one. */
-function* neverBackwards({ reads, writes }: HistoryIndex): Generator<string> {
+function* neverBackwards({ reads, writes }: OperationIndex): Generator<string> {
   const known: { key: string; zxid: number; at: number }[] = [];
   for (const { session, path, stat, completedAt } of reads)
     known.push({ key: `${session} ${path}`, zxid: stat.mzxid, at: completedAt });

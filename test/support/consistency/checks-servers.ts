@@ -2,8 +2,8 @@ import { describeNode, type ServerTree } from "../data/server-tree.ts";
 import {
   acknowledgement,
   describeWrite,
-  type HistoryIndex,
   mayHaveHappened,
+  type OperationIndex,
   pathOf,
 } from "./operation-index.ts";
 
@@ -30,7 +30,7 @@ export function* equalTrees(trees: ReadonlyMap<number, ServerTree>): Generator<s
 
 /** Ephemerals are those of living sessions, all of them, and nobody else's. */
 export function* ephemerals(
-  { writes, tree, nodes, deletes }: HistoryIndex,
+  { writes, tree, nodes, deletes }: OperationIndex,
   livingSessions: ReadonlySet<string>,
 ): Generator<string> {
   for (const { path, stat } of nodes) {

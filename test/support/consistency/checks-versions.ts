@@ -1,4 +1,4 @@
-import { acknowledgement, describeWrite, type HistoryIndex } from "./operation-index.ts";
+import { acknowledgement, describeWrite, type OperationIndex } from "./operation-index.ts";
 import type { WriteRecord } from "./operation-log.ts";
 
 /** A set of a path: what it demanded and, where that is known, what it made. */
@@ -10,11 +10,11 @@ interface SetWrite {
 }
 
 /** Every version of a znode has one writer, in the order of the zxids, and the last one is what the tree shows. */
-export function* chains(index: HistoryIndex): Generator<string> {
+export function* chains(index: OperationIndex): Generator<string> {
   for (const [path, sets] of setsByPath(index)) yield* chain(index, path, sets);
 }
 
-function setsByPath({ writes }: HistoryIndex): Map<string, SetWrite[]> {
+function setsByPath({ writes }: OperationIndex): Map<string, SetWrite[]> {
   const byPath = new Map<string, SetWrite[]>();
   for (const record of writes) {
     for (const [place, action] of record.actions.entries()) {
@@ -29,7 +29,7 @@ function setsByPath({ writes }: HistoryIndex): Map<string, SetWrite[]> {
   return byPath;
 }
 
-function* chain({ tree }: HistoryIndex, path: string, sets: readonly SetWrite[]): Generator<string> {
+function* chain({ tree }: OperationIndex, path: string, sets: readonly SetWrite[]): Generator<string> {
   const node = tree.get(path);
   if (node === undefined) {
     yield `${path} is gone`;

@@ -10,7 +10,7 @@ export interface LoadNode extends TreeNode {
 }
 
 /** A history beside the tree that it ended in. */
-export interface HistoryIndex {
+export interface OperationIndex {
   readonly writes: readonly WriteRecord[];
   readonly reads: readonly ReadRecord[];
   readonly tree: ServerTree;
@@ -40,7 +40,7 @@ export const isCreate = ({ kind }: Action): boolean => kind.startsWith("create")
 export function indexHistory(
   history: Pick<OperationLog, "writes" | "reads">,
   tree: ServerTree,
-): HistoryIndex {
+): OperationIndex {
   const nodes: LoadNode[] = [];
   for (const node of tree.values()) {
     const writer = node.path.startsWith(LOAD_ROOT) ? writerOf(node.data) : undefined;

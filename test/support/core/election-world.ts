@@ -16,7 +16,7 @@ export interface ElectionFaults {
 }
 
 /** What a server of the world has on disk. */
-export interface Holdings {
+export interface StoredHistory {
   readonly lastZxid?: number;
   readonly currentEpoch?: number;
 }
@@ -86,7 +86,7 @@ export class ElectionWorld {
   /** Starts a server, or starts it anew with an empty memory. */
   start(
     sid: number,
-    { lastZxid = 0, currentEpoch = 0 }: Holdings = {},
+    { lastZxid = 0, currentEpoch = 0 }: StoredHistory = {},
     committed = this.membership,
   ): ElectionServer {
     const machine = new FastLeaderElection({

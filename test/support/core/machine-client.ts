@@ -2,7 +2,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { Call } from "../../../src/client/machine/call.ts";
 import { ClientMachine } from "../../../src/client/machine/client-machine.ts";
 import type { ClientMachineOptions } from "../../../src/client/machine/machine-options.ts";
-import type { Delivery, ClientInput, ClientReady } from "../../../src/client/machine/ready.ts";
+import type { ClientInput, ClientReady, Delivery } from "../../../src/client/machine/ready.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { decodeConnectRequest } from "../../../src/protocol/handshake.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";

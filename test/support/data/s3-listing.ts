@@ -1,9 +1,9 @@
-import type { S3Answers, S3Client } from "../../../src/backup/locations/s3-client.ts";
+import type { S3Client, S3Responses } from "../../../src/backup/locations/s3-client.ts";
 import { S3Store } from "../../../src/backup/locations/s3-store.ts";
 import type { StoredPart } from "../../../src/backup/locations/store.ts";
 
 /** A page of a listing, as the official client decodes it. */
-export type Page = S3Answers["listObjectsV2"];
+export type Page = S3Responses["listObjectsV2"];
 
 /** The valid name of a part. */
 export const PART = "00000003-9f2c41d7-00000002-5be0a1c4.zkbackup";

@@ -73,7 +73,7 @@ export interface Scanned {
 }
 
 /** Reads a log file's bytes as the server would, `portion` bytes at a time. */
-export function scanLog(bytes: Uint8Array, portion = 5000, recordBytesMax?: number): Scanned {
+export function scanLog(bytes: Uint8Array, chunk = 5000, recordBytesMax?: number): Scanned {
   // Some tests scan thousands of small logs, and would spend their time allocating the default buffer of 1 MiB.
   const bufferBytes = Math.min(bytes.length + 1024, 1024 * 1024);
   const scanner = new LogScanner({ bufferBytes, ...(recordBytesMax !== undefined && { recordBytesMax }) });
@@ -83,7 +83,7 @@ export function scanLog(bytes: Uint8Array, portion = 5000, recordBytesMax?: numb
       records.push({ ...record, bytes: Buffer.from(record.bytes) });
     }
     if (scanner.end !== undefined) return { records, end: scanner.end };
-    const part = bytes.subarray(at, at + Math.min(portion, scanner.space().length));
+    const part = bytes.subarray(at, at + Math.min(chunk, scanner.space().length));
     scanner.space().set(part);
     at += part.length;
     if (part.length === 0) scanner.finish();

@@ -39,7 +39,7 @@ export async function gatherEvidence(
 }
 
 async function look(ensemble: EnsembleProcesses) {
-  return { trees: await treesOf(ensemble), complaints: await digestComplaints(ensemble) };
+  return { trees: await treesOf(ensemble), complaints: await digestErrors(ensemble) };
 }
 
 async function treesOf(ensemble: EnsembleProcesses): Promise<Map<number, ServerTree>> {
@@ -50,7 +50,7 @@ async function treesOf(ensemble: EnsembleProcesses): Promise<Map<number, ServerT
 }
 
 /** Where the trees and digests of the running servers differ. Nothing may be written meanwhile. */
-export async function treeComplaints(ensemble: EnsembleProcesses): Promise<string[]> {
+export async function treeErrors(ensemble: EnsembleProcesses): Promise<string[]> {
   const { trees, complaints } = await until("every server is read", () => look(ensemble), READ_DEADLINE_MS);
   return [...equalTrees(trees), ...complaints].slice(0, 20);
 }
@@ -62,7 +62,7 @@ function hasOtherOwners(tree: ServerTree, living: ReadonlySet<string>): boolean 
 }
 
 /** The servers' own comparison of digests, and the digests that they remember of equal zxids (`hash`). */
-async function digestComplaints(ensemble: EnsembleProcesses): Promise<string[]> {
+async function digestErrors(ensemble: EnsembleProcesses): Promise<string[]> {
   const complaints: string[] = [];
   const digests = new Map<string, { sid: number; digest: string }>();
   for (const member of ensemble.members.filter(({ isRunning }) => isRunning)) {

@@ -23,7 +23,7 @@ export class Impostor {
   }
 
   /** As {@link say}, but all of it comes before the other side's disk or anybody else does anything. */
-  sayAtOnce(...packets: readonly (readonly [type: number, zxid: number, data?: Uint8Array])[]): this {
+  sendAtOnce(...packets: readonly (readonly [type: number, zxid: number, data?: Uint8Array])[]): this {
     for (const [type, zxid, data = null] of packets)
       this.#deliver({ type, zxid: zxid as Zxid, data, authinfo: null });
     this.#cluster.settle();

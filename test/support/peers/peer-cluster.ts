@@ -217,7 +217,7 @@ export class PeerCluster {
     return this.#disks.slow;
   }
 
-  /** Servers that hear only by {@link tellStored} that their epochs are stored. */
+  /** Servers that hear only by {@link reportStored} that their epochs are stored. */
   get slowEpochs(): Set<number> {
     return this.#disks.slowEpochs;
   }
@@ -229,8 +229,8 @@ export class PeerCluster {
   }
 
   /** Everybody hears what epochs are stored, at once from now on. */
-  tellStored(): void {
-    this.#disks.tellStored();
+  reportStored(): void {
+    this.#disks.reportStored();
     this.settle();
   }
 
@@ -346,7 +346,7 @@ export class PeerCluster {
     for (const ended of ready.endElectionLinks ?? []) this.endedElectionLinks.push({ sid, ...ended });
     for (const dial of ready.dial) this.#network.dial(node, dial);
     for (const link of ready.closeLinks) this.#network.close(node, link);
-    if (ready.asksOracle) this.#askOracle(node);
+    if (ready.usesOracle) this.#queryOracle(node);
     if (ready.listen !== undefined) {
       node.isQuorumOpen = ready.listen.quorum;
       node.isMasterOpen = ready.listen.observerMaster;
@@ -361,7 +361,7 @@ export class PeerCluster {
     });
   }
 
-  #askOracle(node: PeerNode): void {
+  #queryOracle(node: PeerNode): void {
     const { peer } = node;
     const isGranted = this.oracle(node.sid);
     if (isGranted === undefined) return;

@@ -13,7 +13,7 @@ import { emptyStore, type PeerNode, type PeerWorld, packetOf, type ServerStep } 
 export class PeerDisks {
   /** Servers whose disks keep what they were given to themselves until {@link persist}. */
   readonly slow = new Set<number>();
-  /** Servers that hear only by {@link tellStored} that their epochs are stored. */
+  /** Servers that hear only by {@link reportStored} that their epochs are stored. */
   readonly slowEpochs = new Set<number>();
   /** Configurations on the disks of those that have stored one. */
   readonly memberships = new Map<number, Membership>();
@@ -65,9 +65,9 @@ export class PeerDisks {
   }
 
   /** Everybody hears what epochs are stored, at once from now on. */
-  tellStored(): void {
+  reportStored(): void {
     this.slowEpochs.clear();
-    for (const tell of this.#untold.splice(0)) this.#world.later(tell);
+    for (const report of this.#untold.splice(0)) this.#world.later(report);
   }
 
   /** The process is gone, and with it what its disk had not done. */
@@ -108,9 +108,9 @@ export class PeerDisks {
       store[name] = epoch;
     }
     const stored = { accepted: epochs?.accepted, current: epochs?.current };
-    const tell = (): void => this.#world.input(node, { kind: "epochsStored", ...stored });
-    if (this.slowEpochs.has(sid)) this.#untold.push(tell);
-    else this.#world.later(tell);
+    const report = (): void => this.#world.input(node, { kind: "epochsStored", ...stored });
+    if (this.slowEpochs.has(sid)) this.#untold.push(report);
+    else this.#world.later(report);
     return true;
   }
 

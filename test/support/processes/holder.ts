@@ -63,18 +63,19 @@ const recipes: Readonly<Record<string, () => Promise<Held>>> = {
   },
 };
 
-const tell = (what: string, event: Told["event"]): void => void process.send!({ what, event } satisfies Told);
+const report = (what: string, event: Told["event"]): void =>
+  void process.send!({ what, event } satisfies Told);
 
 for (const [what, get] of Object.entries(recipes)) {
   void get().then(({ signal }) => {
-    tell(what, "held");
+    report(what, "held");
     const work = setInterval(() => {
       // As the manual says: before each step.
-      if (!signal.aborted) tell(what, "works");
+      if (!signal.aborted) report(what, "works");
     }, 5);
     const stop = (): void => {
       clearInterval(work);
-      tell(what, "lost");
+      report(what, "lost");
     };
     if (signal.aborted) stop();
     else signal.addEventListener("abort", stop);

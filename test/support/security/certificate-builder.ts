@@ -41,7 +41,7 @@ export const EXPIRED = [-120, -30] as const;
 
 export const EXTENSIONS = {
   authority: extension(19, der.sequence(der.TRUE), der.TRUE),
-  lastAuthority: extension(19, der.sequence(der.TRUE, der.integer(0)), der.TRUE),
+  lastCa: extension(19, der.sequence(der.TRUE, der.integer(0)), der.TRUE),
   serverAuth: extension(37, der.sequence(der.oidValue("1.3.6.1.5.5.7.3.1"))),
   codeSigning: extension(37, der.sequence(der.oidValue("1.3.6.1.5.5.7.3.3"))),
   anyUsage: extension(37, der.sequence(der.oidValue("2.5.29.37.0"))),

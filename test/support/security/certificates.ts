@@ -18,9 +18,9 @@ export interface Subject {
 export class Certificates {
   readonly directory: string = mkdtempSync(join(tmpdir(), "certificates-"));
 
-  constructor(authority = "Test Authority") {
+  constructor(issuer = "Test Authority") {
     this.#openssl(
-      ...["req", "-x509", ...NEW_KEY, "-days", "2", "-subj", `/CN=${authority}`],
+      ...["req", "-x509", ...NEW_KEY, "-days", "2", "-subj", `/CN=${issuer}`],
       ...["-keyout", this.path("ca.key"), "-out", this.path("ca.pem")],
     );
   }

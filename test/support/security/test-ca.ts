@@ -52,15 +52,15 @@ function make(
 }
 
 /** One key store for each way in which a certificate can be bad, with the words that must name the reason. */
-export function badKeyStores(authority: TestCa) {
+export function badKeyStores(ca: TestCa) {
   return {
-    expired: { pem: authority.issue("old", validDays(-3, -1)), words: "has expired" },
-    "clock off": { pem: authority.issue("early", validDays(1, 3)), words: "is not valid yet" },
+    expired: { pem: ca.issue("old", validDays(-3, -1)), words: "has expired" },
+    "clock off": { pem: ca.issue("early", validDays(1, 3)), words: "is not valid yet" },
     "unknown authority": { pem: new TestCa("Other").issue("stranger"), words: "unknown authority" },
     "wrong host": {
-      pem: authority.issue("elsewhere", { hosts: ["192.0.2.1"] }),
+      pem: ca.issue("elsewhere", { hosts: ["192.0.2.1"] }),
       words: "issued for another host",
     },
-    revoked: { pem: authority.issue("stolen"), words: "has been revoked" },
+    revoked: { pem: ca.issue("stolen"), words: "has been revoked" },
   };
 }

@@ -20,7 +20,7 @@ import { MisuseError as PublicMisuseError } from "../../../src/client/index.ts";
 import { aclEntries, sequentialPath, znodeData, znodePath } from "../../../src/protocol/argument-schemas.ts";
 
 /** What is said about a wrong value; "" about a right one. */
-function said(kind: Schema<unknown, "optional">, value: unknown): string {
+function output(kind: Schema<unknown, "optional">, value: unknown): string {
   try {
     kind.check(value, "call", "name");
     return "";
@@ -90,7 +90,7 @@ describe("a wrong argument is named, with what was expected and what came", () =
       "call: name[0].id.id must be a string, not undefined",
     ],
   ])("%#: %s", (kind, value, message) => {
-    expect(said(kind, value)).toBe(message);
+    expect(output(kind, value)).toBe(message);
   });
 
   it.each<[Schema<unknown, "optional">, unknown]>([
@@ -105,7 +105,7 @@ describe("a wrong argument is named, with what was expected and what came", () =
     [aclEntries, [{ perms: 31, id: { scheme: "world", id: "anyone" }, comment: "others may have more" }]],
     [parts({ id: string }), { id: "a", more: 1 }],
   ])("%#: a right one passes", (kind, value) => {
-    expect(said(kind, value)).toBe("");
+    expect(output(kind, value)).toBe("");
   });
 });
 
@@ -161,7 +161,7 @@ it("the error is the class that users catch", () => {
 describe("messages quote what can be read", () => {
   it("a path of two million letters keeps its ends, and the reason behind it", () => {
     const path = `/${"a".repeat(2_000_000)}\0`;
-    const message = said(znodePath, path);
+    const message = output(znodePath, path);
     expect(message.length).toBeLessThan(1000);
     expect(message).toMatch(/^call: name must be a path such as \/name\/name, not "\/aaa.*…\(\d+ more\)….*a/);
     expect(message).toMatch(/: NUL character at offset 2000001$/);

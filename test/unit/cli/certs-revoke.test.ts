@@ -11,9 +11,9 @@ it("menagerie certs revoke shuts out every certificate of a key, for good, and n
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const read = (path: string) => readFileSync(join(dir, path), "utf8");
   const run = (verb: CertsVerb, ...args: string[]) => {
-    const said: string[] = [];
-    const say = (text: string) => void said.push(text);
-    return `${certs(verb, args, { dir }, { out: say, err: say })} ${said.join("")}`;
+    const output: string[] = [];
+    const say = (text: string) => void output.push(text);
+    return `${certs(verb, args, { dir }, { out: say, err: say })} ${output.join("")}`;
   };
   run("init");
   run("client", "alice");

@@ -111,9 +111,9 @@ describe("menagerie certs", () => {
 
   it("tells what to configure, also later and for another place", () => {
     run("init");
-    const said = run("server", ["zk1"]);
-    expect(said).toContain("ssl.keyStore.location=DIR/certs/zk1/keystore.pem\n");
-    expect(run("list", ["zk1"])).toBe(said);
+    const messages = run("server", ["zk1"]);
+    expect(messages).toContain("ssl.keyStore.location=DIR/certs/zk1/keystore.pem\n");
+    expect(run("list", ["zk1"])).toBe(messages);
     expect(run("list", ["zk1"], { at: "/etc/zk/" })).toContain(
       "ssl.keyStore.location=/etc/zk/keystore.pem\n",
     );
@@ -166,17 +166,14 @@ describe("menagerie certs renew", () => {
   it("with the authority renews everybody, and old and new files go together", () => {
     run("init", [], { days: "30" });
     run("client", ["alice"]);
-    const [old, oldAuthority] = [
-      certificateOf("alice"),
-      new X509Certificate(read("alice", "truststore.pem")),
-    ];
+    const [old, oldCa] = [certificateOf("alice"), new X509Certificate(read("alice", "truststore.pem"))];
     // Nobody's certificate is valid longer than the authority's.
-    expect(old.validTo).toBe(oldAuthority.validTo);
+    expect(old.validTo).toBe(oldCa.validTo);
     run("renew", ["authority"], { days: "300" });
     const authority = new X509Certificate(read("alice", "truststore.pem"));
     expect(Date.parse(authority.validTo)).toBe(NOW + 300 * DAY_MS);
     for (const certificate of [old, certificateOf("alice")]) {
-      for (const issuer of [oldAuthority, authority]) {
+      for (const issuer of [oldCa, authority]) {
         expect(certificate.checkIssued(issuer)).toBe(true);
         expect(certificate.verify(issuer.publicKey)).toBe(true);
       }

@@ -18,15 +18,15 @@ function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends
 
 it("a signal closes a server that has started, and is told", () => {
   const { self, ends } = processWith(4711);
-  const told: string[] = [];
+  const reported: string[] = [];
   endOnSignal(
     () => ({ close: async () => void ends.push("close") }),
-    (signal) => told.push(signal),
+    (signal) => reported.push(signal),
     self,
   );
   self.emit("SIGTERM");
   expect(ends).toEqual(["close"]);
-  expect(told).toEqual(["SIGTERM"]);
+  expect(reported).toEqual(["SIGTERM"]);
 });
 
 it("a signal ends a process that is still starting", () => {

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Secret } from "../../../src/base/secret.ts";
-import { askNewPassword } from "../../../src/cli/ask-password.ts";
+import { promptNewPassword } from "../../../src/cli/ask-password.ts";
 import { type PasswdOptions, passwd } from "../../../src/cli/commands/passwd.ts";
 import { hashed } from "../../../src/config/resolve-login.ts";
 
@@ -87,7 +87,7 @@ describe("menagerie passwd", () => {
 describe("a new password", () => {
   const ask = async (input: Readable, keys?: readonly string[]) => {
     let shown = "";
-    const answer = askNewPassword(input, "Password", (text) => {
+    const answer = promptNewPassword(input, "Password", (text) => {
       shown += text;
       const next = /: $/.test(text) ? keys?.[shown.split(": ").length - 2] : undefined;
       if (next !== undefined) (input as PassThrough).write(next);

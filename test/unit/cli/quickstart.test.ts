@@ -5,8 +5,8 @@ test.each([
   [{ port: "abc" }, /^argument: --port=abc: For input string: "abc" .*\n$/],
   [{ adminPort: "70000" }, /^argument: --admin-port=70000: is out of range .*\n$/],
 ])("names the option that is wrong: %j", async (options, message) => {
-  let told = "";
-  const output = { out: () => undefined, err: (text: string) => void (told += text) };
+  let reported = "";
+  const output = { out: () => undefined, err: (text: string) => void (reported += text) };
   const given = {
     quickstart: true,
     data: "/none",
@@ -16,5 +16,5 @@ test.each([
     ...options,
   } as const;
   expect(await server([], given, {}, output)).toBe(2);
-  expect(told).toMatch(message);
+  expect(reported).toMatch(message);
 });

@@ -192,8 +192,8 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
     for (const [at, arg] of args.entries()) {
       for (const [sample, value] of Object.entries(VALUES)) {
         if (arg.takes.includes(sample as Sample)) continue;
-        const said = await rejection(name, right.with(at, value));
-        expect(said, sample).toMatch(
+        const output = await rejection(name, right.with(at, value));
+        expect(output, sample).toMatch(
           new RegExp(`^${name}(: ${arg.name}\\b|: ${Object.keys(arg.fields ?? {}).at(-1)} )`),
         );
       }

@@ -51,7 +51,7 @@ describe("loadConfig", () => {
     const members = "server.1=a:1:2\nserver.2=b:1:2\n";
     const file = write("three.cfg", `dataDir=${directory}/data\ninitLimit=1\nsyncLimit=1\n${members}`);
     expect(loadConfig(file).ensemble.isDistributed).toBe(true);
-    for (const [line, told] of [
+    for (const [line, reported] of [
       ["sslQuorum=true", "TLS between servers needs a key"],
       [
         "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true",
@@ -59,7 +59,7 @@ describe("loadConfig", () => {
       ],
     ] as const) {
       const text = `dataDir=${directory}/data\ninitLimit=1\nsyncLimit=1\n${members}${line}\n`;
-      expect(() => loadConfig(write("more.cfg", text)), line).toThrow(told);
+      expect(() => loadConfig(write("more.cfg", text)), line).toThrow(reported);
     }
   });
 

@@ -62,11 +62,11 @@ describe("who may log in by SASL", () => {
 
   test("is nobody where the files do not say it, and the log says so", () => {
     const provider = { "authProvider.1": SASL };
-    const told = (config: Config): string[] => config.notices.map(({ message }) => message);
+    const reported = (config: Config): string[] => config.notices.map(({ message }) => message);
     const foreign = resolve({ ...AT, ...provider }, { "/jaas.conf": "Client { a.B required; };" });
     expect(foreign.auth.saslLogin).toBeNull();
-    expect(told(foreign).join()).toMatch(/nobody can log in by SASL: \/jaas.conf has no section Server/);
-    expect(told(resolve(provider, {})).join()).toMatch(/there is no JAAS file/);
+    expect(reported(foreign).join()).toMatch(/nobody can log in by SASL: \/jaas.conf has no section Server/);
+    expect(reported(resolve(provider, {})).join()).toMatch(/there is no JAAS file/);
   });
 
   test("is told of modules that nobody can log in with", () => {

@@ -29,7 +29,7 @@ const DYNAMIC = "dynamicConfigFile=/etc/zk/zoo.cfg.dynamic\n";
 /**
  * The circumstances of configuration 1.5 that files and flags can make: lines of zoo.cfg, other files, what is told.
  */
-const REFUSED: readonly (readonly [
+const REJECTED: readonly (readonly [
   circumstance: string,
   lines: string,
   files: Readonly<Record<string, string>>,
@@ -300,11 +300,11 @@ const REFUSED: readonly (readonly [
 const DOING = /: (name|write|remove|where)|Choose|Give |Please update|there is no line/;
 
 describe("configurations that are refused", () => {
-  test.each(REFUSED)("%s", (_circumstance, lines, files, told) => {
+  test.each(REJECTED)("%s", (_circumstance, lines, files, told) => {
     expect(() => resolve(lines, files)).toThrow(told);
   });
 
-  test.each(REFUSED)("%s: the message says where, and what to do", (_circumstance, lines, files) => {
+  test.each(REJECTED)("%s: the message says where, and what to do", (_circumstance, lines, files) => {
     expect(() => resolve(lines, files)).toThrow(
       expect.objectContaining({
         message: expect.stringMatching(/^(\/etc\/zk\/zoo\.cfg|\/data\/myid)/),
@@ -317,7 +317,7 @@ describe("configurations that are refused", () => {
 });
 
 /** What is only told. */
-const TOLD: readonly (readonly [
+const REPORTED: readonly (readonly [
   lines: string,
   files: Readonly<Record<string, string>>,
   level: string,
@@ -435,7 +435,7 @@ const TOLD: readonly (readonly [
 ];
 
 describe("configurations that are taken with a word", () => {
-  test.each(TOLD)("%j", (lines, files, level, told) => {
+  test.each(REPORTED)("%j", (lines, files, level, told) => {
     const notices = resolve(lines, files).notices.map((notice) => [notice.level, notice.message]);
     expect(notices).toEqual([[level, told]]);
   });

@@ -97,7 +97,7 @@ describe("values that are taken", () => {
 });
 
 /** Key, text, and what the operator is told. */
-const REFUSED: readonly (readonly [key: string, text: string, told: string])[] = [
+const REJECTED: readonly (readonly [key: string, text: string, told: string])[] = [
   ["clientPort", "", 'clientPort=: For input string: "" (allowed: 0..65535)'],
   ["clientPort", "0x885", 'clientPort=0x885: For input string: "0x885" (allowed: 0..65535)'],
   ["clientPort", "65536", "clientPort=65536: is out of range (allowed: 0..65535)"],
@@ -139,7 +139,7 @@ const REFUSED: readonly (readonly [key: string, text: string, told: string])[] =
 ];
 
 describe("values that are refused", () => {
-  test.each(REFUSED)("%s=%s", (key, text, told) => {
+  test.each(REJECTED)("%s=%s", (key, text, told) => {
     expect(() => configFromEntries({ dataDir: "/nonexistent", [key]: text })).toThrow(told);
   });
 

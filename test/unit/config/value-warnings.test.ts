@@ -56,8 +56,8 @@ describe("a value that is taken as it is written, with a warning", () => {
       "/data\u00a0",
       'line 1: an invisible character is part of the value: dataDir is "/data\\u00a0". Retype the line',
     ],
-  ])("%j", (line, dataDir, told) => {
-    expect(load(`${line}\n`)).toEqual({ dataDir, notices: [told] });
+  ])("%j", (line, dataDir, reported) => {
+    expect(load(`${line}\n`)).toEqual({ dataDir, notices: [reported] });
   });
 
   test("a password is not shown", () => {
@@ -103,8 +103,8 @@ test("a directory that Apache has made out of letters in UTF-8 is found", () => 
 test("a directory whose letters had to be guessed is named, until it is there", () => {
   const written = join(directory, "données");
   const line = Buffer.from(`dataDir=${written}\n`, "latin1");
-  const told = `line 1: its letters are not saved as UTF-8 and are taken for ${written}. If that is wrong, save the file as UTF-8`;
-  expect(load(line)).toEqual({ dataDir: written, notices: [told] });
+  const reported = `line 1: its letters are not saved as UTF-8 and are taken for ${written}. If that is wrong, save the file as UTF-8`;
+  expect(load(line)).toEqual({ dataDir: written, notices: [reported] });
   mkdirSync(written);
   expect(load(line)).toEqual({ dataDir: written, notices: [] });
 });

@@ -20,7 +20,7 @@ import { directories, expectedBy, idsOf, machineWith, untested } from "./stage.t
 type Entries = Record<string, string | number | boolean | undefined>;
 
 const newDirectory = directories();
-const authority = new TestCa();
+const ca = new TestCa();
 const line = (host: string, port = 2888): string => `${host}:${port}:${port + 1000}`;
 const voters = (count: number): Entries =>
   Object.fromEntries(range(1, count).map((id) => [`server.${id}`, line(`zk${id}`)]));
@@ -46,14 +46,14 @@ class Site {
     return path;
   }
 
-  tls(content: Parameters<TestCa["issue"]>[1] = {}, issuer = authority, prefix = "ssl.quorum"): Entries {
+  tls(content: Parameters<TestCa["issue"]>[1] = {}, issuer = ca, prefix = "ssl.quorum"): Entries {
     return {
       sslQuorum: prefix === "ssl.quorum",
       [`${prefix}.keyStore.location`]: this.write(
         "key.pem",
         issuer.issue("zk1", { hosts: ["zk1"], ...validDays(-1, 90), ...content }),
       ),
-      [`${prefix}.trustStore.location`]: this.write("trust.pem", authority.pem),
+      [`${prefix}.trustStore.location`]: this.write("trust.pem", ca.pem),
     };
   }
 
@@ -181,7 +181,7 @@ const FAULTS: Record<string, Entries | ((site: Site) => Entries | undefined)> = 
   "quorum-tls-optional": (site) => ({ ...site.tls(), portUnification: true }),
   "quorum-peers-unverified": (site) => ({ ...site.tls(), "ssl.quorum.hostnameVerification": false }),
   "tls-protocol-obsolete": (site) => ({ ...site.tls(), "ssl.quorum.enabledProtocols": "TLSv1.1,TLSv1.2" }),
-  "plain-port-beside-tls": (site) => ({ ...site.tls({}, authority, "ssl"), secureClientPort: 2281 }),
+  "plain-port-beside-tls": (site) => ({ ...site.tls({}, ca, "ssl"), secureClientPort: 2281 }),
   "two-voters": { "server.3": undefined },
   "even-voters": voters(4),
   "many-voters": voters(9),

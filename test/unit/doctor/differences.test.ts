@@ -26,7 +26,7 @@ import { directories, keptOutput } from "./stage.ts";
 type Files = Readonly<Record<string, string>>;
 
 const newDirectory = directories();
-const authority = new TestCa();
+const ca = new TestCa();
 const members = (host: string): string =>
   `initLimit=10\nsyncLimit=5\n${[1, 2, 3].map((id) => `server.${id}=${host}${id}:2888:3888\n`).join("")}`;
 const flags = (text: string): Files => ({ "java.env": `SERVER_JVMFLAGS="$SERVER_JVMFLAGS ${text}"\n` });
@@ -37,8 +37,8 @@ const jaas = (module: string, cfg = ""): Files => ({
 });
 const quorumTls = (hosts: string[], cfg = members("zk")): Files => ({
   myid: "1",
-  "key.pem": authority.issue("zk1", { hosts }),
-  "trust.pem": authority.pem,
+  "key.pem": ca.issue("zk1", { hosts }),
+  "trust.pem": ca.pem,
   cfg: `sslQuorum=true\nssl.quorum.keyStore.location=DIR/key.pem\nssl.quorum.trustStore.location=DIR/trust.pem\n${cfg}`,
 });
 const issued = (root: CertificateSpec, own: CertificateSpec = {}, cfg = ""): Files => {

@@ -194,15 +194,15 @@ const REAL: Faults = {
     ),
   "handshakes-failing": async () => {
     const store = join(newDirectory(), "key.pem");
-    const authority = new TestCa();
-    writeFileSync(store, authority.issue("server"));
+    const issuer = new TestCa();
+    writeFileSync(store, issuer.issue("server"));
     const { server, port } = await startInProcessServer({
       secureClientPort: "0",
       secureClientPortAddress: "127.0.0.1",
       "ssl.keyStore.location": store,
     });
     return examine([at(port)], () =>
-      failingClient(port, "unsuccessful_handshake", { tls: { ca: authority.pem } }, server.secureClientPort!),
+      failingClient(port, "unsuccessful_handshake", { tls: { ca: issuer.pem } }, server.secureClientPort!),
     );
   },
   "requests-shed": () =>

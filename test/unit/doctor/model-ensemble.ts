@@ -59,7 +59,7 @@ export class ModelEnsemble {
         probe: this.probe,
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
-        say: () => {},
+        print: () => {},
       },
     ).run();
   }

@@ -174,14 +174,14 @@ test("the shell asks with its own identity, below its chroot", async () => {
     `undo ${mzxid} --yes`,
     "history",
   ];
-  let said = "";
-  const print = (piece: string) => (said += piece);
+  let messages = "";
+  const print = (piece: string) => (messages += piece);
   await runZkCli(
     ["-server", `${address}/root`],
     {},
     { input: Readable.from([lines.join("\n")]), output: { out: print, err: print }, isTerminal: false },
   );
-  expect(said).toMatch(/\nbefore\n.*setData \/k\n.*Add --yes.*Undone with 1 change.*2 - history \/k/s);
+  expect(messages).toMatch(/\nbefore\n.*setData \/k\n.*Add --yes.*Undone with 1 change.*2 - history \/k/s);
   expect(await text("/root/k")).toBe("before");
 });
 

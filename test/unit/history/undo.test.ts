@@ -60,8 +60,8 @@ async function raiseCounter(client: Client, path: string, counter: number): Prom
 
 /** Runs an undo that calls `afterWrite` after each of its txns, and resolves with its output and its error message. */
 async function undoStepwise(words: string, afterWrite: (count: number) => unknown): Promise<string> {
-  let [said, count] = ["", 0];
-  const print = (piece: string) => (said += piece);
+  let [output, count] = ["", 0];
+  const print = (piece: string) => (output += piece);
   const client = new Proxy(zk, {
     get(target, name: "multi") {
       const call = (target[name] as (...args: unknown[]) => Promise<unknown>).bind(target);
@@ -82,7 +82,7 @@ async function undoStepwise(words: string, afterWrite: (count: number) => unknow
     isJson: false,
     signal: new AbortController().signal,
   }).catch((error) => print(error.message));
-  return said;
+  return output;
 }
 
 const interruptAfter = (last: number) => (count: number) => {
@@ -136,8 +136,8 @@ describe("ACLs", () => {
 
     test("no txn reveals data or a name", async () => {
       const { path, words } = await replaced(old, present);
-      const said = await undoStepwise(words, () => expectHidden(path));
-      expect(said).toMatch(new RegExp(`This takes ${txns} txns.*Undone with 4 changes`, "s"));
+      const output = await undoStepwise(words, () => expectHidden(path));
+      expect(output).toMatch(new RegExp(`This takes ${txns} txns.*Undone with 4 changes`, "s"));
       await expectRestored(path);
     });
 
@@ -364,9 +364,9 @@ describe("a deleted tree with a parent that denies CREATE", () => {
     async (entries) => {
       const acl = parseAcl(entries);
       const { path, words } = await deleted(acl);
-      const said = await undoStepwise(words, () => {});
-      expect(said).toContain(`conflict ${path}/r/k: the ACL of its parent does not let you create it`);
-      expect(said).toContain("Nothing was changed, because of 2 conflicts. Add --partial");
+      const output = await undoStepwise(words, () => {});
+      expect(output).toContain(`conflict ${path}/r/k: the ACL of its parent does not let you create it`);
+      expect(output).toContain("Nothing was changed, because of 2 conflicts. Add --partial");
       expect(await zk.exists(path)).toBeNull();
       expect(await undoStepwise(`${words} --partial`, () => {})).toContain("Undone with 4 changes");
       expect(await names(path)).toEqual(["a", "r", "z"]);
@@ -393,16 +393,16 @@ test("a large undo is summarized, runs in batches beside a producer, and continu
   const [old, from] = [await names(path), zk.lastZxid];
   await zk.deleteAll(path);
   const added: string[] = [];
-  const said = await undoStepwise(`--from ${from} ${path}`, async (count) => {
+  const output = await undoStepwise(`--from ${from} ${path}`, async (count) => {
     added.push((await append(path)).slice(path.length + 1));
     interruptAfter(2)(count);
   });
-  expect(said).toMatch(
+  expect(output).toMatch(
     /In all: 4001 create\..*This takes 5 txns.*998 of 4001 changes made.*At least 998 of 4001/s,
   );
-  expect(said.split("\n").length).toBeLessThan(40);
+  expect(output.split("\n").length).toBeLessThan(40);
   expect(await names(path)).toHaveLength(1997 + 2);
-  const [moments] = /--from \S+ --to \S+/.exec(said)!;
+  const [moments] = /--from \S+ --to \S+/.exec(output)!;
   expect((await undo(`${moments} ${path} --yes`)).out).toContain("Undone with 2003 changes");
   expect(await names(path)).toEqual([...old, ...added]);
   expect(await text(`${path}/${old.at(-1)}`)).toBe("x".repeat(500));

@@ -124,28 +124,28 @@ describe("a notification", () => {
   it("that counts for nothing goes to a smaller id that asks twice for a link and stays silent on it", async () => {
     await server(1);
     await server(3);
-    const askForLink = async (): Promise<void> => {
+    const requestLink = async (): Promise<void> => {
       await dial("h3:3888", encodeInitialMessage(1, [{ host: "h1", port: 3888 }], 1));
       await ms(10);
     };
-    await askForLink();
+    await requestLink();
     expect(arrived).toEqual([]);
-    await askForLink();
+    await requestLink();
     expect(arrived).toEqual([`1<3: ${Buffer.from(encodeAbstention(3))}`]);
   });
 
   it("keeps a link with a handshake when a request for one crosses it, unless it stays silent", async () => {
     const one = await server(1);
     await server(3, THREE, { hasHandshake: true });
-    const askForLink = () =>
+    const requestLink = () =>
       dial("h3:3888", encodeInitialMessage(1, [{ host: "h1", port: 3888 }], 1)).then(() => ms(10));
     const dialsBack = () => wires.dials.filter((to) => to === "h1:3888").length;
-    await askForLink();
-    await askForLink();
+    await requestLink();
+    await requestLink();
     expect(dialsBack()).toBe(1);
     await ms(1000);
     expect(dialsBack()).toBe(2);
-    await askForLink();
+    await requestLink();
     one.send(3, text("vote"));
     await ms(2000);
     expect([dialsBack(), arrived.at(-1)]).toEqual([2, "3<1: vote"]);

@@ -28,11 +28,11 @@ function record(zxid: number, bytes = Buffer.from(`txn ${zxid}`)): LogRecord {
 }
 
 /** Hands out portions whose bytes are overwritten when the next one is asked for. */
-async function* portions(records: readonly LogRecord[], size: number): AsyncGenerator<readonly LogRecord[]> {
+async function* chunks(records: readonly LogRecord[], size: number): AsyncGenerator<readonly LogRecord[]> {
   for (let at = 0; at < records.length; at += size) {
-    const portion = records.slice(at, at + size).map((each) => ({ ...each, bytes: Buffer.from(each.bytes) }));
-    yield portion;
-    for (const { bytes } of portion) bytes.fill(0xee);
+    const chunk = records.slice(at, at + size).map((each) => ({ ...each, bytes: Buffer.from(each.bytes) }));
+    yield chunk;
+    for (const { bytes } of chunk) bytes.fill(0xee);
   }
 }
 
@@ -87,7 +87,7 @@ beforeEach(() => {
     fieldBytesMax: 100_000,
     bytesMax: BYTES_MAX,
     readLog: (after, through) =>
-      portions(
+      chunks(
         log.filter(({ zxid }) => zxid > after && zxid <= through),
         3,
       ),
@@ -232,9 +232,9 @@ describe("what comes in", () => {
     const leader = dial();
     leader.handler.received(long);
     expect(leader.isDestroyed).toBe(false);
-    const stranger = accept();
-    stranger.handler.received(long.subarray(0, 16));
-    expect(stranger.isDestroyed).toBe(true);
+    const outsider = accept();
+    outsider.handler.received(long.subarray(0, 16));
+    expect(outsider.isDestroyed).toBe(true);
     expect(lines.join()).toContain("Unreasonable length = 1025 of the data of a packet (limit 1024 bytes)");
   });
 

@@ -104,11 +104,11 @@ it("has port 7000 by default, and no port without the provider", () => {
 });
 
 it("serves HTTPS to scrapers with a trusted certificate only", async () => {
-  const authority = new TestCa();
+  const issuer = new TestCa();
   const folder = temporaryDirectory("metrics");
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "ca.pem"), authority.pem);
-  writeFileSync(join(folder, "key.pem"), authority.issue("server", { hosts: ["127.0.0.1"] }));
+  writeFileSync(join(folder, "ca.pem"), issuer.pem);
+  writeFileSync(join(folder, "key.pem"), issuer.issue("server", { hosts: ["127.0.0.1"] }));
   const secure = {
     ...EXPORTER,
     "metricsProvider.httpsPort": "0",
@@ -121,12 +121,12 @@ it("serves HTTPS to scrapers with a trusted certificate only", async () => {
   });
   const statusWith = (pem?: string) =>
     new Promise((resolve) => {
-      const options = { ca: authority.pem, key: pem, cert: pem, agent: false };
+      const options = { ca: issuer.pem, key: pem, cert: pem, agent: false };
       get(`https://127.0.0.1:${server.secureMetricsPort}/metrics`, options, (answer) =>
         resolve(answer.resume().statusCode),
       ).on("error", () => resolve("refused"));
     });
-  expect(await statusWith(authority.issue("prometheus"))).toBe(200);
+  expect(await statusWith(issuer.issue("prometheus"))).toBe(200);
   expect(await statusWith()).toBe("refused");
   expect(await statusWith(new TestCa("Other").issue("stranger"))).toBe("refused");
 });

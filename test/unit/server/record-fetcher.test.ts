@@ -8,7 +8,7 @@ import {
   type RepairMessage,
   repairMessageIn,
 } from "../../../src/server/ensemble/repair/repair-wire.ts";
-import type { Doubt } from "../../../src/server/ensemble/repair/resume-rule.ts";
+import type { SuspectedLoss } from "../../../src/server/ensemble/repair/resume-rule.ts";
 import type { ServerContext } from "../../../src/server/server-context.ts";
 import { LOG_HEADER_BYTES } from "../../../src/storage/log/log-format.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
@@ -21,7 +21,7 @@ const VOTE = encodeNotification(
 );
 
 /** Server 2 of three, which lacks the txns after 5 and has sent its vote to the others. A tick takes 2 s. */
-function borrowing(doubt?: Doubt) {
+function borrowing(suspectedLoss?: SuspectedLoss) {
   const ports = new ManualPorts();
   const config = {
     files: { serverId: 2 },
@@ -37,7 +37,7 @@ function borrowing(doubt?: Doubt) {
   const repair = {
     isDamaged: true,
     isReady: false,
-    doubt,
+    suspectedLoss,
     extent: { lastZxid: 5, isExact: false },
     committed: 0,
     filling,

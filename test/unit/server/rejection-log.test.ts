@@ -6,11 +6,11 @@ test("a repeated refusal is logged once in a period, and a flood of different on
   const ports = new ManualPorts();
   const warn = vi.spyOn(ports.log, "warn");
   const log = new RejectionLog(ports.log, ports.clock);
-  for (let attempt = 0; attempt < 5; attempt++) log.wasRefused("s2:3888", "wrong password");
+  for (let attempt = 0; attempt < 5; attempt++) log.wasRejected("s2:3888", "wrong password");
   expect(warn).toHaveBeenCalledTimes(1);
   ports.nowMs += 3_600_000;
-  log.wasRefused("s2:3888", "wrong password");
+  log.wasRejected("s2:3888", "wrong password");
   expect(warn).toHaveBeenCalledTimes(2);
-  for (let host = 0; host < 500; host++) log.wasRefused(`host${host}:3888`, "wrong password");
+  for (let host = 0; host < 500; host++) log.wasRejected(`host${host}:3888`, "wrong password");
   expect(warn).toHaveBeenCalledTimes(1 + 256);
 });

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { type Doubt, mayResume, type VoterState } from "../../../src/server/ensemble/repair/resume-rule.ts";
+import {
+  mayResume,
+  type SuspectedLoss,
+  type VoterState,
+} from "../../../src/server/ensemble/repair/resume-rule.ts";
 import { zx } from "../../support/data/storage.ts";
 import { membershipOf } from "../../support/peers/ensemble-defaults.ts";
 
@@ -14,7 +18,7 @@ const STATES = {
   shorter: { kind: "doubtful", lastZxid: zx(3) },
 } satisfies Record<string, VoterState | undefined>;
 
-test.each<[Doubt["kind"], keyof typeof STATES, keyof typeof STATES, string]>([
+test.each<[SuspectedLoss["kind"], keyof typeof STATES, keyof typeof STATES, string]>([
   ["torn", "lagging", "absent", "soon"],
   ["torn", "empty", "absent", "soon"],
   ["torn", "lagging", "damaged", "soon"],
@@ -41,7 +45,7 @@ test.each<[Doubt["kind"], keyof typeof STATES, keyof typeof STATES, string]>([
   for (const [index, name] of [second, third].entries())
     if (STATES[name]) voters.set(index + 2, STATES[name]);
   const view = { committed: membershipOf(3), lastSeen: null };
-  expect(mayResume({ sid: 1, doubt: { kind, lastZxid: zx(5) }, committed: zx(5), view, voters })).toBe(
-    expected,
-  );
+  expect(
+    mayResume({ sid: 1, suspectedLoss: { kind, lastZxid: zx(5) }, committed: zx(5), view, voters }),
+  ).toBe(expected);
 });

@@ -141,18 +141,18 @@ describe("dialing", () => {
   });
 
   it("can be given up", async () => {
-    let told = 0;
+    let reported = 0;
     const cancel = a.network.dial(
       { to: { host: "b", port: 1 }, timeoutMs: 1000 },
       (link) => {
-        told++;
+        reported++;
         return new Side(link);
       },
-      () => told++,
+      () => reported++,
     );
     cancel();
     await world.advance(5000);
-    expect(told).toBe(0);
+    expect(reported).toBe(0);
   });
 
   it("a port is bound once", async () => {

@@ -39,13 +39,13 @@ it("connections are broken when all of them are, though clients are back before"
   listener.opened(first!);
   listener.opened(second!);
 
-  const told: string[] = [];
-  const one = side.dropAll().then(() => told.push("one"));
-  const other = side.dropAll().then(() => told.push("other"));
+  const reported: string[] = [];
+  const one = side.dropAll().then(() => reported.push("one"));
+  const other = side.dropAll().then(() => reported.push("other"));
   listener.closed(first!);
   listener.opened(back!);
   await Promise.resolve();
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   listener.closed(second!);
   await Promise.all([one, other]);
   expect(destroyed).toEqual([0, 1, 0, 1]);

@@ -119,10 +119,10 @@ describe("a test ensemble", () => {
     const client = await zk.connect({ sessionTimeoutMs: 1_000, backoff: { initialMs: 1, maxMs: 1 } });
     const sessions: string[] = [];
     client.on("session", () => void sessions.push(String(client.session!.id)));
-    const said = expect(client.create("/said-meanwhile")).rejects.toMatchObject({ outcome: "unknown" });
+    const output = expect(client.create("/said-meanwhile")).rejects.toMatchObject({ outcome: "unknown" });
     await zk.advanceClock("15m");
     expect(sessions).toEqual([]);
-    await said;
+    await output;
     await client.when("connected");
     expect(sessions).toHaveLength(1);
   });

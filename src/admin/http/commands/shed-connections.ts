@@ -11,13 +11,13 @@ export const shedConnections: AdminCommand = {
     try {
       request = body === "" ? undefined : JSON.parse(body);
     } catch (error) {
-      return refused(`Invalid JSON or failed to read request body: ${(error as Error).message}`);
+      return rejected(`Invalid JSON or failed to read request body: ${(error as Error).message}`);
     }
     if (typeof request !== "object" || request === null || !("percentage" in request)) {
-      return refused("Missing required field: percentage");
+      return rejected("Missing required field: percentage");
     }
     const percentage = integerOf(request.percentage);
-    if (percentage < 0 || percentage > 100) return refused("Percentage must be between 0 and 100");
+    if (percentage < 0 || percentage > 100) return rejected("Percentage must be between 0 and 100");
     const closed = percentage === 0 ? 0 : view.shedConnections(percentage);
     return reply({ connections_shed: closed, percentage_requested: percentage });
   },
@@ -31,6 +31,6 @@ function integerOf(value: unknown): number {
   return typeof value === "number" ? Math.trunc(value) : 0;
 }
 
-function refused(error: string): CommandReply {
+function rejected(error: string): CommandReply {
   return reply({ error }, 400);
 }

@@ -27,7 +27,7 @@ export const create: ShellCommand = {
     const [path = "", data = null, aclText] = args.args;
     const acl = aclText === undefined ? OPEN_ACL : readAcl(aclText, (line) => context.err(line));
     checkPath(path, args.has("s") ? "sequential" : "path");
-    refuseEmptyAcl(acl, context);
+    rejectEmptyAcl(acl, context);
     try {
       const created = await context.client.create(path, {
         data,
@@ -48,7 +48,7 @@ export const create: ShellCommand = {
 };
 
 /** Rejects an empty ACL. This happens before any request is sent, so the messages contain no path. */
-function refuseEmptyAcl(acl: readonly ACL[], context: CommandContext): void {
+function rejectEmptyAcl(acl: readonly ACL[], context: CommandContext): void {
   if (acl.length > 0) return;
   context.err(keeperErrorCode("INVALIDACL"));
   throw new CommandError(errorText("INVALIDACL", "null"), ShellExit.failed, "INVALIDACL");

@@ -30,7 +30,7 @@ export async function removeSubtree(args: ParsedArgs, context: CommandContext): 
   const met = await walk(context.client, root, { signal: context.signal });
   // A session's requests are executed in order, so the batches can be pipelined, deepest paths first.
   const paths = [...met.values()].sort((a, b) => b.depth - a.depth).map(({ path }) => path);
-  const refused: DeleteOp[] = [];
+  const rejected: DeleteOp[] = [];
   const operations = paths.map((path) => op.delete(path));
   const operationsMax = Math.max(1, Number(text));
   const batches = context.client.batches(operations, { operationsMax });
@@ -38,14 +38,14 @@ export async function removeSubtree(args: ParsedArgs, context: CommandContext): 
   let done = 0;
   const remove = async (batch: DeleteOp[]): Promise<void> => {
     context.signal.throwIfAborted();
-    if (!(await removeBatch(context.client, batch))) refused.push(...batch);
+    if (!(await removeBatch(context.client, batch))) rejected.push(...batch);
     done += batch.length;
     bar.update(done, paths.length);
   };
   const inFlight = Math.min(BATCHES_IN_FLIGHT_MAX, Math.ceil(DELETES_IN_FLIGHT / operationsMax));
   await inParallel(batches, remove, inFlight).finally(() => bar.end());
   let failed = 0;
-  for (const operation of refused) if (!(await removeBatch(context.client, [operation]))) failed++;
+  for (const operation of rejected) if (!(await removeBatch(context.client, [operation]))) failed++;
   if (failed > 0) context.err("Failed to delete some node(s) in the subtree!");
   return { path: root, deleted: met.size - failed, failed };
 }

@@ -31,7 +31,7 @@ export const setQuota: ShellCommand = {
     checkPath(path);
     if ((await context.client.exists(path)) === null) throw new CommandError(`${path} does not exist.`);
     if (path === "/") throw new CommandError("Path must not end with / character");
-    await refuseNested(context.client, path);
+    await rejectNested(context.client, path);
     const limits = await write(context, path, change);
     return { path, limits };
   },
@@ -62,7 +62,7 @@ function readLimit(args: ParsedArgs, context: CommandContext): Partial<QuotaNumb
 }
 
 /** Quotas cannot be nested, so this throws if an ancestor or a descendant of `path` already has one. */
-async function refuseNested(client: ShellClient, path: string): Promise<void> {
+async function rejectNested(client: ShellClient, path: string): Promise<void> {
   const child = await quotaBelow(client, path);
   if (child !== undefined) throw new CommandError(`${path} has a child ${child} which has a quota`);
   const parent = await quotaAbove(client, path);

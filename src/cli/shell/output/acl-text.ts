@@ -14,19 +14,19 @@ const BITS: Readonly<Record<string, number>> = {
  * Malformed entries and unknown letters are reported to `complain` and skipped. The result may be empty, which servers
  * reject.
  */
-export function readAcl(text: string, complain: (line: string) => void): ACL[] {
+export function readAcl(text: string, warn: (line: string) => void): ACL[] {
   const acl: ACL[] = [];
   for (const entry of dropTrailingEmpty(text.split(","))) {
     const first = entry.indexOf(":");
     const last = entry.lastIndexOf(":");
     if (first === last) {
-      complain(`${entry} does not have the form scheme:id:perm`);
+      warn(`${entry} does not have the form scheme:id:perm`);
       continue;
     }
     let perms = 0;
     for (const letter of entry.slice(last + 1)) {
       const bit = Object.hasOwn(BITS, letter) ? BITS[letter]! : 0;
-      if (bit === 0) complain(`Unknown perm type: ${letter}`);
+      if (bit === 0) warn(`Unknown perm type: ${letter}`);
       perms |= bit;
     }
     acl.push({ perms, id: { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) } });

@@ -7,5 +7,7 @@ const QUOTED = /^(["'])(.*)\1$/;
  * and are removed. There are no escapes, and an unclosed quote is dropped. A whitespace-only line gives one blank word.
  */
 export function tokenize(line: string): string[] {
-  return Array.from(line.matchAll(WORD), ([, arg = ""]) => (QUOTED.test(arg) ? arg.slice(1, -1) : arg));
+  return Array.from(line.matchAll(WORD), ([, token = ""]) =>
+    QUOTED.test(token) ? token.slice(1, -1) : token,
+  );
 }

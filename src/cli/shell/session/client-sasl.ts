@@ -47,9 +47,9 @@ export function saslFromJaas(
     return { mechanism: "DIGEST-MD5", username: own.username, password: own.password.reveal() };
   if (kerberos !== undefined) return kerberosOptions(kerberos, given);
   const place = `section ${name} of ${file}`;
-  if (foreignModules.length < modules.length) throw refused(`${place}: ${name} needs username and password`);
+  if (foreignModules.length < modules.length) throw rejected(`${place}: ${name} needs username and password`);
   const found = foreignModules[0] ?? "an empty section";
-  throw refused(`${place}: the shell cannot log in with ${found}. Use DigestLoginModule or Krb5LoginModule`);
+  throw rejected(`${place}: the shell cannot log in with ${found}. Use DigestLoginModule or Krb5LoginModule`);
 }
 
 function kerberosOptions(login: KerberosLoginOptions, given: Properties): KerberosOptions {
@@ -66,14 +66,14 @@ function kerberosOptions(login: KerberosLoginOptions, given: Properties): Kerber
   if (fault === undefined) return options;
   const what =
     fault.at === ".serverPrincipal" ? "zookeeper.server.principal" : `the JAAS option ${fault.at.slice(1)}`;
-  throw refused(`${what} ${fault.problem}`);
+  throw rejected(`${what} ${fault.problem}`);
 }
 
 function read(file: string, given: Properties): ReadonlyMap<string, readonly JaasModule[]> {
   try {
     return parseJaas(decodeText(readFileSync(file)), given);
   } catch (error) {
-    if (error instanceof JaasSyntaxError) throw refused(`${file} line ${error.line}: ${error.message}`);
+    if (error instanceof JaasSyntaxError) throw rejected(`${file} line ${error.line}: ${error.message}`);
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     throw new MissingLoginError(
@@ -82,6 +82,6 @@ function read(file: string, given: Properties): ReadonlyMap<string, readonly Jaa
   }
 }
 
-function refused(reason: string): CommandError {
+function rejected(reason: string): CommandError {
   return new CommandError(`${reason}. ${WITHOUT_SASL}`, ShellExit.badConfiguration);
 }

@@ -32,8 +32,8 @@ function negotiation(given: GivenProperties, ignored: (what: string) => void): T
   const list = (name: string) => given.get(SSL + name)?.match(/[^,\s]+/g) ?? [];
   const cipherSuites = list("ciphersuites");
   try {
-    const wishes = { protocol: null, enabledProtocols: list("enabledProtocols"), cipherSuites };
-    const { minVersion, maxVersion } = negotiationOf(wishes, SSL, ignored);
+    const preferences = { protocol: null, enabledProtocols: list("enabledProtocols"), cipherSuites };
+    const { minVersion, maxVersion } = negotiationOf(preferences, SSL, ignored);
     return {
       ...(minVersion === "TLSv1.3" && { minVersion }),
       ...(maxVersion === "TLSv1.2" && { maxVersion }),

@@ -60,11 +60,11 @@ export class GivenProperties {
       else if (isInFile) ignored(`${key} (${place})`);
     }
     if (problems.length > 0) throw new CommandError(problems.join("\n"), ShellExit.badConfiguration);
-    this.#tellUnusedStores(ignored);
+    this.#reportUnusedStores(ignored);
   }
 
   /** Warns if the file names a key store or trust store without enabling TLS, which the user probably expects. */
-  #tellUnusedStores(ignored: (what: string) => void): void {
+  #reportUnusedStores(ignored: (what: string) => void): void {
     if (this.#given.has("zookeeper.client.secure")) return;
     for (const [key, { place, isInFile }] of this.#given)
       if (isInFile && /^zookeeper\.ssl\.\w+Store\.location$/.test(key))

@@ -53,7 +53,7 @@ function collect(context: PrepareContext, top: ChangeRecord, countMax: number): 
   for (const parent of members) {
     if (!authority.allows(parent.acl, Perms.DELETE, ids)) return ErrorCode.NOAUTH;
     const end = members.length + parent.numChildren;
-    if (end > countMax || !budget.affordsRemoval(parent.path)) return ErrorCode.NOTEMPTY;
+    if (end > countMax || !budget.hasRoomForRemoval(parent.path)) return ErrorCode.NOTEMPTY;
     if (parent.numChildren === 0) continue;
     const row = tree.lookup(parent.path);
     for (
@@ -65,7 +65,7 @@ function collect(context: PrepareContext, top: ChangeRecord, countMax: number): 
       if (node !== undefined) members.push(node);
     }
     if (members.length === end) continue;
-    if (pending === undefined && !budget.affordsScan(changes.length)) return ErrorCode.NOTEMPTY;
+    if (pending === undefined && !budget.hasRoomForScan(changes.length)) return ErrorCode.NOTEMPTY;
     pending ??= changes.additionsBelow(top.path);
     for (const node of pending.get(textKeyOf(parent.path)) ?? []) members.push(node);
   }

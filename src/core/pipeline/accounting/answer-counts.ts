@@ -5,7 +5,7 @@ import type { Turn } from "../turn.ts";
 import type { ServerStats } from "./server-stats.ts";
 
 /** Records each reply and its latency in the server's and the connection's statistics. */
-export class AnswerCounts {
+export class ReplyCounts {
   readonly #database: Database;
   readonly #stats: ServerStats;
   readonly #turn: Turn;
@@ -17,14 +17,14 @@ export class AnswerCounts {
   }
 
   /** To be called once per answered request. */
-  answered(request: Request, connection: Connection, isRefused: boolean): void {
+  answered(request: Request, connection: Connection, isRejected: boolean): void {
     const nowMs = this.#turn.elapsedMs;
     const latencyMs = nowMs - request.receivedAtMs;
     const { operation } = request;
-    connection.stats.countAnswer(
+    connection.stats.countReply(
       request.xid,
       this.#database.lastProcessedZxid,
-      isRefused ? OpCode.error : operation.type,
+      isRejected ? OpCode.error : operation.type,
       request.receivedAtMs,
       nowMs,
     );

@@ -17,12 +17,12 @@ const auditedOf = byOpcode(({ audit }) => audit);
 /** Makes the audit log's events of applied txns (operations 4.1). Reads are never audited. */
 export class AuditTrail {
   readonly #isEnabled: boolean;
-  readonly #authority: AclAuthority;
+  readonly #ca: AclAuthority;
   readonly #outbox: Outbox;
 
-  constructor(isEnabled: boolean, authority: AclAuthority, outbox: Outbox) {
+  constructor(isEnabled: boolean, ca: AclAuthority, outbox: Outbox) {
     this.#isEnabled = isEnabled;
-    this.#authority = authority;
+    this.#ca = ca;
     this.#outbox = outbox;
   }
 
@@ -32,8 +32,8 @@ export class AuditTrail {
     if (body.type === OpCode.closeSession) this.#sessionClosed(request, body.paths2Delete ?? []);
     else if (body.type === OpCode.multi && isSuccess) this.#multi(request, body.txns, result.parts ?? []);
     else if (auditedOf(request.operation.type) !== undefined) {
-      const asked = askedOf(request);
-      this.#write(request, request.operation.type, isSuccess, result.path ?? asked.path, asked);
+      const requested = argumentsOf(request);
+      this.#write(request, request.operation.type, isSuccess, result.path ?? requested.path, requested);
     }
   }
 
@@ -46,10 +46,16 @@ export class AuditTrail {
     }
   }
 
-  #write(request: Request, type: number, isSuccess: boolean, znode: string | undefined, asked: Asked): void {
+  #write(
+    request: Request,
+    type: number,
+    isSuccess: boolean,
+    znode: string | undefined,
+    requested: CallArguments,
+  ): void {
     const operation = auditedOf(type);
     if (operation === undefined || request.session === null) return;
-    const names = request.ids.map((id) => this.#authority.userName(id)).filter((name) => name.trim() !== "");
+    const names = request.ids.map((id) => this.#ca.userName(id)).filter((name) => name.trim() !== "");
     this.#outbox.event({
       kind: "audit",
       operation,
@@ -58,8 +64,8 @@ export class AuditTrail {
       user: names.length === 0 ? undefined : names.join(","),
       ip: request.connection?.peerAddress,
       znode,
-      znodeType: operation === "create" ? asked.znodeType : undefined,
-      acl: asked.acl,
+      znodeType: operation === "create" ? requested.znodeType : undefined,
+      acl: requested.acl,
       ...(request.connection?.isSecure && { isEncrypted: true }),
     });
   }
@@ -82,14 +88,14 @@ export class AuditTrail {
 }
 
 /** The audited fields of a request. */
-interface Asked {
+interface CallArguments {
   readonly path?: string | undefined;
   readonly znodeType?: string | undefined;
   readonly acl?: string | undefined;
 }
 
 /** Reads the audited fields. A request that cannot be decoded has none. */
-function askedOf(request: Request): Asked {
+function argumentsOf(request: Request): CallArguments {
   const { type } = request.operation;
   return decoded(request, {}, (reader) => {
     switch (auditedOf(type)) {

@@ -31,7 +31,7 @@ export class ConnectionStats {
     return this.#answered === 0 ? 0 : this.#latencySumMs / this.#answered;
   }
 
-  countAnswer(xid: number, zxid: Zxid, operation: number, receivedAtMs: number, nowMs: number): void {
+  countReply(xid: number, zxid: Zxid, operation: number, receivedAtMs: number, nowMs: number): void {
     // Reserved xids (such as a ping's) are negative and must not overwrite the last ordinary one.
     if (xid >= 0) this.lastCxid = xid;
     this.lastZxid = zxid;

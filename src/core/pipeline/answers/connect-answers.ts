@@ -6,8 +6,8 @@ import type { Connections } from "../connections/connections.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Replies } from "./replies.ts";
 
-/** The dependencies of {@link ConnectAnswers}. */
-export interface ConnectAnswerDeps {
+/** The dependencies of {@link ConnectResponder}. */
+export interface ConnectResponderDeps {
   readonly replies: Replies;
   readonly connections: Connections;
   readonly outbox: Outbox;
@@ -15,10 +15,10 @@ export interface ConnectAnswerDeps {
 }
 
 /** Writes the ConnectResponse that either gives a connection its session or refuses it. */
-export class ConnectAnswers {
-  readonly #parts: ConnectAnswerDeps;
+export class ConnectResponder {
+  readonly #parts: ConnectResponderDeps;
 
-  constructor(parts: ConnectAnswerDeps) {
+  constructor(parts: ConnectResponderDeps) {
     this.#parts = parts;
   }
 

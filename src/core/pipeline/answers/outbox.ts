@@ -39,14 +39,14 @@ export class Outbox {
   /** The large outputs of this turn, each with its size after its latest read, and their sum. */
   readonly #large = new Map<Connection, number>();
   #largeBytes = 0;
-  #refused: LentOutput[] = [];
+  #rejected: BorrowedOutput[] = [];
   #events: MachineEvent[] = [];
   readonly #writers: JuteWriter[] = [];
   #keptBytes = 0;
   /** Defined while output is withheld: the events that report the effects of txns which may not be committed. */
   #withheldEvents: MachineEvent[] | undefined;
   /** The outputs of this turn from before {@link withhold}, by connection. */
-  readonly #completed = new Map<ConnectionId, LentOutput>();
+  readonly #completed = new Map<ConnectionId, BorrowedOutput>();
 
   /** The bytes of this turn's outputs that reads have brought to {@link OUTPUT_BYTES_LARGE} or more. */
   get largeBytes(): number {
@@ -85,9 +85,9 @@ export class Outbox {
 
   /** Keeps all further output from the clients, until {@link release} or {@link discard}. */
   withhold(): void {
-    this.#refused = this.#outputs(this.#connections);
+    this.#rejected = this.#outputs(this.#connections);
     this.#connections = [];
-    for (const output of this.#refused) this.#completed.set(output.connection, output);
+    for (const output of this.#rejected) this.#completed.set(output.connection, output);
     this.#withheldEvents = [];
   }
 
@@ -112,7 +112,7 @@ export class Outbox {
 
   /** Asks the host to close a connection that no server machine is handling. */
   refuse(connection: ConnectionId): void {
-    this.#refused.push({ connection, bytes: EMPTY, isClosing: true, writer: null });
+    this.#rejected.push({ connection, bytes: EMPTY, isClosing: true, writer: null });
   }
 
   append(entry: LogEntry): void {
@@ -167,7 +167,7 @@ export class Outbox {
     return {
       append: append.length > 0 ? append : NONE,
       mustSync: append.length > 0,
-      output: connections.length > 0 || this.#refused.length > 0 ? this.#outputs(connections) : NONE,
+      output: connections.length > 0 || this.#rejected.length > 0 ? this.#outputs(connections) : NONE,
       pauseReading,
       resumeReading,
       reportTaken: isAnyWaiting ? this.#takeWaiting() : NONE,
@@ -201,11 +201,11 @@ export class Outbox {
 
   /** Returns an output's buffer to the pool once the host has sent it. Unreturned buffers are garbage-collected. */
   reuse(output: ConnectionOutput): void {
-    const lent = output as LentOutput;
-    const { writer } = lent;
+    const borrowed = output as BorrowedOutput;
+    const { writer } = borrowed;
     // The host may also have sent an output of its own making.
     if (!writer) return;
-    lent.writer = null;
+    borrowed.writer = null;
     if (this.#keptBytes + writer.capacity > BYTES_KEPT_MAX || this.#writers.length >= WRITERS_KEPT_MAX)
       return;
     this.#keptBytes += writer.capacity;
@@ -213,9 +213,9 @@ export class Outbox {
     this.#writers.push(writer);
   }
 
-  #outputs(connections: readonly Connection[]): LentOutput[] {
-    const outputs = this.#refused;
-    this.#refused = [];
+  #outputs(connections: readonly Connection[]): BorrowedOutput[] {
+    const outputs = this.#rejected;
+    this.#rejected = [];
     for (const connection of connections) {
       const writer = connection.output;
       connection.output = null;
@@ -227,7 +227,7 @@ export class Outbox {
 }
 
 /** An output together with the pooled writer that backs its bytes. `writer` is null once it has been returned. */
-interface LentOutput extends ConnectionOutput {
+interface BorrowedOutput extends ConnectionOutput {
   writer: JuteWriter | null;
   isClosing: boolean;
 }

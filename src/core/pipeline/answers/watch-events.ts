@@ -20,7 +20,7 @@ import { type Replies, writeNotification } from "./replies.ts";
 export class WatchEvents implements ChangeSink {
   readonly watches: WatchManager;
   readonly #tree: DataTree;
-  readonly #authority: AclAuthority;
+  readonly #ca: AclAuthority;
   readonly #connections: ReadonlyMap<ConnectionId, Connection>;
   readonly #replies: Replies;
   readonly #stats: ServerStats;
@@ -33,14 +33,14 @@ export class WatchEvents implements ChangeSink {
 
   constructor(
     tree: DataTree,
-    authority: AclAuthority,
+    ca: AclAuthority,
     connections: ReadonlyMap<ConnectionId, Connection>,
     replies: Replies,
     stats: ServerStats,
     watches?: WatchManager,
   ) {
     this.#tree = tree;
-    this.#authority = authority;
+    this.#ca = ca;
     this.#connections = connections;
     this.#replies = replies;
     this.#stats = stats;
@@ -95,7 +95,7 @@ export class WatchEvents implements ChangeSink {
     if (connection === undefined) return;
     if (aclId !== OPEN_ACL_ID) {
       const acl = this.#tree.aclById(aclId);
-      if (!this.#authority.allows(acl, Perms.READ, connection.ids)) return;
+      if (!this.#ca.allows(acl, Perms.READ, connection.ids)) return;
     }
     if (type !== this.#encodedType || path !== this.#encodedPath) {
       this.#encode(type, path, this.#zxid);

@@ -14,7 +14,7 @@ import { partsOfRequest, type RequestPart } from "./request-paths.ts";
 const SWEEP_MS = 1000;
 
 /** What a request takes from one allowance. */
-interface Claim {
+interface Charge {
   readonly allowance: Allowance;
   readonly requests: number;
   readonly watches: number;
@@ -45,8 +45,8 @@ export class ClientLimits {
   readonly #allowances = new Map<string, Allowance>();
   readonly #members = new Map<Connection, { readonly ids: Connection["ids"]; readonly of: Allowance[] }>();
   /** The claims of waiting requests, so that a large multi is decoded only once. */
-  #waiting = new WeakMap<Request, readonly Claim[]>();
-  readonly #admitted = new Map<Request, readonly Claim[]>();
+  #waiting = new WeakMap<Request, readonly Charge[]>();
+  readonly #admitted = new Map<Request, readonly Charge[]>();
   #sweepAtMs = 0;
 
   constructor(deps: ClientLimitsDeps) {
@@ -100,71 +100,71 @@ export class ClientLimits {
   /** Takes what a kept request needs and returns undefined, or takes nothing and returns what is short. */
   admit(request: Request, connection: Connection): Shortage | undefined {
     this.#sweep();
-    const claims = this.#waiting.get(request) ?? this.#claimsOf(request, connection);
-    for (const claim of claims) {
-      const resource = this.#shortResource(claim);
+    const charges = this.#waiting.get(request) ?? this.#chargesOf(request, connection);
+    for (const charge of charges) {
+      const resource = this.#shortResource(charge);
       if (resource === undefined) continue;
-      this.#waiting.set(request, claims);
-      return { rule: claim.allowance.rule, resource };
+      this.#waiting.set(request, charges);
+      return { rule: charge.allowance.rule, resource };
     }
-    for (const { allowance, requests, watches, ephemerals } of claims) {
+    for (const { allowance, requests, watches, ephemerals } of charges) {
       allowance.requests -= requests;
       allowance.bytes -= request.frame.length;
       allowance.reserved.watches += watches;
       allowance.reserved.ephemerals += ephemerals;
     }
-    if (claims.length > 0) this.#admitted.set(request, claims);
+    if (charges.length > 0) this.#admitted.set(request, charges);
     return undefined;
   }
 
   /** Charges the reply. The request's watches and ephemerals now exist, or never will. */
   answered(request: Request, replyBytes: number): void {
-    const claims = this.#admitted.size === 0 ? undefined : this.#admitted.get(request);
-    if (claims === undefined) return;
+    const charges = this.#admitted.size === 0 ? undefined : this.#admitted.get(request);
+    if (charges === undefined) return;
     this.#admitted.delete(request);
-    for (const { allowance, watches, ephemerals } of claims) {
+    for (const { allowance, watches, ephemerals } of charges) {
       allowance.bytes -= replyBytes;
       allowance.reserved.watches -= watches;
       allowance.reserved.ephemerals -= ephemerals;
     }
   }
 
-  #claimsOf(request: Request, connection: Connection): Claim[] {
+  #chargesOf(request: Request, connection: Connection): Charge[] {
     const own = this.join(connection);
     if (own.length + this.#subtrees.length === 0) return [];
     const parts = partsOfRequest(request);
-    const claims = own.map((allowance) => this.#claim(allowance, parts, connection));
+    const charges = own.map((allowance) => this.#charge(allowance, parts, connection));
     for (const allowance of this.#subtrees) {
       const inside = parts.filter(({ path }) => path !== undefined && isInSubtree(path, allowance.rule.name));
-      if (inside.length > 0) claims.push(this.#claim(allowance, inside, connection));
+      if (inside.length > 0) charges.push(this.#charge(allowance, inside, connection));
     }
-    return claims;
+    return charges;
   }
 
-  #claim(allowance: Allowance, parts: readonly RequestPart[], { id }: Connection): Claim {
-    const claim = { allowance, requests: parts.length, watches: 0, ephemerals: 0 };
+  #charge(allowance: Allowance, parts: readonly RequestPart[], { id }: Connection): Charge {
+    const charge = { allowance, requests: parts.length, watches: 0, ephemerals: 0 };
     for (const { path = "", adds } of parts) {
-      if (adds === "ephemerals") claim.ephemerals++;
-      else if (adds === "watches" && !this.#deps.watches.isWatching(id, path)) claim.watches++;
+      if (adds === "ephemerals") charge.ephemerals++;
+      else if (adds === "watches" && !this.#deps.watches.isWatching(id, path)) charge.watches++;
     }
-    return claim;
+    return charge;
   }
 
-  #shortResource(claim: Claim): LimitedResource | undefined {
-    const { allowance } = claim;
+  #shortResource(charge: Charge): LimitedResource | undefined {
+    const { allowance } = charge;
     allowance.refill(this.#deps.turn.elapsedMs);
     if (allowance.requests < 1) return "requests";
     if (allowance.bytes < 1) return "bytes";
-    if (!this.#hasRoom(claim, "watches")) return "watches";
-    return this.#hasRoom(claim, "ephemerals") ? undefined : "ephemerals";
+    if (!this.#hasRoom(charge, "watches")) return "watches";
+    return this.#hasRoom(charge, "ephemerals") ? undefined : "ephemerals";
   }
 
-  #hasRoom(claim: Claim, resource: "watches" | "ephemerals"): boolean {
-    const { allowance } = claim;
+  #hasRoom(charge: Charge, resource: "watches" | "ephemerals"): boolean {
+    const { allowance } = charge;
     const max = allowance.rule.max[resource];
-    if (claim[resource] === 0 || max === Number.POSITIVE_INFINITY) return true;
+    if (charge[resource] === 0 || max === Number.POSITIVE_INFINITY) return true;
     const used = resource === "watches" ? this.#watchesOf(allowance) : this.#ephemeralsOf(allowance);
-    return used + allowance.reserved[resource] + claim[resource] <= max;
+    return used + allowance.reserved[resource] + charge[resource] <= max;
   }
 
   #watchesOf({ rule, connections }: Allowance): number {

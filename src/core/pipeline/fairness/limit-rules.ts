@@ -34,10 +34,10 @@ export function parseLimitRules(text: string): readonly LimitRule[] {
   return rules.map((rule) => parseRule(rule.trim().split(/\s+/)));
 }
 
-function parseRule(words: readonly string[]): LimitRule {
-  const text = words.join(" ");
+function parseRule(tokens: readonly string[]): LimitRule {
+  const text = tokens.join(" ");
   const invalid = (problem: string) => new LimitRuleError(`the rule "${text.slice(0, 200)}" ${problem}`);
-  const [first, encoded = "", ...limits] = words;
+  const [first, encoded = "", ...limits] = tokens;
   const scope = SCOPES.find((each) => each === first);
   if (scope === undefined) throw invalid("must begin with identity, address or subtree");
   const name = decoded(encoded);

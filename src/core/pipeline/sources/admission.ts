@@ -88,7 +88,7 @@ export class Admission {
     if (connection.phase !== "open") return;
     const rejection = this.#context.pressure.rejectionOf(bytes.length);
     if (rejection !== undefined) {
-      this.#refuseLarge(connection, rejection);
+      this.#rejectLarge(connection, rejection);
       return;
     }
     if (bytes.length < REQUEST_HEADER_BYTES) {
@@ -108,13 +108,13 @@ export class Admission {
       return;
     }
     if (!hasRequiredLogin(this.#requiredSchemes, connection.ids)) {
-      this.#refuseUnauthenticated(connection, xid);
+      this.#rejectUnauthenticated(connection, xid);
       return;
     }
     if (operation === undefined) {
       if (type === FEED_OPCODE) this.#passToHost("feedRequested", connection, bytes);
       else if (type === HISTORY_OPCODE) this.#passToHost("historyRequested", connection, bytes);
-      else this.#refuseUnknown(connection, xid, type);
+      else this.#rejectUnknown(connection, xid, type);
       return;
     }
     const request = this.#request;
@@ -209,7 +209,7 @@ export class Admission {
     this.#context.outbox.event({ kind, connection: connection.id, body });
   }
 
-  #refuseUnauthenticated(connection: Connection, xid: number): void {
+  #rejectUnauthenticated(connection: Connection, xid: number): void {
     const { replies, connections } = this.#context;
     replies.headerOnly(connection, xid, NO_ZXID, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH);
     this.#authFailed(
@@ -221,14 +221,14 @@ export class Admission {
   }
 
   /** Goes around all queues, so it may overtake earlier replies (client-protocol 3.2). */
-  #refuseUnknown(connection: Connection, xid: number, type: number): void {
+  #rejectUnknown(connection: Connection, xid: number, type: number): void {
     const { replies, connections, outbox } = this.#context;
     replies.headerOnly(connection, xid, ZXID_NONE, ErrorCode.UNIMPLEMENTED);
     outbox.event({ kind: "unknownRequest", connection: connection.id, session: connection.sessionId, type });
     connections.close(connection);
   }
 
-  #refuseLarge(connection: Connection, reason: string): void {
+  #rejectLarge(connection: Connection, reason: string): void {
     const { stats, outbox, connections } = this.#context;
     stats.counters.large_requests_rejected++;
     outbox.event({ kind: "largeRequestRejected", connection: connection.id, reason });

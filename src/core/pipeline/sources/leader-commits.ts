@@ -31,14 +31,14 @@ export class LeaderCommits {
   committed(txn: LoggedTxn, entry: LogEntry): void {
     const { broadcast } = this.#context;
     if (broadcast instanceof Followed) broadcast.commit(txn.header.zxid);
-    const request = this.#askedHere(txn) ?? this.#askedElsewhere(txn.header);
+    const request = this.#requestedHere(txn) ?? this.#requestedElsewhere(txn.header);
     request.txn = txn;
     request.entry = entry;
     this.#next.committed(request);
   }
 
   /** Returns the session's oldest pending request if it caused this txn. */
-  #askedHere(txn: LoggedTxn): Request | undefined {
+  #requestedHere(txn: LoggedTxn): Request | undefined {
     const { sessions, connections, queues } = this.#context;
     const session = sessions.get(txn.header.clientId);
     if (session === undefined) return undefined;
@@ -46,7 +46,7 @@ export class LeaderCommits {
     return request !== undefined && isResultOf(request, txn) ? request : undefined;
   }
 
-  #askedElsewhere({ clientId }: TxnHeader): Request {
+  #requestedElsewhere({ clientId }: TxnHeader): Request {
     const { sessions, pressure } = this.#context;
     const request = this.#elsewhere;
     request.session = sessions.get(clientId) ?? null;

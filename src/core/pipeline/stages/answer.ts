@@ -29,12 +29,12 @@ export class Answer implements Stage {
     if (connection === null) return;
     const { database, stats } = this.#context;
     const { visits } = database.tree;
-    const isRefused = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
-    if (!isRefused) stats.countOperation(operation);
+    const isRejected = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
+    if (!isRejected) stats.countOperation(operation);
     const isClosed = connection.phase === "closed";
     if (isClosed) stats.counters.stale_replies++;
-    else if (txn !== null) this.#answerWrite(request, connection, txn, isRefused);
-    else if (isRefused) this.#refuse(request, connection);
+    else if (txn !== null) this.#answerWrite(request, connection, txn, isRejected);
+    else if (isRejected) this.#reject(request, connection);
     else if (operation.kind === "read") {
       this.#reads.run(request, connection, operation);
       this.#context.answerCounts.answered(request, connection, false);
@@ -68,7 +68,7 @@ export class Answer implements Stage {
     request: Request,
     connection: Connection,
     { header, body }: LoggedTxn,
-    isRefused: boolean,
+    isRejected: boolean,
   ): void {
     const { answerCounts, connectAnswers, connections, database, replies, sessions } = this.#context;
     const { operation, result } = request;
@@ -89,11 +89,11 @@ export class Answer implements Stage {
         operation.respond(result, writer, body, request.frame.subarray(REQUEST_HEADER_BYTES));
       replies.end(connection, err);
     }
-    answerCounts.answered(request, connection, isRefused);
+    answerCounts.answered(request, connection, isRejected);
   }
 
   /** Replies to a request that an earlier stage rejected, with the error code in `request.refusal`. */
-  #refuse(request: Request, connection: Connection): void {
+  #reject(request: Request, connection: Connection): void {
     const { answerCounts, database, replies, stats } = this.#context;
     const { rejection, xid } = request;
     replies.headerOnly(connection, xid, database.lastProcessedZxid, rejection);

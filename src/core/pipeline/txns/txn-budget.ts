@@ -57,7 +57,7 @@ export class TxnBudget {
   }
 
   /** Charges one znode of a recursive delete to the budget. Returns whether it fits. */
-  affordsRemoval(path: string): boolean {
+  hasRoomForRemoval(path: string): boolean {
     const bytes = DELETE_BYTES + Buffer.byteLength(path);
     this.#bytesLeft -= bytes;
     this.#removalBytesLeft -= bytes;
@@ -65,14 +65,14 @@ export class TxnBudget {
   }
 
   /** Charges a search through `count` outstanding changes, which each operation of a multi could repeat. */
-  affordsScan(count: number): boolean {
+  hasRoomForScan(count: number): boolean {
     const isAffordable = this.#scanned < SCANNED_MAX;
     this.#scanned += count;
     return isAffordable;
   }
 
   /** Charges `fixed`, the expanded form of the request's `acl`, to the budget. Returns whether it fits. */
-  affordsAcl(acl: readonly ACL[] | null, fixed: readonly ACL[]): boolean {
+  hasRoomForAcl(acl: readonly ACL[] | null, fixed: readonly ACL[]): boolean {
     if (acl?.some((entry) => entry.id.scheme === "auth") !== true) return true;
     for (const { id } of fixed) {
       this.#bytesLeft -= ENTRY_BYTES + (id.scheme?.length ?? 0) * 3 + (id.id?.length ?? 0) * 3;
@@ -81,7 +81,7 @@ export class TxnBudget {
   }
 
   /** Whether a txn that lists these paths stays within the size limit. */
-  affordsPaths(paths: readonly string[]): boolean {
+  hasRoomForPaths(paths: readonly string[]): boolean {
     let bytes = FRAME_BYTES;
     for (const path of paths) bytes += 4 + path.length * 3;
     return bytes <= this.#recordBytesMax;

@@ -50,8 +50,8 @@ export class EpochChoice {
 
   /** Counts this server's own accepted epoch. */
   begin(): void {
-    const { sid, holdings } = this.#context;
-    this.#lost = (holdings && lostTxn(holdings)) ?? ZXID_ZERO;
+    const { sid, storedHistory } = this.#context;
+    this.#lost = (storedHistory && lostTxn(storedHistory)) ?? ZXID_ZERO;
     this.#connecting.add(sid);
     this.#choose();
   }

@@ -37,7 +37,7 @@ export class EpochRoll implements EpochGuard {
   /** Voters, this server included, that have done what the stage asks for. */
   readonly #acked = new Set<number>();
   /** The learners that were sent the new epoch, those that have accepted it, and those that follow in it. */
-  readonly #asked = new Set<ServedLearner>();
+  readonly #requested = new Set<ServedLearner>();
   readonly #accepted = new Set<ServedLearner>();
   readonly #confirmed = new Set<ServedLearner>();
   #proposals: Proposals | undefined;
@@ -129,13 +129,13 @@ export class EpochRoll implements EpochGuard {
     if (proposals === undefined || proposals.outstanding.length > 0) return;
     if (this.#context.durable < this.#context.lastZxid) return;
     this.#stage = "accepting";
-    for (const set of [this.#acked, this.#asked, this.#accepted, this.#confirmed]) set.clear();
+    for (const set of [this.#acked, this.#requested, this.#accepted, this.#confirmed]) set.clear();
     this.#acked.add(this.#context.sid);
     this.#context.storeAccepted(this.#epoch);
     this.#context.lineage?.roll(this.#epoch, this.#context.lastZxid);
     for (const learner of this.#learners) {
       if (learner.phase !== "serving") continue;
-      this.#asked.add(learner);
+      this.#requested.add(learner);
       this.#context.out.sendDurable(learner.link, encodeLeaderInfo(this.#epoch));
     }
     this.#countEpochAcks();
@@ -151,7 +151,7 @@ export class EpochRoll implements EpochGuard {
    * Handles ACKEPOCH: the learner has accepted the epoch and has all earlier txns. Returns false if it is unexpected.
    */
   epochAcknowledged(learner: ServedLearner, lastZxid: Zxid): boolean {
-    if (!this.#asked.has(learner) || this.#accepted.has(learner)) return false;
+    if (!this.#requested.has(learner) || this.#accepted.has(learner)) return false;
     // An epoch without txns ends where the one before did.
     if (this.#stage === "accepting" && lastZxid !== this.#context.lastZxid) return false;
     this.#accepted.add(learner);

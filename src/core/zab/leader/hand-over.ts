@@ -33,7 +33,7 @@ interface Attempt {
   readonly listener: HandOverListener;
   readonly requested: number | undefined;
   /** Why an election is needed, or undefined for a directed hand-over. */
-  readonly obstacle: string | undefined;
+  readonly blocker: string | undefined;
   /** The followers that have answered the offer, in order, and whether each is willing to lead. */
   readonly answers: Map<ServedLearner, boolean>;
   successor: ServedLearner | undefined;
@@ -63,20 +63,20 @@ export class HandOver {
   /** @param requested the successor, or undefined for the first follower that is ready */
   start(requested: number | undefined, listener: HandOverListener): void {
     const { isStopping, nowMs, out } = this.#context;
-    const obstacle = this.#obstacle(requested);
-    const rejection = this.#rejection(requested, obstacle);
+    const blocker = this.#blocker(requested);
+    const rejection = this.#rejection(requested, blocker);
     if (rejection !== undefined) {
       listener.declined("rejected", rejection);
-    } else if (obstacle !== undefined && isStopping) {
-      listener.declined("rejected", obstacle);
+    } else if (blocker !== undefined && isStopping) {
+      listener.declined("rejected", blocker);
     } else {
-      const isDraining = obstacle !== undefined;
+      const isDraining = blocker !== undefined;
       const deadlineMs = nowMs + (isDraining ? DRAIN_MAX_MS : OFFER_MAX_MS);
       const answers = new Map<ServedLearner, boolean>();
       this.#attempt = {
         listener,
         requested,
-        obstacle,
+        blocker,
         answers,
         successor: undefined,
         isDraining,
@@ -124,17 +124,17 @@ export class HandOver {
     return containsAllQuorums(this.#context.view, new Set([...others, ...followers.map(({ sid }) => sid)]));
   }
 
-  #rejection(requested: number | undefined, obstacle: string | undefined): string | undefined {
+  #rejection(requested: number | undefined, blocker: string | undefined): string | undefined {
     if (requested !== undefined && !this.#mayLead(requested))
       return `server ${requested} is not a voter that may lead`;
     if (this.#candidates(requested).length === 0)
       return requested === undefined ? "no follower is in sync" : `server ${requested} is not in sync`;
-    if (obstacle === undefined || this.#context.isStopping || this.#isQuorum(this.#followers))
+    if (blocker === undefined || this.#context.isStopping || this.#isQuorum(this.#followers))
       return undefined;
-    return `${obstacle}, and the followers that are in sync cannot elect a leader by themselves`;
+    return `${blocker}, and the followers that are in sync cannot elect a leader by themselves`;
   }
 
-  #obstacle(requested: number | undefined): string | undefined {
+  #blocker(requested: number | undefined): string | undefined {
     if (!this.#candidates(requested).some(({ isOurs }) => isOurs))
       return `${requested === undefined ? "every possible successor" : `server ${requested}`} runs Apache ZooKeeper`;
     const ours = this.#followers.filter(({ isOurs }) => isOurs);
@@ -163,12 +163,12 @@ export class HandOver {
   }
 
   #drain(attempt: Attempt): void {
-    const { successor, listener, obstacle } = attempt;
+    const { successor, listener, blocker } = attempt;
     if (successor !== undefined && !(this.#isConnected(successor) && this.#mayLead(successor.sid))) {
       this.#abort(attempt, `server ${successor.sid} has disconnected or lost its vote`);
     } else if (this.#parts.isDrained() && successor?.hasUnacked !== true) {
       this.#attempt = undefined;
-      if (successor === undefined) listener.needsElection(obstacle!);
+      if (successor === undefined) listener.needsElection(blocker!);
       else this.#direct(successor, listener);
     } else if (this.#context.nowMs >= attempt.deadlineMs) {
       this.#abort(attempt, `the writes in flight were not acknowledged within ${DRAIN_MAX_MS} ms`);

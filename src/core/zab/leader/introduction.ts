@@ -11,7 +11,7 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
 const EPOCH_LEAP_MAX = 65_536;
 
 /** How many learners outside of the configuration may be connected. New members join this way, without a vote. */
-const STRANGERS_MAX = 64;
+const NON_MEMBERS_MAX = 64;
 
 /** Returns why the leader refuses a learner with this introduction, or undefined if it accepts it. */
 export function rejectionOf(
@@ -41,9 +41,9 @@ export function rejectionOf(
     return `server ${sid} is connected from ${twin}, and answers: two servers have the same myid`;
   if (isKnown(sid, view)) return undefined;
   if (sid < 0) return `server ${sid} is not in the configuration`;
-  const strangers = [...learners.byLink.values()].filter(
+  const nonMembers = [...learners.byLink.values()].filter(
     ({ phase, sid: other }) => phase !== "connected" && other !== sid && !isKnown(other, view),
   );
-  if (strangers.length < STRANGERS_MAX) return undefined;
-  return `server ${sid} is not in the configuration, and neither are ${STRANGERS_MAX} others`;
+  if (nonMembers.length < NON_MEMBERS_MAX) return undefined;
+  return `server ${sid} is not in the configuration, and neither are ${NON_MEMBERS_MAX} others`;
 }

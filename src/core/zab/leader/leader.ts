@@ -12,9 +12,9 @@ import type { Role, RoleEnd, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import { ServedLearners } from "../serving-learners/served-learners.ts";
 import {
-  decodeSuccessionAnswer,
+  decodeSuccessionReply,
   decodeTransferRequest,
-  encodeTransferAnswer,
+  encodeTransferReply,
 } from "../transfer/transfer-packets.ts";
 import { EpochChoice } from "./epoch-choice.ts";
 import { EpochRoll } from "./epoch-roll.ts";
@@ -263,13 +263,13 @@ export class Leader implements Role {
         if (isServing) this.#requests.revalidate(learner, requireData(data));
         break;
       case PacketType.SUCCESSION:
-        this.#handOver.answered(learner, decodeSuccessionAnswer(data));
+        this.#handOver.answered(learner, decodeSuccessionReply(data));
         break;
       case PacketType.TRANSFER:
         if (!isServing) break;
         this.#end.transferRequested(decodeTransferRequest(data), (answer) => {
           if (this.#learners.get(learner.link) === learner)
-            this.#context.out.send(learner.link, encodeTransferAnswer(answer));
+            this.#context.out.send(learner.link, encodeTransferReply(answer));
         });
         break;
       case PacketType.ACKEPOCH:
@@ -283,9 +283,9 @@ export class Leader implements Role {
 
   #acked(learner: ServedLearner, zxid: Zxid): void {
     if (counterOf(zxid) === 0) {
-      const isNews =
+      const isNewInformation =
         this.#roll.newLeaderAcknowledged(learner, zxid) || this.#admission.acknowledged(learner, zxid);
-      if (isNews) this.#advance();
+      if (isNewInformation) this.#advance();
       return;
     }
     if (zxid > this.lastProposed) {

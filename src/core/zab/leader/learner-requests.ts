@@ -10,7 +10,7 @@ import { encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
-import { encodeProbeAnswer } from "../session-probe.ts";
+import { encodeProbeReply } from "../session-probe.ts";
 import type { Leadership } from "./leadership.ts";
 import type { SyncRounds } from "./sync-rounds.ts";
 
@@ -109,8 +109,8 @@ export class LearnerRequests {
    * master has forwarded keeps its place, because that master matches answers to requests by their order.
    */
   #answerProbe(learner: ServedLearner, senderSid: number): void {
-    if (senderSid === (learner.sid | 0)) this.#context.out.send(learner.link, encodeProbeAnswer());
-    else this.#leadership.proposals?.answer(learner, encodeProbeAnswer());
+    if (senderSid === (learner.sid | 0)) this.#context.out.send(learner.link, encodeProbeReply());
+    else this.#leadership.proposals?.answer(learner, encodeProbeReply());
   }
 
   /**

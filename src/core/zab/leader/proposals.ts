@@ -31,7 +31,7 @@ export interface Outstanding {
 }
 
 /** A packet that is due to a learner. */
-interface Answer {
+interface PendingPacket {
   readonly learner: ServedLearner;
   readonly packet: Packet;
 }
@@ -60,7 +60,7 @@ export class Proposals implements Broadcast {
   readonly #hooks: CommitHooks;
   readonly #outstanding = new Fifo<Outstanding>();
   /** Answers that wait for the commit of a proposal. */
-  readonly #answers = new Map<Zxid, Answer[]>();
+  readonly #answers = new Map<Zxid, PendingPacket[]>();
   #systems: readonly QuorumSystem[] = [];
   #systemsOf: QuorumView | undefined;
   #proposed: Zxid;
@@ -178,8 +178,8 @@ export class Proposals implements Broadcast {
     counters.commit_count++;
     counters.request_commit_queued++;
     summaries.quorum_ack_latency.add(this.#context.nowMs - next.proposedAtMs);
-    if (leader === undefined) this.#tellCommit(entry);
-    else this.#tellActivation(entry, leader);
+    if (leader === undefined) this.#announceCommit(entry);
+    else this.#announceActivation(entry, leader);
     const waiting = this.#answers.get(zxid);
     if (waiting !== undefined) {
       this.#answers.delete(zxid);
@@ -200,7 +200,7 @@ export class Proposals implements Broadcast {
     return activation;
   }
 
-  #tellCommit({ zxid, bytes }: LogEntry): void {
+  #announceCommit({ zxid, bytes }: LogEntry): void {
     const { out } = this.#context;
     const commit = encodeCommit(zxid);
     let inform: ReturnType<typeof encodeInform> | undefined;
@@ -214,7 +214,7 @@ export class Proposals implements Broadcast {
     }
   }
 
-  #tellActivation({ zxid, bytes }: LogEntry, leader: number): void {
+  #announceActivation({ zxid, bytes }: LogEntry, leader: number): void {
     const { out } = this.#context;
     const commit = encodeCommitAndActivate(zxid, leader);
     const inform = encodeInformAndActivate(zxid, leader, bytes);

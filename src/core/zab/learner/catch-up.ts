@@ -34,7 +34,7 @@ export class CatchUp {
   /** Whether the leader is sending its entire state, which is durable only once it is saved as a snapshot. */
   #isWhole = false;
   /** Set if there is no usable data or the log could not be truncated. The learner then requests the entire state. */
-  #asksForAll: boolean;
+  #requestsSnapshot: boolean;
   #mode: SyncMode | undefined;
   #newLeader: NewLeader = UNDECIDED;
   /** The proposal whose commit a damaged server awaits before it installs the leader's state. */
@@ -45,7 +45,7 @@ export class CatchUp {
     this.#link = link;
     this.#proposals = proposals;
     this.#end = end;
-    this.#asksForAll = !context.mayVote;
+    this.#requestsSnapshot = !context.mayVote;
   }
 
   /** The sync mode that the leader chose on this link, if it has chosen yet. */
@@ -59,7 +59,7 @@ export class CatchUp {
 
   /** The last zxid to report to the leader. Reporting zero requests the entire state. */
   get lastZxid(): Zxid {
-    return this.#asksForAll ? ZXID_ZERO : this.#context.lastZxid;
+    return this.#requestsSnapshot ? ZXID_ZERO : this.#context.lastZxid;
   }
 
   /** Forgets the sync mode before the learner reconnects. */
@@ -95,14 +95,14 @@ export class CatchUp {
     switch (type) {
       case PacketType.DIFF:
         this.#chosen("DIFF", zxid);
-        if (this.#asksForAll) {
+        if (this.#requestsSnapshot) {
           this.#replaceAll();
         } else this.#context.hold.keepUpTo(lastZxid);
         this.#startSyncing(this.#context.lastZxid);
         break;
       case PacketType.TRUNC:
         // We reported an empty log, so there is nothing to truncate. Accepting this would make both sides loop forever.
-        if (this.#asksForAll) {
+        if (this.#requestsSnapshot) {
           throw new JuteError(`TRUNC to ${zxidText(zxid)}, although this server reported an empty log`);
         }
         this.#chosen("TRUNC", zxid);
@@ -130,7 +130,7 @@ export class CatchUp {
    */
   get #isFromStandalone(): boolean {
     const { currentEpoch, lastZxid } = this.#context;
-    return currentEpoch === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0 && !this.#asksForAll;
+    return currentEpoch === 0 && lastZxid > ZXID_ZERO && epochOf(lastZxid) === 0 && !this.#requestsSnapshot;
   }
 
   /**
@@ -208,14 +208,14 @@ export class CatchUp {
           "warn",
           `the log was cut to ${zxidText(this.#proposals.last)}, but ends at ${zxidText(done.lastZxid)}; asking leader ${this.#link.leaderSid} for everything`,
         );
-        this.#asksForAll = true;
+        this.#requestsSnapshot = true;
         return false;
       case "truncateRefused":
         context.notice(
           "warn",
           `${done.reason}; asking leader ${this.#link.leaderSid} for everything instead`,
         );
-        this.#asksForAll = true;
+        this.#requestsSnapshot = true;
         return false;
       case "snapshotInstalled":
         this.#databaseIsOnDisk();
@@ -319,7 +319,7 @@ export class CatchUp {
    */
   #haveHistory(): void {
     this.#link.phase = "following";
-    this.#asksForAll = false;
+    this.#requestsSnapshot = false;
     this.#context.mayVote = true;
     this.#link.restartClock();
     this.#proposals.logCommitted();

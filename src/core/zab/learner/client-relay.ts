@@ -27,8 +27,8 @@ export class ClientRelay implements LeaderAccess {
   readonly #link: LeaderLink;
   readonly #proposals: ReceivedProposals;
   /** The origin of each unanswered request, oldest first: an observer, or null for a local client. */
-  readonly #syncAskers = new Fifo<ServedLearner | null>();
-  readonly #revalidationAskers = new Fifo<ServedLearner | null>();
+  readonly #syncRequesters = new Fifo<ServedLearner | null>();
+  readonly #revalidationRequesters = new Fifo<ServedLearner | null>();
   /** The callback of each unanswered probe, oldest first. Their answers may overtake those of revalidations. */
   readonly #probes = new Fifo<() => void>();
   #pingedZxid: Zxid = ZXID_ZERO;
@@ -56,8 +56,8 @@ export class ClientRelay implements LeaderAccess {
       return;
     this.#master = new ObserverMaster(this.#context, epoch, {
       send: (bytes) => this.#link.send(bytes),
-      syncAsked: (asker) => this.#syncAskers.push(asker),
-      revalidationAsked: (asker) => this.#revalidationAskers.push(asker),
+      syncRequested: (requester) => this.#syncRequesters.push(requester),
+      revalidationRequested: (requester) => this.#revalidationRequesters.push(requester),
       confirmSessions: (confirmed) => this.confirmSessions(confirmed),
     });
   }
@@ -66,15 +66,15 @@ export class ClientRelay implements LeaderAccess {
   forward(request: Request): void {
     const { frame, ids, operation } = request;
     request.askedBehind = this.#proposals.last;
-    if (operation.type === OpCode.sync) this.#syncAskers.push(null);
+    if (operation.type === OpCode.sync) this.#syncRequesters.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;
     this.#link.send(encodeClientRequest(request.sessionId, frame, authinfo));
   }
 
   syncAnswered(): void {
-    const asker = this.#syncAskers.shift();
-    if (asker === null) this.#context.server?.syncAnswered();
-    else if (asker !== undefined) this.#master?.syncAnswered(asker);
+    const requester = this.#syncRequesters.shift();
+    if (requester === null) this.#context.server?.syncAnswered();
+    else if (requester !== undefined) this.#master?.syncAnswered(requester);
   }
 
   /** Asks the leader whether a session that a local client wants to resume is still valid. */
@@ -82,7 +82,7 @@ export class ClientRelay implements LeaderAccess {
     const body = new JuteWriter(12);
     body.writeInt64(session);
     body.writeInt(timeoutMs);
-    this.#revalidationAskers.push(null);
+    this.#revalidationRequesters.push(null);
     this.#link.send(encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes()));
   }
 
@@ -97,9 +97,9 @@ export class ClientRelay implements LeaderAccess {
       this.#probes.shift()?.();
       return;
     }
-    const asker = this.#revalidationAskers.shift();
-    if (asker !== null) {
-      if (asker !== undefined) this.#master?.revalidated(asker, zxid, data);
+    const requester = this.#revalidationRequesters.shift();
+    if (requester !== null) {
+      if (requester !== undefined) this.#master?.revalidated(requester, zxid, data);
       return;
     }
     const reader = new JuteReader(data);

@@ -108,7 +108,7 @@ export class EpochAcceptance {
       context.storeAccepted(epoch);
     }
     this.#epoch = epoch;
-    const own = this.#link.hasLineage && !this.#isChanging ? context.holdings : undefined;
+    const own = this.#link.hasLineage && !this.#isChanging ? context.storedHistory : undefined;
     this.#link.sendDurable(encodeAckEpoch(lastZxid, reply, own && lostTxn(own)));
   }
 

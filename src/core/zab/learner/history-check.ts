@@ -16,7 +16,7 @@ const RECOVER = "Nothing is discarded. Run `menagerie recover` to compare the me
  * follow that leader, or undefined if it may.
  */
 export function rejectLineage(context: PeerContext, leader: number, offer: LineageOffer): string | undefined {
-  const own = context.holdings;
+  const own = context.storedHistory;
   const newest = offer.epochs.at(-1);
   // Data of epoch 0 is a standalone server's. It was never part of this ensemble, and CatchUp protects it.
   if (own === undefined || newest === undefined || own.currentEpoch === 0) return undefined;
@@ -30,8 +30,8 @@ export function rejectLineage(context: PeerContext, leader: number, offer: Linea
 
 /** The same for the lineage of any member. It lets this one object before the others have elected a leader and serve. */
 export function compareLineage(context: PeerContext, from: number, lineage: Lineage): void {
-  const own = context.holdings;
-  if (own === undefined || context.lineage?.objection !== undefined || context.isDatabaseLost) return;
+  const own = context.storedHistory;
+  if (own === undefined || context.lineage?.conflict !== undefined || context.isDatabaseLost) return;
   if (isOutdated(lineage, own)) return;
   rejectLineage(context, from, { ...lineage, lastProposed: Number.MAX_SAFE_INTEGER as Zxid });
 }
@@ -41,7 +41,7 @@ export function compareLineage(context: PeerContext, from: number, lineage: Line
  * Within the leader's own epoch that is harmless, because it sends those txns again.
  */
 export function rejectRollback(context: PeerContext, leader: number, zxid: Zxid): string | undefined {
-  const own = context.holdings;
+  const own = context.storedHistory;
   if (own === undefined) return undefined;
   const committed = lastCommitted(own);
   const epoch = context.acceptedEpoch;
@@ -58,6 +58,6 @@ function object(
   const reason =
     `the history of server ${leader} (epoch ${epoch}) lacks txn ${zxidText(missing)}, which server ${context.sid} ` +
     `holds and which may have been acknowledged to a client. ${RECOVER}`;
-  context.lineage!.objection = { epoch, id, reason };
+  context.lineage!.conflict = { epoch, id, reason };
   return reason;
 }

@@ -176,8 +176,8 @@ class DialLane {
     const { nowMs, ensemble } = this.#context;
     const eagerPauseMs = EAGER_PAUSES_MS[this.#eagerTries];
     // Retry quickly only after a quick refusal. A host that does not respond at all is not about to open its port.
-    const isRefused = nowMs - this.#triedAtMs < ensemble.connectRetryDelayMs;
-    if (isRefused && eagerPauseMs !== undefined && eagerPauseMs < ensemble.connectRetryDelayMs) {
+    const isRejected = nowMs - this.#triedAtMs < ensemble.connectRetryDelayMs;
+    if (isRejected && eagerPauseMs !== undefined && eagerPauseMs < ensemble.connectRetryDelayMs) {
       this.#eagerTries++;
       this.#tries--;
       this.retryAtMs = nowMs + eagerPauseMs;

@@ -14,8 +14,8 @@ import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import {
   decodeHandOver,
-  decodeTransferAnswer,
-  encodeSuccessionAnswer,
+  decodeTransferReply,
+  encodeSuccessionReply,
   encodeTransferRequest,
 } from "../transfer/transfer-packets.ts";
 import { CatchUp } from "./catch-up.ts";
@@ -259,14 +259,14 @@ export class Learner implements Role {
         this.#epochChanges(zxid);
         break;
       case PacketType.SUCCESSION:
-        if (this.isServing) this.#link.sendDurable(encodeSuccessionAnswer(!this.#context.isStopping));
+        if (this.isServing) this.#link.sendDurable(encodeSuccessionReply(!this.#context.isStopping));
         break;
       case PacketType.HANDOVER:
         if (!this.isServing) throw new JuteError("HANDOVER before UPTODATE");
         this.#end.handedOver(decodeHandOver(data));
         break;
       case PacketType.TRANSFER:
-        this.#end.transferAnswered(decodeTransferAnswer(data));
+        this.#end.transferAnswered(decodeTransferReply(data));
         break;
       default:
         // After the sync, unknown packets are ignored so that a newer leader can add types (fault scenario F68).

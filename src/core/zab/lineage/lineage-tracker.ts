@@ -1,11 +1,11 @@
 import { counterOf, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import {
   type EpochStart,
-  type Holdings,
   hasEpoch,
   JOINED_MAX,
   type Lineage,
   NO_LINEAGE,
+  type StoredHistory,
   skips,
   withEpoch,
 } from "./lineage.ts";
@@ -18,7 +18,7 @@ export interface StoredLineage {
 }
 
 /** A member's rejection of a history that lacks txns which it holds. */
-export interface Objection extends Pick<EpochStart, "epoch" | "id"> {
+export interface HistoryConflict extends Pick<EpochStart, "epoch" | "id"> {
   /** A sentence for the log. */
   readonly reason: string;
 }
@@ -30,7 +30,7 @@ export class LineageTracker {
   #next: Lineage | undefined;
   #committed: Zxid;
   /** Set from the rejection of a leader until this member serves again. */
-  objection: Objection | undefined;
+  conflict: HistoryConflict | undefined;
 
   constructor({ lineage, committed }: StoredLineage, lastZxid: Zxid) {
     // After a crash during a sync, the log can be ahead of the stored lineage.
@@ -52,14 +52,14 @@ export class LineageTracker {
     return this.#committed;
   }
 
-  holdings(sid: number, currentEpoch: number, lastZxid: Zxid): Holdings {
+  storedHistory(sid: number, currentEpoch: number, lastZxid: Zxid): StoredHistory {
     return { sid, currentEpoch, lastZxid, lineage: this.#lineage, committed: this.#committed };
   }
 
   /** Called while the member serves. `zxid` is applied and on its disk. */
   served(zxid: Zxid): void {
     if (counterOf(zxid) !== 0 && zxid > ZXID_ZERO) this.#committed = zxid;
-    this.objection = undefined;
+    this.conflict = undefined;
   }
 
   /** This member is about to lead an epoch. */

@@ -25,7 +25,7 @@ export interface LineageOffer extends Lineage {
 }
 
 /** What a member holds. */
-export interface Holdings {
+export interface StoredHistory {
   readonly sid: number;
   readonly lineage: Lineage;
   readonly currentEpoch: number;
@@ -70,13 +70,13 @@ export function lastCommitted({
   lineage,
   committed,
   lastZxid,
-}: Pick<Holdings, "lineage" | "committed" | "lastZxid">): Zxid {
+}: Pick<StoredHistory, "lineage" | "committed" | "lastZxid">): Zxid {
   const zxid = Math.min(committed, lastZxid) as Zxid;
   return lineage.epochs.some((start) => skips(start, zxid)) ? ZXID_ZERO : zxid;
 }
 
 /** A committed txn that the member has had and lost, for example with its log directory. */
-export function lostTxn({ lineage, committed, lastZxid }: Holdings): Zxid | undefined {
+export function lostTxn({ lineage, committed, lastZxid }: StoredHistory): Zxid | undefined {
   const isLost = committed > lastZxid && !lineage.epochs.some((start) => skips(start, committed));
   return isLost && committed > ZXID_ZERO ? committed : undefined;
 }
@@ -85,7 +85,7 @@ export function lostTxn({ lineage, committed, lastZxid }: Holdings): Zxid | unde
  * Returns a txn of the member that may have been acknowledged to a client and is not in the leader's history. Other
  * txns that the leader lacks were never committed, because its quorum would have had them.
  */
-export function missingTxn(own: Holdings, offer: LineageOffer): Zxid | undefined {
+export function missingTxn(own: StoredHistory, offer: LineageOffer): Zxid | undefined {
   const { lastZxid } = own;
   const reused = offer.epochs.find((start) => isReused(start, own.lineage));
   if (reused !== undefined && lastZxid > makeZxid(reused.epoch, 0)) return lastZxid;
@@ -99,7 +99,7 @@ export function missingTxn(own: Holdings, offer: LineageOffer): Zxid | undefined
 }
 
 /** Whether the member has had this ensemble's data before, and now has that of an ensemble with another origin. */
-export function isFromOtherEnsemble(own: Holdings, offer: Lineage): boolean {
+export function isFromOtherEnsemble(own: StoredHistory, offer: Lineage): boolean {
   const [ours, theirs] = [own.lineage.epochs[0], offer.epochs[0]];
   const haveOrigins = ours?.base === ZXID_ZERO && theirs?.base === ZXID_ZERO;
   const shareEpoch = offer.epochs.some((start) => hasEpoch(own.lineage, start));
@@ -107,7 +107,7 @@ export function isFromOtherEnsemble(own: Holdings, offer: Lineage): boolean {
 }
 
 /** Whether a lineage is merely older than the member's. A later leader may have committed txns that it skips. */
-export function isOutdated({ epochs }: Lineage, own: Holdings): boolean {
+export function isOutdated({ epochs }: Lineage, own: StoredHistory): boolean {
   const newest = epochs.at(-1)?.epoch ?? 0;
   return newest < own.currentEpoch && !epochs.some((start) => isReused(start, own.lineage));
 }
@@ -117,7 +117,7 @@ function isReused({ epoch, id }: EpochStart, own: Lineage): boolean {
 }
 
 /** Whether the member's log has not been compared with a leader's since that epoch began. */
-function isNewTo({ sid, lineage, currentEpoch }: Holdings, start: EpochStart, offer: Lineage): boolean {
+function isNewTo({ sid, lineage, currentEpoch }: StoredHistory, start: EpochStart, offer: Lineage): boolean {
   if (hasEpoch(lineage, start)) return false;
   const isOrigin = start.base === ZXID_ZERO;
   return currentEpoch < start.epoch || isReused(start, lineage) || (isOrigin && !offer.joined.includes(sid));

@@ -22,7 +22,7 @@ import {
 } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
-import { encodeProbeAnswer, isProbe } from "../session-probe.ts";
+import { encodeProbeReply, isProbe } from "../session-probe.ts";
 import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";
 import { ServedLearners } from "./served-learners.ts";
@@ -32,8 +32,8 @@ export interface Upstream {
   /** Sends a packet on the link to the leader. */
   send(bytes: ReturnType<typeof encodeRequest>): void;
   /** Records that a sync or a revalidation of `asker` went to the leader, which answers in the same order. */
-  syncAsked(asker: ServedLearner): void;
-  revalidationAsked(asker: ServedLearner): void;
+  syncRequested(requester: ServedLearner): void;
+  revalidationRequested(requester: ServedLearner): void;
   /** Reports the active sessions, the observers' included, and calls `confirmed` when the leader has them. */
   confirmSessions(confirmed: () => void): void;
 }
@@ -193,7 +193,8 @@ export class ObserverMaster {
       case PacketType.REQUEST:
         learner.requests++;
         if (data === null || data.length < 16) throw new JuteError("a REQUEST without its header");
-        if (new JuteReader(data.subarray(12)).readInt() === OpCode.sync) this.#upstream.syncAsked(learner);
+        if (new JuteReader(data.subarray(12)).readInt() === OpCode.sync)
+          this.#upstream.syncRequested(learner);
         this.#upstream.send(encodeRequest(data, authinfo));
         return;
       case PacketType.REVALIDATE:
@@ -210,12 +211,12 @@ export class ObserverMaster {
       // The observer's sessions have only reached this follower. Forwarding the probe would overtake them.
       this.#upstream.confirmSessions(() => {
         if (this.#learners.get(learner.link) !== learner) return;
-        this.#context.out.send(learner.link, encodeProbeAnswer());
+        this.#context.out.send(learner.link, encodeProbeReply());
       });
       return;
     }
     this.#context.peerStats.counters.revalidate_count++;
-    this.#upstream.revalidationAsked(learner);
+    this.#upstream.revalidationRequested(learner);
     this.#upstream.send(encodeWithData(PacketType.REVALIDATE, zxid, data));
   }
 
@@ -285,13 +286,13 @@ export class ObserverMaster {
     }
   }
 
-  syncAnswered(asker: ServedLearner): void {
-    if (this.#learners.get(asker.link) === asker) this.#context.out.send(asker.link, SYNC_PACKET);
+  syncAnswered(requester: ServedLearner): void {
+    if (this.#learners.get(requester.link) === requester) this.#context.out.send(requester.link, SYNC_PACKET);
   }
 
-  revalidated(asker: ServedLearner, zxid: Zxid, data: Uint8Array): void {
-    if (this.#learners.get(asker.link) !== asker) return;
-    this.#context.out.send(asker.link, encodeWithData(PacketType.REVALIDATE, zxid, data));
+  revalidated(requester: ServedLearner, zxid: Zxid, data: Uint8Array): void {
+    if (this.#learners.get(requester.link) !== requester) return;
+    this.#context.out.send(requester.link, encodeWithData(PacketType.REVALIDATE, zxid, data));
   }
 
   tick(): void {

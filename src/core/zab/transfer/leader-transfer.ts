@@ -3,7 +3,7 @@ import { Leader } from "../leader/leader.ts";
 import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Role } from "../role.ts";
-import type { TransferAnswer } from "./transfer-packets.ts";
+import type { TransferReply } from "./transfer-packets.ts";
 import type { TransferResult } from "./transfer-result.ts";
 
 /** The changes of role that a transfer causes. */
@@ -70,13 +70,13 @@ export class LeaderTransfer {
   }
 
   /** Starts a transfer that a learner has requested. */
-  forwarded(leader: Leader, requested: number | undefined, answer: (answer: TransferAnswer) => void): void {
+  forwarded(leader: Leader, requested: number | undefined, answer: (answer: TransferReply) => void): void {
     if (this.#current === undefined) this.#lead(leader, requested, answer);
     else answer({ outcome: "rejected", reason: "another transfer is in progress" });
   }
 
   /** Handles the leader's decision, unless that is a directed hand-over. */
-  answered({ outcome, reason }: TransferAnswer): void {
+  answered({ outcome, reason }: TransferReply): void {
     const transfer = this.#current;
     if (transfer === undefined) return;
     if (outcome === "elected") transfer.electionReason = reason;
@@ -95,8 +95,8 @@ export class LeaderTransfer {
     this.#current = { from, successor: undefined, electionReason: "the leader was lost", deadlineMs };
   }
 
-  #lead(leader: Leader, requested: number | undefined, relay: (answer: TransferAnswer) => void): void {
-    const answer = (each: TransferAnswer): void => {
+  #lead(leader: Leader, requested: number | undefined, relay: (answer: TransferReply) => void): void {
+    const answer = (each: TransferReply): void => {
       relay(each);
       this.answered(each);
     };

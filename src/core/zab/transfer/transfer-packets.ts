@@ -9,13 +9,13 @@ import type { DurablePacket, Packet } from "../peer-io.ts";
 export const SUCCESSION_OFFER: Packet = encodeBare(PacketType.SUCCESSION, ZXID_NONE);
 
 /** Encodes the answer to the offer. It waits for the follower's log, so a follower with a backlog answers late. */
-export function encodeSuccessionAnswer(isWilling: boolean): DurablePacket {
+export function encodeSuccessionReply(isWilling: boolean): DurablePacket {
   const data = Uint8Array.of(isWilling ? 1 : 0);
   return encodeWithData(PacketType.SUCCESSION, ZXID_NONE, data) as unknown as DurablePacket;
 }
 
 /** Returns whether the follower is willing to lead. @throws JuteError if the data is missing */
-export function decodeSuccessionAnswer(data: Uint8Array | null): boolean {
+export function decodeSuccessionReply(data: Uint8Array | null): boolean {
   return new JuteReader(requireData(data)).readBoolean();
 }
 
@@ -45,14 +45,14 @@ export function decodeTransferRequest(data: Uint8Array | null): number | undefin
 }
 
 /** The leader's answer to that request, if no HANDOVER follows. With `elected` it steps down, otherwise it goes on. */
-export interface TransferAnswer {
+export interface TransferReply {
   readonly outcome: (typeof ANSWER_OUTCOMES)[number];
   readonly reason: string;
 }
 
 const ANSWER_OUTCOMES = ["rejected", "failed", "elected"] as const;
 
-export function encodeTransferAnswer({ outcome, reason }: TransferAnswer): Packet {
+export function encodeTransferReply({ outcome, reason }: TransferReply): Packet {
   const writer = new JuteWriter(128);
   writer.writeInt(ANSWER_OUTCOMES.indexOf(outcome));
   writer.writeString(reason);
@@ -60,7 +60,7 @@ export function encodeTransferAnswer({ outcome, reason }: TransferAnswer): Packe
 }
 
 /** @throws JuteError if the data is malformed */
-export function decodeTransferAnswer(data: Uint8Array | null): TransferAnswer {
+export function decodeTransferReply(data: Uint8Array | null): TransferReply {
   const reader = new JuteReader(requireData(data));
   return { outcome: ANSWER_OUTCOMES[reader.readInt()] ?? "failed", reason: reader.readString() ?? "" };
 }

@@ -19,7 +19,7 @@ import type { Timeline } from "../../observability/timeline.ts";
 import { SafetyFiles } from "../safety/safety-files.ts";
 import { RecordFetcher } from "./record-fetcher.ts";
 import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
-import type { Doubt } from "./resume-rule.ts";
+import type { SuspectedLoss } from "./resume-rule.ts";
 
 const REPAIRED = "mended the log with txns from other servers";
 const MANUAL = "See docs/recovery.md";
@@ -36,7 +36,7 @@ export class DataRepair {
   #damage: Damage | undefined;
   #filling: HoleFilling | GapFilling | undefined;
   #extent: LogExtent = { lastZxid: ZXID_NONE, isExact: false };
-  #doubt: Doubt | undefined;
+  #suspectedLoss: SuspectedLoss | undefined;
   #committed: Zxid = ZXID_NONE;
   #isResuming = false;
   #fetcher: RecordFetcher | undefined;
@@ -55,8 +55,8 @@ export class DataRepair {
   }
 
   /** Set if a power failure or a wrong digest could explain the damage too. */
-  get doubt(): Doubt | undefined {
-    return this.#doubt;
+  get suspectedLoss(): SuspectedLoss | undefined {
+    return this.#suspectedLoss;
   }
 
   /** The last txn that the member can read and knows to be committed. */
@@ -118,13 +118,13 @@ export class DataRepair {
     committed: Zxid | undefined,
   ): void {
     this.#extent = { lastZxid, isExact: isExact && (committed ?? ZXID_ZERO) <= lastZxid };
-    this.#doubt = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
+    this.#suspectedLoss = suspectAfter === undefined ? undefined : { kind: "digest", lastZxid };
     if (tornTail === undefined) return;
     const isSmall = hole !== undefined && hole.usedBytes <= LOST_FLUSH_BYTES_MAX;
     const kind = kindOfZeros(isSmall, committed === undefined ? undefined : committed > tornTail.lastZxid);
     const isTorn = kind === "torn" || kind === "lost-flush";
-    this.#doubt = { kind, lastZxid: isTorn ? tornTail.lastZxid : lastZxid };
-    this.#extent = { lastZxid: this.#doubt.lastZxid, isExact: false };
+    this.#suspectedLoss = { kind, lastZxid: isTorn ? tornTail.lastZxid : lastZxid };
+    this.#extent = { lastZxid: this.#suspectedLoss.lastZxid, isExact: false };
   }
 
   /** Creates the network's side of the repair, once the member is put together. */
@@ -227,7 +227,7 @@ export class DataRepair {
 }
 
 /** @param isCommitted whether a txn after the zeros is known to be committed; undefined without a commit record */
-function kindOfZeros(isSmall: boolean, isCommitted: boolean | undefined): Doubt["kind"] {
+function kindOfZeros(isSmall: boolean, isCommitted: boolean | undefined): SuspectedLoss["kind"] {
   if (isSmall) return isCommitted ? "lost-flush" : "torn";
   if (isCommitted === undefined) return "unknown";
   return isCommitted ? "zeroed" : "torn";

@@ -9,7 +9,7 @@ import type { LogExtent } from "../../../storage/repair/log-extent.ts";
 import { voteIn } from "./peer-vote.ts";
 import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } from "./repair-wire.ts";
-import { type Doubt, mayResume, type VoterState } from "./resume-rule.ts";
+import { mayResume, type SuspectedLoss, type VoterState } from "./resume-rule.ts";
 
 /** After so many ticks without progress, the member stops waiting for single records. */
 const FETCH_TICKS = 2;
@@ -22,7 +22,7 @@ interface RepairProgress {
   readonly isDamaged: boolean;
   readonly isReady: boolean;
   readonly filling: HoleFilling | GapFilling | undefined;
-  readonly doubt: Doubt | undefined;
+  readonly suspectedLoss: SuspectedLoss | undefined;
   readonly extent: LogExtent;
   readonly committed: Zxid;
   resume(): void;
@@ -73,11 +73,11 @@ export class RecordFetcher {
     const { from } = vote;
     // A member that has just appeared or has mended its own log may have more to lend.
     const isNew = !this.#heard.has(from) || (request === undefined && this.#heard.get(from) !== undefined);
-    const hasNews = isNewRequest(this.#heard, from, request);
+    const hasNewRequest = isNewRequest(this.#heard, from, request);
     if (request === undefined && this.#heard.get(from) !== undefined) this.#rewind(from);
-    if (hasNews) this.#heard.set(from, request?.after);
+    if (hasNewRequest) this.#heard.set(from, request?.after);
     this.#states.set(from, stateOf(vote, request));
-    if (hasNews) {
+    if (hasNewRequest) {
       if (isNew) this.#idleTicks = this.#resumeTicks = 0;
       this.#ask(from);
     }
@@ -129,8 +129,8 @@ export class RecordFetcher {
   }
 
   #request(to: number, vote: Uint8Array, after: Zxid = this.#wantedFrom(to)): Uint8Array {
-    const { doubt, extent, committed } = this.#repair;
-    const kind = doubt === undefined ? "damaged" : "doubtful";
+    const { suspectedLoss, extent, committed } = this.#repair;
+    const kind = suspectedLoss === undefined ? "damaged" : "doubtful";
     const skip = this.#donors.get(to)?.length ?? 0;
     const bytes = encodeReadable(extent.lastZxid, committed);
     return withRepairMessage(vote, { kind, after, skip, bytes });
@@ -179,11 +179,11 @@ export class RecordFetcher {
   }
 
   #mayResume(): ReturnType<typeof mayResume> {
-    const { doubt, committed } = this.#repair;
-    if (doubt === undefined) return "no";
+    const { suspectedLoss, committed } = this.#repair;
+    if (suspectedLoss === undefined) return "no";
     const view = this.#links.view();
     const voters = new Map([...this.#states].filter(([sid]) => votersOf(view).has(sid)));
-    return mayResume({ sid: this.#context.config.files.serverId, doubt, committed, view, voters });
+    return mayResume({ sid: this.#context.config.files.serverId, suspectedLoss, committed, view, voters });
   }
 
   /** The other voters from which nothing has arrived. */

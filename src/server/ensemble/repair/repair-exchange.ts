@@ -7,7 +7,12 @@ import { SafetyHalt } from "../safety/safety-halt.ts";
 import type { DataRepair } from "./data-repair.ts";
 import type { RecordFetcher } from "./record-fetcher.ts";
 import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
-import { encodeDonatedRecords, LENT_BYTES_MAX, type RepairMessage, repairMessageIn } from "./repair-wire.ts";
+import {
+  encodeDonatedRecords,
+  type RepairMessage,
+  repairMessageIn,
+  SERVED_BYTES_MAX,
+} from "./repair-wire.ts";
 import { VoteFilter } from "./vote-filter.ts";
 
 /**
@@ -47,7 +52,7 @@ export class RepairExchange {
     const isLineage = message?.kind === "lineage";
     const request = isLineage ? undefined : message;
     if (isMember) this.#halt.voteReceived(input.from, isLineage ? message.bytes : undefined);
-    if (request !== undefined && isMember) void this.#lend(input.from, request);
+    if (request !== undefined && isMember) void this.#serve(input.from, request);
     if (fetcher !== undefined) fetcher.notified(input, request);
     else if (isMember) this.#votes.notified(input, request);
     else this.#links.step(input);
@@ -74,14 +79,14 @@ export class RepairExchange {
     this.#votes.stop();
   }
 
-  async #lend(to: number, first: RepairMessage): Promise<void> {
+  async #serve(to: number, first: RepairMessage): Promise<void> {
     const { config, ports, storage } = this.#context;
     const { recordBytesMax } = storage.storageFactory;
     if (first.after < 0 || first.skip > recordBytesMax + RECORD_FRAME_BYTES) return;
     const isBusy = this.#requests.has(to);
     this.#requests.set(to, first);
     if (isBusy) return;
-    const end = first.skip + LENT_BYTES_MAX;
+    const end = first.skip + SERVED_BYTES_MAX;
     const files = { disk: ports.disk, directory: storage.directory, recordBytesMax };
     const records = await readFramedRecords(files, first.after, end);
     this.#links.notify(
@@ -90,6 +95,6 @@ export class RepairExchange {
     );
     const newest = this.#requests.get(to)!;
     this.#requests.delete(to);
-    if (newest.after !== first.after || newest.skip !== first.skip) void this.#lend(to, newest);
+    if (newest.after !== first.after || newest.skip !== first.skip) void this.#serve(to, newest);
   }
 }

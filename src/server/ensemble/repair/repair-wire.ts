@@ -3,7 +3,7 @@ import { encodeAbstention } from "../../../core/election/notification.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 
 /** The most bytes of records in one answer. A notification may have twice as many. */
-export const LENT_BYTES_MAX = 256 * 1024;
+export const SERVED_BYTES_MAX = 256 * 1024;
 
 /**
  * The kinds of messages, by their number on the wire. The first two are requests: the sender is certainly `damaged`, or

@@ -2,7 +2,7 @@ import { containsAllQuorums, type QuorumView, votersOf } from "../../../core/quo
 import type { Zxid } from "../../../protocol/zxid.ts";
 
 /** Damage that may be harmless, so that the member can go on with the data that it can read. */
-export interface Doubt {
+export interface SuspectedLoss {
   /**
    * - `torn`: the log ends in a write of which some sectors are zero, and none of its txns is known to be committed.
    * - `lost-flush`: some are known to be committed, but there are as few as a volatile write cache loses.
@@ -22,7 +22,7 @@ export type VoterState =
 
 export interface ResumeFacts {
   readonly sid: number;
-  readonly doubt: Doubt;
+  readonly suspectedLoss: SuspectedLoss;
   /** The last txn that the member can read and knows to be committed. */
   readonly committed: Zxid;
   readonly view: QuorumView;
@@ -35,7 +35,13 @@ export interface ResumeFacts {
  * answer must hold for the returned time: `soon` allows for answers that are on their way, and `late` for voters that
  * are still starting.
  */
-export function mayResume({ sid, doubt, committed, view, voters }: ResumeFacts): "soon" | "late" | "no" {
+export function mayResume({
+  sid,
+  suspectedLoss,
+  committed,
+  view,
+  voters,
+}: ResumeFacts): "soon" | "late" | "no" {
   const having = (...kinds: VoterState["kind"][]): number[] =>
     [...voters].filter(([, { kind }]) => kinds.includes(kind)).map(([each]) => each);
   // The member is not needed if the intact voters can elect a leader, and is of no use without a quorum.
@@ -48,14 +54,15 @@ export function mayResume({ sid, doubt, committed, view, voters }: ResumeFacts):
   // The longest log goes first. A shorter one could complete a quorum that lacks txns which another voter has.
   for (const [other, state] of voters) {
     if (state.kind !== "doubtful") continue;
-    if (state.lastZxid > doubt.lastZxid || (state.lastZxid === doubt.lastZxid && other > sid)) return "no";
+    if (state.lastZxid > suspectedLoss.lastZxid || (state.lastZxid === suspectedLoss.lastZxid && other > sid))
+      return "no";
   }
-  if (doubt.kind === "torn") return "soon";
+  if (suspectedLoss.kind === "torn") return "soon";
   if (having("damaged").length > 0) return "no";
   const areAllRunning = [...votersOf(view)].every((each) => each === sid || voters.has(each));
-  if (doubt.kind === "lost-flush") return areAllRunning ? "soon" : "late";
+  if (suspectedLoss.kind === "lost-flush") return areAllRunning ? "soon" : "late";
   if (!areAllRunning) return "no";
-  if (doubt.kind === "digest") return having("intact").length === 0 ? "late" : "no";
+  if (suspectedLoss.kind === "digest") return having("intact").length === 0 ? "late" : "no";
   if (having("empty", "abstaining").length === voters.size) return "soon";
-  return doubt.kind === "unknown" ? "late" : "no";
+  return suspectedLoss.kind === "unknown" ? "late" : "no";
 }

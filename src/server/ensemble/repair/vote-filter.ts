@@ -7,7 +7,7 @@ import { voteIn } from "./peer-vote.ts";
 import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import { committedIn, type RepairMessage, readableIn } from "./repair-wire.ts";
 
-type OwnHistory = Pick<Peer, "currentEpoch" | "lastZxid">;
+type OwnPosition = Pick<Peer, "currentEpoch" | "lastZxid">;
 
 /**
  * Keeps a member from electing a leader that lacks acknowledged txns which a damaged voter can still read (decision
@@ -17,13 +17,13 @@ type OwnHistory = Pick<Peer, "currentEpoch" | "lastZxid">;
 export class VoteFilter {
   readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
-  readonly #own: OwnHistory;
+  readonly #own: OwnPosition;
   /** For each damaged voter, the txn that a leader must have. */
   readonly #claims = new Map<number, { readonly zxid: Zxid; readonly cancel: () => void }>();
   readonly #heldVotes = new Map<number, NotificationReceived>();
   #hasWarned = false;
 
-  constructor(context: RepairContext, links: ExchangeLinks, own: OwnHistory) {
+  constructor(context: RepairContext, links: ExchangeLinks, own: OwnPosition) {
     this.#context = context;
     this.#links = links;
     this.#own = own;

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { hasEpoch } from "../../../core/zab/lineage/lineage.ts";
 import { readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
-import type { LineageTracker, Objection } from "../../../core/zab/lineage/lineage-tracker.ts";
+import type { HistoryConflict, LineageTracker } from "../../../core/zab/lineage/lineage-tracker.ts";
 import type { PeerReady } from "../../../core/zab/peer-io.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
@@ -21,7 +21,7 @@ export class SafetyHalt {
   readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
   readonly #tracker: LineageTracker;
-  #announced: Objection | undefined;
+  #announced: HistoryConflict | undefined;
   /** The halt lasts for so many more ticks, unless it is renewed. */
   #ticksLeft = 0;
   #loggedAtMs = Number.NEGATIVE_INFINITY;
@@ -36,8 +36,8 @@ export class SafetyHalt {
 
   /** Called after each turn of the state machine. Announces a new objection at once. */
   afterTurn(): void {
-    if (this.#tracker.objection === this.#announced) return;
-    this.#announced = this.#tracker.objection;
+    if (this.#tracker.conflict === this.#announced) return;
+    this.#announced = this.#tracker.conflict;
     this.#announce();
     this.#schedule();
   }
@@ -58,8 +58,8 @@ export class SafetyHalt {
 
   /** Handles a member's vote, and the lineage that came with it. */
   voteReceived(from: number, lineage: Uint8Array | undefined): void {
-    const { objection } = this.#tracker;
-    if (objection !== undefined && this.#ticksLeft > 0) this.#send(from, "objection", objection);
+    const { conflict } = this.#tracker;
+    if (conflict !== undefined && this.#ticksLeft > 0) this.#send(from, "objection", conflict);
     if (lineage !== undefined) this.#compare(from, lineage);
   }
 
@@ -68,9 +68,9 @@ export class SafetyHalt {
     if (bytes.length !== 12) return;
     const fields = Buffer.from(bytes);
     const start = { epoch: fields.readInt32BE(0), id: Number(fields.readBigInt64BE(4)) };
-    const { objection, lineage } = this.#tracker;
+    const { conflict, lineage } = this.#tracker;
     if (kind === "halted") {
-      if (objection?.epoch === start.epoch && objection.id === start.id) this.#halt(objection.reason);
+      if (conflict?.epoch === start.epoch && conflict.id === start.id) this.#halt(conflict.reason);
     } else if (hasEpoch(lineage, start)) {
       this.#send(from, "halted", start);
       this.#halt(
@@ -114,7 +114,7 @@ export class SafetyHalt {
   }
 
   #schedule(): void {
-    const isNeeded = this.#ticksLeft > 0 || this.#tracker.objection !== undefined;
+    const isNeeded = this.#ticksLeft > 0 || this.#tracker.conflict !== undefined;
     if (this.#cancelTick !== undefined || this.#isStopped || !isNeeded) return;
     const { config, ports } = this.#context;
     this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
@@ -129,12 +129,16 @@ export class SafetyHalt {
   }
 
   #announce(): void {
-    const { objection } = this.#tracker;
-    if (objection === undefined) return;
-    for (const sid of this.#links.others()) this.#send(sid, "objection", objection);
+    const { conflict } = this.#tracker;
+    if (conflict === undefined) return;
+    for (const sid of this.#links.others()) this.#send(sid, "objection", conflict);
   }
 
-  #send(to: number, kind: "objection" | "halted", { epoch, id }: Pick<Objection, "epoch" | "id">): void {
+  #send(
+    to: number,
+    kind: "objection" | "halted",
+    { epoch, id }: Pick<HistoryConflict, "epoch" | "id">,
+  ): void {
     const bytes = Buffer.alloc(12);
     bytes.writeInt32BE(epoch, 0);
     bytes.writeBigInt64BE(BigInt(id), 4);

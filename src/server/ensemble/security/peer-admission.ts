@@ -24,7 +24,7 @@ export interface PeerAdmissionOptions {
 }
 
 /** The server that a peer says it is, and the user that it has logged in as. */
-interface Claim {
+interface ClaimedIdentity {
   readonly sid: number;
   readonly user: string | undefined;
 }
@@ -47,7 +47,7 @@ const SID_BYTES = 8;
 export class PeerAdmission {
   readonly #options: PeerAdmissionOptions;
   /** Peers whose id has no host in the configuration. Their claims are checked when a reconfig gives it one. */
-  readonly #joining = new Map<HeldLink, Claim>();
+  readonly #joining = new Map<HeldLink, ClaimedIdentity>();
 
   constructor(options: PeerAdmissionOptions) {
     this.#options = options;
@@ -70,11 +70,11 @@ export class PeerAdmission {
   }
 
   /** The configuration has changed: checks the peers whose ids it now contains. */
-  review(refuse: (held: HeldLink, reason: string) => void): void {
+  review(reject: (held: HeldLink, reason: string) => void): void {
     for (const [held, claim] of this.#joining) {
       if (held.isClosed || hostsOf(this.#options.view(), claim.sid).length === 0) continue;
       this.#joining.delete(held);
-      this.#authorize(held, claim).catch((error: Error) => refuse(held, error.message));
+      this.#authorize(held, claim).catch((error: Error) => reject(held, error.message));
     }
   }
 
@@ -103,7 +103,7 @@ export class PeerAdmission {
       .finally(stopTimer);
   }
 
-  async #authorize(held: HeldLink, claim: Claim): Promise<void> {
+  async #authorize(held: HeldLink, claim: ClaimedIdentity): Promise<void> {
     const { view, ensemble } = this.#options;
     const rejection = this.#rejection(claim.sid, claim.user);
     if (rejection !== undefined) throw new Error(rejection);
@@ -135,7 +135,7 @@ export class PeerAdmission {
     return principalRejection(user, sid, view(), ensemble.sasl.kerberosServicePrincipal);
   }
 
-  #noteJoining(held: HeldLink, claim: Claim): void {
+  #noteJoining(held: HeldLink, claim: ClaimedIdentity): void {
     for (const other of this.#joining.keys()) if (other.isClosed) this.#joining.delete(other);
     this.#joining.set(held, claim);
   }

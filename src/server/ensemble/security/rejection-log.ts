@@ -28,7 +28,7 @@ export class RejectionLog {
   }
 
   /** The server that was dialed at `remote` has refused this one. */
-  wasRefused(remote: string, reason: string): void {
+  wasRejected(remote: string, reason: string): void {
     this.#warn(remote, `cannot connect to the server at ${remote}: ${reason}`);
   }
 

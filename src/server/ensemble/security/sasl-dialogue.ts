@@ -66,19 +66,19 @@ export async function acceptLogin(
   for (let challenges = 0; challenges <= CHALLENGES_MAX; challenges++) {
     const { token } = await held.read(decodeAuthStep);
     const answer = await acceptor.answer(token ?? NO_TOKEN);
-    if (answer.kind === "refused") refuse(held, `its SASL login failed: ${answer.reason}`, answer.token);
+    if (answer.kind === "refused") reject(held, `its SASL login failed: ${answer.reason}`, answer.token);
     if (answer.kind === "accepted") {
       const rejection = rejectionOf(answer.user);
-      if (rejection !== undefined) refuse(held, rejection);
+      if (rejection !== undefined) reject(held, rejection);
       send(held, AuthStatus.success, answer.token);
       return answer.user;
     }
     send(held, AuthStatus.inProgress, answer.token);
   }
-  refuse(held, TOO_LONG);
+  reject(held, TOO_LONG);
 }
 
-function refuse(held: HeldLink, reason: string, token?: Uint8Array | null): never {
+function reject(held: HeldLink, reason: string, token?: Uint8Array | null): never {
   send(held, AuthStatus.error, token ?? NO_TOKEN);
   throw new Error(reason);
 }

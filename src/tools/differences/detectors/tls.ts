@@ -1,7 +1,7 @@
 import { certificateHosts, certificateMatchesHost, isAddressText } from "../../../base/certificate-hosts.ts";
 import { isTooWeakToLoad } from "../../../transport/tls/certificate-strength.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
-import { constrainedAuthorities, weakCertificates } from "../../doctor/config/certificate-problems.ts";
+import { constrainedCas, weakCertificates } from "../../doctor/config/certificate-problems.ts";
 import { type Detector, detector, matching } from "../difference.ts";
 import type { Setup } from "../setup.ts";
 
@@ -23,9 +23,7 @@ export const weakCertificate: Detector = {
 /** The server starts with such an authority, but rejects its peers. */
 export const constrainedAuthority = detector("constrained-authority", "breaks", ({ stores }) =>
   stores.flatMap((each) =>
-    constrainedAuthorities(each).map(
-      (text) => `${each.name}: ${text} Renew the authority and its certificates.`,
-    ),
+    constrainedCas(each).map((text) => `${each.name}: ${text} Renew the authority and its certificates.`),
   ),
 );
 

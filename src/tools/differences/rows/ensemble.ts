@@ -1,6 +1,6 @@
 import { quorumLoginMissing, quorumLoginOptional } from "../detectors/login.ts";
 import { peerIdentity } from "../detectors/tls.ts";
-import { type Difference, whenRefused, whenSet } from "../difference.ts";
+import { type Difference, whenRejected, whenSet } from "../difference.ts";
 
 /** The differences between servers. */
 export const ENSEMBLE_ROWS: readonly Difference[] = [
@@ -97,7 +97,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     apache: "starts, and every handshake fails",
     menagerie: "the start is refused",
     why: "the server could never join",
-    check: whenRefused("quorum-key-missing", /TLS between servers needs a key/),
+    check: whenRejected("quorum-key-missing", /TLS between servers needs a key/),
   },
   {
     case: "the oracle allows a server that is empty or knows that it is behind",
@@ -327,7 +327,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "weights that can never form a quorum",
     apache: "never elects a leader",
     menagerie: "refuses to start",
-    check: whenRefused("no-quorum-possible", /no quorum/),
+    check: whenRejected("no-quorum-possible", /no quorum/),
   },
   {
     case: "create2 inside a multi, in the log and in proposals",

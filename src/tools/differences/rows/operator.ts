@@ -1,7 +1,7 @@
 import { adminCommand, adminServerOff } from "../detectors/admin.ts";
 import { jmxExporter, jmxPort, jvmOptions } from "../detectors/java.ts";
 import { byteOrderMark, invalidValue, metricsPortShared, propertyInFile } from "../detectors/settings.ts";
-import { type Difference, whenRefused, whenSet } from "../difference.ts";
+import { type Difference, whenRejected, whenSet } from "../difference.ts";
 
 /** The differences for the operator. */
 export const OPERATOR_ROWS: readonly Difference[] = [
@@ -22,7 +22,7 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     apache: "uses an arbitrary one of the two",
     menagerie: "refused",
     why: "both lines define the same server",
-    check: whenRefused("server-line-repeated", /is the same as server\./),
+    check: whenRejected("server-line-repeated", /is the same as server\./),
   },
   {
     case: "unknown key",

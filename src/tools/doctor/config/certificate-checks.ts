@@ -4,7 +4,7 @@ import { ANY_USAGE } from "../../../transport/tls/chain-validation.ts";
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
 import type { Check } from "../check.ts";
 import { DAY_MS } from "../units.ts";
-import { constrainedAuthorities, weakCertificates } from "./certificate-problems.ts";
+import { constrainedCas, weakCertificates } from "./certificate-problems.ts";
 import type { CertificateFacts } from "./read-certificates.ts";
 
 const NOTICE_MS = 21 * DAY_MS;
@@ -108,7 +108,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     when: "A trusted authority with constraints has expired, or is used with allowWeakCertificates.",
     meaning: "Its certificates are rejected, although Java accepts them.",
     remedy: "Renew the authority, or replace the weak certificates and remove the option.",
-    find: constrainedAuthorities,
+    find: constrainedCas,
   },
 ];
 
@@ -127,7 +127,7 @@ function belowAnchor({ chain, authorities }: CertificateFacts): readonly X509Cer
 }
 
 function trustedIssuers({ chain, authorities }: CertificateFacts): X509Certificate[] {
-  return authorities.filter((authority) =>
-    chain.some((each) => each.raw.equals(authority.raw) || each.verify(authority.publicKey)),
+  return authorities.filter((ca) =>
+    chain.some((each) => each.raw.equals(ca.raw) || each.verify(ca.publicKey)),
   );
 }

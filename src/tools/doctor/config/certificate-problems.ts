@@ -25,12 +25,7 @@ export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts):
 }
 
 /** One sentence for each trusted issuer of that chain that needs Java's rules, but has constraints that only OpenSSL checks. */
-export function constrainedAuthorities({
-  chain,
-  authorities,
-  allowsWeakCertificates,
-  nowMs,
-}: StoreFacts): string[] {
+export function constrainedCas({ chain, authorities, allowsWeakCertificates, nowMs }: StoreFacts): string[] {
   return authorities.flatMap((each) => {
     const extension =
       chain.some((own) => own.verify(each.publicKey)) && each.ca ? unsupportedExtension(each) : undefined;

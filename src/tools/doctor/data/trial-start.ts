@@ -30,7 +30,7 @@ export async function trialStart(
 ): Promise<TrialStart> {
   const disk = frozenDisk(realDisk, lengthsOf(scan));
   const trial: TrialStart = { rejections: [] };
-  const refused = (error: unknown): undefined => {
+  const rejected = (error: unknown): undefined => {
     if (!(error instanceof StartRejectedError)) throw error;
     trial.rejections.push(error);
   };
@@ -45,13 +45,13 @@ export async function trialStart(
     });
   const isEmptySnapshotTrusted = config?.storage.trustsEmptySnapshot ?? false;
   trial.recovered = await recover({ disk, directory, createTarget, isEmptySnapshotTrusted, ...limits }).catch(
-    refused,
+    rejected,
   );
   const epochs = new EpochFiles(disk, directory.snapDir);
-  trial.currentEpoch = await epochs.readCurrent().catch(refused);
-  trial.acceptedEpoch = await epochs.readAccepted().catch(refused);
+  trial.currentEpoch = await epochs.readCurrent().catch(rejected);
+  trial.acceptedEpoch = await epochs.readAccepted().catch(rejected);
   if (trial.recovered !== undefined && config?.ensemble.isDistributed !== false)
-    await openEpochs(epochs, directory.snapDir, trial.recovered.lastZxid).catch(refused);
+    await openEpochs(epochs, directory.snapDir, trial.recovered.lastZxid).catch(rejected);
   return trial;
 }
 

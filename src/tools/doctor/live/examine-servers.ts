@@ -44,7 +44,7 @@ export function examineServers(servers: readonly ServerFacts[]): Examination {
 
 function* gapsOf(serving: readonly ServerFacts[], namedCount: number): Iterable<string> {
   const allow = (word: string): string => `Add ${word} to 4lw.commands.whitelist`;
-  const parts: [part: string, isTold: (server: ServerFacts) => boolean, advice: string][] = [
+  const parts: [part: string, isReported: (server: ServerFacts) => boolean, advice: string][] = [
     ["the metrics", ({ numbers }) => "watch_count" in numbers, `${allow("mntr")}, or use --admin`],
     [
       "the membership",
@@ -60,8 +60,8 @@ function* gapsOf(serving: readonly ServerFacts[], namedCount: number): Iterable<
       "Use --admin, or examine each zoo.cfg",
     ],
   ];
-  for (const [part, isTold, advice] of parts) {
-    const names = serving.filter((server) => !isTold(server)).map(({ name }) => name);
+  for (const [part, isReported, advice] of parts) {
+    const names = serving.filter((server) => !isReported(server)).map(({ name }) => name);
     if (names.length > 0) yield `${part} of ${names.join(", ")}. ${advice}.`;
   }
   const count = Math.max(0, ...serving.map(({ membership }) => membership?.servers.length ?? 0));

@@ -42,7 +42,7 @@ export async function readStores(
 ): Promise<StoreContents> {
   return {
     ...(keyStore === undefined ? {} : await identity(keyStore, nowMs)),
-    ...(trustStore === undefined ? {} : { ca: await authorities(trustStore) }),
+    ...(trustStore === undefined ? {} : { ca: await cas(trustStore) }),
   };
 }
 
@@ -102,7 +102,7 @@ async function identity(store: Store, nowMs: number): Promise<{ key: string; cer
   });
 }
 
-async function authorities(store: Store): Promise<string[]> {
+async function cas(store: Store): Promise<string[]> {
   return reading(store, async () => {
     const { trusted, certificates } = await entriesOf(store);
     if (trusted.length > 0) return trusted.map((der) => new X509Certificate(der).toString());

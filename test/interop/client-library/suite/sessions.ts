@@ -27,10 +27,10 @@ export function sessionsSuite(world: SuiteWorld): void {
       const session = zk.session!;
       await zk.close({ session: "keep" });
       expect(zk.state).toBe("closed");
-      const heir = await client({ session });
-      expect(heir.session!.id.equals(session.id)).toBe(true);
-      expect(await heir.exists(path)).not.toBeNull();
-      await heir.close();
+      const successor = await client({ session });
+      expect(successor.session!.id.equals(session.id)).toBe(true);
+      expect(await successor.exists(path)).not.toBeNull();
+      await successor.close();
       const witness = await client();
       expect(await witness.exists(path)).toBeNull();
     });

@@ -109,8 +109,8 @@ describe("a JAAS file", () => {
       "the shell cannot log in with com.example.OwnLoginModule",
       [],
     ],
-  ])("%s is refused", (text, told, flags) => {
-    expect(() => saslOf(text, ...flags)).toThrow(told);
+  ])("%s is refused", (text, reported, flags) => {
+    expect(() => saslOf(text, ...flags)).toThrow(reported);
     expect(() => saslOf(text, ...flags)).toThrow("-Dzookeeper.sasl.client=false");
   });
 
@@ -182,9 +182,9 @@ describe("a slip in the properties is told, with its place", () => {
       'zookeeper.request.timeout is "5s": it must be a number, 0 … 2147483647',
     ],
     ["jute.maxbuffer=4", 'jute.maxbuffer is "4": it must be a number, 1024 … 2147483647'],
-  ])("%s", (line, told) => {
+  ])("%s", (line, reported) => {
     expect(() => read("# ours", line)).toThrow(
-      new CommandError(`client.cfg line 2: ${told}`, ShellExit.badConfiguration),
+      new CommandError(`client.cfg line 2: ${reported}`, ShellExit.badConfiguration),
     );
   });
 

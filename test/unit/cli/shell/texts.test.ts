@@ -43,16 +43,16 @@ describe("paths, in the words of Apache's client", () => {
 
 describe("ACLs", () => {
   it("reads entries, complains about others", () => {
-    const complaints: string[] = [];
+    const problems: string[] = [];
     const acl = readAcl("digest:bob:hash=:cdrwa,foo,world:anyone:rz,ip:::1:w,", (line) =>
-      complaints.push(line),
+      problems.push(line),
     );
     expect(acl).toEqual([
       { perms: 31, id: { scheme: "digest", id: "bob:hash=" } },
       { perms: 1, id: { scheme: "world", id: "anyone" } },
       { perms: 2, id: { scheme: "ip", id: "::1" } },
     ]);
-    expect(complaints).toEqual(["foo does not have the form scheme:id:perm", "Unknown perm type: z"]);
+    expect(problems).toEqual(["foo does not have the form scheme:id:perm", "Unknown perm type: z"]);
     expect(aclLines(acl).slice(0, 4)).toEqual(["'digest,'bob:hash=", ": cdrwa", "'world,'anyone", ": r"]);
   });
 });

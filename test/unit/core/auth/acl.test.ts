@@ -8,7 +8,7 @@ import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import type { ACL } from "../../../../src/protocol/records/data.ts";
 
 const schemes = [new IpScheme(), new DigestScheme({ algorithm: "SHA1", superDigest: undefined })];
-const authority = new AclAuthority(schemes, false);
+const ca = new AclAuthority(schemes, false);
 const entry = (perms: number, scheme: string | null, id: string | null): ACL => ({
   perms,
   id: { scheme, id },
@@ -21,27 +21,25 @@ describe("who may do what (client-protocol 6.2)", () => {
   const acl = [entry(Perms.READ, "world", "anyone"), entry(Perms.WRITE, "digest", "bob:hash")];
 
   it("one common bit is enough, for the entry's own scheme", () => {
-    expect(authority.allows(acl, Perms.READ, [])).toBe(true);
-    expect(authority.allows(acl, Perms.WRITE, [IP])).toBe(false);
-    expect(authority.allows(acl, Perms.WRITE, [IP, BOB])).toBe(true);
-    expect(authority.allows(acl, Perms.READ | Perms.ADMIN, [])).toBe(true);
-    expect(authority.allows(acl, Perms.ADMIN, [IP, BOB])).toBe(false);
-    expect(authority.allows([entry(31, "ip", "10.0.0.0/8")], Perms.ADMIN, [IP])).toBe(true);
-    expect(authority.allows([entry(31, "digest", "10.0.0.1")], Perms.ADMIN, [IP])).toBe(false);
+    expect(ca.allows(acl, Perms.READ, [])).toBe(true);
+    expect(ca.allows(acl, Perms.WRITE, [IP])).toBe(false);
+    expect(ca.allows(acl, Perms.WRITE, [IP, BOB])).toBe(true);
+    expect(ca.allows(acl, Perms.READ | Perms.ADMIN, [])).toBe(true);
+    expect(ca.allows(acl, Perms.ADMIN, [IP, BOB])).toBe(false);
+    expect(ca.allows([entry(31, "ip", "10.0.0.0/8")], Perms.ADMIN, [IP])).toBe(true);
+    expect(ca.allows([entry(31, "digest", "10.0.0.1")], Perms.ADMIN, [IP])).toBe(false);
   });
 
   it("an empty list allows, perms 0 does not, unknown schemes do not", () => {
-    expect(authority.allows([], Perms.ADMIN, [])).toBe(true);
-    expect(authority.allows(null, Perms.ADMIN, [])).toBe(true);
-    expect(authority.allows([entry(0, "world", "anyone")], Perms.READ, [])).toBe(false);
-    expect(authority.allows([entry(31, "x509", "CN=a")], Perms.READ, [{ scheme: "x509", id: "CN=a" }])).toBe(
-      false,
-    );
-    expect(authority.allows([entry(31, null, null)], Perms.READ, [BOB])).toBe(false);
+    expect(ca.allows([], Perms.ADMIN, [])).toBe(true);
+    expect(ca.allows(null, Perms.ADMIN, [])).toBe(true);
+    expect(ca.allows([entry(0, "world", "anyone")], Perms.READ, [])).toBe(false);
+    expect(ca.allows([entry(31, "x509", "CN=a")], Perms.READ, [{ scheme: "x509", id: "CN=a" }])).toBe(false);
+    expect(ca.allows([entry(31, null, null)], Perms.READ, [BOB])).toBe(false);
   });
 
   it("super users and skipACL pass everything", () => {
-    expect(authority.allows([entry(0, "world", "anyone")], Perms.ADMIN, [SUPER])).toBe(true);
+    expect(ca.allows([entry(0, "world", "anyone")], Perms.ADMIN, [SUPER])).toBe(true);
     expect(new AclAuthority(schemes, true).allows([entry(0, "world", "anyone")], Perms.ADMIN, [])).toBe(true);
   });
 });
@@ -49,7 +47,7 @@ describe("who may do what (client-protocol 6.2)", () => {
 describe("what becomes of an ACL that a client sends (client-protocol 6.3)", () => {
   it("drops equal entries, keeps order and other bits", () => {
     const acl = [entry(33, "digest", "a:b"), entry(1, "world", "anyone"), entry(33, "digest", "a:b")];
-    expect(authority.fixUp(acl, [])).toEqual({ acl: [acl[0], acl[1]] });
+    expect(ca.fixUp(acl, [])).toEqual({ acl: [acl[0], acl[1]] });
   });
 
   it.each([
@@ -68,30 +66,30 @@ describe("what becomes of an ACL that a client sends (client-protocol 6.3)", () 
     ["auth without ids", [entry(1, "auth", "")], -114],
     ["a bad entry behind a good one", [entry(1, "world", "anyone"), entry(1, "digest", "abc")], -114],
   ])("%s", (_name, acl, err) => {
-    expect(authority.fixUp(acl, [IP])).toEqual({ err });
+    expect(ca.fixUp(acl, [IP])).toEqual({ err });
   });
 
   it("auth becomes the authenticated ids: not ip, and not super, which has no provider", () => {
     const al = { scheme: "digest", id: "al:hash" };
-    expect(authority.fixUp([entry(7, "auth", "whatever")], [IP, SUPER, BOB, al])).toEqual({
+    expect(ca.fixUp([entry(7, "auth", "whatever")], [IP, SUPER, BOB, al])).toEqual({
       acl: [
         { perms: 7, id: BOB },
         { perms: 7, id: al },
       ],
     });
-    expect(authority.fixUp([entry(7, "auth", null)], [IP, BOB])).toEqual({ acl: [{ perms: 7, id: BOB }] });
-    expect(authority.fixUp([entry(7, "auth", "")], [IP, SUPER])).toEqual({ err: -114 });
+    expect(ca.fixUp([entry(7, "auth", null)], [IP, BOB])).toEqual({ acl: [{ perms: 7, id: BOB }] });
+    expect(ca.fixUp([entry(7, "auth", "")], [IP, SUPER])).toEqual({ err: -114 });
   });
 
   it("does not let many auth entries and many ids multiply without bound", () => {
     const ids = Array.from({ length: 1000 }, (_, i) => ({ scheme: "digest", id: `u${i}:h` }));
     const acl = Array.from({ length: 1000 }, (_, i) => entry(i, "auth", ""));
-    expect(authority.fixUp(acl, ids)).toEqual({ err: -114 });
+    expect(ca.fixUp(acl, ids)).toEqual({ err: -114 });
   });
 
   it("takes a large list in linear time", () => {
     const acl = Array.from({ length: 80_000 }, (_, i) => entry(i + 1, "world", "anyone"));
-    const fixed = authority.fixUp([...acl, ...acl.slice(0, 10)], []);
+    const fixed = ca.fixUp([...acl, ...acl.slice(0, 10)], []);
     expect("acl" in fixed && fixed.acl.length).toBe(80_000);
   });
 });
@@ -110,8 +108,8 @@ describe("how ACLs are shown", () => {
   });
 
   it("user names", () => {
-    expect(authority.userName(BOB)).toBe("bob");
-    expect(authority.userName(SUPER)).toBe("");
+    expect(ca.userName(BOB)).toBe("bob");
+    expect(ca.userName(SUPER)).toBe("");
   });
 });
 
@@ -125,6 +123,6 @@ describe("identities", () => {
 
 it("only a list of nothing but world:anyone with all rights becomes the open ACL", () => {
   const acl = [entry(Perms.ALL, "world", "anyone"), entry(Perms.READ, "digest", "bob:hash")];
-  expect(authority.fixUp(acl, [])).toEqual({ acl });
-  expect(authority.fixUp([entry(Perms.ALL, "world", "bob")], [])).toEqual({ err: ErrorCode.INVALIDACL });
+  expect(ca.fixUp(acl, [])).toEqual({ acl });
+  expect(ca.fixUp([entry(Perms.ALL, "world", "bob")], [])).toEqual({ err: ErrorCode.INVALIDACL });
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { foundingObstacle, joinStep } from "../../../../src/core/members/join-rules.ts";
+import { bootstrapBlocker, joinStep } from "../../../../src/core/members/join-rules.ts";
 import {
   applyEdits,
   type MemberRequest,
-  type MemberSurvey,
+  type MemberStates,
   planMemberChange,
 } from "../../../../src/core/members/member-change.ts";
 import { type MemberProbe, parseProbe, UNREACHABLE } from "../../../../src/core/members/member-status.ts";
@@ -17,7 +17,7 @@ const server = (id: number, role = "participant", host = `zk${id}`): ServerSpec 
   parseServerLine(id, `${host}:2888:3888:${role};2181`, false);
 
 /** One letter for each server: a Voter or an Observer. In lower case it is down, and `b` is an observer that is behind. */
-function surveyOf(letters: string): MemberSurvey {
+function statesOf(letters: string): MemberStates {
   const servers = [...letters].map((letter, at) =>
     server(at + 1, /v/i.test(letter) ? "participant" : "observer"),
   );
@@ -31,7 +31,7 @@ const rolesOf = ({ servers }: Members): string =>
   servers.map(({ id, peerType }) => `${id}${peerType === "observer" ? "o" : ""}`).join(" ");
 
 function outcome(letters: string, request: MemberRequest, isForced = false): string {
-  const survey = surveyOf(letters);
+  const survey = statesOf(letters);
   const plan = planMemberChange(survey, request, isForced);
   if (plan.edits === undefined) return plan.rejection;
   return `${plan.edits.length} edits: ${rolesOf(applyEdits(survey.membership, plan.edits))}`;
@@ -84,22 +84,22 @@ describe("creating an ensemble", () => {
   });
 
   it("is allowed for server 1 with permission if every seed is new", () => {
-    expect(foundingObstacle(facts(empty))).toBeUndefined();
+    expect(bootstrapBlocker(facts(empty))).toBeUndefined();
   });
 
   it.each([{ id: 2 }, { isPermitted: false }, { isNew: false }])("is not allowed with %j", (change) => {
-    expect(foundingObstacle({ ...facts(empty), ...change })).toBeDefined();
+    expect(bootstrapBlocker({ ...facts(empty), ...change })).toBeDefined();
   });
 
   it.each(["", "not serving\n", "not serving\nJoining: returning\n", "Mode: standalone\n"])(
     "is not allowed if a seed answers %j",
-    (answer) => expect(foundingObstacle(facts(parseProbe(answer)))).toBeDefined(),
+    (answer) => expect(bootstrapBlocker(facts(parseProbe(answer)))).toBeDefined(),
   );
 });
 
 describe("a joining server", () => {
   const step = (letters: string, progress: object, own = server(4)) =>
-    joinStep(own, surveyOf(letters).membership, {
+    joinStep(own, statesOf(letters).membership, {
       isCaughtUp: false,
       isShutOut: false,
       wasListed: false,

@@ -588,12 +588,12 @@ describe("easily got wrong (client-protocol 12): watches", () => {
         expect(client.reply()).toMatchObject({ xid: -8, err: 0 });
         return events.map((event) => `${event.type} ${event.path}`);
       };
-      const stranger = harness.connect();
-      expect(restore(stranger)).toEqual(["2 /gone"]);
+      const outsider = harness.connect();
+      expect(restore(outsider)).toEqual(["2 /gone"]);
       expect(restore(owner)).toEqual(["3 /closed", "2 /gone", "1 /closed/kid", "4 /closed"]);
       zk.setAcl(owner, "/closed", OPEN_ACL);
       zk.setData(owner, "/closed", bytes("x"));
-      expect(stranger.frames, "the watch is used up").toEqual([]);
+      expect(outsider.frames, "the watch is used up").toEqual([]);
     },
   );
 

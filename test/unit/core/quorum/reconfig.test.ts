@@ -16,9 +16,9 @@ interface Circumstances {
   connected?: ReadonlySet<number>;
 }
 
-function decide(asked: Partial<ReconfigChange>, circumstances: Circumstances = {}): string[] | number {
+function decide(requested: Partial<ReconfigChange>, circumstances: Circumstances = {}): string[] | number {
   const { committed = CURRENT, lastSeen = null, allowsStandalone = true, connected = ALL } = circumstances;
-  const request = { joining: null, leaving: null, newMembers: null, curConfigId: -1, ...asked };
+  const request = { joining: null, leaving: null, newMembers: null, curConfigId: -1, ...requested };
   const decision = decideReconfig(
     request,
     { committed, lastSeen },

@@ -49,10 +49,17 @@ describe("a Kerberos ticket", () => {
   it.each([
     [false, -115, 3],
     [true, 0, undefined],
-  ])("that is refused with allowSaslFailedClients=%s gives code %i", (keepsSaslFailedClients, code, told) => {
-    const { client, checked } = presented({ keepsSaslFailedClients });
-    checked(INVALID);
-    const { err, body } = client.reply();
-    expect([err, body.readBuffer()?.[0], client.isClosed]).toEqual([code, told, !keepsSaslFailedClients]);
-  });
+  ])(
+    "that is refused with allowSaslFailedClients=%s gives code %i",
+    (keepsSaslFailedClients, code, reported) => {
+      const { client, checked } = presented({ keepsSaslFailedClients });
+      checked(INVALID);
+      const { err, body } = client.reply();
+      expect([err, body.readBuffer()?.[0], client.isClosed]).toEqual([
+        code,
+        reported,
+        !keepsSaslFailedClients,
+      ]);
+    },
+  );
 });

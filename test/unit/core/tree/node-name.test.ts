@@ -34,10 +34,11 @@ describe("names in bytes", () => {
   it("are equal to themselves only", () => {
     for (const stored of NAMES) {
       const bytes = encode(stored);
-      for (const asked of NAMES) {
-        expect(nameEquals(bytes, 0, bytes.length, asked, 0, asked.length), `${stored} = ${asked}`).toBe(
-          stored === asked,
-        );
+      for (const requested of NAMES) {
+        expect(
+          nameEquals(bytes, 0, bytes.length, requested, 0, requested.length),
+          `${stored} = ${requested}`,
+        ).toBe(stored === requested);
       }
     }
   });

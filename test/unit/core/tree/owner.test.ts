@@ -30,13 +30,13 @@ describe("kinds of owners (client-protocol 4.4)", () => {
 
   it("refuses to load an extended type that it does not know, and says how to go on", () => {
     const { hi, lo } = Int64.fromHex("ff00010000000001");
-    expect(() => rules(true).refuseUnknownType(hi, lo, "/x")).toThrow(JuteError);
-    expect(() => rules(true).refuseUnknownType(hi, lo, "/x")).toThrow(
+    expect(() => rules(true).rejectUnknownType(hi, lo, "/x")).toThrow(JuteError);
+    expect(() => rules(true).rejectUnknownType(hi, lo, "/x")).toThrow(
       /\/x.*0xff00010000000001.*extendedTypesEnabled/,
     );
-    expect(() => rules(false).refuseUnknownType(hi, lo, "/x")).not.toThrow();
-    expect(() => rules(true).refuseUnknownType(ttlOwner(5).hi, ttlOwner(5).lo, "/x")).not.toThrow();
-    expect(() => rules(true).refuseUnknownType(CONTAINER_OWNER.hi, 0, "/x")).not.toThrow();
+    expect(() => rules(false).rejectUnknownType(hi, lo, "/x")).not.toThrow();
+    expect(() => rules(true).rejectUnknownType(ttlOwner(5).hi, ttlOwner(5).lo, "/x")).not.toThrow();
+    expect(() => rules(true).rejectUnknownType(CONTAINER_OWNER.hi, 0, "/x")).not.toThrow();
   });
 });
 

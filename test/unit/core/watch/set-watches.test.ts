@@ -20,11 +20,11 @@ describe("setWatches (client-protocol 5.8)", () => {
   });
 
   function reconnect(relativeZxid: number, paths: Partial<WatchPaths>): string[] {
-    const told: string[] = [];
+    const reported: string[] = [];
     restoreWatches(tree, watches, 7, relativeZxid as Zxid, { ...NONE, ...paths }, (type, path) =>
-      told.push(`${NAME.get(type)} ${path}`),
+      reported.push(`${NAME.get(type)} ${path}`),
     );
-    return told;
+    return reported;
   }
   const has = (path: string, type: WatcherType) => watches.contains(7, path, type);
 
@@ -65,8 +65,8 @@ describe("setWatches (client-protocol 5.8)", () => {
   });
 
   it("tells in the order data, exist, child, each as listed", () => {
-    const told = reconnect(0, { child: ["/x", "/a"], exist: ["/a/b", "/a"], data: ["/y", "/a"] });
-    expect(told).toEqual([
+    const reported = reconnect(0, { child: ["/x", "/a"], exist: ["/a/b", "/a"], data: ["/y", "/a"] });
+    expect(reported).toEqual([
       "NodeDeleted /y",
       "NodeDataChanged /a",
       "NodeCreated /a/b",

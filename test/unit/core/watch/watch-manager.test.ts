@@ -355,14 +355,14 @@ describe("WatchManager", () => {
   describe("the ACL of an event (client-protocol 5.6)", () => {
     it("is the znode's own, as created, as it is, or as it was; for children the parent's", () => {
       const seen: string[] = [];
-      const told = new WatchManager((_connection, type, path, aclId) => {
+      const reported = new WatchManager((_connection, type, path, aclId) => {
         const ids = tree.aclById(aclId).map(({ id }) => id.id);
         seen.push(`${NAME.get(type)} ${path} ${ids}`);
       });
-      told.addRecursive(1, "/");
-      told.addPersistent(1, "/p");
+      reported.addRecursive(1, "/");
+      reported.addPersistent(1, "/p");
       const acl = (id: string) => [{ perms: 31, id: { scheme: "ip", id } }];
-      const step = (body: Parameters<typeof apply>[2]) => apply(tree, ++zxid, body, { sink: told });
+      const step = (body: Parameters<typeof apply>[2]) => apply(tree, ++zxid, body, { sink: reported });
       step(createBody("/p", null, { acl: acl("parent") }));
       step(createBody("/p/c", null, { acl: acl("child") }));
       step(setAclBody("/p/c", acl("changed"), 1));

@@ -21,7 +21,7 @@ const ACKED = makeZxid(EPOCH, 2);
 const LATER = makeZxid(EPOCH, 3);
 
 /** Servers 2 and 3 tell server 1 that server 2 leads. */
-function tellOfLeader(cluster: PeerCluster): void {
+function announceLeader(cluster: PeerCluster): void {
   const vote = { leader: 2, zxid: START, electionEpoch: 1, peerEpoch: EPOCH, version: 2 };
   for (const from of [2, 3]) {
     const payload = encodeNotification(
@@ -44,7 +44,7 @@ function returnBeforeCommit({ isDamaged = false, version = APACHE } = {}) {
   cluster.kill(1);
   if (isDamaged) Object.assign(cluster.store(1), { isDamaged, log: [] });
   cluster.start(1);
-  tellOfLeader(cluster);
+  announceLeader(cluster);
   const leader = leaders[1]!.say(LEADERINFO, START, int(version));
   const sync = (type: number): void => {
     leader.say(type, COMMITTED);

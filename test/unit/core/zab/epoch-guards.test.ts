@@ -112,7 +112,7 @@ test("a leader counts itself once its currentEpoch is stored, and its acceptedEp
   cluster.slowEpochs.add(3);
   follower.say(PacketType.ACKEPOCH, 0, int(0)).say(PacketType.ACK, makeZxid(1, 0));
   expect(cluster.peer(3).isServing).toBe(false);
-  cluster.tellStored();
+  cluster.reportStored();
   expect(cluster.peer(3).isServing).toBe(true);
 });
 
@@ -144,7 +144,7 @@ test("a follower logs a txn of the next epoch only when its disk has confirmed t
     .say(PacketType.NEWLEADER, makeZxid(10, 0))
     .say(PacketType.PROPOSAL, makeZxid(10, 1), errorTxn(makeZxid(10, 1)));
   expect(cluster.store(1).log).toEqual([]);
-  cluster.tellStored();
+  cluster.reportStored();
   expect(cluster.store(1).log).toHaveLength(1);
 });
 

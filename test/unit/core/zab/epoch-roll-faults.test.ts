@@ -47,7 +47,7 @@ describe("a change of the epoch without an election", () => {
     expect([1, 2].map((sid) => cluster.store(sid).current)).toEqual([2, 2]);
     expect(client.frames).toHaveLength(0);
     expect(cluster.store(1).log.at(-1)!.zxid).toBe(makeZxid(1, COUNTER_MAX));
-    cluster.tellStored();
+    cluster.reportStored();
     expect(client.reply()).toMatchObject({ err: 0, zxid: makeZxid(2, 1) });
   });
 

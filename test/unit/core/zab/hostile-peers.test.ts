@@ -129,10 +129,10 @@ test("a second server of one id does not push the first one out, until that one 
 test.each([false, true])("strangers are limited, and keep no member out (reconfig: %s)", (allowsReconfig) => {
   const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
   startServing(cluster, 1, 2, 3);
-  const strangers = Array.from({ length: 65 }, (_, at) =>
+  const nonMembers = Array.from({ length: 65 }, (_, at) =>
     cluster.intrude(3).say(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
   );
-  expect(strangers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
+  expect(nonMembers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
   expect(notices(cluster, 3)).toMatch(/server 164 is not in the configuration, and neither are 64 others/);
   expect(cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
 });
@@ -326,7 +326,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     const { cluster, leader } = following();
     info(leader).say(PacketType.SNAP, 7);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(7) });
-    leader.sayAtOnce(
+    leader.sendAtOnce(
       [PacketType.NEWLEADER, makeZxid(9, 0)],
       [PacketType.COMMIT, 99],
       [PacketType.PROPOSAL, makeZxid(9, 1), errorTxn(makeZxid(9, 1))],

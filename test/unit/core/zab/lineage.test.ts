@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import {
   type EpochStart,
-  type Holdings,
   isFromOtherEnsemble,
   isOutdated,
   missingTxn,
+  type StoredHistory,
 } from "../../../../src/core/zab/lineage/lineage.ts";
 import { readLineage, writeLineage } from "../../../../src/core/zab/lineage/lineage-codec.ts";
 import { LineageTracker } from "../../../../src/core/zab/lineage/lineage-tracker.ts";
@@ -19,7 +19,7 @@ function start(epoch: number, base: Zxid, rest: Partial<EpochStart> = {}): Epoch
 const ORIGIN = start(1, ZXID_ZERO, { isUnverified: true });
 const OTHER_ORIGIN = { ...ORIGIN, id: 99 };
 /** Has logged txns 1 to 9 of epoch 1, and knows that those up to 5 are committed. */
-const MEMBER: Holdings = {
+const MEMBER: StoredHistory = {
   sid: 1,
   lineage: { epochs: [ORIGIN], joined: [1, 2, 3] },
   currentEpoch: 1,

@@ -32,9 +32,9 @@ describe("observers fed by followers", () => {
     expect(zk.create(moved, "/b", { flags: 1 })).toBe(0);
     expect(cluster.peer(4).lastZxid).toBe(cluster.peer(3).lastZxid);
     // A session that nobody has is refused through the follower too.
-    const stranger = cluster.open(4);
-    stranger.connect(30_000, moved.sessionId, new Uint8Array(16));
-    expect(stranger.timeoutMs).toBe(0);
+    const outsider = cluster.open(4);
+    outsider.connect(30_000, moved.sessionId, new Uint8Array(16));
+    expect(outsider.timeoutMs).toBe(0);
     cluster.kill(1);
     untilServing(cluster, 2, 3, 4, 5);
     expect(zk.create(cluster.connect(4), "/c")).toBe(0);
@@ -48,8 +48,8 @@ describe("observers fed by followers", () => {
       ensemble: { observerMasterPort: 2191 },
     });
     const known = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
-    const stranger = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(9));
-    expect([known.isClosed, stranger.isClosed]).toEqual([false, !allowsReconfig]);
+    const outsider = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(9));
+    expect([known.isClosed, outsider.isClosed]).toEqual([false, !allowsReconfig]);
     expect(/server 9 is not in the configuration/.test(notices(cluster, 1))).toBe(!allowsReconfig);
   });
 });

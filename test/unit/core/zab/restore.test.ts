@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { Database } from "../../../../src/core/tree/database.ts";
 import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
-import { restoreObstacle } from "../../../../src/core/zab/restoring-leader.ts";
+import { restoreBlocker } from "../../../../src/core/zab/restoring-leader.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { EPOCH_MAX, epochOf, makeZxid } from "../../../../src/protocol/zxid.ts";
@@ -122,12 +122,12 @@ describe("a restore on the leader", () => {
 });
 
 describe("a restore is refused", () => {
-  const obstacle = (cluster: PeerCluster, sid: number) =>
-    restoreObstacle(cluster.peer(sid).role, cluster.peer(sid).view);
+  const blocker = (cluster: PeerCluster, sid: number) =>
+    restoreBlocker(cluster.peer(sid).role, cluster.peer(sid).view);
 
   test("on a follower", () => {
     const cluster = withOldData();
-    expect(obstacle(cluster, 1)).toContain("the leader, server 3");
+    expect(blocker(cluster, 1)).toContain("the leader, server 3");
     cluster.step(1, { kind: "restoreOffered", database: backup() });
     expect(agreedData(cluster)).toBe("/old");
   });
@@ -139,7 +139,7 @@ describe("a restore is refused", () => {
       .intrude(3)
       .say(PacketType.FOLLOWERINFO, 0, learnerInfo(1))
       .say(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
-    expect(obstacle(cluster, 3)).toContain("Server 1 runs Apache ZooKeeper");
+    expect(blocker(cluster, 3)).toContain("Server 1 runs Apache ZooKeeper");
   });
 });
 

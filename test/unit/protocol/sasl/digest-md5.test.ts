@@ -6,7 +6,7 @@ import { digestProof, digestSecret } from "../../../../src/protocol/sasl/digest-
 import { DigestMd5Acceptor } from "../../../../src/protocol/sasl/digest-md5-acceptor.ts";
 import { createDigestMd5Initiator } from "../../../../src/protocol/sasl/digest-md5-initiator.ts";
 import { parseDirectives } from "../../../../src/protocol/sasl/directives.ts";
-import type { SaslAnswer } from "../../../../src/protocol/sasl/mechanism.ts";
+import type { SaslStep } from "../../../../src/protocol/sasl/mechanism.ts";
 
 const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -36,7 +36,7 @@ function acceptor(users: Readonly<Record<string, string>>, seed = 2): DigestMd5A
 /** What the server makes of a response that `edit` has changed. */
 function rejection(edit: (response: string) => string, users = { bob: "secret" }): string {
   const server = acceptor(users);
-  const challenge = server.answer(bytes("")) as Extract<SaslAnswer, { kind: "challenge" }>;
+  const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
   const response = text(initiator("bob", "secret").respond(challenge.token));
   const answer = server.answer(Buffer.from(edit(response), "latin1"));
   return answer.kind === "refused" ? answer.reason : answer.kind;
@@ -114,7 +114,7 @@ describe("DIGEST-MD5 as the client", () => {
 
 describe("DIGEST-MD5 as the server", () => {
   it("offers what Java's server offers", () => {
-    const answer = acceptor({}).answer(bytes("anything")) as Extract<SaslAnswer, { kind: "challenge" }>;
+    const answer = acceptor({}).answer(bytes("anything")) as Extract<SaslStep, { kind: "challenge" }>;
     expect(text(answer.token)).toMatch(
       /^realm="zk-sasl-md5",nonce="[A-Za-z0-9+/]{40}",charset=utf-8,algorithm=md5-sess$/,
     );
@@ -132,10 +132,10 @@ describe("DIGEST-MD5 as the server", () => {
   ])("lets %j in, and proves that it knows the password", (user, password) => {
     const server = acceptor({ [user]: password });
     const client = initiator(user, password);
-    const challenge = server.answer(client.initial) as Extract<SaslAnswer, { kind: "challenge" }>;
+    const challenge = server.answer(client.initial) as Extract<SaslStep, { kind: "challenge" }>;
     const end = server.answer(client.respond(challenge.token) as Uint8Array);
     expect(end).toMatchObject({ kind: "accepted", user });
-    expect(client.respond((end as Extract<SaslAnswer, { kind: "accepted" }>).token!)).toBeUndefined();
+    expect(client.respond((end as Extract<SaslStep, { kind: "accepted" }>).token!)).toBeUndefined();
   });
 
   it("tells a wrong password from an unknown user, to its own log", () => {
@@ -151,7 +151,7 @@ describe("DIGEST-MD5 as the server", () => {
 
   it("takes a nonce once", () => {
     const server = acceptor({ bob: "secret" });
-    const challenge = server.answer(bytes("")) as Extract<SaslAnswer, { kind: "challenge" }>;
+    const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
     expect(server.answer(response).kind).toBe("accepted");
     expect(server.answer(response)).toMatchObject({ kind: "refused" });
@@ -162,7 +162,7 @@ describe("DIGEST-MD5 as the server", () => {
 
   it("gives no second try after a failure", () => {
     const server = acceptor({ bob: "secret" });
-    const challenge = server.answer(bytes("")) as Extract<SaslAnswer, { kind: "challenge" }>;
+    const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
     expect(server.answer(bytes("garbage")).kind).toBe("refused");
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
     expect(server.answer(response).kind).toBe("refused");

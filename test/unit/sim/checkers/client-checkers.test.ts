@@ -17,14 +17,14 @@ describe("session-order", () => {
       session,
       zxid,
     });
-    const said = show(
+    const output = show(
       new SessionOrder(),
       new FakeFacts(),
       answered(z(1, 2)),
       answered(z(1, 1), "8"),
       answered(z(1, 1)),
     );
-    expect(said).toEqual([quiet, quiet, expect.stringMatching(/1:1 behind one as of 1:2/)]);
+    expect(output).toEqual([quiet, quiet, expect.stringMatching(/1:1 behind one as of 1:2/)]);
   });
 });
 
@@ -46,14 +46,14 @@ describe("linearizable-sync", () => {
         acknowledgedBefore: z(2, 1),
       },
     });
-    const said = show(
+    const output = show(
       new LinearizableSync(),
       new FakeFacts(),
       synced(z(2, 1)),
       synced(z(1, 9), -119),
       synced(z(1, 9)),
     );
-    expect(said).toEqual([quiet, quiet, expect.stringMatching(/as of 1:9, although 2:1 was acknowledged/)]);
+    expect(output).toEqual([quiet, quiet, expect.stringMatching(/as of 1:9, although 2:1 was acknowledged/)]);
   });
 });
 

@@ -153,8 +153,8 @@ describe("ack-epoch", () => {
     expect(show(checker, facts, ack, ack)).toEqual([quiet, expect.stringMatching(/counts for two/)]);
     facts.durable(1).zxids.push(z(1, 1));
     expect(show(checker, facts, ack)).toEqual([expect.stringMatching(/on its disk it ends with 1:1/)]);
-    const asksForAll = fromLearner(ACKEPOCH, z(0, 0), int(-1));
-    expect(show(checker, facts, asksForAll)).toEqual([quiet]);
+    const requestsSnapshot = fromLearner(ACKEPOCH, z(0, 0), int(-1));
+    expect(show(checker, facts, requestsSnapshot)).toEqual([quiet]);
     expect(show(checker, facts, fromLeader(LEADERINFO, z(6, 0)))).toEqual([
       expect.stringMatching(/offers epoch 6/),
     ]);
@@ -172,8 +172,8 @@ describe("votes", () => {
       to: 2,
       notification: { state: 0, leader: 1, zxid, round: 1, peerEpoch },
     });
-    const said = show(new Votes(), facts, vote(z(1, 1), 1), vote(z(0, 0), 1), vote(z(1, 1), 2));
-    expect(said).toEqual([
+    const output = show(new Votes(), facts, vote(z(1, 1), 1), vote(z(0, 0), 1), vote(z(1, 1), 2));
+    expect(output).toEqual([
       quiet,
       expect.stringMatching(/offers 0:0/),
       expect.stringMatching(/offers epoch 2/),

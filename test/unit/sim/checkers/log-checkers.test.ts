@@ -14,7 +14,7 @@ const { COMMIT, DIFF, LEADERINFO, NEWLEADER, TRUNC } = PacketType;
 describe("log-agreement", () => {
   it("rings on one zxid with two txns, or behind two different ones", () => {
     const facts = new FakeFacts();
-    const said = show(
+    const output = show(
       new LogAgreement(),
       facts,
       logged(1, z(1, 1), z(0, 0)),
@@ -23,7 +23,7 @@ describe("log-agreement", () => {
       logged(3, z(2, 1), z(0, 0)),
       logged(3, z(1, 1), z(0, 0), txn(z(1, 1), { type: OpCode.createSession, timeOut: 1 })),
     );
-    expect(said).toEqual([
+    expect(output).toEqual([
       quiet,
       quiet,
       quiet,
@@ -35,7 +35,7 @@ describe("log-agreement", () => {
 
 describe("contiguous-log", () => {
   it("rings on a gap, and on an epoch that begins behind its first txn", () => {
-    const said = show(
+    const output = show(
       new ContiguousLog(),
       new FakeFacts(),
       logged(1, z(1, 2), z(1, 1)),
@@ -43,7 +43,7 @@ describe("contiguous-log", () => {
       logged(1, z(3, 1), z(1, 2)),
       logged(1, z(4, 2), z(3, 1)),
     );
-    expect(said).toEqual([
+    expect(output).toEqual([
       quiet,
       expect.stringMatching(/1:4 behind 1:2/),
       quiet,
@@ -116,8 +116,8 @@ describe("commit-quorum", () => {
     facts.log(z(1, 2), z(1, 1), [3]);
     facts.commit(z(1, 1));
     facts.commit(z(1, 2));
-    const said = show(new CommitQuorum(), facts, ...facts.committed);
-    expect(said).toEqual([quiet, "1:2 is committed and durable on [3] only, of [1,2,3]"]);
+    const output = show(new CommitQuorum(), facts, ...facts.committed);
+    expect(output).toEqual([quiet, "1:2 is committed and durable on [3] only, of [1,2,3]"]);
   });
 
   it("does not count who has not stored the epoch", () => {

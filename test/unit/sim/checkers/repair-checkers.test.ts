@@ -23,8 +23,8 @@ it.each([
 
 it("rejects a safety halt", () => {
   const message = "this server has stopped serving to protect data: server 2 holds txns";
-  const said = { kind: "said", server: 1, level: "error", message } as const;
-  expect(show(new NoHalt(), new FakeFacts(), said, { ...said, message: "leading" })).toEqual([
+  const output = { kind: "said", server: 1, level: "error", message } as const;
+  expect(show(new NoHalt(), new FakeFacts(), output, { ...output, message: "leading" })).toEqual([
     `server 1: ${message}`,
     quiet,
   ]);

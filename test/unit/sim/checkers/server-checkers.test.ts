@@ -65,11 +65,11 @@ describe("membership", () => {
 
 describe("startable", () => {
   it("rings when a server refuses its own data, unless that had to be expected", () => {
-    const refused = (isExcused: boolean): Observation => ({
+    const refused = (isExpected: boolean): Observation => ({
       kind: "refused",
       server: 2,
       reason: "torn",
-      isExcused,
+      isExpected,
     });
     expect(show(new Startable(), new FakeFacts(), refused(true), refused(false))).toEqual([
       quiet,
@@ -80,13 +80,13 @@ describe("startable", () => {
 
 describe("alive", () => {
   it("rings when a server ends by itself", () => {
-    const failed = (isExcused: boolean): Observation => ({
+    const failed = (isExpected: boolean): Observation => ({
       kind: "failed",
       server: 1,
       reason: "invariant",
-      isExcused,
+      isExpected,
     });
-    const said = show(new Alive(), new FakeFacts(), failed(true), failed(false));
-    expect(said).toEqual([quiet, expect.stringMatching(/ended by itself: invariant/)]);
+    const output = show(new Alive(), new FakeFacts(), failed(true), failed(false));
+    expect(output).toEqual([quiet, expect.stringMatching(/ended by itself: invariant/)]);
   });
 });

@@ -21,8 +21,13 @@ describe("what trees must be", () => {
 
   it("digest rings on a txn that says another one, and when a server says so", () => {
     const facts = new FakeFacts();
-    const said: Observation = { kind: "said", server: 1, level: "error", message: "digest mismatch at 1:1" };
-    expect(show(new Digest(), facts, said)).toEqual([expect.stringMatching(/mismatch/)]);
+    const output: Observation = {
+      kind: "said",
+      server: 1,
+      level: "error",
+      message: "digest mismatch at 1:1",
+    };
+    expect(show(new Digest(), facts, output)).toEqual([expect.stringMatching(/mismatch/)]);
     const wrong = { version: 2, treeDigest: new Int64(1, 2) };
     facts.expected.replay(txn(z(1, 1), create, wrong));
     facts.log(z(1, 1), z(0, 0));
@@ -84,10 +89,10 @@ describe("what trees must be", () => {
 
 it("excuses a wrong digest only until the damaged files are repaired", () => {
   const [checker, facts] = [new Digest(), new FakeFacts()];
-  const said = { kind: "said", server: 1, level: "error", message: "the digest differs" } as const;
+  const output = { kind: "said", server: 1, level: "error", message: "the digest differs" } as const;
   facts.durable(1).isDamaged = true;
   checker.see({ kind: "damaged", server: 1 }, facts);
-  expect(checker.see(said, facts)).toBeUndefined();
+  expect(checker.see(output, facts)).toBeUndefined();
   facts.durable(1).isDamaged = false;
-  expect(checker.see(said, facts)).toBe("server 1: the digest differs");
+  expect(checker.see(output, facts)).toBe("server 1: the digest differs");
 });

@@ -69,14 +69,14 @@ describe("readLog", () => {
     const disk = diskWith({
       "log.1": logBytes(range(1, 30), (zxid) => payloadOf(zxid, new Uint8Array(200_000))),
     });
-    let portions = 0;
+    let chunks = 0;
     const zxids: number[] = [];
     for await (const records of readLog({ disk, directory: DIR, from: zx(1), through: zx(30) })) {
-      portions++;
+      chunks++;
       zxids.push(...records.map((record) => record.zxid));
     }
     expect(zxids).toEqual(range(1, 30));
-    expect(portions).toBeGreaterThan(4);
+    expect(chunks).toBeGreaterThan(4);
   });
 
   it("reads what is durable while the log is being written", async () => {

@@ -23,9 +23,9 @@ const zxidsOf = (scanned: ReturnType<typeof scanLog>) =>
   scanned.records.map((record) => record.zxid as number);
 
 describe("a whole file", () => {
-  it.each([1, 7, 16, 100, 100_000])("is read the same in portions of %d bytes", (portion) => {
+  it.each([1, 7, 16, 100, 100_000])("is read the same in portions of %d bytes", (chunk) => {
     const { bytes, recordsEnd } = padded(range(1, 40));
-    const scanned = scanLog(bytes, portion);
+    const scanned = scanLog(bytes, chunk);
     expect(zxidsOf(scanned)).toEqual(range(1, 40));
     expect(scanned.records.map((record) => record.bytes.toString("hex"))).toEqual(
       range(1, 40).map((zxid) => Buffer.from(payloadOf(zxid)).toString("hex")),

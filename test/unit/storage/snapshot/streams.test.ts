@@ -13,7 +13,7 @@ const SAMPLE = Buffer.from(
   Array.from({ length: 20_000 }, (_, i) => `/node/${i} ${rng.below(50)}`).join("\n"),
 );
 
-function portions(bytes: Uint8Array, size: number): Uint8Array[] {
+function pieces(bytes: Uint8Array, size: number): Uint8Array[] {
   const out: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += size) out.push(bytes.subarray(at, at + size));
   return out;
@@ -22,7 +22,7 @@ function portions(bytes: Uint8Array, size: number): Uint8Array[] {
 function expandSnappy(stream: Uint8Array, size: number): Buffer {
   const decoder = new SnappyDecoder();
   const out: Uint8Array[] = [];
-  for (const portion of portions(stream, size)) decoder.decode(portion, (block) => out.push(block));
+  for (const piece of pieces(stream, size)) decoder.decode(piece, (block) => out.push(block));
   decoder.finish();
   return Buffer.concat(out);
 }
@@ -33,14 +33,14 @@ async function* from(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> 
 
 async function expandGzip(stream: Uint8Array, size: number): Promise<Buffer> {
   const out: Uint8Array[] = [];
-  for await (const chunk of gunzip(from(portions(stream, size)))) out.push(Buffer.from(chunk));
+  for await (const chunk of gunzip(from(pieces(stream, size)))) out.push(Buffer.from(chunk));
   return Buffer.concat(out);
 }
 
 describe("snappy", () => {
   const encode = (bytes: Uint8Array, size: number): Buffer => {
     const encoder = new SnappyEncoder();
-    return Buffer.concat([...portions(bytes, size).map((part) => encoder.encode(part)), encoder.finish()]);
+    return Buffer.concat([...pieces(bytes, size).map((part) => encoder.encode(part)), encoder.finish()]);
   };
 
   it("has the header and the block sizes of snappy-java", () => {
@@ -117,7 +117,7 @@ describe("gzip", () => {
   const encode = async (bytes: Uint8Array, size: number): Promise<Buffer> => {
     const encoder = new GzipEncoder();
     const out: Uint8Array[] = [];
-    for (const part of portions(bytes, size)) out.push(await encoder.encode(part));
+    for (const part of pieces(bytes, size)) out.push(await encoder.encode(part));
     return Buffer.concat([...out, encoder.finish()]);
   };
 
@@ -142,7 +142,7 @@ describe("gzip", () => {
   it("may be given memory that is used again at once", async () => {
     const shared = Buffer.alloc(100);
     async function* reused(): AsyncGenerator<Uint8Array> {
-      for (const part of portions(gzipSync(SAMPLE), 100)) {
+      for (const part of pieces(gzipSync(SAMPLE), 100)) {
         shared.set(part);
         yield shared.subarray(0, part.length);
       }
@@ -172,7 +172,7 @@ describe("gzip", () => {
       for await (const _ of gunzip(failing()));
     };
     await expect(drain()).rejects.toThrow("the disk says no");
-    for await (const chunk of gunzip(from(portions(gzipSync(SAMPLE), 500)))) {
+    for await (const chunk of gunzip(from(pieces(gzipSync(SAMPLE), 500)))) {
       expect(chunk.length).toBeGreaterThan(0);
       break;
     }

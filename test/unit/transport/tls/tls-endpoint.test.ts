@@ -146,13 +146,13 @@ describe("certificates", () => {
 });
 
 describe("Java's rules of trust", () => {
-  const { anyUsage, codeSigning, lastAuthority, onlyCrlSign, onlyExampleNames, serverAuth, unknownCritical } =
+  const { anyUsage, codeSigning, lastCa, onlyCrlSign, onlyExampleNames, serverAuth, unknownCritical } =
     EXTENSIONS;
   const root = buildCa("Root");
   const old = buildCa("Old", { days: EXPIRED });
   const twins = [1, 2].map(() => buildCa("Twin"));
   const rsaTwins = [1, 2].map(() => buildCa("RSA Twin", { rsaBits: 2048 }));
-  const short = build("Short", { days: EXPIRED, extensions: [lastAuthority] });
+  const short = build("Short", { days: EXPIRED, extensions: [lastCa] });
   const constrained = buildCa("Constrained", { days: EXPIRED, extensions: [onlyExampleNames] });
   const trusted = {
     expired: build("pinned", { days: EXPIRED }),

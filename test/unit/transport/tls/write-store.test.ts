@@ -30,11 +30,11 @@ describe.each(Object.entries(FORMATS))("a new store as %s", (name, write) => {
     "holds a key with its certificates, and whom to trust: %s",
     async (file) => {
       const { key, chain } = await sample(file);
-      const authority = chain.at(-1)!;
+      const issuer = chain.at(-1)!;
       const bytes = write(
         [
           { alias: "Zk1", key, chain },
-          { alias: "authority", certificate: authority },
+          { alias: "authority", certificate: issuer },
         ],
         PASSWORD,
       );
@@ -42,7 +42,7 @@ describe.each(Object.entries(FORMATS))("a new store as %s", (name, write) => {
       const contents = await readStores({ keyStore: store, trustStore: store });
       expect(contents.key).toContain(key.toString("base64").slice(0, 60));
       expect(pemBlocks(contents.cert!, "CERTIFICATE")).toEqual(pemOf(chain).map((pem) => pem.trim()));
-      expect(contents.ca).toEqual(pemOf([authority]));
+      expect(contents.ca).toEqual(pemOf([issuer]));
       await expect(readStores({ keyStore: { ...store, password: "wrong" } })).rejects.toThrow(
         /the password is wrong/,
       );

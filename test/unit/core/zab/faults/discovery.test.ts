@@ -62,8 +62,8 @@ describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", 
     cluster.kill(1, 2, 3);
     let isArmed = true;
     cluster.crashes = (sid, step) => {
-      const isTold = sid === 3 && step.kind === "claim" && step.packet.type === LEADERINFO;
-      return isTold && isArmed;
+      const isReported = sid === 3 && step.kind === "claim" && step.packet.type === LEADERINFO;
+      return isReported && isArmed;
     };
     cluster.start(1, 2, 3);
     cluster.until(() => cluster.nodes.get(3)!.peer === undefined);

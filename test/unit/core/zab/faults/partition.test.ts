@@ -30,10 +30,10 @@ describe("F32: a leader that gets no processor for longer than syncLimit", () =>
     const cluster = servingCluster(3, 0, WITHOUT_HOLD);
     const client = cluster.connect(3, 60_000);
     expect(zk.create(client, "/before")).toBe(0);
-    let isAsked = false;
+    let isRequested = false;
     cluster.stall(3, SYNC_LIMIT_MS + 2 * TICK_MS, () => {
-      if (isAsked) return;
-      isAsked = true;
+      if (isRequested) return;
+      isRequested = true;
       client.request(OpCode.create, zk.createBody("/in-the-pause"));
     });
     expect(cluster.peer(2).state).toBe("leading");

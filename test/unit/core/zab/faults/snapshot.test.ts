@@ -26,9 +26,9 @@ it.each([1, 4])(
   (times) => {
     const cluster = lagging();
     const before = diskOf(cluster);
-    const said: number[] = [];
+    const output: number[] = [];
     cluster.arrived = ({ type, zxid }, from) => {
-      if (type === ACKEPOCH && from === 1) said.push(zxid);
+      if (type === ACKEPOCH && from === 1) output.push(zxid);
     };
     cluster.slowSnapshots.add(3);
     cluster.start(1);
@@ -44,7 +44,7 @@ it.each([1, 4])(
     cluster.finishSnapshots(3);
     untilServing(cluster, 1);
     // What it had lost from memory came back from the disk each time.
-    expect(said).toEqual(Array.from({ length: times + 1 }, () => before.log.at(-1)));
+    expect(output).toEqual(Array.from({ length: times + 1 }, () => before.log.at(-1)));
     expectAgreement(cluster);
   },
 );

@@ -86,20 +86,20 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 
   test("F61: a follower without a vote acknowledges everything at once, and nothing is committed by it (C6)", () => {
     const cluster = servingCluster(3, 0, { server: { allowsReconfig: true } });
-    const stranger = joinAs(cluster.intrude(3), 9, 0).say(ACK, makeZxid(1, 0));
-    expect(stranger.types.at(-1)).toBe(UPTODATE);
+    const outsider = joinAs(cluster.intrude(3), 9, 0).say(ACK, makeZxid(1, 0));
+    expect(outsider.types.at(-1)).toBe(UPTODATE);
     cluster.slowDisks.add(1).add(2);
     const client = cluster.open(3);
     client.connect();
     const zxid = makeZxid(1, 1);
-    expect(stranger.received.at(-1)).toMatchObject({ type: PROPOSAL, zxid });
-    stranger.say(ACK, zxid);
+    expect(outsider.received.at(-1)).toMatchObject({ type: PROPOSAL, zxid });
+    outsider.say(ACK, zxid);
     cluster.advance(2_000);
     expect(client.frames).toHaveLength(0);
-    expect(stranger.types).not.toContain(COMMIT);
+    expect(outsider.types).not.toContain(COMMIT);
     cluster.persist(1);
     expect(client.frames).toHaveLength(1);
-    expect(stranger.received.at(-1)).toMatchObject({ type: COMMIT, zxid });
+    expect(outsider.received.at(-1)).toMatchObject({ type: COMMIT, zxid });
   });
 
   test("F64: what was logged behind a SNAP, and cut, is neither in the log nor in memory", () => {
