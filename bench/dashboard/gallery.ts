@@ -62,11 +62,11 @@ async function shootDialogs(shoot: Shoot, { alice }: Cast): Promise<void> {
     if (button !== "Sign in") await tab.signIn(ALICE);
     await tab.press(button);
   };
-  for (const button of ["Sign in", "New child", "Import", "Set quota", "Delete"])
+  for (const button of ["Sign in", "New child", "Import", "Set quota", "Edit ACL", "Move to…", "Delete"])
     await shoot(`dialog-${button.toLowerCase().replace(" ", "-")}`, (tab) => open(tab, "/config", button));
   await shoot("dialog-conflict", async (tab) => {
     await open(tab, "/config/checkout", "Edit");
-    const text = await tab.page.locator("textarea").inputValue();
+    const text = Buffer.from((await alice.get("/config/checkout")).data!).toString();
     await alice.set("/config/checkout", text.replace("EUR", "CHF"));
     await tab.answer("Review", { Data: text.replace("3,", "5,") });
     await tab.answer("Save");

@@ -22,16 +22,18 @@ export async function run(znodes = "200000"): Promise<void> {
     `Three servers with ${znodes} znodes. Chromium ${browser.version()} without a GPU, on the same machine.`,
   );
   await firstViews(browser, url, "overview", ".belief");
-  await firstViews(browser, url, "tree/jobs", '[aria-setsize="100000"]');
+  await firstViews(browser, url, "tree/jobs", ".child-name");
 
   await using tab = await Tab.open(browser, url);
   await readsDuring(client, "nothing", () => sleep(3000));
   await readsDuring(client, "opening 100,000 children", () => tab.go("tree/jobs", "job-000001"));
+  await tab.page.getByRole("treeitem", { name: "jobs" }).click();
+  await tab.page.getByRole("treeitem", { name: "job-000001" }).waitFor();
   await scrolling(tab, "by 3 rows a frame", 84);
   await scrolling(tab, "through all 100,000 rows", 9400);
   tab.page.setDefaultTimeout(600_000);
   await readsDuring(client, "a search of the whole tree", () =>
-    tab.search("no such name").then(() => tab.see("Nothing found")),
+    tab.search("no such name").then(() => tab.see("No matches")),
   );
 }
 

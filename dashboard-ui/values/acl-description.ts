@@ -22,7 +22,7 @@ export function aclInWords(entry: string): { readonly who: string; readonly may:
 function whoIs(scheme: string, id: string): string {
   switch (scheme) {
     case "world":
-      return "Everybody";
+      return "Everyone";
     case "auth":
       return "You";
     case "digest":

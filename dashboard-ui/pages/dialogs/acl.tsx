@@ -1,25 +1,57 @@
 import { useSignal } from "@preact/signals";
+import type { AclProgress } from "../../../src/dashboard/shared/tree-api.ts";
+import type { AclEntry } from "../../../src/subtree/acl-entry.ts";
+import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
-import { call } from "../../state/api.ts";
-import { AclField, entriesOf } from "./fields.tsx";
+import { call, stream } from "../../state/api.ts";
+import { plural } from "../../values/format.ts";
+import { AclField, entriesOf, rowsOf } from "./acl-field.tsx";
+import { Omissions } from "./omissions.tsx";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
-/** Replaces the ACL of one znode. */
+/** Replaces the ACL of a znode, and optionally of everything below it. */
 export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogProps) {
-  const text = useSignal(acl.join("\n"));
-  const entries = entriesOf(text.value);
-  const save = async () => {
-    await call("setAcl", { path, czxid: stat.czxid, version: stat.aversion, acl: entries });
-    return "close" as const;
+  const [rows, isRecursive] = [useSignal<readonly AclEntry[]>(rowsOf(acl)), useSignal(false)];
+  const [progress, isDone] = [
+    useSignal<AclProgress>({ changed: 0, failed: 0, examples: [] }),
+    useSignal(false),
+  ];
+  const save = async (closed: AbortSignal) => {
+    const request = { path, czxid: stat.czxid, version: stat.aversion, acl: entriesOf(rows.value) };
+    if (!isRecursive.value) await call("setAcl", request);
+    else for await (const step of stream("setAclOfSubtree", request, closed)) progress.value = step;
+    isDone.value = progress.value.failed > 0;
+    return isDone.value ? "stay" : "close";
   };
+  const { changed, failed, examples } = progress.value;
   return (
-    <Dialog title="Edit permissions" path={path} action="Save" isWide onSubmit={save} onClose={onClose}>
-      <AclField text={text} />
-      {!entries.some((entry) => /a[cdrw]*$/.test(entry)) && (
-        <Notice tone="warn">
-          No entry has the permission a, so only the super user could change this ACL again.
-        </Notice>
+    <Dialog
+      title="Edit ACL"
+      path={path}
+      action={isDone.value ? undefined : "Save"}
+      isWide
+      isDisabled={rows.value.length === 0}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <AclField rows={rows} />
+      {stat.numChildren > 0 && <Check label="Apply to children" isOn={isRecursive} />}
+      {isRecursive.value && (
+        <p class="hint">
+          This replaces the ACL of every znode below, at all levels, one by one. If you cancel, the changes so
+          far stay.
+        </p>
+      )}
+      {!rows.value.some(({ perms }) => perms.includes("a")) && (
+        <Notice tone="warn">No entry has Admin, so only the super user could change this ACL again.</Notice>
+      )}
+      {changed > 0 && <p class="hint">{plural(changed, "ACL")} changed</p>}
+      {failed > 0 && (
+        <>
+          <Notice tone="warn">{`${plural(failed, "ACL")} could not be changed: you lack Admin there, or someone else changed it first.`}</Notice>
+          <Omissions total={failed} examples={examples.map((each) => ({ path: each }))} />
+        </>
       )}
     </Dialog>
   );

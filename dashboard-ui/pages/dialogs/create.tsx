@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { isMasked } from "../../../src/subtree/acl-entry.ts";
+import { type AclEntry, isMasked } from "../../../src/subtree/acl-entry.ts";
 import { Choice, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { call } from "../../state/api.ts";
@@ -7,7 +7,9 @@ import { openZnode } from "../../state/route.ts";
 import { toBase64 } from "../../values/bytes.ts";
 import { bytesOfDraft, type Draft } from "../../values/draft.ts";
 import { childOf } from "../../values/paths.ts";
-import { AclField, DataField, entriesOf } from "./fields.tsx";
+import type { Language } from "../../values/syntax.ts";
+import { AclField, entriesOf, rowsOf } from "./acl-field.tsx";
+import { DataField } from "./data-field.tsx";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 /** Ephemeral znodes are not offered, because they would end with the dashboard's session. */
@@ -24,9 +26,10 @@ export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
     useSignal("Persistent"),
     useSignal<Draft>({ form: "text", text: "" }),
   ];
-  const acl = useSignal(
-    [...new Set(znode.acl.map((entry) => (isMasked(entry) ? "auth::cdrwa" : entry)))].join("\n"),
+  const acl = useSignal<readonly AclEntry[]>(
+    rowsOf([...new Set(znode.acl.map((entry) => (isMasked(entry) ? "auth::cdrwa" : entry)))]),
   );
+  const language = useSignal<Language>("Text");
   const create = async () => {
     const data = toBase64(bytesOfDraft(draft.value));
     const created = await call("create", {
@@ -50,13 +53,13 @@ export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
     >
       <Field label="Name" text={name} />
       <Choice
-        label="Kind"
+        label="Type"
         options={Object.keys(MODES)}
         value={mode.value}
         onChange={(value) => (mode.value = value)}
       />
-      <DataField draft={draft} rows={5} />
-      <AclField text={acl} />
+      <DataField draft={draft} language={language} rows={5} />
+      <AclField rows={acl} />
     </Dialog>
   );
 }

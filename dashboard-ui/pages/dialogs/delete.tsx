@@ -35,16 +35,17 @@ export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProp
         {isSubtree && (
           <strong> and {below === undefined ? "everything" : plural(below, "znode")} below it</strong>
         )}
-        . It cannot be undone.
+        . On Menagerie servers you can restore it from History while the logs are retained, except for
+        ephemeral znodes.
       </p>
       {stat.owner !== null && (
         <Notice tone="warn">
-          A client owns this znode. If it is a lock, that client may go on as if it still held it.
+          A client owns this znode. If it is a lock, that client may continue as if it still held it.
         </Notice>
       )}
       {isSubtree && (
         <p class="hint">
-          The znodes are deleted one by one. If you cancel or an ACL forbids one, those before it stay
+          The znodes are deleted one by one. If you cancel or an ACL forbids one, those already deleted stay
           deleted.
         </p>
       )}

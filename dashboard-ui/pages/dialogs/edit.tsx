@@ -2,18 +2,21 @@ import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import type { Znode } from "../../../src/dashboard/shared/api.ts";
 import { Dialog } from "../../components/dialog.tsx";
-import { Diff } from "../../components/diff.tsx";
 import { Notice } from "../../components/states.tsx";
 import { call, failureOf } from "../../state/api.ts";
 import { fromBase64, toBase64, toHex, utf8Of } from "../../values/bytes.ts";
 import { bytesOfDraft, draftOf } from "../../values/draft.ts";
-import { isJson } from "../../values/indent.ts";
-import { DataField } from "./fields.tsx";
+import { nameOf } from "../../values/paths.ts";
+import { languageOf } from "../../values/syntax.ts";
+import { DataDiff } from "../tree/data-diff.tsx";
+import { DataField, loadEditor } from "./data-field.tsx";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 /** Edits data in two steps: write, then review the difference. An edit that loses keeps its text. */
 export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
   const draft = useSignal(useMemo(() => draftOf(fromBase64(znode.data)), []));
+  const language = useSignal(useMemo(() => languageOf(nameOf(path), draft.value.text), []));
+  const syntaxError = useSignal<string | undefined>(undefined);
   /** The version that saving would replace. */
   const base = useSignal<Znode>(znode);
   /** The new data in base64, while it is being reviewed. */
@@ -23,7 +26,9 @@ export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
   const isReviewing = reviewed.value !== undefined;
   const submit = async () => {
     if (!isReviewing) {
-      reviewed.value = toBase64(bytesOfDraft(draft.value));
+      const [{ form, text }, data] = [draft.value, toBase64(bytesOfDraft(draft.value))];
+      const issue = form === "hex" ? undefined : (await loadEditor()).issueOf(language.value, text);
+      [syntaxError.value, reviewed.value] = [issue?.describe(text), data];
       return "stay";
     }
     try {
@@ -50,18 +55,21 @@ export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
       onClose={onClose}
     >
       {hasLost && (
-        <Notice tone="bad">{`Your edit was not saved: somebody else has written version ${version} in the meantime. Work their change into your text, or replace it.`}</Notice>
+        <Notice tone="bad">{`Your edit was not saved: someone else wrote version ${version} first. Merge their change into your text, or replace it.`}</Notice>
       )}
       {hasLost && !isReviewing && (
-        <DataDiff label="Their change" before={znode.data} after={base.value.data} />
+        <BytesDiff label="Their change" before={znode.data} after={base.value.data} />
       )}
       {isReviewing ? (
         <>
-          <DataDiff
+          <BytesDiff
             label={`Your change to version ${version}`}
             before={base.value.data}
             after={reviewed.value!}
           />
+          {syntaxError.value && (
+            <Notice tone="warn">{`This is not valid ${language.value}. ${syntaxError.value}.`}</Notice>
+          )}
           <div>
             <button type="button" onClick={() => (reviewed.value = undefined)}>
               Back to editing
@@ -69,23 +77,16 @@ export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
           </div>
         </>
       ) : (
-        <DataField draft={draft} rows={hasLost ? 8 : 14} />
+        <DataField draft={draft} language={language} rows={hasLost ? 8 : 16} takesFocus />
       )}
     </Dialog>
   );
 }
 
-function DataDiff({ label, before, after }: { label: string; before: string | null; after: string | null }) {
+function BytesDiff({ label, before, after }: { label: string; before: string | null; after: string | null }) {
   const [old = "", next = ""] = useMemo(() => {
     const both = [before, after].map(fromBase64);
     return both.some((bytes) => draftOf(bytes).form === "hex") ? both.map(toHex) : both.map(utf8Of);
   }, [before, after]);
-  return (
-    <>
-      <Diff label={label} before={old} after={next} />
-      {isJson(old) && !isJson(next) && (
-        <Notice tone="warn">The data was valid JSON before this change, and is not after it.</Notice>
-      )}
-    </>
-  );
+  return <DataDiff label={label} before={old} after={next} />;
 }

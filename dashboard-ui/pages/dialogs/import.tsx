@@ -89,7 +89,7 @@ export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
           facts={{
             New: count(created),
             Overwritten: count(updated),
-            "Already the same": count(unchanged),
+            Unchanged: count(unchanged),
             "Different, but kept": count(kept),
           }}
         />
@@ -103,7 +103,7 @@ export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
         <Notice tone="info">This is a preview. Nothing has been written yet.</Notice>
       )}
       {step.value === "writing" && !isRunning.value && (
-        <p class="hint">The import stopped part of the way. Running it again continues it.</p>
+        <p class="hint">The import was interrupted. Run it again to continue.</p>
       )}
       {step.value === "done" && <Notice tone="good">The import is complete.</Notice>}
     </Dialog>

@@ -14,7 +14,7 @@ const LIMITS = [
 
 function limitOf(label: string, text: string): number {
   if (!/^\d{0,15}$/.test(text))
-    throw new Error(`${label}: write a whole number in digits only, or nothing for no limit.`);
+    throw new Error(`${label}: enter a whole number, or leave it empty for no limit.`);
   return text === "" ? -1 : Number(text);
 }
 
@@ -44,8 +44,8 @@ export function QuotaDialog({ path, quota, onClose }: ZnodeDialogProps) {
         ))}
       </div>
       <p class="hint">
-        With <code>enforceQuota=true</code> the servers log a warning above a soft limit, and refuse writes
-        above a hard one. Empty all fields to remove the quota.
+        With <code>enforceQuota=true</code> the servers log a warning above a soft limit, and reject writes
+        above a hard one. Clear all fields to remove the quota.
       </p>
     </Dialog>
   );

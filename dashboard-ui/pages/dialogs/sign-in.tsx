@@ -1,22 +1,25 @@
 import { useSignal } from "@preact/signals";
+import { useRef } from "preact/hooks";
 import { Choice, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
-import { call, token } from "../../state/api.ts";
+import { call, failureOf, token } from "../../state/api.ts";
 import { route } from "../../state/route.ts";
 import { about, isSigningIn } from "../../state/visitor.ts";
 import { validatePath } from "../../values/paths.ts";
+import { closeDialog } from "./requested.tsx";
 
 const HINTS = {
   Digest:
-    "As with addauth digest. The password is compared with the ACLs of the root and of the znode that you are looking at.",
+    "As with addauth digest. The password is checked against the ACLs of the root and of the selected znode, if they name this user.",
   SASL: "A user from the servers' JAAS or password file. The server checks the password.",
-  Certificate: "You act as the identity in the certificate that your browser has shown.",
+  Certificate: "You act as the identity in the certificate that your browser presented.",
 };
 
 /** Asks for ZooKeeper credentials. */
 export function SignInDialog() {
   const [scheme, user, password] = [useSignal<keyof typeof HINTS>("Digest"), useSignal(""), useSignal("")];
+  const [problem, hasSucceeded] = [useSignal(""), useRef(false)];
   const needsPassword = scheme.value !== "Certificate";
   const signIn = async () => {
     const { page, path } = route.value;
@@ -28,17 +31,46 @@ export function SignInDialog() {
       path: place,
     };
     token.value = (await call("signIn", credentials)).token;
+    hasSucceeded.current = true;
     return "close" as const;
   };
+  const close = (): void => {
+    isSigningIn.value = false;
+    if (!hasSucceeded.current) closeDialog();
+  };
+  const skipPassword = async (): Promise<void> => {
+    try {
+      token.value = (await call("signIn", { scheme: "none" })).token;
+      isSigningIn.value = false;
+    } catch (error) {
+      problem.value = failureOf(error).message;
+    }
+  };
+  const isLocal = about.value?.isLocal && !about.value.isReadOnly;
   return (
     <Dialog
       title="Sign in"
       action="Sign in"
       isDisabled={needsPassword && user.value === ""}
       onSubmit={signIn}
-      onClose={() => (isSigningIn.value = false)}
+      onClose={close}
     >
-      <p>Use your ZooKeeper credentials. The ACLs decide what you may then read and change.</p>
+      {isLocal && (
+        <div class="field">
+          <button type="button" class="primary" onClick={skipPassword}>
+            Edit without a password
+          </button>
+          <p class="hint">
+            Available because your browser runs on the dashboard's machine. You can change whatever the ACLs
+            allow everyone to change, which on a new server is everything.
+          </p>
+        </div>
+      )}
+      {problem.value && <Notice tone="bad">{problem.value}</Notice>}
+      <p>
+        {isLocal ? "Or sign" : "Sign"} in with ZooKeeper credentials. The ACLs decide what you can read and
+        change.
+      </p>
       <Choice
         label="Scheme"
         options={about.value?.hasCertificate ? ["Digest", "SASL", "Certificate"] : ["Digest", "SASL"]}

@@ -1,43 +1,72 @@
 import { useSignal } from "@preact/signals";
-import { useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Answers, Stop } from "../../../src/dashboard/shared/api.ts";
 import { Card } from "../../components/layout.tsx";
-import { Loaded, Notice } from "../../components/states.tsx";
+import { Loaded, Loading, Notice } from "../../components/states.tsx";
 import { call } from "../../state/api.ts";
+import { hrefAt } from "../../state/route.ts";
 import { ONCE, usePoll } from "../../state/use-poll.ts";
 import { count, dateAndTime } from "../../values/format.ts";
 import { ChangesCard, SubtreeCard } from "./history-cards.tsx";
+import { VersionsCard } from "./versions-card.tsx";
 
-/** A subtree at a past moment, with a slider that moves from one of its txns to the next. */
-export function HistoryView({ path }: { path: string }) {
+/** A subtree at a past zxid, with the znode's versions and a slider that moves from one txn to the next. */
+export function HistoryView({ path, at }: { path: string; at: string }) {
   const until = useSignal("now");
-  const polled = usePoll(() => call("history", { path, to: until.value }), ONCE, [until.value]);
+  const wanted = at === "now" ? Infinity : Number(at);
+  const polled = usePoll(
+    async () => ({ to: until.value, ...(await call("history", { path, to: until.value })) }),
+    ONCE,
+    [until.value],
+  );
+  const { to, stops = [] } = polled.value ?? {};
+  // The slider holds only so many txns, and a link may lead outside of them.
+  const isOutside = to !== undefined && (wanted < Number(stops[0]!.zxid) || wanted > Number(to));
+  useEffect(() => {
+    if (isOutside) until.value = at;
+  }, [isOutside, at]);
+  if (Number.isNaN(wanted)) return <Notice tone="bad">{`"${at}" in this link is not a zxid.`}</Notice>;
+  const position = Math.max(
+    0,
+    stops.findLastIndex(({ zxid }) => Number(zxid) <= wanted),
+  );
+  const lookBack = (): void => {
+    until.value = stops[0]!.zxid;
+    location.replace(hrefAt(path, until.value));
+  };
   return (
     <Loaded polled={polled}>
-      {({ stops, notes }) => (
+      {({ notes }) => (
         <>
           {notes.map((note) => (
             <Notice key={note} tone="warn">{`${note}.`}</Notice>
           ))}
-          <Slider
-            key={stops.at(-1)!.zxid}
-            path={path}
-            stops={stops}
-            onOlder={() => (until.value = stops[0]!.zxid)}
-          />
+          <VersionsCard path={path} selected={stops[position]!.zxid} />
+          {isOutside ? (
+            <Loading />
+          ) : (
+            <Slider path={path} stops={stops} linked={position} onOlder={lookBack} />
+          )}
         </>
       )}
     </Loaded>
   );
 }
 
-function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]; onOlder(): void }) {
+function Slider(props: { path: string; stops: readonly Stop[]; linked: number; onOlder(): void }) {
+  const { path, stops, linked, onOlder } = props;
   const last = stops.length - 1;
-  const position = useSignal(last);
+  const position = useSignal(linked);
+  useLayoutEffect(() => void (position.value = linked), [linked, stops]);
   const stop = stops[position.value] ?? stops[last]!;
+  // Browsers limit how often the address may change, so it follows only when the slider is released.
+  const moveTo = (to: number): void => {
+    position.value = to;
+    location.replace(hrefAt(path, stops[to]!.zxid));
+  };
   const polled = useHistory(path, stop);
   const step = (label: string, to: number) => (
-    <button type="button" disabled={to < 0 || to > last} onClick={() => (position.value = to)}>
+    <button type="button" disabled={to < 0 || to > last} onClick={() => moveTo(to)}>
       {label}
     </button>
   );
@@ -45,7 +74,7 @@ function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]
     <>
       {position.value === 0 && last > 0 && stop.zxid !== "0x0" && (
         <button type="button" onClick={onOlder}>
-          Look further back
+          Load older changes
         </button>
       )}
       {step("Earlier", position.value - 1)}
@@ -58,16 +87,17 @@ function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]
         <div class="time-slider">
           <input
             type="range"
-            aria-label="Moment"
+            aria-label="Point in time"
             aria-valuetext={`${timeOf(stop)}, zxid ${stop.zxid}`}
             max={last}
             value={position.value}
             disabled={last === 0}
             onInput={(event) => (position.value = event.currentTarget.valueAsNumber)}
+            onChange={(event) => moveTo(event.currentTarget.valueAsNumber)}
           />
           <span>{timeOf(stops[0]!)}</span>
           <span>
-            {last === 0 ? "History reaches back to here" : `${count(position.value)} of ${count(last)}`}
+            {last === 0 ? "No earlier changes are retained" : `${count(position.value)} of ${count(last)}`}
           </span>
           <span>{timeOf(stops[last]!)}</span>
         </div>
@@ -75,8 +105,10 @@ function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]
       <Loaded polled={polled}>
         {(past) => (
           <div class="znode past" aria-busy={past.stop.zxid !== stop.zxid}>
+            {past.changes.length > 0 && (
+              <ChangesCard path={path} changes={past.changes} total={past.stop.changes} />
+            )}
             <SubtreeCard path={path} zxid={past.stop.zxid} past={past} />
-            {past.changes.length > 0 && <ChangesCard changes={past.changes} total={past.stop.changes} />}
           </div>
         )}
       </Loaded>
@@ -84,7 +116,7 @@ function Slider({ path, stops, onOlder }: { path: string; stops: readonly Stop[]
   );
 }
 
-/** Loads one moment at a time, and skips those that the slider has passed meanwhile, because each costs a replay. */
+/** Loads one zxid at a time, and skips those that the slider has passed meanwhile, because each costs a replay. */
 function useHistory(path: string, stop: Stop) {
   const queue = useRef({ wanted: stop, done: Promise.resolve<unknown>(undefined) }).current;
   queue.wanted = stop;
@@ -98,5 +130,5 @@ function useHistory(path: string, stop: Stop) {
 
 function timeOf({ zxid, time }: Stop): string {
   if (time !== null) return dateAndTime(Date.parse(time));
-  return zxid === "0x0" ? "The very beginning" : "Unknown time";
+  return zxid === "0x0" ? "Start of history" : "Unknown time";
 }

@@ -26,7 +26,7 @@ function Search({ text, scope }: { text: string; scope: string }) {
   const run = async (): Promise<void> => {
     for await (const { found, visited, denied } of stream("search", { text, scope }, stopper.signal)) {
       if (found.length > 0) paths.value = [...paths.value, ...found].slice(0, RESULTS_MAX).sort();
-      progress.value = plural(visited, "znode") + (denied > 0 ? `, ${count(denied)} forbidden` : "");
+      progress.value = plural(visited, "znode") + (denied > 0 ? `, ${count(denied)} not readable` : "");
       if (paths.value.length === RESULTS_MAX) break;
     }
     state.value = paths.value.length === RESULTS_MAX ? "Stopped after" : "Searched";
@@ -58,7 +58,7 @@ function Search({ text, scope }: { text: string; scope: string }) {
         )}
       </div>
       {problem.value && <Notice tone="bad">{problem.value}</Notice>}
-      {found.length === 0 && state.value === "Searched" && <Empty icon="search" title="Nothing found" />}
+      {found.length === 0 && state.value === "Searched" && <Empty icon="search" title="No matches" />}
       <ul class="list" aria-label="Matches">
         {found.map((path) => (
           <li key={path}>

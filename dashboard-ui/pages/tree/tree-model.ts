@@ -1,7 +1,9 @@
 import { computed, signal } from "@preact/signals";
 import { type Failure, PATHS_MAX, type StatResult } from "../../../src/dashboard/shared/api.ts";
+import { inDisplayOrder } from "../../../src/dashboard/shared/child-names.ts";
 import { call, childrenOf, failureOf } from "../../state/api.ts";
 import { ancestorsOf, childOf } from "../../values/paths.ts";
+import { PATH_LENGTH_MAX } from "./child-range.ts";
 
 /** One line of the tree. */
 export interface Row {
@@ -23,8 +25,10 @@ export interface Listing {
 }
 
 const STATS_MAX = 5000;
-/** A name can have a megabyte. A longer path than this is only asked about when it is selected. */
-const PATH_LENGTH_MAX = 4000;
+/** Selecting a znode expands it only up to this many children, which would otherwise push the rest out of view. */
+const EXPANDED_MAX = 200;
+/** The names of a collapsed znode are only read for the viewers, and up to this many. */
+const COLLAPSED_NAMES_MAX = 50_000;
 /** With this, 100,000 children are read again at most every ten seconds. */
 const KEEP_MS_PER_CHILD = 0.1;
 
@@ -37,6 +41,7 @@ export class TreeModel {
   readonly stats = signal<ReadonlyMap<string, StatResult>>(new Map());
   readonly rows = computed(() => rowsOf(this.open.value, this.listings.value));
   readonly #loading = new Set<string>();
+  #revealed: string | undefined;
 
   toggle(path: string): void {
     const open = new Set(this.open.value);
@@ -44,10 +49,15 @@ export class TreeModel {
     this.open.value = open;
   }
 
-  /** Opens a znode and its ancestors. */
-  reveal(path: string): void {
-    const closed = ["/", ...ancestorsOf(path), path].filter((each) => !this.open.value.has(each));
+  expand(...paths: string[]): void {
+    const closed = paths.filter((each) => !this.open.value.has(each));
     if (closed.length > 0) this.open.value = new Set([...this.open.value, ...closed]);
+  }
+
+  /** Expands the ancestors of a znode, and the znode itself once it is known to have few children. */
+  reveal(path: string): void {
+    this.expand("/", ...ancestorsOf(path));
+    this.#revealed = path;
   }
 
   /** Reads the Stats of the rows in view and of their ancestors, and the children of those that have changed. */
@@ -60,7 +70,15 @@ export class TreeModel {
     const stats = new Map(this.stats.value.size > STATS_MAX ? [] : this.stats.value);
     for (const [index, path] of paths.entries()) stats.set(path, results[index]!);
     this.stats.value = stats;
-    const listed = paths.filter((path) => this.open.value.has(path) || path === selected);
+    const own = stats.get(selected);
+    const width = typeof own === "object" ? own.numChildren : 0;
+    if (this.#revealed === selected) {
+      this.#revealed = undefined;
+      if (width <= EXPANDED_MAX) this.expand(selected);
+    }
+    const listed = paths.filter(
+      (path) => this.open.value.has(path) || (path === selected && width <= COLLAPSED_NAMES_MAX),
+    );
     await Promise.all(listed.map((path) => this.#list(path, stats.get(path)!)));
   }
 
@@ -74,7 +92,7 @@ export class TreeModel {
       return;
     this.#loading.add(path);
     try {
-      const names = await childrenOf(path);
+      const names = inDisplayOrder(await childrenOf(path));
       this.#store(path, {
         names,
         pzxid: stat.pzxid,

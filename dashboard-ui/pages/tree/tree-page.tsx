@@ -13,8 +13,7 @@ import { HistoricalView, ZnodeView } from "./znode-view.tsx";
 export function TreePage() {
   const model = useMemo(() => new TreeModel(), []);
   const [typed, searched] = [useSignal(""), useSignal("")];
-  const isHistoricalView = useSignal(false);
-  const { path } = route.value;
+  const { path, at } = route.value;
   useSignalEffect(() => {
     if (typed.value === "") searched.value = "";
   });
@@ -32,7 +31,7 @@ export function TreePage() {
     }
   };
   return (
-    <Page title="Tree" note="Every znode, with its data and permissions">
+    <Page title="Tree" note="Browse and edit znodes, and restore earlier versions">
       <div class="browser">
         <div class="card navigator">
           <form onSubmit={submit}>
@@ -41,15 +40,10 @@ export function TreePage() {
           {searched.value && <SearchResults text={searched.value} />}
           <TreeView model={model} selected={path} isHidden={searched.value !== ""} />
         </div>
-        {isHistoricalView.value ? (
-          <HistoricalView key={path} path={path} onClose={() => (isHistoricalView.value = false)} />
+        {at === undefined ? (
+          <ZnodeView key={path} path={path} listing={model.listings.value.get(path)} />
         ) : (
-          <ZnodeView
-            key={path}
-            path={path}
-            listing={model.listings.value.get(path)}
-            onHistory={() => (isHistoricalView.value = true)}
-          />
+          <HistoricalView key={path} path={path} at={at} />
         )}
       </div>
     </Page>

@@ -1,12 +1,14 @@
-import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { StatResult } from "../../../src/dashboard/shared/api.ts";
+import { decodedName } from "../../../src/dashboard/shared/child-names.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Text } from "../../components/links.tsx";
-import { openZnode } from "../../state/route.ts";
+import { hrefAt, openZnode, route } from "../../state/route.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { count } from "../../values/format.ts";
 import { parentOf } from "../../values/paths.ts";
 import type { Row, TreeModel } from "./tree-model.ts";
+import { useSettled } from "./use-settled.ts";
 import { ROW_HEIGHT, useWindow } from "./use-window.ts";
 
 /** The tree, operated as the ARIA tree pattern describes: arrows move and unfold, Enter opens. */
@@ -31,7 +33,7 @@ export function TreeView({
   useLayoutEffect(() => {
     if (activeIndex >= 0) view.scrollTo(activeIndex);
   }, [active, activeIndex >= 0, isHidden, view.pageRows]);
-  // Stats are only asked for when the scrolling rests.
+  // Stats are only requested when scrolling pauses.
   const resting = useSettled(
     `${view.first} ${shown.length} ${rows.length > 1} ${model.listings.value.size}`,
     60,
@@ -56,9 +58,9 @@ export function TreeView({
       PageUp: () => moveTo(activeIndex - view.pageRows),
       Home: () => moveTo(0),
       End: () => moveTo(rows.length),
-      ArrowRight: () => (showsChildren ? moveTo(activeIndex + 1) : model.reveal(active)),
+      ArrowRight: () => (showsChildren ? moveTo(activeIndex + 1) : model.expand(active)),
       ArrowLeft: () => (showsChildren ? model.toggle(active) : setActive(parentOf(active) ?? "/")),
-      Enter: () => openZnode(active),
+      Enter: () => select(active),
     }[event.key];
     if (action === undefined || event.altKey || event.metaKey) return;
     event.preventDefault();
@@ -97,6 +99,12 @@ export function TreeView({
   );
 }
 
+/** Opens a znode, or its history while a history is shown. */
+function select(path: string): void {
+  if (route.value.at === undefined) openZnode(path);
+  else location.hash = hrefAt(path, "now");
+}
+
 interface RowProps {
   row: Row;
   stat: StatResult | undefined;
@@ -108,11 +116,12 @@ interface RowProps {
 
 function TreeRow({ row, stat, isOpen, isSelected, isActive, onToggle }: RowProps) {
   const children = typeof stat === "object" ? stat.numChildren : 0;
+  const name = row.name.length > 4000 ? row.name : decodedName(row.name);
   // Long sequential names differ in their last digits, so those stay in view when the name is cut.
-  const tail = row.name.length > 30 && /^\d{10}$/.test(row.name.slice(-10)) ? row.name.slice(-4) : "";
+  const tail = name.length > 30 && /^\d{10}$/.test(name.slice(-10)) ? name.slice(-4) : "";
   const onClick = ({ target }: MouseEvent): void => {
     if (children > 0 && (isSelected || (target as Element).closest(".twist"))) onToggle();
-    else openZnode(row.path);
+    else select(row.path);
   };
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents lint/a11y/useFocusableInteractive: the tree has the focus and handles the keys
@@ -132,7 +141,7 @@ function TreeRow({ row, stat, isOpen, isSelected, isActive, onToggle }: RowProps
         {stat === "NOAUTH" && <Icon name="lock" />}
       </span>
       <span class="name">
-        <Text>{row.name.slice(0, row.name.length - tail.length)}</Text>
+        <Text>{name.slice(0, name.length - tail.length)}</Text>
       </span>
       {tail}
       <small>{remarkOn(stat)}</small>
@@ -145,14 +154,4 @@ function remarkOn(stat: StatResult | undefined): string {
   if (typeof stat === "string") return stat === "NOAUTH" ? "no access" : "deleted";
   if (stat.numChildren > 0) return count(stat.numChildren);
   return stat.owner === null ? "" : "ephemeral";
-}
-
-/** The value, once it has not changed for a while. */
-function useSettled<T>(value: T, delayMs: number): T {
-  const [settled, setSettled] = useState(value);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(value), delayMs);
-    return () => clearTimeout(timer);
-  }, [value]);
-  return settled;
 }

@@ -36,13 +36,8 @@ export function StatCard({ path, stat }: { path: string; stat: ZnodeStat }) {
     <Card title="Stat">
       <Facts
         facts={{
-          Lifetime:
-            stat.owner === null ? (
-              "Not tied to a session"
-            ) : (
-              <span>Ephemeral: ends with the session of {link(stat.owner)}</span>
-            ),
-          Created: line(stat.ctime === 0 ? "With the tree" : dateAndTime(stat.ctime), "czxid"),
+          Lifetime: stat.owner === null ? "Persistent" : <span>Ephemeral, owned by {link(stat.owner)}</span>,
+          Created: line(stat.ctime === 0 ? "Built in" : dateAndTime(stat.ctime), "czxid"),
           Data: line(
             stat.mzxid === stat.czxid ? "Never changed" : `Changed ${dateAndTime(stat.mtime)}`,
             "version",

@@ -1,27 +1,32 @@
-import { useSignal } from "@preact/signals";
-import { type ComponentType, Fragment } from "preact";
-import type { Answers } from "../../../src/dashboard/shared/api.ts";
+import { Fragment } from "preact";
+import { useState } from "preact/hooks";
+import type { Answers, Quota } from "../../../src/dashboard/shared/api.ts";
+import { decodedName } from "../../../src/dashboard/shared/child-names.ts";
 import { Text } from "../../components/links.tsx";
-import { Loaded, Notice } from "../../components/states.tsx";
+import { OnDemand } from "../../components/on-demand.tsx";
+import { Loaded, Loading, Notice } from "../../components/states.tsx";
 import { call } from "../../state/api.ts";
-import { hrefOf } from "../../state/route.ts";
+import { hrefAt, hrefOf, openZnode } from "../../state/route.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { mayWrite } from "../../state/visitor.ts";
 import { ancestorsOf, nameOf } from "../../values/paths.ts";
-import { AclDialog } from "../dialogs/acl.tsx";
-import { CreateDialog } from "../dialogs/create.tsx";
-import { DeleteDialog } from "../dialogs/delete.tsx";
-import { EditDialog } from "../dialogs/edit.tsx";
-import { ExportDialog } from "../dialogs/export.tsx";
-import { ImportDialog } from "../dialogs/import.tsx";
-import { QuotaDialog } from "../dialogs/quota.tsx";
-import type { ZnodeDialogProps } from "../dialogs/znode-dialog.ts";
+import {
+  closeDialog,
+  type DialogRequest,
+  isWritable,
+  openDialog,
+  RestoreButton,
+  requested,
+} from "../dialogs/requested.tsx";
+import { ChildrenCard } from "./children-card.tsx";
 import { DataCard } from "./data-card.tsx";
-import { HistoryView } from "./history-view.tsx";
 import type { Listing } from "./tree-model.ts";
 import { ViewerCards } from "./viewer-cards.tsx";
 import { AclCard, QuotaCard, StatCard } from "./znode-cards.tsx";
 
+const loadTools = () => import("./tools.ts");
+
+type DialogName = Exclude<DialogRequest["name"], "restore">;
 type Znode = Answers["znode"];
 
 /** Reads the data again only if the Stat shows that it, or the ACL, has changed. */
@@ -36,84 +41,121 @@ async function reread(path: string, known: Znode | undefined): Promise<Znode> {
 }
 
 /** Everything about one znode, and the buttons that change it. */
-export function ZnodeView({
-  path,
-  listing,
-  onHistory,
-}: {
-  path: string;
-  listing: Listing | undefined;
-  onHistory(): void;
-}) {
+export function ZnodeView({ path, listing }: { path: string; listing: Listing | undefined }) {
   const polled = usePoll<Znode>((known) => reread(path, known), 1000);
   const quota = usePoll(() => call("quota", { path }), 3000).value;
-  const opened = useSignal<{ View: ComponentType<ZnodeDialogProps>; znode: Znode } | undefined>(undefined);
-  const opener = (label: string, View: ComponentType<ZnodeDialogProps>, isOffered = mayWrite.value) =>
+  const opener = (label: string, name: DialogName, isOffered = mayWrite.value) =>
     isOffered &&
     polled.value &&
     !polled.failure && (
       <button
         type="button"
-        class={View === DeleteDialog ? "danger" : ""}
-        onClick={() => (opened.value = { View, znode: polled.value! })}
+        class={name === "delete" ? "danger" : ""}
+        onClick={() => openDialog({ path, name })}
       >
         {label}
       </button>
     );
   const isOwn = mayWrite.value && !/^\/(zookeeper(\/.*)?)?$/.test(path);
-  const dialog = opened.value;
+  const isLasting = polled.value?.stat.owner === null;
+  const request = shownRequest(path);
+  const decoded = decodedName(nameOf(path));
   return (
     <div class="znode">
       <div class="znode-head">
         <Breadcrumbs path={path} />
         <div class="actions">
-          {opener("New child", CreateDialog, mayWrite.value && polled.value?.stat.owner === null)}
-          {opener("Set quota", QuotaDialog, isOwn && quota === null)}
-          {opener("Import", ImportDialog)}
-          <button type="button" onClick={onHistory}>
+          {/* A visitor sees the main actions too. They lead to the sign-in. */}
+          {opener("New child", "create", isWritable.value && isLasting)}
+          {opener("Copy to…", "copy", isOwn && isLasting)}
+          {opener("Move to…", "move", isOwn && isLasting)}
+          {opener("Set quota", "quota", isOwn && quota === null)}
+          {opener("Import", "import")}
+          {opener("Export", "export", true)}
+          {polled.failure?.code === "NONODE" && (
+            <RestoreButton label="Restore deleted znode" path={path} scope="subtree" />
+          )}
+          <button type="button" onClick={() => (location.hash = hrefAt(path, "now"))}>
             History
           </button>
-          {opener("Export", ExportDialog, true)}
-          {opener("Delete", DeleteDialog, isOwn)}
+          {opener("Delete", "delete", isOwn)}
         </div>
       </div>
+      {decoded !== nameOf(path) && (
+        <p class="hint path">
+          Stored as <Text>{nameOf(path)}</Text>
+        </p>
+      )}
       <Loaded polled={polled}>
         {(znode) => (
           <>
             {listing?.failure && !polled.failure && <Notice tone="warn">{listing.failure.message}</Notice>}
             <ViewerCards path={path} names={listing?.names} />
-            <DataCard path={path} data={znode.data} action={opener("Edit", EditDialog)} />
+            <DataCard path={path} data={znode.data} action={opener("Edit", "edit", isWritable.value)} />
+            {znode.stat.numChildren > 0 && <ChildrenCard path={path} stat={znode.stat} />}
             <StatCard path={path} stat={znode.stat} />
-            <AclCard acl={znode.acl} action={opener("Edit ACL", AclDialog)} />
+            <AclCard acl={znode.acl} action={opener("Edit ACL", "acl", isWritable.value)} />
             {quota && (
-              <QuotaCard quota={quota} action={quota.path === path && opener("Edit quota", QuotaDialog)} />
+              <QuotaCard quota={quota} action={quota.path === path && opener("Edit quota", "quota")} />
             )}
           </>
         )}
       </Loaded>
-      {dialog && (
-        <dialog.View
-          path={path}
-          znode={dialog.znode}
-          quota={quota}
-          onClose={() => (opened.value = undefined)}
-        />
+      {request && request.name !== "restore" && polled.value && (
+        <ZnodeDialog key={request.name} path={path} name={request.name} znode={polled.value} quota={quota} />
       )}
+      <RequestedRestore path={path} />
     </div>
   );
 }
 
-/** The past of one znode and its subtree. The znode need not exist any more. */
-export function HistoricalView({ path, onClose }: { path: string; onClose(): void }) {
+/** The requested dialog, unless it is still waiting for a sign-in. */
+function shownRequest(path: string): DialogRequest | undefined {
+  const request = requested.value;
+  return request?.path === path && (request.isAllowed || mayWrite.value) ? request : undefined;
+}
+
+function ZnodeDialog(props: {
+  path: string;
+  name: DialogName;
+  znode: Znode;
+  quota: Quota | null | undefined;
+}) {
+  // The dialog keeps the znode as it was, so that the version check notices later changes.
+  const [znode] = useState(props.znode);
+  return (
+    <OnDemand load={loadTools}>
+      {({ DIALOGS: { [props.name]: View } }) => (
+        <View path={props.path} znode={znode} quota={props.quota} onClose={closeDialog} />
+      )}
+    </OnDemand>
+  );
+}
+
+function RequestedRestore({ path }: { path: string }) {
+  const request = shownRequest(path);
+  if (request?.name !== "restore") return null;
+  return (
+    <OnDemand load={loadTools}>
+      {({ RestoreDialog }) => <RestoreDialog path={path} target={request.target} onClose={closeDialog} />}
+    </OnDemand>
+  );
+}
+
+/** The history of one znode and its subtree. The znode need not exist any more. */
+export function HistoricalView({ path, at }: { path: string; at: string }) {
   return (
     <div class="znode">
       <div class="znode-head">
         <Breadcrumbs path={path} />
-        <button type="button" onClick={onClose}>
+        <button type="button" onClick={() => openZnode(path)}>
           Back to the present
         </button>
       </div>
-      <HistoryView path={path} />
+      <OnDemand load={loadTools} placeholder={<Loading />}>
+        {({ HistoryView }) => <HistoryView path={path} at={at} />}
+      </OnDemand>
+      <RequestedRestore path={path} />
     </div>
   );
 }
@@ -125,12 +167,12 @@ function Breadcrumbs({ path }: { path: string }) {
       {ancestorsOf(path).map((ancestor) => (
         <Fragment key={ancestor}>
           <a href={hrefOf("tree", ancestor)}>
-            <Text>{nameOf(ancestor)}</Text>
+            <Text>{decodedName(nameOf(ancestor))}</Text>
           </a>
           <span>/</span>
         </Fragment>
       ))}
-      {path === "/" ? <span>(root)</span> : <Text>{nameOf(path)}</Text>}
+      {path === "/" ? <span>(root)</span> : <Text>{decodedName(nameOf(path))}</Text>}
     </h2>
   );
 }

@@ -77,7 +77,8 @@ describe("reading", () => {
 
   test("the keyboard and the scroll bar reach all of 100,000 children, of which few are drawn", async () => {
     const tab = await open("tree/jobs");
-    await tab.see("job-000003");
+    await tab.page.getByRole("treeitem", { name: "jobs", expanded: false }).click();
+    await tab.page.getByRole("treeitem", { name: "job-000003" }).waitFor();
     await tab.page.evaluate('document.querySelector(".tree").scrollTop = 28 * 50000');
     await tab.see("job-050000");
     expect(await tab.page.getByRole("treeitem").count()).toBeLessThan(60);
@@ -93,7 +94,7 @@ describe("reading", () => {
     const tab = await open("tree");
     tab.page.setDefaultTimeout(100_000);
     await tab.search("JOB-177777");
-    await tab.see(/Searched 200,\d+ znodes, 1 forbidden/);
+    await tab.see(/Searched 200,\d+ znodes, 1 not readable/);
     expect(await tab.page.getByRole("list", { name: "Matches" }).innerText()).toBe(
       "/tenants/tenant-177/job-177777",
     );
@@ -225,13 +226,12 @@ describe("changing", () => {
   test("signing in allows what the ACLs allow, and no more", async () => {
     const tab = await open("tree/config/limits");
     await tab.see("The user alice may do everything.");
-    expect(await tab.page.getByRole("button", { name: /Edit|Delete|New child|Import/ }).count()).toBe(0);
-    await tab.press("Sign in");
+    expect(await tab.page.getByRole("button", { name: /Delete|Move|Import/ }).count()).toBe(0);
+    await tab.press("Edit");
     await tab.answer("Sign in", { User: "alice", Password: "wrong-s3cr3t" });
     await tab.see("The user or the password is wrong.");
     await tab.answer("Sign in", { User: "bob" });
     await tab.see("Password not confirmed");
-    await tab.press("Edit");
     await tab.answer("Review", { Data: "999" });
     await tab.answer("Save");
     await tab.see("The ACLs do not allow this for /config/limits");
@@ -256,7 +256,7 @@ describe("changing", () => {
     await cast.alice.set("/contested", "a=1\r\nb=theirs\r\n");
     await tab.see("b=theirs", "Content");
     await tab.answer("Save");
-    await tab.see("somebody else has written version 1");
+    await tab.see("someone else wrote version 1");
     expect(await tab.card("Their change").locator("ins").innerText()).toContain("b=theirs");
     expect(await stored("/contested")).toBe("a=1\r\nb=theirs\r\n");
     expect(await tab.violations()).toEqual([]);
@@ -273,14 +273,17 @@ describe("changing", () => {
     await tab.answer("Create", { Name: "made", Data: "by the form" });
     await tab.see("by the form", "Content");
     await tab.press("Edit ACL");
-    await tab.answer("Save", { ACL: "auth::cdrwa\nworld:anyone:r" });
-    await tab.see("Everybody may read.", "Permissions");
+    for (const name of ["Write", "Create", "Delete", "Admin"])
+      await tab.page.getByRole("checkbox", { name }).uncheck();
+    await tab.answer("Add entry");
+    await tab.answer("Save");
+    await tab.see("Everyone may read.", "Permissions");
     await tab.press("Set quota");
     await tab.answer("Save", { "Znodes, hard limit": "7" });
     await tab.see("1 of 7", "Quota");
     expect(await shell("listquota", "/config/made")).toContain("countHardLimit=7");
 
-    await tab.go("tree/config", "Everybody may do everything");
+    await tab.go("tree/config", "Everyone may do everything");
     await tab.press("Export");
     const [download] = await Promise.all([tab.page.waitForEvent("download"), tab.answer("Export")]);
     const file = await download.path();
