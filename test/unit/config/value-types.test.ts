@@ -23,7 +23,7 @@ const standalone: Read = ({ ensemble }) => ensemble.allowsStandalone;
 
 const DAY_MS = 86_400_000;
 
-/** Key, text, where it goes, what it becomes, and the warning if there is one (configuration 1.3). */
+/** Key, text, target field, parsed value, and the warning if there is one (configuration 1.3). */
 const TAKEN: readonly (readonly [key: string, text: string, read: Read, value: unknown, warning?: string])[] =
   [
     ["clientPort", "0", clientPort, 0],
@@ -83,7 +83,7 @@ const TAKEN: readonly (readonly [key: string, text: string, read: Read, value: u
     ["metricsProvider.httpPort", "-1", httpPort, null],
   ];
 
-describe("values that are taken", () => {
+describe("accepted values", () => {
   test.each(TAKEN.map((row) => ({ name: `${row[0]}=${row[1]}`, row })))("$name", ({ row }) => {
     const [key, text, read, value, warning] = row;
     const config = configFromEntries({ dataDir: "/nonexistent", [key]: text });
@@ -96,7 +96,7 @@ describe("values that are taken", () => {
   });
 });
 
-/** Key, text, and what the operator is told. */
+/** Key, text, and the error message. */
 const REJECTED: readonly (readonly [key: string, text: string, told: string])[] = [
   ["clientPort", "", 'clientPort=: For input string: "" (allowed: 0..65535)'],
   ["clientPort", "0x885", 'clientPort=0x885: For input string: "0x885" (allowed: 0..65535)'],
@@ -138,12 +138,12 @@ const REJECTED: readonly (readonly [key: string, text: string, told: string])[] 
   ],
 ];
 
-describe("values that are refused", () => {
+describe("rejected values", () => {
   test.each(REJECTED)("%s=%s", (key, text, told) => {
     expect(() => configFromEntries({ dataDir: "/nonexistent", [key]: text })).toThrow(told);
   });
 
-  test("all at once", () => {
+  test("are all reported together", () => {
     const attempt = () => configFromEntries({ clientPort: "x", tickTime: "0", snapCount: "y" });
     expect(attempt).toThrow(
       /dataDir is not set[\s\S]*tickTime is not set[\s\S]*clientPort=x[\s\S]*snapCount=y/,

@@ -19,7 +19,7 @@ function load(text: string | Uint8Array): { readonly dataDir: string; readonly n
   return { dataDir: files.dataDir, notices: notices.map(({ message }) => message) };
 }
 
-describe("a value that is taken as it is written, with a warning", () => {
+describe("a value that is accepted as written, with a warning", () => {
   test.each([
     [
       "dataDir=/data # the disk",
@@ -68,26 +68,26 @@ describe("a value that is taken as it is written, with a warning", () => {
     expect(notices.join()).not.toContain("secret");
   });
 
-  test.each(["\\ ", "\\\t", "\\", "\\\n  ", " \\ "])("%j behind a path does no harm", (end) => {
+  test.each(["\\ ", "\\\t", "\\", "\\\n  ", " \\ "])("%j after a path is harmless", (end) => {
     expect(load(`clientPort=1\ndataDir=/x${end}`)).toEqual({ dataDir: "/x", notices: [] });
     expect(load(`dataDir=/x${end}\n\nclientPort=1\n`)).toEqual({ dataDir: "/x", notices: [] });
   });
 
   test.each(["dataDir=/my data", "dataDir=/data#1", "dataDir=/d\\u00e9p\\u00f4t", "dataDir=/a\\\\b"])(
-    "%s is none",
+    "%s produces no warning",
     (line) => {
       expect(load(`${line}\n`).notices).toEqual([]);
     },
   );
 });
 
-test("a drive is nothing odd on Windows", () => {
+test("a drive letter produces no warning on Windows", () => {
   const setting = { key: "dataDir", value: "D:/data", origin: { kind: "file", file: "zoo.cfg" } } as const;
   expect(pathWarning(setting, true)).toBeUndefined();
 });
 
-/** Apache reads ISO-8859-1, and so makes a directory with two letters for each of these. */
-test("a directory that Apache has made out of letters in UTF-8 is found", () => {
+/** Apache reads ISO-8859-1, so its directory name has two characters for each accented one. */
+test("finds a directory that Apache created by misreading a UTF-8 path", () => {
   const written = join(directory, "dépôt");
   const apaches = join(directory, Buffer.from("dépôt").toString("latin1"));
   expect(load(`dataDir=${written}\n`)).toEqual({ dataDir: written, notices: [] });
@@ -100,7 +100,7 @@ test("a directory that Apache has made out of letters in UTF-8 is found", () => 
   expect(load(`dataDir=${written}\n`)).toEqual({ dataDir: written, notices: [] });
 });
 
-test("a directory whose letters had to be guessed is named, until it is there", () => {
+test("warns about a directory name whose encoding was guessed, until the directory exists", () => {
   const written = join(directory, "données");
   const line = Buffer.from(`dataDir=${written}\n`, "latin1");
   const reported = `line 1: its letters are not saved as UTF-8 and are taken for ${written}. If that is wrong, save the file as UTF-8`;

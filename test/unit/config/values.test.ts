@@ -7,7 +7,7 @@ import { allOptions, schema } from "../../../src/config/schema.ts";
 
 const BASE = { dataDir: "/nonexistent" };
 
-/** A legal value that is not the default, by type. */
+/** A valid non-default value for each type. */
 function otherValue(option: Option<unknown>): string {
   const { name, range } = option.type;
   if (option.key === "admin.memberUrls") return "1=http://zk1:8080";
@@ -38,7 +38,7 @@ function otherValue(option: Option<unknown>): string {
   }
 }
 
-/** Options whose value another one overrides, or that need company. */
+/** Options that another option overrides, or that depend on other options. */
 const TESTED_ELSEWHERE = new Set([
   "dataDir",
   "minSessionTimeout",
@@ -64,7 +64,7 @@ const TESTED_ELSEWHERE = new Set([
 const single = allOptions().filter(({ key }) => !TESTED_ELSEWHERE.has(key));
 const rows = single.map((option) => [option.key, option] as const);
 
-/** With the secrets in clear: they all look the same otherwise. */
+/** With the secrets in plain text, because masked secrets all look the same. */
 function withoutSources({ systemProperties: _properties, notices: _notices, ...rest }: Config): unknown {
   return revealed({ ...rest, admin: { ...rest.admin, givenSettings: undefined } });
 }
@@ -86,7 +86,7 @@ describe.each(rows)("%s", (key, option) => {
     expect(inFile).not.toEqual(defaults);
   });
 
-  test("means the same under its other names", () => {
+  test("has the same effect under its aliases", () => {
     for (const alias of option.aliases) {
       expect(withoutSources(configFromEntries({ ...BASE, [alias]: value }))).toEqual(inFile);
     }
@@ -95,7 +95,7 @@ describe.each(rows)("%s", (key, option) => {
     }
   });
 
-  test("in the file wins over the system property", () => {
+  test("in the file overrides the system property", () => {
     for (const property of option.properties) {
       const flag = `-D${property}=${option.type.name === "bool" ? String(option.default) : value}`;
       expect(withoutSources(configFromEntries({ ...BASE, [key]: value }, [flag]))).toEqual(inFile);
@@ -106,13 +106,13 @@ describe.each(rows)("%s", (key, option) => {
 const numbers = single.filter(({ type }) => ["int", "long", "ratio"].includes(type.name));
 
 describe.each(numbers.map((option) => [option.key, option] as const))("%s", (key, option) => {
-  test("refuses what is no number, with key, value and range", () => {
+  test("rejects a non-number, naming the key, value and range", () => {
     const attempt = () => configFromEntries({ ...BASE, [key]: "12abc" });
     expect(attempt).toThrow(`argument: ${key}=12abc: For input string: "12abc"`);
     if (option.type.range !== "") expect(attempt).toThrow(`(allowed: ${option.type.range})`);
   });
 
-  test("never gives less than its range says", () => {
+  test("never yields a value below its range", () => {
     const low = Number(/^(-?\d+)/.exec(option.type.range)?.[1] ?? "NaN");
     if (Number.isNaN(low)) return expect(option.type.range).toMatch(/^$|^[a-z]/);
     const lowest = option.type.parse(String(low), "property");

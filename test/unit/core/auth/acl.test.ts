@@ -17,10 +17,10 @@ const BOB = { scheme: "digest", id: "bob:hash" };
 const IP = { scheme: "ip", id: "10.0.0.1" };
 const SUPER = { scheme: "super", id: "" };
 
-describe("who may do what (client-protocol 6.2)", () => {
+describe("permission checks (client-protocol 6.2)", () => {
   const acl = [entry(Perms.READ, "world", "anyone"), entry(Perms.WRITE, "digest", "bob:hash")];
 
-  it("one common bit is enough, for the entry's own scheme", () => {
+  it("one common permission bit is enough, within the entry's scheme", () => {
     expect(ca.allows(acl, Perms.READ, [])).toBe(true);
     expect(ca.allows(acl, Perms.WRITE, [IP])).toBe(false);
     expect(ca.allows(acl, Perms.WRITE, [IP, BOB])).toBe(true);
@@ -30,7 +30,7 @@ describe("who may do what (client-protocol 6.2)", () => {
     expect(ca.allows([entry(31, "digest", "10.0.0.1")], Perms.ADMIN, [IP])).toBe(false);
   });
 
-  it("an empty list allows, perms 0 does not, unknown schemes do not", () => {
+  it("an empty list allows access, but perms 0 and unknown schemes do not", () => {
     expect(ca.allows([], Perms.ADMIN, [])).toBe(true);
     expect(ca.allows(null, Perms.ADMIN, [])).toBe(true);
     expect(ca.allows([entry(0, "world", "anyone")], Perms.READ, [])).toBe(false);
@@ -38,14 +38,14 @@ describe("who may do what (client-protocol 6.2)", () => {
     expect(ca.allows([entry(31, null, null)], Perms.READ, [BOB])).toBe(false);
   });
 
-  it("super users and skipACL pass everything", () => {
+  it("super users and skipACL pass every check", () => {
     expect(ca.allows([entry(0, "world", "anyone")], Perms.ADMIN, [SUPER])).toBe(true);
     expect(new AclAuthority(schemes, true).allows([entry(0, "world", "anyone")], Perms.ADMIN, [])).toBe(true);
   });
 });
 
-describe("what becomes of an ACL that a client sends (client-protocol 6.3)", () => {
-  it("drops equal entries, keeps order and other bits", () => {
+describe("normalization of a client's ACL (client-protocol 6.3)", () => {
+  it("drops duplicate entries, and keeps the order and other bits", () => {
     const acl = [entry(33, "digest", "a:b"), entry(1, "world", "anyone"), entry(33, "digest", "a:b")];
     expect(ca.fixUp(acl, [])).toEqual({ acl: [acl[0], acl[1]] });
   });
@@ -69,7 +69,7 @@ describe("what becomes of an ACL that a client sends (client-protocol 6.3)", () 
     expect(ca.fixUp(acl, [IP])).toEqual({ err });
   });
 
-  it("auth becomes the authenticated ids: not ip, and not super, which has no provider", () => {
+  it("auth expands to the authenticated ids, except ip and super, which has no provider", () => {
     const al = { scheme: "digest", id: "al:hash" };
     expect(ca.fixUp([entry(7, "auth", "whatever")], [IP, SUPER, BOB, al])).toEqual({
       acl: [
@@ -81,26 +81,26 @@ describe("what becomes of an ACL that a client sends (client-protocol 6.3)", () 
     expect(ca.fixUp([entry(7, "auth", "")], [IP, SUPER])).toEqual({ err: -114 });
   });
 
-  it("does not let many auth entries and many ids multiply without bound", () => {
+  it("bounds the expansion of many auth entries with many ids", () => {
     const ids = Array.from({ length: 1000 }, (_, i) => ({ scheme: "digest", id: `u${i}:h` }));
     const acl = Array.from({ length: 1000 }, (_, i) => entry(i, "auth", ""));
     expect(ca.fixUp(acl, ids)).toEqual({ err: -114 });
   });
 
-  it("takes a large list in linear time", () => {
+  it("processes a large list in linear time", () => {
     const acl = Array.from({ length: 80_000 }, (_, i) => entry(i + 1, "world", "anyone"));
     const fixed = ca.fixUp([...acl, ...acl.slice(0, 10)], []);
     expect("acl" in fixed && fixed.acl.length).toBe(80_000);
   });
 });
 
-describe("how ACLs are shown", () => {
+describe("ACL display", () => {
   it("masks the hash of digest ids only", () => {
     const acl = [entry(1, "digest", "bob:hash:more"), entry(2, "ip", "1.2.3.4"), entry(3, "world", "anyone")];
     expect(maskAcl(acl).map(({ id }) => id.id)).toEqual(["bob:x", "1.2.3.4", "anyone"]);
   });
 
-  it("as text for the audit log", () => {
+  it("formats an ACL as text for the audit log", () => {
     expect(permsToText(31)).toBe("cdrwa");
     expect(aclToText([entry(31, "world", "anyone"), entry(1, "ip", "::1")])).toBe(
       "world:anyone:cdrwaip:::1:r",
@@ -114,14 +114,14 @@ describe("how ACLs are shown", () => {
 });
 
 describe("identities", () => {
-  it("are a set, and the same array when nothing is new", () => {
+  it("form a set, and stay the same array when nothing is added", () => {
     const ids = mergeIds([], [IP, BOB, IP]);
     expect(ids).toEqual([IP, BOB]);
     expect(mergeIds(ids, [BOB])).toBe(ids);
   });
 });
 
-it("only a list of nothing but world:anyone with all rights becomes the open ACL", () => {
+it("only a list of just world:anyone with all permissions becomes the open ACL", () => {
   const acl = [entry(Perms.ALL, "world", "anyone"), entry(Perms.READ, "digest", "bob:hash")];
   expect(ca.fixUp(acl, [])).toEqual({ acl });
   expect(ca.fixUp([entry(Perms.ALL, "world", "bob")], [])).toEqual({ err: ErrorCode.INVALIDACL });

@@ -10,6 +10,6 @@ it.each([
 ])("checks the x509 id %s without stalling when each _ is a long run of spaces", (pattern, isValid) => {
   const check = () => isDistinguishedName(pattern.replaceAll("_", " ".repeat(250_000)));
 
-  // This takes milliseconds. The timeout only ends a regular expression that would otherwise hang the test run.
+  // This takes milliseconds. The timeout only stops a regular expression that would otherwise hang the test run.
   expect(runInNewContext("check()", { check }, { timeout: 5_000 })).toBe(isValid);
 });

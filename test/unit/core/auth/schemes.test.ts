@@ -19,18 +19,18 @@ describe("digest", () => {
     superDigest: "super:gG7s8t3oDEtIqF6DM9LlI/R+9Ss=",
   });
 
-  it("the example of client-protocol 6.4", () => {
+  it("matches the example of client-protocol 6.4", () => {
     expect(digestId("super:super", "sha1")).toBe("super:gG7s8t3oDEtIqF6DM9LlI/R+9Ss=");
   });
 
-  it("hashes the whole text and takes the user from in front of the first colon", () => {
+  it("hashes the whole text, and takes the user from before the first colon", () => {
     expect(digestId("x", "sha1")).toMatch(/^x:/);
     expect(digestId("a:b:c", "sha1")).toMatch(/^a:[^:]+$/);
     expect(digestId("a:b", "sha256")).toHaveLength(2 + 44);
     expect(digestId("bob:sécret", "sha1")).not.toBe(digestId("bob:secret", "sha1"));
   });
 
-  it("makes the super user, who keeps the digest id too", () => {
+  it("authenticates the super user, who also keeps the digest id", () => {
     expect(scheme.authenticate(utf8("super:super"))).toEqual({
       outcome: "accepted",
       ids: [
@@ -49,8 +49,8 @@ describe("digest", () => {
   });
 });
 
-describe("the hash of scheme digest", () => {
-  // Made by Java 17: MessageDigest.getInstance(name) over "ann:pw".
+describe("the hash algorithm of the digest scheme", () => {
+  // Generated with Java 17: MessageDigest.getInstance(name) over "ann:pw".
   it.each([
     ["MD5", "QqoriKTAQDI0kAbkL102vg=="],
     ["md5", "QqoriKTAQDI0kAbkL102vg=="],
@@ -67,19 +67,19 @@ describe("the hash of scheme digest", () => {
     ["SHA-512/256", "w9/D1utDAn8dXC/09Eojg0F41GMeqAusi1zd/MO0mLw="],
     ["SHA512/256", "w9/D1utDAn8dXC/09Eojg0F41GMeqAusi1zd/MO0mLw="],
     ["SHA3-256", "VgGOM0YBVfGzpAPl0eN3BIoS1Bf5JNzGPPw+WQBdOtk="],
-  ])("%s, as Java knows it", (algorithm, hash) => {
+  ])("%s matches Java's result", (algorithm, hash) => {
     const scheme = new DigestScheme({ algorithm, superDigest: undefined });
     expect(scheme.authenticate(utf8("ann:pw"))).toMatchObject({
       ids: [{ scheme: "digest", id: `ann:${hash}` }],
     });
   });
 
-  it("every name of the list is one that this Node has", () => {
+  it("every listed algorithm is available in this Node", () => {
     expect(DIGEST_ALGORITHMS).toHaveLength(12);
     for (const name of DIGEST_ALGORITHMS) expect(nodeDigestName(name), name).toBeDefined();
   });
 
-  it("what Java has from further providers has Node's names; what nobody has is undefined", () => {
+  it("algorithms of additional Java providers map to Node's names, and unknown ones to undefined", () => {
     expect(nodeDigestName("RIPEMD160")).toBe("ripemd160");
     for (const name of ["", "FOO", "MD2", "SHA_256", "SHA1 "])
       expect(nodeDigestName(name), name).toBeUndefined();
@@ -89,7 +89,7 @@ describe("the hash of scheme digest", () => {
 describe("ip", () => {
   const scheme = new IpScheme();
 
-  it("parses both families", () => {
+  it("parses IPv4 and IPv6", () => {
     expect(parseIpAddress("1.2.3.255")).toEqual(Uint8Array.of(1, 2, 3, 255));
     expect(parseIpAddress("::")).toEqual(new Uint8Array(16));
     expect(parseIpAddress("2001:db8:0:0:0:0:0:1")).toEqual(parseIpAddress("2001:db8::1"));
@@ -120,11 +120,11 @@ describe("ip", () => {
     "::1.2.3",
     "1.2.3.4::",
     "localhost",
-  ])("%j is no address", (text) => {
+  ])("%j is not an address", (text) => {
     expect(parseIpAddress(text)).toBeUndefined();
   });
 
-  it("checks the bits of a prefix", () => {
+  it("validates the prefix length", () => {
     for (const good of ["1.2.3.4/0", "1.2.3.4/32", "::1/128", "::/0", "10.0.0.0/8"]) {
       expect(scheme.isValid(good), good).toBe(true);
     }
@@ -158,7 +158,7 @@ describe("ip", () => {
     expect(parseIpPrefix("1.2.3.4")!.bits).toBe(32);
   });
 
-  it("gives every connection its address, from the start and on request", () => {
+  it("gives every connection its address as an id, on connect and on request", () => {
     const ids = [{ scheme: "ip", id: "10.1.2.3" }];
     expect(scheme.idsAtAccept(PEER)).toEqual(ids);
     expect(scheme.authenticate(utf8("x"), PEER)).toEqual({ outcome: "accepted", ids });
@@ -169,7 +169,7 @@ describe("x509", () => {
   const subject = "CN=bob,OU=x\\,y,O=Example";
   const peer: AuthPeer = { peerAddress: "::1", certificate: { subject, alternativeNames: [] } };
 
-  it("takes the subject of the certificate", () => {
+  it("uses the subject of the certificate", () => {
     const scheme = new X509Scheme(undefined);
     expect(scheme.idsAtAccept(peer)).toEqual([{ scheme: "x509", id: subject }]);
     expect(scheme.idsAtAccept(PEER)).toEqual([]);
@@ -177,7 +177,7 @@ describe("x509", () => {
     expect(scheme.authenticate(null, peer).outcome).toBe("accepted");
   });
 
-  it("knows its super user", () => {
+  it("recognises its super user", () => {
     const scheme = new X509Scheme(subject);
     expect(scheme.idsAtAccept(peer)).toEqual([
       { scheme: "super", id: subject },
@@ -187,7 +187,7 @@ describe("x509", () => {
     expect(scheme.matches("CN=other", subject)).toBe(false);
   });
 
-  it("takes an alternative name, when it is told which", () => {
+  it("uses an alternative name if one is configured", () => {
     const alternativeNames = [
       { kind: 2, text: "alice.zoo.test" },
       { kind: 6, text: "spiffe://zoo/user/alice" },
@@ -199,7 +199,7 @@ describe("x509", () => {
     expect(idBy(/^spiffe:/, /user\/(.+)/, 1)).toBe("alice");
     expect(idBy(/^spiffe:/, /.*/, 0)).toBe("spiffe://zoo/user/alice");
     expect(idBy(/.*/, /.*/, 0, 2)).toBe("alice.zoo.test");
-    // None, several, or nothing to extract: the subject.
+    // With no match, several matches, or nothing to extract, it falls back to the subject.
     for (const [pick, extract] of [
       [/nobody/, /.*/],
       [/.*/, /.*/],
@@ -247,7 +247,7 @@ describe("sasl", () => {
     expect(new SaslScheme(undefined).matches("a", "b")).toBe(false);
   });
 
-  it("does not take auth packets, and makes ids of proven names", () => {
+  it("does not accept auth packets, and creates ids from authenticated names", () => {
     expect(scheme.authenticate().outcome).toBe("failed");
     expect(saslIds("bob", ["admin"])).toEqual([{ scheme: "sasl", id: "bob" }]);
     expect(saslIds("admin", ["admin"]).map((id) => id.scheme)).toEqual(["super", "sasl"]);
@@ -257,7 +257,7 @@ describe("sasl", () => {
 describe("ensemble", () => {
   const counters = () => ({ ensemble_auth_success: 0, ensemble_auth_fail: 0, ensemble_auth_skip: 0 });
 
-  it("closes the connection of one who means another ensemble", () => {
+  it("closes the connection of a client that names another ensemble", () => {
     const counts = counters();
     const scheme = new EnsembleScheme(["blue", "green"], counts);
     expect(scheme.authenticate(utf8("green")).outcome).toBe("accepted");
@@ -269,7 +269,7 @@ describe("ensemble", () => {
     expect(scheme.matches()).toBe(false);
   });
 
-  it("accepts every name when it knows none", () => {
+  it("accepts every name when none is configured", () => {
     expect(new EnsembleScheme([], counters()).authenticate(utf8("red")).outcome).toBe("accepted");
   });
 });
@@ -279,7 +279,7 @@ describe("key", () => {
     new KeyScheme(() => (key === null ? null : utf8(key))).authenticate(sent === null ? null : utf8(sent))
       .outcome;
 
-  it("accepts the multiples of the number in the tree, and makes one identity of them", () => {
+  it("accepts the multiples of the number in the tree, and maps them to one identity", () => {
     const scheme = new KeyScheme(() => utf8("3"));
     expect(scheme.authenticate(utf8("6"))).toEqual({ outcome: "accepted", ids: [{ scheme: "key", id: "" }] });
     for (const sent of ["0", "-6", "+6", "2147483646"]) expect(outcome("3", sent), sent).toBe("accepted");
@@ -292,7 +292,7 @@ describe("key", () => {
     ]);
   });
 
-  it("accepts whatever is sent while there is no number", () => {
+  it("accepts any key while there is no number", () => {
     expect([outcome(null, "x"), outcome(null, ""), outcome(null, null)]).toEqual([
       "accepted",
       "accepted",

@@ -51,7 +51,7 @@ function receive(from: number, vote: Vote, config = "version=0"): void {
   machine.receive(from, encodeNotification(vote, Buffer.from(config)), now);
 }
 
-/** What was sent since the last call, as `to: leader/zxid/round/epoch state`. */
+/** Returns the messages sent since the last call, as `to: leader/zxid/round/epoch state`. */
 function sent(): string[] {
   return machine.take().send.map(({ to, payload }) => {
     const { leader, zxid, electionEpoch, peerEpoch, state } = decodeNotification(payload);
@@ -65,15 +65,15 @@ function passTime(ms: number): void {
   while (machine.nextDeadline <= now) machine.tick(now);
 }
 
-describe("the start", () => {
-  it("proposes oneself to all voters", () => {
+describe("the initial notification", () => {
+  it("proposes this server to all voters", () => {
     start(3);
     expect(sent()).toEqual([1, 2, 4, 5].map((to) => `${to}: 3/10/1/1 looking`));
     again(3);
     expect(sent()[0]).toBe("1: 3/10/2/1 looking");
   });
 
-  it("of an observer or a stranger proposes nobody", () => {
+  it("of an observer or a non-member proposes no leader", () => {
     start(6, { learnerType: "observer" });
     expect(sent()).toEqual([1, 2, 3, 4, 5].map((to) => `${to}: nobody/none/1/none looking`));
     start(9);
@@ -101,14 +101,14 @@ describe("the start", () => {
   });
 });
 
-describe("a peer that cannot be reached while a leader is looked for", () => {
+describe("a peer that is unreachable during an election", () => {
   const waitUntilLate = (): void => {
     start(3);
     while (machine.nextDeadline - now < 10_000) passTime(machine.nextDeadline - now);
     sent();
   };
 
-  it("is tried again every second, alone, however long the wait of the others is", () => {
+  it("is retried every second, independently of the backoff for the others", () => {
     waitUntilLate();
     machine.unreachable(2, now);
     passTime(500);
@@ -123,7 +123,7 @@ describe("a peer that cannot be reached while a leader is looked for", () => {
     expect(sent()).toEqual(["2: 3/10/1/1 looking"]);
   });
 
-  it("is not tried when it has no vote, when the others are told anyway, or when there is a leader", () => {
+  it("is not retried if it is not a voter, if all peers are notified anyway, or if there is a leader", () => {
     waitUntilLate();
     machine.unreachable(6, now);
     passTime(1_000);
@@ -143,7 +143,7 @@ describe("a peer that cannot be reached while a leader is looked for", () => {
 });
 
 describe("looking for a leader", () => {
-  it("takes a better vote over and passes it on; keeps its own before a worse one, and tells who has it", () => {
+  it("adopts and broadcasts a better vote, and replies to a worse one with its own", () => {
     start(3);
     sent();
     receive(4, looking(4));
@@ -154,7 +154,7 @@ describe("looking for a leader", () => {
     expect(sent()).toEqual([]);
   });
 
-  it("decides when a quorum agrees and 200 ms bring nothing better", () => {
+  it("decides when a quorum agrees and no better vote arrives for 200 ms", () => {
     start(3);
     receive(1, looking(3));
     receive(2, looking(2));
@@ -170,7 +170,7 @@ describe("looking for a leader", () => {
     expect(machine.isLooking).toBe(false);
   });
 
-  it("gives a backed proposal up for a better one", () => {
+  it("abandons a proposal that has a quorum for a better one", () => {
     start(3);
     receive(1, looking(3));
     receive(2, looking(3));
@@ -183,7 +183,7 @@ describe("looking for a leader", () => {
     expect(machine.take().decided).toMatchObject({ state: "following", vote: { leader: 5 } });
   });
 
-  it("does not give a backed proposal up for a newcomer of a later round", () => {
+  it("does not abandon a proposal that has a quorum for a newcomer in a later round", () => {
     start(3);
     receive(1, looking(3));
     receive(2, looking(3));
@@ -192,7 +192,7 @@ describe("looking for a leader", () => {
     expect(machine.take().decided).toMatchObject({ state: "leading", vote: { electionEpoch: 1 } });
   });
 
-  it("follows a later round, with the better of the newcomer's and its own first proposal (C3)", () => {
+  it("joins a later round, with the better of the newcomer's proposal and its own initial one (C3)", () => {
     start(3);
     receive(5, looking(5));
     sent();
@@ -203,7 +203,7 @@ describe("looking for a leader", () => {
     expect(machine.round).toBe(8);
   });
 
-  it("answers an earlier round and does not count it (C3)", () => {
+  it("replies to an earlier round and does not count it (C3)", () => {
     start(3);
     again(3);
     sent();
@@ -213,7 +213,7 @@ describe("looking for a leader", () => {
     expect(machine.take().decided).toBeUndefined();
   });
 
-  it("listens only to voters about voters", () => {
+  it("counts only votes from voters for voters", () => {
     start(3);
     for (const from of [1, 2]) receive(from, looking(9, { peerEpoch: 99 }));
     for (const from of [6, 7, 8]) receive(from, looking(3));
@@ -238,7 +238,7 @@ describe("looking for a leader", () => {
     expect(machine.take().decided).toBeUndefined();
   });
 
-  it("a server that weighs nothing is not elected", () => {
+  it("a server with weight 0 is not elected", () => {
     const committed = membershipOf([1, 2, 3], 0, "group.1=1:2:3", "weight.3=0");
     start(1, { view: { committed, lastSeen: null } });
     sent();
@@ -261,7 +261,7 @@ describe("looking for a leader", () => {
   });
 });
 
-it("a leader that a quorum follows is followed, whatever was proposed that nobody else has heard of", () => {
+it("follows a leader that a quorum follows, despite a proposed configuration that no other server has seen", () => {
   start(3, { view: { committed: FIVE, lastSeen: membershipOf([3, 7, 8], 0x1_0000_0009) } });
   const leading = looking(5, { state: "leading", peerEpoch: 4 });
   receive(5, leading);
@@ -291,7 +291,7 @@ describe("a peer that has died", () => {
     expect(machine.nextDeadline).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("may be found dead when all others have agreed", () => {
+  it("may be detected as dead after all others have agreed", () => {
     for (const from of [1, 2]) receive(from, looking(3, { electionEpoch: 2 }));
     dead(5);
     expect(machine.take().decided).toBeUndefined();
@@ -299,14 +299,14 @@ describe("a peer that has died", () => {
     expect(machine.take().decided?.state).toBe("leading");
   });
 
-  it("does not make up for a quorum", () => {
+  it("does not count towards a quorum", () => {
     dead(1, 4, 5);
     receive(2, looking(3, { electionEpoch: 2 }));
     passTime(400);
     expect(machine.take().decided).toBeUndefined();
   });
 
-  it("is waited for when it is heard of, or is the one that is wanted", () => {
+  it("is waited for if it sends a notification, or is the proposed leader", () => {
     dead(5);
     receive(5, looking(5, { electionEpoch: 2, zxid: 9 as Zxid }));
     for (const from of [1, 2, 4]) receive(from, looking(3, { electionEpoch: 2 }));
@@ -321,7 +321,7 @@ describe("a peer that has died", () => {
     expect(machine.take().decided?.vote.leader).toBe(4);
   });
 
-  it("is waited for when it was never there: it may be about to start", () => {
+  it("is waited for if it was never seen, because it may be about to start", () => {
     start(3);
     for (const from of [1, 2, 4]) receive(from, looking(3));
     dead(5);
@@ -332,11 +332,11 @@ describe("a peer that has died", () => {
   });
 });
 
-describe("joining an ensemble that works", () => {
+describe("joining a running ensemble", () => {
   const following = looking(5, { state: "following", electionEpoch: 40, peerEpoch: 7 });
   const leading = looking(5, { state: "leading", electionEpoch: 41, zxid: 3 as Zxid, peerEpoch: 7 });
 
-  it("takes a quorum with the leader among it, whatever the round (F3)", () => {
+  it("needs a quorum that includes the leader, in any round (F3)", () => {
     start(3);
     receive(1, following);
     receive(2, following);
@@ -350,7 +350,7 @@ describe("joining an ensemble that works", () => {
     expect(machine.round).toBe(41);
   });
 
-  it("observers do so as observers", () => {
+  it("an observer joins as an observer", () => {
     start(6, { learnerType: "observer" });
     receive(5, leading);
     receive(1, following);
@@ -358,7 +358,7 @@ describe("joining an ensemble that works", () => {
     expect(machine.take().decided).toMatchObject({ state: "observing", vote: { leader: 5 } });
   });
 
-  it("does not follow a dead leader that others still name (F5)", () => {
+  it("does not follow a dead leader that others still report (F5)", () => {
     start(3);
     for (const from of [1, 2, 4]) receive(from, following);
     receive(5, looking(5, { electionEpoch: 1, peerEpoch: 7 }));
@@ -366,7 +366,7 @@ describe("joining an ensemble that works", () => {
     expect(machine.take().decided).toBeUndefined();
   });
 
-  it("does not lead because others still name it, but in this very round", () => {
+  it("does not lead just because others still follow it, unless they do so in the current round", () => {
     start(5, { currentEpoch: 7 });
     for (const from of [1, 2, 3]) receive(from, { ...following, zxid: 99 as Zxid });
     passTime(5000);
@@ -375,7 +375,7 @@ describe("joining an ensemble that works", () => {
     expect(machine.take().decided).toMatchObject({ state: "leading" });
   });
 
-  it("two epochs of one leader are two leaders", () => {
+  it("the same leader in two epochs counts as two leaders", () => {
     start(3);
     receive(5, leading);
     receive(1, { ...following, peerEpoch: 6 });
@@ -393,14 +393,14 @@ describe("a server with a leader", () => {
     machine.setServing("following", vote);
   });
 
-  it("answers voters that look, and only those", () => {
+  it("replies to looking voters, but not to other voters", () => {
     receive(1, looking(1));
     expect(sent()).toEqual(["1: 5/10/4/8 following"]);
     receive(1, looking(5, { state: "leading" }));
     expect(sent()).toEqual([]);
   });
 
-  it("answers observers and strangers with its own round (C1)", () => {
+  it("replies to observers and non-members with its own round (C1)", () => {
     receive(6, looking(NO_VOTE));
     receive(77, looking(NO_VOTE));
     expect(sent()).toEqual(["6: 5/10/1/8 following", "77: 5/10/1/8 following"]);
@@ -408,7 +408,7 @@ describe("a server with a leader", () => {
     expect(sent()).toEqual([]);
   });
 
-  it("gives the same answer to the same question once per 200 ms", () => {
+  it("sends the same reply to the same notification at most once per 200 ms", () => {
     for (let i = 0; i < 10; i++) receive(1, looking(1));
     receive(1, looking(1, { electionEpoch: 2 }));
     expect(sent()).toHaveLength(2);
@@ -417,7 +417,7 @@ describe("a server with a leader", () => {
     expect(sent()).toHaveLength(1);
   });
 
-  it("a leader tells which voters do not follow it any more", () => {
+  it("reports, as leader, the voters that no longer follow it", () => {
     machine.setServing("leading", { ...vote, leader: 3 });
     receive(1, looking(1));
     receive(6, looking(NO_VOTE));
@@ -425,13 +425,13 @@ describe("a server with a leader", () => {
     expect(machine.take().disloyalVoters).toEqual([]);
   });
 
-  it("knows at once who belongs to a new configuration", () => {
+  it("applies the membership of a new configuration immediately", () => {
     machine.setView({ committed: membershipOf([3, 6, 5], 9), lastSeen: null });
     receive(6, looking(6));
     expect(sent()).toEqual(["6: 5/10/4/8 following"]);
   });
 
-  it("that it has lost says nothing before it looks", () => {
+  it("sends nothing between losing that leader and starting an election", () => {
     machine.stop();
     receive(1, looking(1));
     receive(6, looking(NO_VOTE));
@@ -441,16 +441,16 @@ describe("a server with a leader", () => {
     expect(sent()).toHaveLength(4);
   });
 
-  it("does not look at newer configurations of others", () => {
+  it("ignores newer configurations of other servers", () => {
     receive(1, looking(1), formatMembership(membershipOf([1, 2], 0x9_0000_0000)));
     expect(machine.take().adoptConfig).toBeUndefined();
   });
 });
 
-describe("when the leader serves", () => {
+describe("when the leader starts to serve", () => {
   const vote = looking(5, { electionEpoch: 4, peerEpoch: 8 });
 
-  it("whoever has looked for one meanwhile is told, once: it may have asked too early", () => {
+  it("every server that was looking meanwhile is notified once, because its query may have come too early", () => {
     start(3);
     receive(6, looking(NO_VOTE));
     receive(1, looking(1));
@@ -470,7 +470,7 @@ describe("when the leader serves", () => {
     expect(sent()).toEqual([]);
   });
 
-  it("so is who asked when the leader before was gone, and this server did not know it yet", () => {
+  it("a server is notified if it queried before this server noticed the loss of the previous leader", () => {
     start(3);
     machine.setEstablished("following", looking(4));
     receive(6, looking(NO_VOTE));
@@ -482,7 +482,7 @@ describe("when the leader serves", () => {
     expect(sent()).toEqual([`6: 5/10/${machine.round}/8 following`]);
   });
 
-  it("so is who asked while this server had lost its leader, and looked for none yet", () => {
+  it("a server is notified if it queried between the loss of the leader and this server's election", () => {
     start(3);
     sent();
     machine.setEstablished("following", vote);
@@ -494,7 +494,7 @@ describe("when the leader serves", () => {
     expect(sent()).toHaveLength(1);
   });
 
-  it("nobody is told when that leader is lost in the same moment", () => {
+  it("no server is notified if that leader is lost at the same time", () => {
     start(3);
     receive(6, looking(NO_VOTE));
     sent();
@@ -503,7 +503,7 @@ describe("when the leader serves", () => {
     expect(sent()).toEqual([]);
   });
 
-  it("as many strangers as there can be members are told", () => {
+  it("notifies at most as many non-members as an ensemble can have members", () => {
     start(3);
     for (let sid = 100; sid < 2_000; sid++) receive(sid, looking(NO_VOTE));
     sent();
@@ -511,7 +511,7 @@ describe("when the leader serves", () => {
     expect(sent()).toHaveLength(1024);
   });
 
-  it("an observer that has asked in vain for an hour follows as soon as there is one to follow", () => {
+  it("an observer that has found no leader for an hour follows as soon as there is one", () => {
     const world = new ElectionWorld(membershipOf([1, 2, 3, -4]));
     world.start(1);
     world.start(4);
@@ -525,7 +525,7 @@ describe("when the leader serves", () => {
 describe("while looking, the configuration of a peer", () => {
   const newer = membershipOf([1, 2, 3], 0x2_0000_0000);
 
-  it("F50: is adopted when it is newer, and its notification is lost", () => {
+  it("F50: is adopted when it is newer, and its notification is dropped", () => {
     start(3, { isReconfigEnabled: true });
     receive(4, looking(4), formatMembership(newer));
     const { adoptConfig, send } = machine.take();
@@ -535,7 +535,7 @@ describe("while looking, the configuration of a peer", () => {
     expect(sent()).toEqual(["1: 3/10/2/1 looking", "2: 3/10/2/1 looking"]);
   });
 
-  it("of the same members is adopted while the search goes on", () => {
+  it("with the same members is adopted while the election continues", () => {
     start(3, { isReconfigEnabled: true });
     receive(4, looking(4), formatMembership({ ...FIVE, version: newer.version }));
     const { adoptConfig, send } = machine.take();
@@ -543,13 +543,13 @@ describe("while looking, the configuration of a peer", () => {
     expect(send).toHaveLength(8);
   });
 
-  it("comes from servers outside of the own one too", () => {
+  it("is also accepted from servers outside this server's configuration", () => {
     start(3, { isReconfigEnabled: true });
     receive(9, looking(9), formatMembership(newer));
     expect(machine.take().adoptConfig).toEqual(newer);
   });
 
-  it("is nothing when it is older, or when reconfig is off", () => {
+  it("is ignored when it is older, or when reconfig is off", () => {
     start(3, { isReconfigEnabled: true });
     receive(4, looking(4), formatMembership(membershipOf([1, 2, 3], 5)));
     expect(machine.take().adoptConfig).toBeUndefined();
@@ -559,7 +559,7 @@ describe("while looking, the configuration of a peer", () => {
   });
 
   it.each(["tickTime=5", "server.1=a", "version=zz", "", "version=900000000"])(
-    "is told of when it cannot be read, and its notification counts: %j",
+    "is reported when it is malformed, and its notification still counts: %j",
     (config) => {
       start(3, { isReconfigEnabled: true });
       sent();
@@ -574,7 +574,7 @@ describe("while looking, the configuration of a peer", () => {
   );
 });
 
-it("what cannot be read changes nothing and is told (F9)", () => {
+it("a malformed notification changes nothing and is reported (F9)", () => {
   start(3);
   sent();
   machine.receive(1, Buffer.alloc(27), now);
@@ -587,7 +587,7 @@ it("what cannot be read changes nothing and is told (F9)", () => {
   expect(send).toEqual([]);
 });
 
-it("nothing happens before the start, nor by messages of oneself", () => {
+it("ignores input before the start, and its own messages", () => {
   machine = new FastLeaderElection({
     sid: 3,
     minIntervalMs: 200,
@@ -602,7 +602,7 @@ it("nothing happens before the start, nor by messages of oneself", () => {
   expect(sent()).toEqual([]);
 });
 
-it("one voter elects itself after the wait", () => {
+it("a single voter elects itself after the wait", () => {
   start(3, { view: { committed: membershipOf([3]), lastSeen: null } });
   expect(machine.nextDeadline).toBe(200);
   passTime(200);

@@ -11,7 +11,7 @@ const vote = {
   peerEpoch: 1,
 } as const;
 const full = Buffer.from(encodeNotification(vote, Buffer.from("version=0")));
-/** The full form cut to `length`, with `version` and `configLength` as given. */
+/** The full form truncated to `length`, with the given `version` and `configLength`. */
 function cut(length: number, version = 2, configLength = 9): Buffer {
   const payload = Buffer.alloc(Math.max(length, full.length));
   full.copy(payload);
@@ -55,7 +55,7 @@ describe("a notification", () => {
     expect(decodeNotification(cut(53, -3))).toEqual({ ...vote, version: -3, config: null });
   });
 
-  it("may have bytes behind its configuration", () => {
+  it("may have bytes after its configuration", () => {
     expect(decodeNotification(cut(53, 2, 7)).config).toBe("version");
   });
 
@@ -80,7 +80,7 @@ describe("a notification", () => {
       "a round that leaves no next one",
       Buffer.concat([full.subarray(0, 20), Buffer.from("001fffffffffffff", "hex"), full.subarray(28)]),
     ],
-  ])("is refused with %s", (_, payload) => {
+  ])("is rejected with %s", (_, payload) => {
     expect(() => decodeNotification(payload)).toThrow();
   });
 });

@@ -24,20 +24,20 @@ describe("the order of votes", () => {
     expect(beats(vote({ electionEpoch: 99 }), holder, one)).toBe(false);
   });
 
-  it("knows nothing lower than no vote", () => {
+  it("ranks no vote lowest", () => {
     const none = { leader: NO_VOTE, zxid: NO_VOTE as Zxid, peerEpoch: NO_VOTE };
     expect(beats(vote({ peerEpoch: -1, zxid: -1 as Zxid, leader: 0 }), none, one)).toBe(true);
     expect(beats(none, vote(), one)).toBe(false);
   });
 
-  it("has no place for those who weigh nothing", () => {
+  it("excludes servers with weight 0", () => {
     const weightOf = (sid: number) => (sid === 9 ? 0 : 1);
     expect(beats(vote({ leader: 9, peerEpoch: 99 }), vote(), weightOf)).toBe(false);
   });
 });
 
-describe("votes agree", () => {
-  it("in everything while one of them is looking", () => {
+describe("two votes match", () => {
+  it("on all fields while one of the servers is looking", () => {
     expect(agree(vote(), vote({ state: "following" }))).toBe(true);
     for (const other of [{ leader: 3 }, { zxid: 6 as Zxid }, { electionEpoch: 4 }, { peerEpoch: 2 }]) {
       expect(agree(vote(), vote(other))).toBe(false);
@@ -45,7 +45,7 @@ describe("votes agree", () => {
     }
   });
 
-  it("in leader and epoch when both have a leader", () => {
+  it("on leader and epoch when both servers have a leader", () => {
     const following = vote({ state: "following", version: 2 });
     expect(agree(following, vote({ state: "leading", version: 2, zxid: 9 as Zxid, electionEpoch: 8 }))).toBe(
       true,
@@ -54,7 +54,7 @@ describe("votes agree", () => {
     expect(agree(following, vote({ state: "leading", version: 2, leader: 3 }))).toBe(false);
   });
 
-  it("in the leader alone when one of the two is from before 3.4.6", () => {
+  it("on the leader alone when one of the servers is older than 3.4.6", () => {
     const old = vote({ state: "following", version: 0 });
     expect(agree(old, vote({ state: "leading", version: 2, peerEpoch: 9 }))).toBe(true);
     expect(agree(old, vote({ state: "leading", version: 0, peerEpoch: 9 }))).toBe(false);

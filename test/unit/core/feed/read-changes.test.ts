@@ -41,14 +41,14 @@ test("a page ends when it is full, and the next one continues there", () => {
   expect(read(1000, first.position).paths).toEqual(["/top/b"]);
 });
 
-test("the present ACL of an ancestor hides its children, even if the span does not have the setACL", () => {
+test("the current ACL of an ancestor hides its children, even if the span does not include the setACL", () => {
   const { client, recorder, read } = recorded("/top", "/top/a", "/top/a/secret", "/top/b");
   recorder.stop();
   expect(zk.setAcl(client, "/top/a", UNREADABLE)).toBe(0);
   expect(read().paths).toEqual(["/top", "/top/b"]);
 });
 
-test("changes from the logs learn of an ACL that was set after them", () => {
+test("changes read from the logs respect an ACL that was set later", () => {
   const { client, recorder } = recorded("/top");
   const logged = new LoggedSpan(recorder.span.after);
   logged.add(recorder.span.txns.at(0)!, false);
@@ -57,7 +57,7 @@ test("changes from the logs learn of an ACL that was set after them", () => {
   expect(logged.lastAcls.lockedAt("/top", () => false)).toBe(recorder.span.through);
 });
 
-test("forgetting an old ACL does not lift the one that has replaced it", () => {
+test("discarding an old ACL does not lift the one that has replaced it", () => {
   const acls = new LastAcls();
   const change = (version: number) => ({ path: "/top", zxid: zx(version), acl: UNREADABLE, version });
   for (const version of [1, 2]) acls.add(change(version));

@@ -16,7 +16,7 @@ const NOW = 100 as Zxid;
 const server = (id: number, role = "participant", host = `zk${id}`): ServerSpec =>
   parseServerLine(id, `${host}:2888:3888:${role};2181`, false);
 
-/** One letter for each server: a Voter or an Observer. In lower case it is down, and `b` is an observer that is behind. */
+/** One letter per server: Voter or Observer. Lower case means that it is down, and `b` is a lagging observer. */
 function statesOf(letters: string): MemberStates {
   const servers = [...letters].map((letter, at) =>
     server(at + 1, /v/i.test(letter) ? "participant" : "observer"),
@@ -37,7 +37,7 @@ function outcome(letters: string, request: MemberRequest, isForced = false): str
   return `${plan.edits.length} edits: ${rolesOf(applyEdits(survey.membership, plan.edits))}`;
 }
 
-describe("a change of the members", () => {
+describe("a membership change", () => {
   it.each<[string, MemberRequest, string]>([
     ["VVv", { kind: "add", server: server(4) }, "1 edits: 1 2 3 4o"],
     ["VVV", { kind: "add", server: server(3) }, "0 edits: 1 2 3"],
@@ -92,7 +92,7 @@ describe("creating an ensemble", () => {
   });
 
   it.each(["", "not serving\n", "not serving\nJoining: returning\n", "Mode: standalone\n"])(
-    "is not allowed if a seed answers %j",
+    "is not allowed if a seed replies %j",
     (answer) => expect(bootstrapBlocker(facts(parseProbe(answer)))).toBeDefined(),
   );
 });
@@ -114,7 +114,7 @@ describe("a joining server", () => {
     expect(step("VVVO", { isCaughtUp: true })).toMatchObject(entersAs("participant"));
   });
 
-  it("stays an observer if it wants to", () => {
+  it("stays an observer if that is its configured role", () => {
     expect(step("VVVO", { isCaughtUp: true }, server(4, "observer")).kind).toBe("done");
   });
 

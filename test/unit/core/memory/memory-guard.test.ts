@@ -39,7 +39,7 @@ const remove = (path: string) => ({ type: OpCode.delete, path, version: -1 });
 const aclOf = (id: number) => [...OPEN_ACL, { perms: 1, id: { scheme: "digest", id: `user${id}:hash` } }];
 
 describe("a full tree", () => {
-  it("has used its limit, has warned before, and rejects every kind of growth", () => {
+  it("has reached its limit after a warning, and rejects every kind of growth", () => {
     const { client, fill, guard, notices, harness } = start();
     fill();
     expect(guard.read().bytes).toBeGreaterThan(LIMIT - 2000);
@@ -65,7 +65,7 @@ describe("a full tree", () => {
     expect(harness.connect().call(OpCode.closeSession).err).toBe(OK);
   });
 
-  it("reopens only after a twentieth has been freed", () => {
+  it("accepts growth again only after 5 % has been freed", () => {
     const { client, fill, notices } = start();
     fill();
     for (let i = 0; i < 5; i++) zk.delete(client, `/n${i}`);
@@ -75,7 +75,7 @@ describe("a full tree", () => {
     expect(notices().at(-1)).toBe("the tree accepts all writes again");
   });
 
-  it("judges a multi by its net growth, and rolls a rejected one back", () => {
+  it("checks a multi by its net growth, and rolls back a rejected one", () => {
     const { client, fill, mismatches } = start();
     fill();
     expect(zk.multi(client, [create("/m0"), remove("/n0")])).toMatchObject([{ path: "/m0" }, {}]);
@@ -106,13 +106,13 @@ it("counts writes that are not applied yet", () => {
   expect(guard.read().bytes).toBeLessThanOrEqual(LIMIT);
 });
 
-it("rejects one large write without closing a tree that has room", () => {
+it("rejects one large write without marking a tree that has room as full", () => {
   const { client } = start();
   expect(zk.create(client, "/large", { data: new Uint8Array(LIMIT) })).toBe(APIERROR);
   expect(zk.create(client, "/small", { data: KIB })).toBe(OK);
 });
 
-it("reopens after scattered deletes, and bounds the free slots that they leave", () => {
+it("accepts growth again after scattered deletes, and bounds the free slots that they leave", () => {
   const limit = 30_000_000;
   const { client, fill, tree } = start(limit);
   const count = fill("/a", new Uint8Array(8000));
@@ -144,7 +144,7 @@ it("counts nothing for znodes that are gone", () => {
   expect(tree.memory()).toMatchObject({ usedBytes, heapBytes });
 });
 
-it("applies the lower limit of a member until its report is old", () => {
+it("applies a member's lower limit until its report is stale", () => {
   const { harness, fill, guard } = start(1e9);
   guard.memberReported(2, LIMIT);
   expect(fill()).toBeLessThan(200);
@@ -153,7 +153,7 @@ it("applies the lower limit of a member until its report is old", () => {
   expect(zk.create(harness.connect(), "/more", { data: KIB })).toBe(OK);
 });
 
-it("the committed log drops old txns above its size, and keeps the newest", () => {
+it("the committed log evicts old txns above its size limit, and keeps the newest", () => {
   const log = new CommittedLog(10, 2500);
   for (let zxid = 1; zxid <= 25; zxid++) log.appendOwned(zxid as Zxid, KIB, (zxid - 1) as Zxid);
   expect([log.zxidBefore, ...[...log].map(({ zxid }) => zxid)]).toEqual([23, 24, 25]);

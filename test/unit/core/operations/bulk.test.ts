@@ -203,7 +203,7 @@ describe("createIfNotExists and tryRemove", () => {
     expect([remove(client, "/q/a"), createIfNotExists(client, "/q/b")]).toEqual([OK, OK]);
   });
 
-  it("removes only a leaf of the right version, and fails only without permission", () => {
+  it("removes only a leaf with a matching version, and fails only without permission", () => {
     const { client } = start(["/a", "/a/b"]);
     const tryRemove = (path: string, version = -1) =>
       client.callRecord(OpCode.tryRemove, DeleteRequest, { path, version }).err;
@@ -219,7 +219,7 @@ describe("createIfNotExists and tryRemove", () => {
     expect([tryRemove("/a/b", 0), zk.exists(client, "/a/b")]).toEqual([OK, NONODE]);
   });
 
-  it("audits what was really created and deleted", () => {
+  it("audits only the znodes that were actually created and deleted", () => {
     const { server, client } = start([], { server: { auditEnabled: true } });
     for (const path of ["/a", "/a", "/a/b"]) createIfNotExists(client, path);
     remove(client, "/a", 1);
@@ -269,7 +269,7 @@ describe("a multi with Keeper's operations", () => {
     expect(zk.children(client, "/a")).toEqual(["b"]);
   });
 
-  it("decides the checks in the same way alone and inside a multi", () => {
+  it("evaluates the checks in the same way alone and inside a multi", () => {
     const { client } = start(["/a", "/a/b", "/a/c", "/secret"]);
     zk.delete(client, "/a/c");
     zk.setAcl(client, "/secret", NO_READ);
@@ -298,7 +298,7 @@ describe("a multi with Keeper's operations", () => {
     }
   });
 
-  it("has no effect if it is cut off anywhere", () => {
+  it("has no effect if it is truncated at any byte", () => {
     const { client } = start(["/a", "/a/b"]);
     const whole = bulkMulti(ops);
     for (let length = 0; length < whole.length; length++)

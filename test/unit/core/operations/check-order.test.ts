@@ -6,8 +6,8 @@ import { bytes, zk } from "../../../support/core/core-client.ts";
 import { type Client, CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /**
- * The order of checks of client-protocol 4.3. Each row breaks one rule more than the row below it: the first broken
- * rule must win, so the codes come in the order of the table.
+ * The order of the checks in client-protocol 4.3. Each row violates one more rule than the row below it. The first
+ * violated rule must win, so the codes appear in the order of the table.
  */
 
 const closed: readonly ACL[] = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
@@ -56,7 +56,7 @@ describe("create", () => {
     expect(create("/open/new")).toBe(0);
   });
 
-  it("createTTL checks its ttl before everything that follows", () => {
+  it("createTTL checks its ttl before all later checks", () => {
     const extended = new CoreHarness({ server: { hasExtendedTypes: true } }).connect();
     expect(zk.createTTL(extended, "noslash", 7, 1)).toBe(-8);
     expect(zk.createTTL(extended, "noslash", 5, 0)).toBe(-8);
@@ -161,7 +161,7 @@ describe("reads", () => {
     expect(pathOnly(type, "")).toBe(0);
   });
 
-  it("sync echoes whatever path it gets, also null", () => {
+  it("sync echoes any path, even null", () => {
     for (const path of ["/none", "abc", "", null]) {
       const reply = client.call(OpCode.sync, encode(ustring, path));
       expect([reply.err, reply.body.readString()]).toEqual([0, path]);
@@ -177,7 +177,7 @@ describe("reads", () => {
     expect(count("/")).toBe(all);
   });
 
-  it("reads neither spend a zxid nor need one", () => {
+  it("reads neither consume a zxid nor need one", () => {
     const before = harness.lastZxid;
     for (const type of [3, 4, 6, 8, 9, 12, 103, 104]) {
       expect(client.call(type, encode(ustring, "/", int, 0)).zxid, `opcode ${type}`).toBe(before);
@@ -190,7 +190,7 @@ describe("reads", () => {
 describe("reconfig, on a standalone server", () => {
   const body = encode(ustring, null, ustring, null, ustring, null, int, -1, int, -1);
 
-  it("is disabled, or not implemented, and spends a zxid", () => {
+  it("is disabled or not implemented, and consumes a zxid", () => {
     const before = harness.lastZxid;
     expect(client.call(OpCode.reconfig, body)).toMatchObject({ err: -123, zxid: before + 1 });
     const enabled = new CoreHarness({ server: { allowsReconfig: true } }).connect();
@@ -199,8 +199,8 @@ describe("reconfig, on a standalone server", () => {
   });
 });
 
-describe("what the log holds", () => {
-  it("a header with session, xid, zxid and time; the body of the table in storage-formats 4", () => {
+describe("a logged txn", () => {
+  it("has a header with session, xid, zxid and time, and the body in storage-formats 4", () => {
     harness.drift(1234);
     const xid = client.request(OpCode.createContainer, zk.createBody("/c", { flags: 4, data: bytes("d") }));
     const { header, body, digest } = harness.txns().at(-1)!;
@@ -221,7 +221,7 @@ describe("what the log holds", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
-  it("a failed multi keeps the parts in front of the one that failed", () => {
+  it("of a failed multi keeps the operations before the failed one", () => {
     zk.multi(client, [
       { type: OpCode.create, path: "/m1", data: null, acl: OPEN_ACL, flags: 0 },
       { type: OpCode.create, path: "/open", data: null, acl: OPEN_ACL, flags: 0 },
@@ -239,7 +239,7 @@ describe("what the log holds", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
-  it("with digests and closeSession lists off it has neither", () => {
+  it("has no digest and no closeSession list when those are off", () => {
     const plain = new CoreHarness({ server: { hasDigest: false, listsEphemeralsInCloseSession: false } });
     const owner = plain.connect();
     zk.created(owner, "/e", { flags: 1 });
@@ -251,7 +251,7 @@ describe("what the log holds", () => {
 });
 
 describe("versions", () => {
-  it("sequence numbers at their end (client-protocol 4.6)", () => {
+  it("sequence numbers at their maximum (client-protocol 4.6)", () => {
     const tree = harness.machine.database.tree;
     zk.created(client, "/seq");
     // Two billion creates would take too long: the stored counter is raised the way replay raises it.

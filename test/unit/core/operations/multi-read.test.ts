@@ -16,7 +16,7 @@ function multiReadOf(count: number): Uint8Array {
   return writer.take(0);
 }
 
-it("is refused when its results would be larger than any client takes", () => {
+it("is rejected when its results would be larger than any client accepts", () => {
   const client = new CoreHarness().connect();
   client.call(OpCode.setData, encode(ustring, "/", buffer, new Uint8Array(DATA_BYTES), int, -1));
   const countMax = Math.floor(MULTI_READ_BYTES_MAX / (DATA_BYTES + 100));

@@ -32,7 +32,7 @@ const createEphemeral = (client: Client, path: string) =>
   client.request(OpCode.create, zk.createBody(path, EPHEMERAL));
 const errors = (client: Client) => Array.from({ length: client.frames.length }, () => client.reply().err);
 
-describe("a limit on a rate", () => {
+describe("a rate limit", () => {
   it("slows a client down without an error, in order, and stops reading from it meanwhile", () => {
     const { harness, from } = start("address * requests=10");
     const [client, other] = [from(), from("192.0.2.2")];
@@ -48,7 +48,7 @@ describe("a limit on a rate", () => {
     expect([...harness.paused]).toEqual([]);
   });
 
-  it("rejects what has waited a sixth of the session's timeout, without any effect, and answers pings", () => {
+  it("rejects a request without effect after a sixth of the session timeout, and replies to pings", () => {
     const { harness, from } = start("address * bytes=100");
     const client = from();
     read(client, "/app");
@@ -69,7 +69,7 @@ describe("a limit on a rate", () => {
     expect(client.isClosed).toBe(false);
   });
 
-  it("is shared in turns by the addresses of a range", () => {
+  it("is shared round-robin by the addresses of a range", () => {
     const { harness, from } = start("address 192.0.2.0/28 requests=10");
     const clients = [from("192.0.2.1"), from("192.0.2.2"), from("192.0.2.16")];
     for (const client of clients) read(client, "/", 30);
@@ -77,7 +77,7 @@ describe("a limit on a rate", () => {
     expect(clients.map(({ frames }) => frames.length)).toEqual([20, 10, 30]);
   });
 
-  it("follows an identity over addresses, and is not used up with a wrong password", () => {
+  it("follows an identity across addresses, and is not consumed with a wrong password", () => {
     const { from } = start("identity digest:ann requests=5");
     const clients = ["ann:wrong-s3cr3t", "ann:s3cr3t", "ann:s3cr3t", "bob:s3cr3t"].map((login, at) => {
       const client = from(`192.0.2.${at}`);
@@ -98,7 +98,7 @@ describe("a limit on a rate", () => {
     expect(client.frames).toHaveLength(11);
   });
 
-  it("ends at once when its rule is removed", () => {
+  it("is lifted immediately when its rule is removed", () => {
     const { harness, from, limit } = start("address * requests=1");
     const client = from();
     read(client, "/", 5);
@@ -119,7 +119,7 @@ describe("a limit on a rate", () => {
   });
 });
 
-describe.each(["address 192.0.2.1", "subtree /app"])("a limit on counts of %s", (scope) => {
+describe.each(["address 192.0.2.1", "subtree /app"])("a count limit of %s", (scope) => {
   it("counts existing and pipelined ephemerals, and admits a waiting create when one is deleted", () => {
     const { harness, from, limit } = start("");
     const [client, other] = [from(), from()];

@@ -9,8 +9,8 @@ import { CoreHarness, connectPayload, encode } from "../../../support/core/core-
 
 const authBody = (scheme: string, auth: string) => encode(int, 0, ustring, scheme, buffer, bytes(auth));
 
-describe("easily got wrong (client-protocol 12): connections", () => {
-  it("1: the readOnly byte is mirrored", () => {
+describe("edge cases (client-protocol 12): connections", () => {
+  it("1: the readOnly byte is echoed", () => {
     const harness = new CoreHarness();
     const without = harness.open();
     without.send(connectPayload({ hasReadOnly: false }));
@@ -25,7 +25,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     ["an empty password", { password: new Uint8Array(0) }],
     ["a null password", { password: null }],
     ["four bytes of password", { password: bytes("abcd") }],
-  ])("2: %s with session id 0 makes a session", (_name, fields) => {
+  ])("2: %s with session id 0 creates a session", (_name, fields) => {
     const client = new CoreHarness().open();
     client.send(connectPayload(fields));
     const { record } = decodeConnectResponse(client.frames[0]!);
@@ -38,12 +38,12 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     [-5, 4000],
     [10_000_000, 40_000],
     [5000, 5000],
-  ])("3: with a tick of 2 s a wanted timeout of %d becomes %d", (wanted, negotiated) => {
+  ])("3: with a tick of 2 s a requested timeout of %d becomes %d", (wanted, negotiated) => {
     const harness = new CoreHarness({ server: { tickTimeMs: 2000 } });
     expect(harness.connect(wanted).timeoutMs).toBe(negotiated);
   });
 
-  it("4: a client that has seen a higher zxid is closed without a byte", () => {
+  it("4: a client that has seen a higher zxid is disconnected without a response", () => {
     const harness = new CoreHarness();
     harness.connect();
     const client = harness.open();
@@ -56,7 +56,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(equal.frames).toHaveLength(1);
   });
 
-  it("5: a wrong password is refused; other than Apache the connection that has the session stays", () => {
+  it("5: a wrong password is rejected and, unlike in Apache, the session's connection stays open", () => {
     const harness = new CoreHarness();
     const a = harness.connect();
     const b = harness.open();
@@ -86,7 +86,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(zk.stat(b, "/e").ephemeralOwner.equals(b.sessionId)).toBe(true);
   });
 
-  it("7: a closed session cannot be continued", () => {
+  it("7: a closed session cannot be resumed", () => {
     const harness = new CoreHarness();
     const a = harness.connect();
     expect(a.call(OpCode.closeSession).err).toBe(0);
@@ -97,7 +97,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(harness.eventsOf("sessionRefused")).toHaveLength(1);
   });
 
-  it("8: auth, setWatches and getData behind the ConnectRequest are answered in that order", () => {
+  it("8: auth, setWatches and getData after the ConnectRequest get their replies in that order", () => {
     const harness = new CoreHarness({ autoPersist: false });
     const client = harness.open();
     client.send(connectPayload());
@@ -113,7 +113,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect([client.reply().xid, client.reply().xid, client.reply().xid]).toEqual([-4, -8, 1]);
   });
 
-  it("9, 10: a ping is answered with xid -2, everything else with its own xid", () => {
+  it("9, 10: the reply to a ping has xid -2, and every other reply has its request's xid", () => {
     const client = new CoreHarness().connect();
     expect(client.call(OpCode.ping, undefined, 77).xid).toBe(-2);
     for (const xid of [0, -4, -8, -1, 2_147_483_647]) {
@@ -136,19 +136,19 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     },
   );
 
-  it("12: a body cut short is -5, and the connection goes on", () => {
+  it("12: a truncated body returns -5, and the connection stays open", () => {
     const client = new CoreHarness().connect();
     expect(client.call(OpCode.getData, encode(ustring, "/")).err).toBe(-5);
     expect(zk.getData(client, "/")).toBe(0);
   });
 
-  it("13: bytes behind a record are ignored", () => {
+  it("13: bytes after a record are ignored", () => {
     const client = new CoreHarness().connect();
     expect(client.call(OpCode.exists, encode(ustring, "/", int, 0, int, 7, ustring, "more")).err).toBe(0);
   });
 
   it.each([0, 4, 7])(
-    "a frame of %d bytes has no header: the connection is closed, its session not",
+    "a frame of %d bytes has no header, which closes the connection but not its session",
     (length) => {
       const harness = new CoreHarness();
       const client = harness.connect();
@@ -160,7 +160,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     },
   );
 
-  it("a first frame that is no ConnectRequest closes the connection", () => {
+  it("a first frame that is not a ConnectRequest closes the connection", () => {
     const harness = new CoreHarness();
     const client = harness.open();
     client.send(bytes("GET / HTTP/1.1"));
@@ -192,7 +192,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     });
   });
 
-  it("a connection gathers a thousand identities and no more", () => {
+  it("a connection can have at most 1,000 identities", () => {
     const harness = new CoreHarness();
     const client = harness.connect();
     for (let i = 1; i < 1000; i++) client.request(OpCode.auth, authBody("digest", `u${i}:p`), -4);
@@ -203,7 +203,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(harness.eventsOf("authFailed")[0]!.reason).toMatch(/1000 identities/);
   });
 
-  it("55: with enforced digest auth even a ping is refused until the connection has a digest id", () => {
+  it("55: with enforced digest auth even a ping is rejected until the connection has a digest id", () => {
     const harness = new CoreHarness({ server: { auth: { requiredSchemes: ["digest"] } } });
     const client = harness.connect();
     expect(client.call(OpCode.ping, undefined, -2)).toMatchObject({ xid: -2, zxid: 0, err: -124 });
@@ -213,7 +213,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(zk.exists(good, "/")).toBe(0);
   });
 
-  it("56: without SASL an opcode 102 gets a null token and stays; a null token in the request closes", () => {
+  it("56: without SASL, opcode 102 gets a null token, and a null token in the request closes the connection", () => {
     const client = new CoreHarness().connect();
     const reply = client.call(OpCode.sasl, encode(buffer, bytes("")), 5);
     expect(reply).toMatchObject({ xid: 5, zxid: 0, err: 0 });
@@ -248,7 +248,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(zk.stat(watcher, "/e").pzxid).toBe(before + 1);
   });
 
-  it("58: a timeout of 1000 with ticks of 500 ends after more than 1.0 and at most 1.5 s", () => {
+  it("58: a timeout of 1000 with ticks of 500 expires after more than 1.0 and at most 1.5 s", () => {
     for (let offset = 0; offset < 500; offset += 50) {
       const startedAt = { elapsedMs: 1_000_000 + offset, wallMs: 0 };
       const harness = new CoreHarness({ server: { tickTimeMs: 500 }, startedAt });
@@ -274,7 +274,7 @@ describe("easily got wrong (client-protocol 12): connections", () => {
     expect(client.isClosed, "auth does not").toBe(true);
   });
 
-  it("69: requests behind closeSession are not answered", () => {
+  it("69: requests after closeSession get no reply", () => {
     const harness = new CoreHarness({ autoPersist: false });
     const client = harness.open();
     client.send(connectPayload());

@@ -20,8 +20,8 @@ function setup(server = {}): { harness: CoreHarness; client: Client } {
   return { harness, client: harness.connect() };
 }
 
-describe("easily got wrong (client-protocol 12): znodes", () => {
-  it("16: create of /, of what has no slash, of null", () => {
+describe("edge cases (client-protocol 12): znodes", () => {
+  it("16: create of /, of a path without a slash, and of null", () => {
     const { client } = setup();
     expect(zk.create(client, "/")).toBe(-110);
     expect(zk.create(client, "")).toBe(-8);
@@ -30,7 +30,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.create(client, "/a\0b")).toBe(-8);
   });
 
-  it("17: /a/ sequential makes a child named by the number alone; / too", () => {
+  it("17: a sequential create of /a/ or / creates a child named by the number alone", () => {
     const { client } = setup();
     zk.created(client, "/a");
     expect(zk.created(client, "/a/", { flags: 2 })).toBe("/a/0000000000");
@@ -39,7 +39,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.created(client, "/", { flags: 2 })).toBe("/0000000001");
   });
 
-  it("18: the parent is looked for before the path is validated", () => {
+  it("18: the parent is looked up before the path is validated", () => {
     const { client } = setup();
     expect(zk.create(client, "/x/.")).toBe(-101);
     zk.created(client, "/a");
@@ -47,13 +47,13 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.create(client, "/a//b")).toBe(-101);
   });
 
-  it("19: an empty ACL beats a missing parent", () => {
+  it("19: an empty ACL takes precedence over a missing parent", () => {
     const { client } = setup();
     expect(zk.create(client, "/x/y", { acl: [] })).toBe(-114);
     expect(zk.create(client, "/x/y", { acl: null })).toBe(-114);
   });
 
-  it("20: a missing permission beats an existing child", () => {
+  it("20: a missing permission takes precedence over an existing child", () => {
     const { client } = setup();
     zk.created(client, "/a");
     zk.created(client, "/a/b");
@@ -62,13 +62,13 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.create(client, "/a/."), "and a bad path").toBe(-102);
   });
 
-  it("21: a missing DELETE permission beats a missing child", () => {
+  it("21: a missing DELETE permission takes precedence over a missing child", () => {
     const { client } = setup();
     zk.created(client, "/a", { acl: acl(ALL_BUT(8)) });
     expect(zk.delete(client, "/a/none")).toBe(-102);
   });
 
-  it("22: a bad version beats not-empty", () => {
+  it("22: a bad version takes precedence over not-empty", () => {
     const { client } = setup();
     zk.created(client, "/a");
     zk.created(client, "/a/b");
@@ -84,7 +84,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.setAcl(client, "/a", OPEN_ACL, -2)).toBe(-103);
   });
 
-  it("24: an ephemeral has no children", () => {
+  it("24: an ephemeral cannot have children", () => {
     const { client } = setup();
     zk.created(client, "/e", { flags: 1 });
     expect(zk.create(client, "/e/c")).toBe(-108);
@@ -100,7 +100,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.created(client, "/p/s-", { flags: 2 })).toBe("/p/s-0000000003");
   });
 
-  it("26: a failed multi gives its sequence number back, but not its zxid", () => {
+  it("26: a failed multi consumes a zxid, but no sequence number", () => {
     const { client, harness } = setup();
     const before = harness.lastZxid;
     const results = zk.multi(client, [
@@ -183,7 +183,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(results.map((result) => result.type)).toEqual([1, 15, 15, 15, 15, 1, 15]);
   });
 
-  it("31: an empty multi spends one zxid and is answered with the end alone", () => {
+  it("31: an empty multi consumes one zxid, and its reply has only the end marker", () => {
     const { client, harness } = setup();
     const before = harness.lastZxid;
     const reply = client.call(OpCode.multi, encode(int, -1, boolean, true, int, -1));
@@ -192,7 +192,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect([read.err, read.body.remaining, read.zxid]).toEqual([0, 9, before + 1]);
   });
 
-  it("32: reads in a multi and writes in a multiRead are refused whole", () => {
+  it("32: reads in a multi and writes in a multiRead fail the whole request", () => {
     const { client, harness } = setup();
     const getData = { type: OpCode.getData, path: "/", watch: false } as const;
     const create = { type: OpCode.create, path: "/x", data: null, acl: OPEN_ACL, flags: 0 } as const;
@@ -212,14 +212,14 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     ["unknown flags", { type: OpCode.create, path: "/x", data: null, acl: OPEN_ACL, flags: 99 }],
     ["a null ACL", { type: OpCode.create, path: "/x", data: null, acl: null, flags: 0 }],
     ["TTL flags without a ttl", { type: OpCode.create2, path: "/x", data: null, acl: OPEN_ACL, flags: 5 }],
-  ] as const)("a multi with a create of %s is refused whole, and spends a zxid", (_name, op) => {
+  ] as const)("a multi with a create of %s is rejected as a whole, and consumes a zxid", (_name, op) => {
     const { client, harness } = setup({ hasExtendedTypes: true });
     const before = harness.lastZxid;
     expect(zk.multi(client, [op])).toBe(-5);
     expect(harness.lastZxid).toBe(before + 1);
   });
 
-  it("createTTL with flags that nobody knows is refused alone in a multi, where others refuse it whole", () => {
+  it("createTTL with unknown flags fails as one operation of a multi, whereas other creates fail the whole request", () => {
     const { client } = setup();
     const op = { type: OpCode.createTTL, path: "/x", data: null, acl: OPEN_ACL, flags: 99, ttl: 1 } as const;
     expect(zk.multi(client, [op])).toEqual([{ type: -1, err: -8 }]);
@@ -280,7 +280,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.exists(off, "/")).toBe(0);
   });
 
-  it("49: setACL does not keep a TTL znode, setData does", () => {
+  it("49: setData extends the life of a TTL znode, but setACL does not", () => {
     const { client, harness } = setup({
       hasExtendedTypes: true,
       containers: { containerCheckIntervalMs: 1000, containersPerMinuteMax: 60_000 },
@@ -298,7 +298,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
-  it("50: a new container outlives the first rounds and goes after maxNeverUsedIntervalMs; a used one at once", () => {
+  it("50: an unused container is deleted only after maxNeverUsedIntervalMs, and a used one immediately", () => {
     const { client, harness } = setup({
       tickTimeMs: 60_000,
       containers: { containerNeverUsedMaxMs: 300_000 },
@@ -323,7 +323,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.exists(client, "/never")).toBe(-101);
   });
 
-  it("50: by default a container that never had a child stays for ever, as in Apache 3.8 and 3.9", () => {
+  it("50: by default a container that never had a child stays forever, as in Apache 3.8 and 3.9", () => {
     const { client, harness } = setup({ tickTimeMs: 60_000 });
     zk.created2(client, "/never", { opcode: OpCode.createContainer, flags: 4 });
     for (let minute = 0; minute < 60; minute++) {
@@ -333,7 +333,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(zk.exists(client, "/never")).toBe(0);
   });
 
-  it("51: auth in an ACL stands for the digest ids of the connection, and for none without them", () => {
+  it("51: auth in an ACL expands to the connection's digest ids, and to none if it has none", () => {
     const { client } = setup();
     expect(zk.create(client, "/a", { acl: acl(31, "auth", "") })).toBe(-114);
     digestAuth(client, "alice:1");
@@ -344,7 +344,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(stored.map((entry) => entry.id.id!.split(":")[0])).toEqual(["alice", "bob"]);
   });
 
-  it("52: getACL with READ but no ADMIN masks digest ids; with neither it is refused", () => {
+  it("52: getACL with READ but no ADMIN masks digest ids, and is rejected with neither", () => {
     const { client, harness } = setup();
     digestAuth(client, "bob:secret");
     const entries = [...acl(1), ...acl(31, "auth", "")];
@@ -366,7 +366,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     }
   });
 
-  it("59: a read behind a write of the same session sees it", () => {
+  it("59: a read after a write of the same session sees it", () => {
     const harness = new CoreHarness({ autoPersist: false });
     const client = harness.open();
     client.connect();
@@ -424,7 +424,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
     expect(list("/nothing")).toEqual([]);
   });
 
-  it("68: an undecodable write is -5 and spends a fresh zxid", () => {
+  it("68: an undecodable write returns -5 and consumes a new zxid", () => {
     const { client, harness } = setup();
     for (const type of [1, 2, 5, 7, 14, 15, 16, 19, 21]) {
       const before = harness.lastZxid;
@@ -438,7 +438,7 @@ describe("easily got wrong (client-protocol 12): znodes", () => {
   });
 });
 
-describe("easily got wrong (client-protocol 12): watches", () => {
+describe("edge cases (client-protocol 12): watches", () => {
   it("34: exists on a missing znode sets its watch, getData does not", () => {
     const { client } = setup();
     expect(zk.exists(client, "/a", true)).toBe(-101);
@@ -450,7 +450,7 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect(client.frames).toEqual([]);
   });
 
-  it("35: the notification of the own change comes before the reply, with the change's zxid", () => {
+  it("35: the notification of a client's own change precedes the reply, and has the change's zxid", () => {
     const { client } = setup();
     zk.created(client, "/a");
     zk.getData(client, "/a", true);
@@ -471,7 +471,7 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect(watcher.frames).toEqual([]);
   });
 
-  it("37: a recursive watch on / tells full paths and never NodeChildrenChanged", () => {
+  it("37: a recursive watch on / reports full paths and never NodeChildrenChanged", () => {
     const { client, harness } = setup();
     const watcher = harness.connect();
     expect(watcher.call(OpCode.addWatch, encode(ustring, "/", int, 1)).body.readInt()).toBe(0);
@@ -515,7 +515,7 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect(zk.checkWatches(watcher, "/a", 3)).toBe(-121);
   });
 
-  it("40, 41: setWatches tells what was missed, before its reply and with zxid -1", () => {
+  it("40, 41: setWatches sends the missed events before its reply, with zxid -1", () => {
     const { client, harness } = setup();
     zk.created(client, "/data");
     zk.created(client, "/again");
@@ -553,7 +553,7 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect(watcher.event()).toMatchObject({ type: 1, path: "/none" });
   });
 
-  it("42: a persistent watch tells nothing of what was missed", () => {
+  it("42: a persistent watch does not report missed events", () => {
     const { client, harness } = setup();
     zk.created(client, "/a");
     zk.setData(client, "/a", bytes("x"));
@@ -609,7 +609,7 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect(client.call(OpCode.addWatch, encode(ustring, "/a", int, 2)).err).toBe(-5);
   });
 
-  it("null lists of setWatches are refused and set nothing", () => {
+  it("null lists in setWatches are rejected and set nothing", () => {
     const { client } = setup();
     expect(client.call(OpCode.setWatches, encode(long, 0, paths, ["/a"], paths, null, paths, [])).err).toBe(
       -5,
@@ -617,7 +617,7 @@ describe("easily got wrong (client-protocol 12): watches", () => {
     expect(zk.checkWatches(client, "/a", 3)).toBe(-121);
   });
 
-  it("a watch of a closed connection fires no more", () => {
+  it("a watch of a closed connection no longer fires", () => {
     const { client, harness } = setup();
     const watcher = harness.connect();
     zk.getChildren(watcher, "/", true);

@@ -28,7 +28,7 @@ function start(sliceMicros = SLICE) {
     for (let i = 0; i < count; i++)
       harness.machine.step({ kind: "frame", connection: client.id, bytes: frame.bytes() }, harness.now);
   };
-  /** Ends the turn, and begins the next as a host does whose sockets take everything at once. */
+  /** Ends the turn and starts the next, like a host whose sockets accept all output immediately. */
   const endTurn = () => {
     harness.collect();
     const waiting = [...harness.full];
@@ -40,8 +40,8 @@ function start(sliceMicros = SLICE) {
 
 const counts = (clients: readonly Client[]) => clients.map(({ frames }) => frames.length);
 
-describe("the sharing of time", () => {
-  it("answers a small read in the turn in which another client pipelines large ones", () => {
+describe("fair scheduling", () => {
+  it("replies to a small read in the same turn in which another client pipelines large ones", () => {
     const { harness, send, endTurn } = start();
     const [greedy, other] = [harness.connect(), harness.connect()];
     send(greedy, OpCode.getData, get("/large"), 30);
@@ -74,7 +74,7 @@ describe("the sharing of time", () => {
     expect((huge * 51) / small).toBeLessThan(1.5);
   });
 
-  it("serves a crowd with long reads in rotation, and lets pings and short reads pass it", () => {
+  it("serves many clients with long reads round-robin, and lets pings and short reads overtake them", () => {
     const { harness, send, endTurn } = start(15);
     const crowd = Array.from({ length: 12 }, () => harness.connect());
     const other = harness.connect();
@@ -124,7 +124,7 @@ describe("the sharing of time", () => {
     expect(client.reply().err).toBe(0);
   });
 
-  it("keeps the session of a client alive that only waits for its turn", () => {
+  it("keeps a client's session alive while it waits for its turn", () => {
     const { harness, send, endTurn } = start();
     const client = harness.connect(4000);
     send(client, OpCode.getData, get("/large"), 100);

@@ -3,7 +3,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, GetDataResponse, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 
-it("closes a connection whose reads before a write pass 128 MiB, and keeps the write and the session", () => {
+it("closes a connection whose reads before a write exceed 128 MiB, and keeps the write and the session", () => {
   const harness = new CoreHarness();
   const client = harness.connect();
   const write = (bytes: number) =>

@@ -12,12 +12,12 @@ const TO_FULL = Math.ceil(OUTPUT_BYTES_FULL / DATA_BYTES);
 const get = encode(ustring, "/", int, 0);
 const set = (byte: number) => encode(ustring, "/", buffer, new Uint8Array(DATA_BYTES).fill(byte), int, -1);
 
-/** A harness whose clients take nothing, with data on "/" and one client. */
+/** A harness whose clients read no output, with data on "/" and one client. */
 function start(server: { limits?: object; sessionlessCnxnTimeoutMs?: number } = {}): {
   harness: CoreHarness;
   client: Client;
 } {
-  // The sharing of time is off, because it would make the reads wait before their output is full.
+  // Fair scheduling is off, because it would make the reads wait before their output is full.
   const harness = new CoreHarness({ server: { ...server, limits: { sliceMicros: 0, ...server.limits } } });
   harness.autoTake = false;
   const client = harness.connect(10_000);
@@ -26,13 +26,13 @@ function start(server: { limits?: object; sessionlessCnxnTimeoutMs?: number } = 
   return { harness, client };
 }
 
-/** First byte of the data of each reply that has come; -1 for a reply without data. */
+/** The first data byte of each received reply; -1 for a reply without data. */
 function taken(client: Client): number[] {
   return client.frames.splice(0).map((frame) => (frame.length > DATA_BYTES ? frame[20]! : -1));
 }
 
-describe("reads of a connection that has got enough", () => {
-  it("wait behind a write, until what came before was taken", () => {
+describe("reads of a connection whose output is full", () => {
+  it("that follow a write wait until the earlier output has been read", () => {
     const { harness, client } = start();
     client.request(OpCode.setData, set(2));
     for (let i = 0; i < 10; i++) client.request(OpCode.getData, get);
@@ -63,7 +63,7 @@ describe("reads of a connection that has got enough", () => {
     expect(harness.machine.outstandingRequests).toBe(0);
   });
 
-  it("are dropped with their connection, and nothing of them bothers the next one", () => {
+  it("are dropped with their connection, and do not affect the next connection", () => {
     const { harness, client } = start();
     client.request(OpCode.setData, set(2));
     for (let i = 0; i < 8; i++) client.request(OpCode.getData, get);
@@ -76,7 +76,7 @@ describe("reads of a connection that has got enough", () => {
     expect(taken(next)).toEqual([2]);
   });
 
-  it("count as a sign of life when they are taken: nothing else could be read meanwhile", () => {
+  it("renew the session when their replies are read, because the socket is paused meanwhile", () => {
     const { harness, client } = start({ sessionlessCnxnTimeoutMs: 10_000 });
     client.request(OpCode.setData, set(2));
     for (let i = 0; i < 20; i++) client.request(OpCode.getData, get);
@@ -90,11 +90,11 @@ describe("reads of a connection that has got enough", () => {
   });
 });
 
-describe("a client that does not take its answers holds up nobody else", () => {
+describe("a client that does not read its replies blocks no other client", () => {
   const READS = 12;
   const small = encode(ustring, "/small", buffer, new Uint8Array(150), int, -1);
 
-  /** A client with reads behind a write that has been applied: the first ones have filled its output. */
+  /** A client with reads after an applied write. The first reads have filled its output. */
   function withSilentReader(limits: object): { harness: CoreHarness; silent: Client; other: Client } {
     const { harness, client: silent } = start({ limits });
     harness.autoPersist = true;
@@ -121,7 +121,7 @@ describe("a client that does not take its answers holds up nobody else", () => {
     expect(harness.machine.outstandingRequests).toBe(0);
   });
 
-  it("while the limit of the throttler stays what it is for those that do", () => {
+  it("while the throttler's limit stays the same for clients that do read", () => {
     const { harness, silent, other } = withSilentReader({ throttleMax: 4 });
     for (let i = 0; i < 6; i++) other.request(OpCode.setData, small);
     expect(harness.unpersisted).toBe(4);
@@ -158,7 +158,7 @@ describe("a client that does not take its answers holds up nobody else", () => {
   });
 });
 
-it("a request that waits in the throttler goes on when the leader has answered the sync in front of it", () => {
+it("a request that waits in the throttler continues when the leader has replied to the sync before it", () => {
   const forwarded: Request[] = [];
   const harness = new CoreHarness({
     machine: {

@@ -14,7 +14,7 @@ const errors = (client: Client) =>
   client.frames.splice(0).map((frame) => [frame.readInt32BE(0), frame.readInt32BE(12)]);
 
 describe("globalOutstandingLimit", () => {
-  it("stops reading a connection with unanswered requests above the limit, until it is below or has none", () => {
+  it("pauses a connection with outstanding requests above the limit, until the total is below it or the connection has none", () => {
     const harness = new CoreHarness({ server: { limits: { outstandingMax: 3 } } });
     const a = harness.connect();
     const b = harness.connect();
@@ -46,11 +46,11 @@ describe("globalOutstandingLimit", () => {
   });
 });
 
-describe("bytes of requests in process", () => {
+describe("bytes of outstanding requests", () => {
   const large = encode(ustring, "/", buffer, new Uint8Array(1_000_000), int, -1);
   const count = Math.floor(REQUEST_BYTES_MAX / large.length) + 1;
 
-  it.each([1, -8])("stop the reading of their connections (xid %j), and of no other", (xid) => {
+  it.each([1, -8])("pause their connections (xid %j), and no others", (xid) => {
     const harness = new CoreHarness();
     const [a, b] = [harness.connect(), harness.connect()];
     harness.autoPersist = false;
@@ -66,7 +66,7 @@ describe("bytes of requests in process", () => {
     expect(a.frames).toHaveLength(count);
   });
 
-  it("are forgotten with a connection that goes", () => {
+  it("are released when their connection closes", () => {
     const harness = new CoreHarness();
     const [a, b] = [harness.connect(), harness.connect()];
     harness.autoPersist = false;
@@ -90,7 +90,7 @@ describe("the request throttler", () => {
     return { harness, clients };
   };
 
-  it("lets no more than the limit into the pipeline, and goes on in order", () => {
+  it("admits at most the limit into the pipeline, and continues in order", () => {
     const { harness, clients } = throttled({});
     const [a, b, c] = clients;
     a.request(OpCode.setData, set("/", "1"), 1);
@@ -112,7 +112,7 @@ describe("the request throttler", () => {
     expect(harness.machine.stats.counters.request_throttle_wait_count).toBeGreaterThan(0);
   });
 
-  it("drops what came from a connection that is gone", () => {
+  it("drops the requests of a closed connection", () => {
     const { harness, clients } = throttled({});
     const [a, b, c] = clients;
     a.request(OpCode.setData, set("/", "1"));
@@ -125,7 +125,7 @@ describe("the request throttler", () => {
     expect(harness.machine.outstandingRequests).toBe(0);
   });
 
-  it("closes a connection whose request waited longer than its session's timeout, if it is to look", () => {
+  it("closes a connection whose request waited longer than its session timeout, if that check is enabled", () => {
     const { harness, clients } = throttled({ isStaleByLatency: true });
     const [a, b, c] = clients;
     a.request(OpCode.setData, set("/", "1"));
@@ -140,7 +140,7 @@ describe("the request throttler", () => {
     expect(harness.machine.stats.counters.stale_requests_dropped).toBe(2);
   });
 
-  it("70: answers THROTTLEDOP in order to what waited too long; pings are exempt", () => {
+  it("70: replies THROTTLEDOP in order to requests that waited too long, except pings", () => {
     const { harness, clients } = throttled({ throttledOpWaitTimeMs: 1000 });
     const [a, b, c] = clients;
     a.request(OpCode.setData, set("/", "1"), 1);
@@ -176,7 +176,7 @@ describe("large requests", () => {
     new CoreHarness({ server: { limits: { largeRequestThresholdBytes: 100, largeRequestsMaxBytes: 500 } } });
   const payload = (size: number) => set("/", "x".repeat(size));
 
-  it("are summed while they are in process; one too many closes its connection", () => {
+  it("are summed while outstanding, and the one that exceeds the limit closes its connection", () => {
     const harness = large();
     const a = harness.connect();
     const b = harness.connect();
@@ -197,7 +197,7 @@ describe("large requests", () => {
 });
 
 describe("jute.maxbuffer for fields", () => {
-  it("a string beyond the limit is -5", () => {
+  it("a string above the limit returns -5", () => {
     const harness = new CoreHarness({ server: { fieldBytesMax: 50 } });
     const client = harness.connect();
     expect(zk.create(client, "/a", { data: bytes("x".repeat(50)) })).toBe(0);
@@ -214,7 +214,7 @@ describe("the connection throttle", () => {
     for (let i = 0; i < 1000; i++) expect(off.allows("global", 0)).toBe(true);
   });
 
-  it("gives one token per connect and fills up with time", () => {
+  it("uses one token per connect and refills over time", () => {
     const throttle = new ConnectionThrottle(options, createPrng(1), 0);
     expect([0, 0, 0, 0].map((now) => throttle.allows("global", now))).toEqual([true, true, true, false]);
     expect(throttle.deficit).toBe(3);
@@ -229,7 +229,7 @@ describe("the connection throttle", () => {
     ]);
   });
 
-  it("weighs kinds of sessions, with a bucket scaled by the heaviest", () => {
+  it("weights the kinds of sessions, and scales the bucket by the highest weight", () => {
     const throttle = new ConnectionThrottle({ ...options, isWeighted: true }, createPrng(1), 0);
     expect(throttle.allows("global", 0)).toBe(true);
     expect(throttle.deficit).toBe(3);
@@ -237,7 +237,7 @@ describe("the connection throttle", () => {
     expect([throttle.allows("renew", 0), throttle.allows("local", 0)]).toEqual([true, false]);
   });
 
-  it("drops at random more often while the bucket is empty, and less when it is full", () => {
+  it("raises the drop chance while the bucket is empty, and lowers it when it is full", () => {
     const blue = {
       ...options,
       freezeTimeMs: 100,
@@ -258,7 +258,7 @@ describe("the connection throttle", () => {
     expect(throttle.dropProbability).toBe(0.75);
   });
 
-  it("drops at random more often although connections keep coming, and looks once per freeze time", () => {
+  it("raises the drop chance although connections keep arriving, and checks once per freeze time", () => {
     const blue = { ...options, freezeTimeMs: 100, dropIncrease: 0.25, dropDecrease: 0.125 };
     const throttle = new ConnectionThrottle({ ...blue, fillTimeMs: 1_000_000 }, createPrng(1), 0);
     const seen = [];
@@ -266,11 +266,11 @@ describe("the connection throttle", () => {
       throttle.allows("global", now);
       if (now % 100 === 0) seen.push(throttle.dropProbability);
     }
-    // Looks at 110, 220, 330 and 440 ms: each begins the next freeze time.
+    // The checks are at 110, 220, 330 and 440 ms, and each starts the next freeze time.
     expect(seen).toEqual([0, 0, 0.25, 0.5, 0.75, 1]);
   });
 
-  it("begins a freeze time with every look, also with one that changes nothing", () => {
+  it("starts a freeze time with every check, even one that changes nothing", () => {
     const blue = { ...options, freezeTimeMs: 100, dropIncrease: 0.25, fillTimeMs: 1_000_000 };
     const throttle = new ConnectionThrottle(blue, createPrng(1), 0);
     throttle.allows("global", 150);
@@ -282,7 +282,7 @@ describe("the connection throttle", () => {
     expect(throttle.dropProbability).toBe(0.25);
   });
 
-  it("takes the weight of local sessions for those that are set below it", () => {
+  it("raises weights that are below the local session weight to that weight", () => {
     const weights = { globalSessionWeight: 1, renewSessionWeight: 1, localSessionWeight: 2 };
     const throttle = new ConnectionThrottle({ ...options, isWeighted: true, ...weights }, createPrng(1), 0);
     expect(throttle.allows("global", 0)).toBe(true);
@@ -294,7 +294,7 @@ describe("the connection throttle", () => {
     ]);
   });
 
-  it("closes the connection without a byte", () => {
+  it("closes the connection without a response", () => {
     const harness = new CoreHarness({ server: { connectionThrottle: { tokensMax: 1, fillTimeMs: 1000 } } });
     harness.connect();
     const refused = harness.open();

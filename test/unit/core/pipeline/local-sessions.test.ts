@@ -5,8 +5,8 @@ import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
 /**
- * Local sessions (client-protocol 7.4) exist where there are other servers: on a leader, here one whose own disk is its
- * quorum.
+ * Local sessions (client-protocol 7.4) exist only in an ensemble, so these tests use a leader that is a quorum by
+ * itself.
  */
 const machine = { role: "leader" } as const;
 
@@ -17,7 +17,7 @@ const setup = (upgrades: boolean) =>
   });
 
 describe("local sessions", () => {
-  it("begin without a txn, and reconnect here", () => {
+  it("are created without a txn, and can reconnect to this server", () => {
     const harness = setup(false);
     const client = harness.connect();
     expect(harness.log).toEqual([]);
@@ -28,7 +28,7 @@ describe("local sessions", () => {
     expect(client.isClosed).toBe(true);
   });
 
-  it("write, but own no ephemerals unless they may be upgraded", () => {
+  it("can write, but cannot own ephemerals unless upgrading is enabled", () => {
     const harness = setup(false);
     const client = harness.connect();
     expect(zk.create(client, "/a")).toBe(0);
@@ -43,7 +43,7 @@ describe("local sessions", () => {
   it.each([
     ["create", (path: string) => [OpCode.create, zk.createBody(path, { flags: 1 })] as const],
     ["create2", (path: string) => [OpCode.create2, zk.createBody(path, { flags: 3 })] as const],
-  ])("an ephemeral %s upgrades them by a createSession in front of it", (_name, make) => {
+  ])("an ephemeral %s upgrades them with a preceding createSession", (_name, make) => {
     const harness = setup(true);
     const client = harness.connect();
     const [type, body] = make("/e");
@@ -59,7 +59,7 @@ describe("local sessions", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
-  it("so does a multi with one, and nothing else does", () => {
+  it("a multi with an ephemeral create upgrades them too, and nothing else does", () => {
     const harness = setup(true);
     const client = harness.connect();
     zk.created(client, "/p");
@@ -71,7 +71,7 @@ describe("local sessions", () => {
     expect(zk.exists(client, "/e")).toBe(0);
   });
 
-  it("end without a txn, in their order", () => {
+  it("close without a txn, in request order", () => {
     const harness = setup(false);
     const client = harness.connect();
     harness.autoPersist = false;

@@ -3,14 +3,14 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 
-/** V8 hashes strings of this length by nothing but their length: each look-up goes through all of them. */
+/** V8 hashes strings of this length by their length alone, so each lookup compares all of them. */
 const LONG = "x".repeat(17_000);
-/** Enough to see it: where the time grows with the square of it, this takes three times as long. */
+/** Enough to expose quadratic behaviour, which makes this test take three times as long. */
 const COUNT = 1_000;
 
 const numbered = (i: number): string => LONG + String(i).padStart(5, "0");
 
-it("a session with thousands of ephemerals with very long names, alike up to their ends, is closed at once", {
+it("a session with thousands of ephemerals whose very long names differ only at the end closes quickly", {
   timeout: 60_000,
 }, () => {
   const harness = new CoreHarness();
@@ -19,7 +19,7 @@ it("a session with thousands of ephemerals with very long names, alike up to the
   const path = (i: number) => `/${numbered(i)}`;
   for (let i = 0; i < COUNT; i++) zk.created(client, path(i), { flags: 1 });
   zk.created(watcher, path(COUNT));
-  // One is outstanding when the session ends.
+  // One is outstanding when the session closes.
   harness.autoPersist = false;
   client.request(OpCode.create, zk.createBody(path(COUNT + 1), { flags: 1 }));
   client.request(OpCode.closeSession);

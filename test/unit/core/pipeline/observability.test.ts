@@ -112,7 +112,7 @@ describe("statistics", () => {
     expect(counters.bytes_received_count - before).toBe(4 + 8 + 7);
   });
 
-  it("a refused write is no operation; a read that finds nothing and a failed multi are", () => {
+  it("a rejected write does not count as an operation, but a read of a missing znode and a failed multi do", () => {
     const harness = new CoreHarness();
     const client = harness.connect();
     const { counters } = harness.machine.stats;
@@ -135,7 +135,7 @@ describe("statistics", () => {
     expect(shown()).toEqual([4, "CREA", 5]);
   });
 
-  it("a new session counts as an operation, a local one too; a renewed one does not", () => {
+  it("a new global or local session counts as an operation, but a resumed one does not", () => {
     const machine = { role: "leader" } as const;
     for (const hasLocalSessions of [false, true]) {
       const harness = new CoreHarness({ machine, server: { hasLocalSessions } });
@@ -184,7 +184,7 @@ describe("the audit trail", () => {
     expect(harness.eventsOf("audit")).toEqual([]);
   });
 
-  it("tells each kind of create, also of failures with the requested path", () => {
+  it("records each kind of create, and failures with the requested path", () => {
     const { client, lines } = audited();
     for (const flags of [0, 1, 2, 3, 4]) zk.created(client, `/n${flags}-`, { flags });
     zk.createTTL(client, "/ttl", 5, 1000);
@@ -203,7 +203,7 @@ describe("the audit trail", () => {
     expect(lines()[0]).toMatchObject({ session: client.sessionId, user: "127.0.0.1", ip: "127.0.0.1" });
   });
 
-  it("tells the other writes, and who did them", () => {
+  it("records the other writes and their users", () => {
     const { client, lines } = audited();
     client.call(OpCode.auth, encode(int, 0, ustring, "digest", ustring, "bob:x"), -4);
     zk.created(client, "/a");
@@ -227,14 +227,14 @@ describe("the audit trail", () => {
     expect(lines()[0]!.user).toBe("127.0.0.1,bob");
   });
 
-  it("leaves out identities without a name", () => {
+  it("omits identities without a name", () => {
     const { client, lines } = audited();
     client.call(OpCode.auth, encode(int, 0, ustring, "digest", ustring, ":x"), -4);
     zk.created(client, "/a");
     expect(lines()[0]!.user).toBe("127.0.0.1");
   });
 
-  it("a multi: one line per part, or one for its failure", () => {
+  it("records one line per operation of a multi, or one for its failure", () => {
     const { client, lines } = audited();
     const create = { type: OpCode.create, path: "/m", data: null, acl: OPEN_ACL, flags: 0 } as const;
     zk.multi(client, [
@@ -252,7 +252,7 @@ describe("the audit trail", () => {
     ]);
   });
 
-  it("ephemerals that go with their session", () => {
+  it("records ephemerals that are deleted with their session", () => {
     const { harness, client, lines } = audited();
     zk.created(client, "/e", { flags: 1 });
     client.call(OpCode.closeSession);

@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 const read = (xid: number) => requestBytes(xid, OpCode.getData, GetDataRequest, { path: "/", watch: false });
 
 function withLargeRoot(): CoreHarness {
-  // The sharing of time is off, because it would end a turn long before this bound.
+  // Fair scheduling is off, because it would end a turn long before this bound.
   const harness = new CoreHarness({ server: { limits: { sliceMicros: 0 } } });
   const data = new Uint8Array(1_000_000);
   harness.connect().callRecord(OpCode.setData, SetDataRequest, { path: "/", data, version: -1 });
@@ -30,7 +30,7 @@ it("does not run the waiting reads of a client that does not read when its sessi
   expect([client.frames.length, client.isClosed]).toEqual([2, true]);
 });
 
-it("builds about 32 MiB of replies in a turn, and serves those who had to wait first in the next", () => {
+it("builds about 32 MiB of replies per turn, and serves the deferred clients first in the next", () => {
   const harness = withLargeRoot();
   const clients = Array.from({ length: 36 }, () => harness.connect());
   for (const [i, { id }] of clients.entries()) {
@@ -52,7 +52,7 @@ it("builds about 32 MiB of replies in a turn, and serves those who had to wait f
   for (const client of clients) expect([client.reply().xid, client.reply().xid]).toEqual([1, 2]);
 });
 
-it("refuses large reads before a write once the replies of a turn pass 512 MiB, until the next turn", () => {
+it("rejects large reads before a write once a turn's replies exceed 512 MiB, until the next turn", () => {
   const outbox = new Outbox();
   const pressure = new BackPressure(serverOptions().limits, outbox);
   const rejectionAfter = (length: number) => {

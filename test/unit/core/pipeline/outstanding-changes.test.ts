@@ -15,7 +15,7 @@ function setup() {
 }
 
 describe("change records", () => {
-  it("copy every field: none may be forgotten when one is added", () => {
+  it("copy every field, including any that is added later", () => {
     const record = new ChangeRecord("/a");
     for (const [at, key] of Object.keys(record).entries()) {
       if (key !== "path") Object.assign(record, { [key]: at + 100 });
@@ -25,7 +25,7 @@ describe("change records", () => {
 });
 
 describe("outstanding changes", () => {
-  it("show a znode as it will be, and the tree's own state once they are released", () => {
+  it("show a znode's pending state, and the tree's state once they are released", () => {
     const { tree, changes } = setup();
     const node = changes.find("/a")!;
     expect(node.version).toBe(0);
@@ -55,7 +55,7 @@ describe("outstanding changes", () => {
     expect(changes.length).toBe(0);
   });
 
-  it("roll back to what was outstanding before, digest included", () => {
+  it("roll back to the previous outstanding state, including the digest", () => {
     const { changes, session } = setup();
     const node = changes.find("/a")!;
     changes.change(node);
@@ -88,7 +88,7 @@ describe("outstanding changes", () => {
     expect(changes.length).toBe(1);
   });
 
-  it("know ephemerals of pending creates of this session only", () => {
+  it("list the pending ephemeral creates of the given session only", () => {
     const { changes, session } = setup();
     for (const [path, owner] of [
       ["/mine", session],

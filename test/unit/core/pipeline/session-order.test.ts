@@ -4,9 +4,7 @@ import { boolean, int, ustring } from "../../../../src/protocol/record.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { type Client, CoreHarness, encode } from "../../../support/core/core-harness.ts";
 
-/**
- * Order within and between sessions (client-protocol 8.1, 5.5), with a log that is durable only when the test says so.
- */
+/** Order within and between sessions (client-protocol 8.1, 5.5), with a log whose durability the test controls. */
 
 function setup(): { harness: CoreHarness; a: Client; b: Client } {
   const harness = new CoreHarness();
@@ -21,8 +19,8 @@ const get = (path: string, watch = 0) => encode(ustring, path, int, watch);
 const set = (path: string, value: string) => encode(ustring, path, ustring, value, int, -1);
 const xids = (client: Client): number[] => client.frames.splice(0).map((frame) => frame.readInt32BE(0));
 
-describe("order of one session", () => {
-  it("reads and pings wait behind the session's own pending write; other sessions do not", () => {
+describe("order within a session", () => {
+  it("reads and pings wait for the session's own pending write, but other sessions do not", () => {
     const { harness, a, b } = setup();
     a.request(OpCode.setData, set("/n", "1"), 1);
     a.request(OpCode.getData, get("/n"), 2);
@@ -59,7 +57,7 @@ describe("order of one session", () => {
     expect(xids(a)).toEqual([1, 2, -1, 3]);
   });
 
-  it("nothing is answered before it is durable, and then in order, however the log is cut", () => {
+  it("no reply is sent before its txn is durable, and replies stay in order however the log is batched", () => {
     const { harness, a } = setup();
     for (let xid = 1; xid <= 20; xid++) {
       if (xid % 3 === 0) a.request(OpCode.getData, get("/n"), xid);
@@ -83,7 +81,7 @@ describe("order of one session", () => {
     expect(b.reply()).toMatchObject({ err: -110 });
   });
 
-  it("checks see what is pending: create and delete of one path, pipelined", () => {
+  it("checks see pending changes: a pipelined create and delete of one path", () => {
     const { harness, a } = setup();
     const bodies: [number, Uint8Array][] = [
       [OpCode.create, zk.createBody("/p")],
@@ -100,7 +98,7 @@ describe("order of one session", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
-  it("pipelined sequential creates count on", () => {
+  it("pipelined sequential creates get consecutive numbers", () => {
     const { harness, a } = setup();
     for (let i = 0; i < 3; i++) a.request(OpCode.create, zk.createBody("/n/s-", { flags: 2 }));
     harness.persist();
@@ -108,7 +106,7 @@ describe("order of one session", () => {
     expect(paths).toEqual(["/n/s-0000000000", "/n/s-0000000001", "/n/s-0000000002"]);
   });
 
-  it("a read sees the identities of its arrival", () => {
+  it("a read uses the identities that the connection had when it arrived", () => {
     const { harness, a } = setup();
     const secret = [{ perms: 31, id: { scheme: "digest", id: "u:h" } }];
     a.request(OpCode.setACL, encodeSetAcl("/n", secret), 1);
@@ -124,8 +122,8 @@ describe("order of one session", () => {
   });
 });
 
-describe("connections that come and go", () => {
-  it("a reconnect reads behind the pending writes of the session's old connection", () => {
+describe("reconnects and disconnects", () => {
+  it("a read after a reconnect waits for the pending writes of the session's old connection", () => {
     const { harness, a } = setup();
     a.request(OpCode.setData, set("/n", "1"), 1);
     harness.drop(a.id);
@@ -139,7 +137,7 @@ describe("connections that come and go", () => {
     expect(a.frames).toEqual([]);
   });
 
-  it("a take-over of a live connection keeps the order too", () => {
+  it("a takeover from a live connection keeps the order too", () => {
     const { harness, a } = setup();
     a.request(OpCode.setData, set("/n", "1"), 1);
     a.request(OpCode.getData, get("/n"), 2);
@@ -152,7 +150,7 @@ describe("connections that come and go", () => {
     expect(harness.machine.outstandingRequests).toBe(0);
   });
 
-  it("a connection that goes while its session is made leaves a session that expires", () => {
+  it("a connection that closes while its session is created leaves a session that expires", () => {
     const harness = new CoreHarness({ autoPersist: false });
     const client = harness.open();
     client.connect();
@@ -169,7 +167,7 @@ describe("connections that come and go", () => {
     expect(harness.machine.outstandingRequests).toBe(0);
   });
 
-  it("a session that expires while its writes are pending: they commit, then it ends", () => {
+  it("a session that expires with pending writes closes after they commit", () => {
     const { harness, a, b } = setup();
     a.request(OpCode.create, zk.createBody("/e", { flags: 1 }), 1);
     harness.advance(15_000);
@@ -188,7 +186,7 @@ describe("connections that come and go", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
-  it("closeSession takes pending creates with it and leaves pending deletes out", () => {
+  it("closeSession includes pending creates and excludes pending deletes", () => {
     const harness = new CoreHarness();
     const a = harness.connect();
     zk.created(a, "/old", { flags: 1 });

@@ -15,8 +15,8 @@ function harness(): CoreHarness {
   return new CoreHarness({ server: { fieldBytesMax: FIELD_BYTES_MAX } });
 }
 
-describe("no txn becomes larger than what is read back (ZOOKEEPER-4306)", () => {
-  it("refuses a multi whose auth ACLs expand beyond it, and records nothing of it", () => {
+describe("no txn is too large to be read back (ZOOKEEPER-4306)", () => {
+  it("rejects a multi whose auth ACLs expand beyond the limit, and records none of it", () => {
     const core = harness();
     const client = core.connect();
     for (let i = 0; i < 10; i++) {
@@ -52,7 +52,7 @@ describe("no txn becomes larger than what is read back (ZOOKEEPER-4306)", () => 
     expect(one.err).toBe(ErrorCode.OK);
   });
 
-  it("closes a session with very many ephemerals without listing them, and all are gone", () => {
+  it("closes a session with very many ephemerals without listing them, and deletes them all", () => {
     const core = harness();
     const client = core.connect();
     for (let i = 0; i < 200; i++) {

@@ -29,7 +29,7 @@ describe("the text of a configuration", () => {
     );
   });
 
-  it("survives printing and reading", () => {
+  it("survives formatting and parsing", () => {
     for (const membership of [
       membershipOf([1, 2, 3, -4], 0x1_0000_0003),
       membershipOf([1, 2, 3], 5, "group.1=1:2:3", "weight.1=0", "weight.2=2", "weight.3=1"),
@@ -38,13 +38,13 @@ describe("the text of a configuration", () => {
     }
   });
 
-  it("is read with blanks, comments, other line ends and separators; of doubles the last counts", () => {
+  it("is parsed with whitespace, comments, other line endings and separators, and the last duplicate wins", () => {
     const text = "# one\r\n\r\n  server.1 = a:1:2 \r\n! two\nserver.2:b:1:2\nserver.1 c:1:2\n";
     expect(memberLines(parse(text))).toEqual(["server.1=c:1:2:participant", "server.2=b:1:2:participant"]);
     expect(parse(text).version).toBe(0);
   });
 
-  it("several addresses are for those who allow them, and print sorted by host", () => {
+  it("may have several addresses only if that is enabled, and prints them sorted by host", () => {
     const text = "server.1=b:1:2|a:3:4\nversion=0";
     expect(() => parse(text)).toThrow(/Multiple address feature is disabled/);
     const membership = parseMembershipText(text, { allowsSeveralAddresses: true, hasOracle: false });
@@ -71,7 +71,7 @@ describe("the text of a configuration", () => {
       "server.1=a:1:2\nserver.2=b:1:2:observer\ngroup.1=1:2\nweight.1=1\nweight.2=1",
       "make no quorum",
     ],
-  ])("is refused with %s", (_, text, message) => {
+  ])("is rejected with %s", (_, text, message) => {
     expect(() => parse(text)).toThrow(MembershipError);
     expect(() => parse(text)).toThrow(message);
   });
@@ -80,7 +80,7 @@ describe("the text of a configuration", () => {
 describe("sameMembers", () => {
   const base = membershipOf([1, 2, -3], 1);
 
-  it("does not look at versions, nor at the order of addresses", () => {
+  it("ignores versions and the order of addresses", () => {
     expect(sameMembers(base, membershipOf([1, 2, -3], 9))).toBe(true);
     const rules = { allowsSeveralAddresses: true, hasOracle: false };
     const [a, b] = ["server.1=b:1:2|a:3:4", "server.1=a:3:4|b:1:2"].map((text) =>
@@ -89,7 +89,7 @@ describe("sameMembers", () => {
     expect(sameMembers(a!, b!)).toBe(true);
   });
 
-  it("takes a missing weight for 1", () => {
+  it("treats a missing weight as 1", () => {
     const a = membershipOf([1, 2], 0, "group.1=1:2");
     expect(sameMembers(a, membershipOf([1, 2], 0, "group.1=2:1", "weight.1=1"))).toBe(true);
     expect(sameMembers(a, membershipOf([1, 2], 0, "group.1=2:1", "weight.1=2"))).toBe(false);
@@ -112,7 +112,7 @@ describe("sameMembers", () => {
       ),
     ],
     ["groups", membershipOf([1, 2, -3], 1, "group.1=1:2")],
-  ])("sees %s", (_, other) => {
+  ])("detects %s", (_, other) => {
     expect(sameMembers(base, other)).toBe(false);
   });
 });

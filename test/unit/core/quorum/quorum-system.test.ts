@@ -18,13 +18,13 @@ describe("majority", () => {
     expect(containsQuorum(new Set())).toBe(false);
   });
 
-  it("weighs everybody alike", () => {
+  it("gives every server the same weight", () => {
     expect([1, 5, 99].map(weightOf)).toEqual([1, 1, 1]);
   });
 });
 
 describe("groups and weights", () => {
-  it("F62: a majority of groups, in each a majority of weight", () => {
+  it("F62: a quorum is a majority of the groups, each with a majority of its weight", () => {
     const { containsQuorum } = quorumSystemOf(membershipOf(NINE, 0, ...THREE_GROUPS));
     expect(containsQuorum(new Set([1, 2, 4, 5]))).toBe(true);
     expect(containsQuorum(new Set([1, 2, 3, 4, 7]))).toBe(false);
@@ -33,7 +33,7 @@ describe("groups and weights", () => {
     expect(containsQuorum(new Set())).toBe(false);
   });
 
-  it("weights count, and who weighs nothing cannot be elected", () => {
+  it("weights count, and a server with weight 0 cannot be elected", () => {
     const lines = ["group.1=1:2:3", "weight.1=3", "weight.3=0"];
     const { containsQuorum, weightOf, voters } = quorumSystemOf(membershipOf([1, 2, 3], 0, ...lines));
     expect(containsQuorum(new Set([1]))).toBe(true);
@@ -42,7 +42,7 @@ describe("groups and weights", () => {
     expect(voters.size).toBe(3);
   });
 
-  it("groups that weigh nothing are none", () => {
+  it("groups with a total weight of 0 are ignored", () => {
     const lines = [...THREE_GROUPS, "weight.7=0", "weight.8=0", "weight.9=0"];
     const { containsQuorum } = quorumSystemOf(membershipOf(NINE, 0, ...lines));
     expect(containsQuorum(new Set([1, 2, 4, 5]))).toBe(true);
@@ -56,7 +56,7 @@ describe("groups and weights", () => {
   });
 });
 
-it("two quorums always meet, whatever the groups and weights", () => {
+it("two quorums always intersect, with any groups and weights", () => {
   const lines = ["group.1=1:2:3", "group.2=4:5", "group.3=6", "weight.1=2", "weight.4=3", "weight.6=0"];
   const { containsQuorum } = quorumSystemOf(membershipOf([1, 2, 3, 4, 5, 6], 0, ...lines));
   const subsets = Array.from(
@@ -68,7 +68,7 @@ it("two quorums always meet, whatever the groups and weights", () => {
   for (const a of quorums) for (const b of quorums) expect([...a].some((sid) => b.has(sid))).toBe(true);
 });
 
-it("a configuration without a quorum is refused", () => {
+it("a configuration without a quorum is rejected", () => {
   const servers = membershipOf([1, 2]).servers;
   const weights = [1, 2].map((id) => ({ id, weight: 0 }));
   const hierarchy = { groups: [{ id: 1, members: [1, 2] }], weights };
@@ -80,7 +80,7 @@ describe("two configurations", () => {
   const old = membershipOf([1, 2, 3], 5);
   const next = membershipOf([3, 4, 5, -2], 6);
 
-  it("need a quorum each, of their own voters", () => {
+  it("each need a quorum of their own voters", () => {
     const view = { committed: old, lastSeen: next };
     expect(containsAllQuorums(view, new Set([1, 2, 4]))).toBe(false);
     expect(containsAllQuorums(view, new Set([1, 2, 3]))).toBe(false);
@@ -88,7 +88,7 @@ describe("two configurations", () => {
     expect([...votersOf(view)].sort()).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("only while the last seen one is newer", () => {
+  it("both apply only while the last seen one is newer", () => {
     for (const lastSeen of [null, old, membershipOf([7, 8, 9], 5)]) {
       expect(containsAllQuorums({ committed: old, lastSeen }, new Set([1, 2]))).toBe(true);
     }

@@ -40,7 +40,7 @@ describe("an incremental reconfiguration", () => {
     expect(decide({ leaving: "77" })).toEqual(memberLines(CURRENT));
   });
 
-  it("a server may leave and come back elsewhere at once", () => {
+  it("a server may leave and rejoin at another address in one change", () => {
     expect(decide({ leaving: "3,4", joining: "server.3=h9:1:2;3" })).toEqual([
       lineOf(1),
       lineOf(2),
@@ -72,7 +72,7 @@ describe("an incremental reconfiguration", () => {
     ["the address of another that joins", { joining: "server.5=a:1:2;3,server.6=a:2:9;4" }],
     ["all leaving", { leaving: "1,2,3,4" }],
     ["one voter left", { leaving: "1,2" }],
-  ] satisfies [string, Partial<ReconfigChange>][])("is refused with %s", (_, request) => {
+  ] satisfies [string, Partial<ReconfigChange>][])("is rejected with %s", (_, request) => {
     expect(decide(request)).toBe(ErrorCode.BADARGUMENTS);
   });
 
@@ -92,7 +92,7 @@ describe("a full reconfiguration", () => {
     ]);
   });
 
-  it("may bring groups and weights", () => {
+  it("may include groups and weights", () => {
     const newMembers = [lineOf(1), lineOf(2), "group.1=1:2", "weight.2=3"].join();
     expect(decide({ newMembers })).toEqual([lineOf(1), lineOf(2), "group.1=1:2", "weight.1=1", "weight.2=3"]);
   });
@@ -103,16 +103,16 @@ describe("a full reconfiguration", () => {
     ["one voter", lineOf(1)],
     ["an address twice", `${lineOf(1)},${lineOf(2)},server.3=h1:2888:9;1`],
     ["weights without a quorum", `${lineOf(1)},${lineOf(2)},group.1=1:2,weight.1=0,weight.2=0`],
-  ])("is refused with %s", (_, newMembers) => {
+  ])("is rejected with %s", (_, newMembers) => {
     expect(decide({ newMembers })).toBe(ErrorCode.BADARGUMENTS);
   });
 });
 
-describe("the checks come in Apache's order", () => {
+describe("the checks run in Apache's order", () => {
   const lastSeen = { ...CURRENT, version: 0x1_0000_0009 as Zxid };
   const bad = { leaving: "x", curConfigId: 1 };
 
-  it("another one in progress, then the version, then the arguments, then the quorum", () => {
+  it("a reconfig in progress, then the version, then the arguments, then the quorum", () => {
     expect(decide(bad, { lastSeen, connected: new Set() })).toBe(ErrorCode.RECONFIGINPROGRESS);
     expect(decide(bad, { connected: new Set() })).toBe(ErrorCode.BADVERSION);
     expect(decide({ leaving: "x", curConfigId: CURRENT.version }, { connected: new Set() })).toBe(
@@ -121,7 +121,7 @@ describe("the checks come in Apache's order", () => {
     expect(decide({ leaving: "4" }, { connected: new Set([1]) })).toBe(ErrorCode.NEWCONFIGNOQUORUM);
   });
 
-  it("a last-seen configuration of the committed version is no reconfiguration in progress", () => {
+  it("a last-seen configuration with the committed version is not a reconfig in progress", () => {
     expect(decide({ leaving: "4" }, { lastSeen: CURRENT })).toHaveLength(3);
   });
 
@@ -133,7 +133,7 @@ describe("the checks come in Apache's order", () => {
     expect(decide({ leaving: "1,2,3" }, { allowsStandalone: false })).toBe(ErrorCode.BADARGUMENTS);
   });
 
-  it("the quorum is one of the new configuration: observers do not count, joining voters do", () => {
+  it("the quorum check uses the new configuration: observers do not count, and joining voters do", () => {
     const joining = `${lineOf(4)},${lineOf(5)}`;
     expect(decide({ joining }, { connected: new Set([1, 2, 3]) })).toHaveLength(5);
     expect(decide({ joining }, { connected: new Set([1, 2]) })).toBe(ErrorCode.NEWCONFIGNOQUORUM);

@@ -29,14 +29,14 @@ type AuthOptions = NonNullable<HarnessOptions["server"]>["auth"];
 const server = (auth: AuthOptions = {}): CoreHarness =>
   new CoreHarness({ sasl: login, server: { auth: { saslEnabled: true, ...auth } } });
 
-/** One token of the client and what came back. */
+/** Sends one client token and returns the reply. */
 function say(client: Client, token: Uint8Array, xid: number): { err: number; token: Uint8Array | null } {
   const { body, ...header } = client.call(OpCode.sasl, encode(buffer, token), xid);
   expect(header).toMatchObject({ xid, zxid: 0 });
   return { err: header.err, token: body.readBuffer() };
 }
 
-/** The whole exchange; its last answer. */
+/** Runs the whole exchange and returns its last reply. */
 function logIn(client: Client, username: string, password = `${username}-secret`) {
   const sasl = createDigestMd5Initiator({ digestUri: `zookeeper/${REALM}`, username, password, md5, rng });
   const challenge = say(client, sasl.initial, 1);
@@ -58,7 +58,7 @@ describe("SASL at the client port", () => {
     expect(harness.eventsOf("authenticated").map(({ id }) => id)).toEqual(["bob"]);
   });
 
-  it("makes super users of those who are named so", () => {
+  it("grants super access to the configured super users", () => {
     const harness = server({ saslSuperUsers: ["admin"] });
     const client = harness.connect();
     logIn(client, "admin");
@@ -69,7 +69,7 @@ describe("SASL at the client port", () => {
     ["a wrong password", "bob", "x", 'wrong password for user "bob"'],
     ["an unknown user", "eve", "eve-secret", 'there is no user "eve"'],
     ["a name that no ACL could hold", "a@b@c", "a@b@c-secret", '"a@b@c" is not a valid ACL id'],
-  ])("answers %s with AUTHFAILED and a null token, and closes", (_what, user, password, reason) => {
+  ])("replies to %s with AUTHFAILED and a null token, and closes", (_what, user, password, reason) => {
     const harness = server();
     const client = harness.connect();
     expect(logIn(client, user, password)).toEqual({ err: -115, token: null });
@@ -78,7 +78,7 @@ describe("SASL at the client port", () => {
     expect(harness.machine.stats.authFailedCount).toBe(1);
   });
 
-  it("says SESSIONCLOSEDREQUIRESASLAUTH where SASL is enforced, even if failures are allowed", () => {
+  it("returns SESSIONCLOSEDREQUIRESASLAUTH when SASL is enforced, even if failures are allowed", () => {
     const harness = server({ requiredSchemes: ["sasl"], keepsSaslFailedClients: true });
     const client = harness.connect();
     expect(logIn(client, "bob", "x")).toEqual({ err: -124, token: null });
@@ -90,7 +90,7 @@ describe("SASL at the client port", () => {
     expect(right.call(OpCode.ping, undefined, -2).err).toBe(0);
   });
 
-  it("keeps a client that has failed where that is allowed, but gives it no second try", () => {
+  it("keeps a client that failed to log in if that is allowed, but permits no second attempt", () => {
     const harness = server({ keepsSaslFailedClients: true });
     const client = harness.connect();
     expect(logIn(client, "bob", "x")).toEqual({ err: 0, token: null });
@@ -99,14 +99,14 @@ describe("SASL at the client port", () => {
     expect(idsOf(harness, client)).toEqual(["ip:127.0.0.1"]);
   });
 
-  it("ends a connection that logs in twice", () => {
+  it("closes a connection that logs in twice", () => {
     const client = server().connect();
     logIn(client, "bob");
     expect(say(client, new Uint8Array(0), 3)).toEqual({ err: -115, token: null });
     expect(client.isClosed).toBe(true);
   });
 
-  it("keeps the exchanges of connections apart", () => {
+  it("keeps the exchanges of different connections separate", () => {
     const harness = server();
     const nonces = [harness.connect(), harness.connect()].map((client) =>
       Buffer.from(say(client, new Uint8Array(0), 1).token!).toString(),

@@ -28,17 +28,17 @@ describe("names for ACLs", () => {
     expect(named(name)).toBe(expected);
   });
 
-  it.each(["a/b/c@ZOO", "a@b@c"])("%j is no principal, and gets none", (name) => {
+  it.each(["a/b/c@ZOO", "a@b@c"])("%j is not a principal, and gets no name", (name) => {
     expect(named(name)).toBeUndefined();
   });
 
-  it("leave out what the options say", () => {
+  it("omit the parts that the options remove", () => {
     expect(named("bob/host@ZOO", { removesHost: true })).toBe("bob@ZOO");
     expect(named("bob/host@ZOO", { removesRealm: true })).toBe("bob/host");
     expect(named("bob/host@ZOO", { removesHost: true, removesRealm: true })).toBe("bob");
   });
 
-  it("stay whole where no rule is for the realm, whatever the options say", () => {
+  it("stay unchanged if no rule matches the realm, regardless of the options", () => {
     expect(named("bob/host@OTHER", { removesHost: true, removesRealm: true })).toBe("bob/host@OTHER");
   });
 
@@ -70,7 +70,7 @@ describe("names for ACLs", () => {
     "DEFAULT x",
     "RULE:[1:$1](a++)",
     "RULE:[1:$1]s/a/$1/",
-  ])("%j is no rule", (rules) => {
+  ])("%j is not a valid rule", (rules) => {
     expect(() => new PrincipalRules(rules)).toThrow();
   });
 });

@@ -27,7 +27,7 @@ function presented(auth: NonNullable<HarnessOptions["server"]>["auth"] = { requi
 }
 
 describe("a Kerberos ticket", () => {
-  it("is answered once the host has checked it", () => {
+  it("gets its reply once the host has checked it", () => {
     const { harness, client, checked } = presented();
     expect(harness.eventsOf("ticketPresented")).toMatchObject([{ token: Uint8Array.of(0x60, 1) }]);
     expect(client.frames).toEqual([]);
@@ -50,7 +50,7 @@ describe("a Kerberos ticket", () => {
     [false, -115, 3],
     [true, 0, undefined],
   ])(
-    "that is refused with allowSaslFailedClients=%s gives code %i",
+    "that is rejected with allowSaslFailedClients=%s gives code %i",
     (keepsSaslFailedClients, code, reported) => {
       const { client, checked } = presented({ keepsSaslFailedClients });
       checked(INVALID);

@@ -23,7 +23,7 @@ describe("expiry buckets", () => {
     expect(buckets.elementCount).toBe(1);
   });
 
-  it("expire whole and only once", () => {
+  it("expire as a whole, and only once", () => {
     const buckets = new ExpiryBuckets<Element>(500);
     const [a, b, c] = ["a", "b", "c"].map((name) => new Element(name)) as [Element, Element, Element];
     buckets.touch(a, 1000, 0);
@@ -47,7 +47,7 @@ describe("expiry buckets", () => {
     expect(buckets.takeExpired(1e12 + 1500)).toEqual([a]);
   });
 
-  it("keep empty buckets until their time, as dump shows them", () => {
+  it("keep empty buckets until they are due, as dump shows them", () => {
     const buckets = new ExpiryBuckets<Element>(500);
     const a = new Element("a");
     buckets.touch(a, 1000, 0);

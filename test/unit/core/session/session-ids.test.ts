@@ -4,7 +4,7 @@ import { SessionIds } from "../../../../src/core/session/session-ids.ts";
 import { isSessionPassword, sessionPassword } from "../../../../src/core/session/session-password.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 
-/** client-protocol 2.3 in its own words: the formula on 64-bit longs. */
+/** The formula of client-protocol 2.3, written literally with 64-bit longs. */
 function firstId(serverId: bigint, elapsedMs: bigint): bigint {
   const shifted = BigInt.asUintN(64, elapsedMs << 24n) >> 8n;
   return BigInt.asUintN(64, shifted | (serverId << 56n));
@@ -22,7 +22,7 @@ describe("session ids", () => {
     expect(BigInt.asUintN(64, id.toBigInt())).toBe(firstId(BigInt(serverId), BigInt(elapsedMs)));
   });
 
-  it("count up by one, across the boundary of the halves too", () => {
+  it("increase by one, also across the 32-bit boundary", () => {
     const ids = new SessionIds(1, 0xffff);
     let previous = ids.next().toBigInt();
     for (let i = 0; i < 0x1_0010; i++) {
@@ -32,7 +32,7 @@ describe("session ids", () => {
     }
   });
 
-  it("never are the owner of containers", () => {
+  it("never equal the owner value of containers", () => {
     expect(new SessionIds(128, 0).next().key).toBe("8000000000000001");
   });
 });
@@ -51,7 +51,7 @@ function passwordByBigInt(id: bigint): Uint8Array {
 }
 
 describe("session passwords", () => {
-  it("the example of client-protocol 2.3", () => {
+  it("match the example of client-protocol 2.3", () => {
     const password = sessionPassword(Int64.fromHex("0x0100001b303b0000"));
     expect(Buffer.from(password).toString("hex")).toBe("27a7c2f52867973cdda70544b14f9706");
   });
@@ -67,7 +67,7 @@ describe("session passwords", () => {
     }
   });
 
-  it("are compared whole", () => {
+  it("are compared in full", () => {
     const id = new Int64(0x01000030, 7);
     const password = sessionPassword(id);
     expect(isSessionPassword(id, password)).toBe(true);

@@ -9,7 +9,7 @@ const tracker = () => new SessionTracker({ tickTimeMs: 1000, serverId: 1, starte
 const UNKNOWN = new Int64(9, 9);
 
 describe("session tracker", () => {
-  it("knows whether a session may be used, and by whom (client-protocol 7.3)", () => {
+  it("tracks whether a session may be used, and by which server (client-protocol 7.3)", () => {
     const sessions = tracker();
     const session = sessions.create(4000, false, 0);
     expect(sessions.check(session.id, 0)).toBe(ErrorCode.OK);
@@ -24,7 +24,7 @@ describe("session tracker", () => {
     expect(sessions.checkGlobal(session.id, 5)).toBe(ErrorCode.SESSIONEXPIRED);
   });
 
-  it("tells sessions with similar ids apart, and does not find a removed one", () => {
+  it("distinguishes sessions with similar ids, and does not find a removed one", () => {
     const sessions = tracker();
     const [first, second] = [1, 2].map((hi) => sessions.trackGlobal(new Int64(hi, 5), 4000, 0));
     expect(sessions.get(new Int64(1, 5))).toBe(first);
@@ -54,14 +54,14 @@ describe("session tracker", () => {
     expect(sessions.remove(session.id)).toBeUndefined();
   });
 
-  it("passes over an id that a recovered session has", () => {
+  it("skips an id that a recovered session has", () => {
     const first = tracker().create(4000, false, 0).id;
     const sessions = tracker();
     sessions.trackGlobal(first, 4000, 0);
     expect(sessions.create(4000, false, 0).id.toBigInt()).toBe(first.toBigInt() + 1n);
   });
 
-  it("keeps local sessions apart until they are upgraded", () => {
+  it("keeps local sessions separate until they are upgraded", () => {
     const sessions = tracker();
     const local = sessions.create(4000, true, 0);
     sessions.create(4000, false, 0);

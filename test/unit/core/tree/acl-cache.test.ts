@@ -9,7 +9,7 @@ const B = acl([1, "ip", "10.0.0.1"], [2, "digest", "u:h"]);
 const B_TURNED = acl([2, "digest", "u:h"], [1, "ip", "10.0.0.1"]);
 
 describe("AclCache (storage-formats 3.1)", () => {
-  it("gives ids 1, 2, … to different lists, and world:anyone:31 from a client an ordinary one", () => {
+  it("assigns ids 1, 2, … to distinct lists, including world:anyone:31 from a client", () => {
     const cache = new AclCache();
     expect(cache.idOf(cache.acquire(A))).toBe(1);
     expect(cache.idOf(cache.acquire(B))).toBe(2);
@@ -19,7 +19,7 @@ describe("AclCache (storage-formats 3.1)", () => {
     expect(cache.size).toBe(4);
   });
 
-  it("tells very long ACLs of one length apart by their last character, at once", () => {
+  it("quickly distinguishes very long ACLs that differ only in their last character", () => {
     const cache = new AclCache();
     const long = (i: number): ACL[] => acl([1, "digest", "u".repeat(17_000) + String(i).padStart(5, "0")]);
     const slots = Array.from({ length: 1000 }, (_, i) => cache.acquire(long(i)));
@@ -29,7 +29,7 @@ describe("AclCache (storage-formats 3.1)", () => {
     expect(cache.size).toBe(0);
   });
 
-  it("takes null for the open ACL with id -1", () => {
+  it("treats null as the open ACL with id -1", () => {
     const cache = new AclCache();
     const slot = cache.acquire(null);
     expect(cache.idOf(slot)).toBe(-1);
@@ -39,7 +39,7 @@ describe("AclCache (storage-formats 3.1)", () => {
     expect(cache.size).toBe(0);
   });
 
-  it("drops an ACL with its last reference and never gives its id again", () => {
+  it("drops an ACL with its last reference and never reuses its id", () => {
     const cache = new AclCache();
     const slot = cache.acquire(B);
     cache.acquire(acl([1, "ip", "10.0.0.1"], [2, "digest", "u:h"]));
@@ -56,7 +56,7 @@ describe("AclCache (storage-formats 3.1)", () => {
     expect(cache.acquire(acl([1, "ip", null]))).not.toBe(cache.acquire(acl([1, "ip", "null"])));
   });
 
-  it("goes on after the highest id of a loaded map, and drops what nobody uses", () => {
+  it("continues after the highest id of a loaded map, and drops unused entries", () => {
     const cache = new AclCache();
     cache.load(3, A);
     cache.load(7, B);
@@ -68,7 +68,7 @@ describe("AclCache (storage-formats 3.1)", () => {
     expect(cache.idOf(cache.acquire(B))).toBe(8);
   });
 
-  it("lets a znode refer to an id that the map lacks, without ever giving that id away", () => {
+  it("lets a znode refer to an id that the map lacks, and never assigns that id", () => {
     const cache = new AclCache();
     cache.load(1, A);
     const slot = cache.acquireById(5);
@@ -97,7 +97,7 @@ it.each([
   [1, "x509", "bob"],
   [1, "sasl", "eve"],
   [2, "sasl", "bob"],
-])("an ACL that differs from the last one in one field stays its own: %i %s:%s", (perms, scheme, id) => {
+])("an ACL that differs from the previous one in one field stays distinct: %i %s:%s", (perms, scheme, id) => {
   const cache = new AclCache();
   cache.acquire([{ perms: 1, id: { scheme: "sasl", id: "bob" } }]);
   const other = [{ perms, id: { scheme, id } }];

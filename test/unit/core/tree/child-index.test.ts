@@ -68,7 +68,7 @@ function inverseOf(odd: number): number {
 }
 
 describe("ChildIndex", () => {
-  it("finds what was inserted while segments divide", () => {
+  it("finds inserted rows while segments split", () => {
     const children = new Children();
     const rows = Array.from({ length: 50_000 }, (_, i) => children.add(`name-${i}`));
     for (const [i, row] of rows.entries()) if (children.find(`name-${i}`) !== row) expect.fail(`name-${i}`);
@@ -76,7 +76,7 @@ describe("ChildIndex", () => {
     expect(children.find("")).toBe(NO_NODE);
   });
 
-  it("is the same with any seed", () => {
+  it("behaves the same with any seed", () => {
     for (const seed of [1, -1, 0x7fff_ffff, 0x9e37_79b1]) {
       const children = new Children(seed);
       const rows = Array.from({ length: 5000 }, (_, i) => children.add(`name-${i}`));
@@ -84,7 +84,7 @@ describe("ChildIndex", () => {
     }
   });
 
-  it("notices when a row is removed that is not there", () => {
+  it("detects the removal of a row that it does not contain", () => {
     const children = new Children();
     const row = children.add("a");
     expect(() => children.index.remove(row, children.parent, "b", 0, 1)).toThrow("not in the child index");
@@ -99,7 +99,7 @@ describe("names chosen to collide", () => {
     expect(new Set(NAMES.map(fnv)).size).toBe(1);
   });
 
-  it("are all found, and stay so when half of them go", () => {
+  it("are all found, also after half of them are removed", () => {
     const children = new Children();
     const rows = NAMES.map((name) => children.add(name));
     for (const [i, name] of NAMES.entries()) if (children.find(name) !== rows[i]) expect.fail(name);
@@ -119,7 +119,7 @@ describe("names chosen to collide", () => {
 it("a full segment is split a few times, and enlarged if that does not separate its rows", () => {
   const { index } = new Children();
   const segmentBytes = index.bytes;
-  // One row more than a segment takes. Only the eleventh split would separate them.
+  // One row more than a segment holds. Only the eleventh split would separate them.
   for (let row = 0; row <= 1536; row++) index.insertHashed(row, row | ((row & 1) << 21));
   // Three splits leave three empty segments, and the full one doubles.
   expect(index.bytes).toBe((3 + 2) * segmentBytes);

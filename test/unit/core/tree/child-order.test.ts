@@ -3,7 +3,7 @@ import { createPrng } from "../../../../src/base/prng.ts";
 import { DoubleField } from "../../../../src/core/tree/node-rows.ts";
 import { ZnodeStore } from "../../../../src/core/tree/znode-store.ts";
 
-/** The children of a store's root, beside a model of their czxids. */
+/** The children of a store's root, with a model of their czxids. */
 class Family {
   readonly store = new ZnodeStore();
   readonly czxids = new Map<number, number>();

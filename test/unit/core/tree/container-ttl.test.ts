@@ -27,7 +27,7 @@ const reapable = (
 ) => isReapable(tree, tree.lookup(path), wallMs, neverUsedMs);
 
 describe("isReapable (client-protocol 4.5)", () => {
-  it("is a container without children that once had one", () => {
+  it("is true for an empty container that once had a child", () => {
     const tree = newTree();
     apply(tree, 1, containerBody("/c"), { time: 1000 });
     apply(tree, 2, createBody("/c/k"), { time: 1000 });
@@ -36,7 +36,7 @@ describe("isReapable (client-protocol 4.5)", () => {
     expect(reapable(tree, "/c", 1000)).toBe(true);
   });
 
-  it("is a container that never had one for longer than the interval, unless that is 0 (edge case 50)", () => {
+  it("is true for a container that stays unused for longer than the interval, unless that is 0 (edge case 50)", () => {
     const tree = newTree();
     apply(tree, 1, containerBody("/c"), { time: 1000 });
     expect(reapable(tree, "/c", 1000 + NEVER_USED_MS)).toBe(false);
@@ -44,7 +44,7 @@ describe("isReapable (client-protocol 4.5)", () => {
     expect(reapable(tree, "/c", 10 ** 12, 0)).toBe(false);
   });
 
-  it("is a TTL znode that was not written for longer than its TTL (edge case 49)", () => {
+  it("is true for a TTL znode that was not written for longer than its TTL (edge case 49)", () => {
     const tree = newTree();
     apply(tree, 1, ttlBody("/t", 500), { time: 1000 });
     expect(reapable(tree, "/t", 1500)).toBe(false);
@@ -56,7 +56,7 @@ describe("isReapable (client-protocol 4.5)", () => {
     expect(reapable(tree, "/t", 1901)).toBe(true);
   });
 
-  it("is not a TTL znode with a child, but is one at once when the child goes", () => {
+  it("is false for a TTL znode with a child, and true as soon as the child is deleted", () => {
     const tree = newTree();
     apply(tree, 1, ttlBody("/t", 500), { time: 1000 });
     apply(tree, 2, createBody("/t/k"), { time: 1100 });
@@ -65,7 +65,7 @@ describe("isReapable (client-protocol 4.5)", () => {
     expect(reapable(tree, "/t", 10_000)).toBe(true);
   });
 
-  it("is nothing else", () => {
+  it("is false for all other znodes", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/p"), { time: 0 });
     expect(reapable(tree, "/p", 10 ** 13)).toBe(false);
@@ -74,7 +74,7 @@ describe("isReapable (client-protocol 4.5)", () => {
 });
 
 describe("ReapableScan", () => {
-  it("goes through containers and TTL znodes in slices, while the tree changes", () => {
+  it("scans containers and TTL znodes in slices, while the tree changes", () => {
     const tree = newTree();
     for (let i = 0; i < 100; i++) apply(tree, i + 1, ttlBody(`/t${i}`, 1), { time: 0 });
     for (let i = 0; i < 50; i++) apply(tree, 200 + i, containerBody(`/c${i}`), { time: 0 });
@@ -102,7 +102,7 @@ describe("ContainerReaper", () => {
   };
   const at = (elapsedMs: number, wallMs = elapsedMs) => ({ elapsedMs, wallMs });
 
-  /** Drives the reaper by its own deadlines, as the host does; returns when it proposed what. */
+  /** Drives the reaper by its own deadlines, as the host does. Returns the time and path of each proposal. */
   function run(reaper: ContainerReaper, untilMs: number): [number, string][] {
     const proposed: [number, string][] = [];
     let nowMs = 0;
@@ -114,7 +114,7 @@ describe("ContainerReaper", () => {
     throw new Error("the reaper does not come to rest");
   }
 
-  it("looks for the first time after one interval", () => {
+  it("runs its first scan after one interval", () => {
     const tree = newTree();
     apply(tree, 1, ttlBody("/t", 1), { time: 0 });
     const reaper = new ContainerReaper(tree, OPTIONS, at(0));
@@ -124,7 +124,7 @@ describe("ContainerReaper", () => {
     expect(reaper.nextDeadline).toBe(120_000);
   });
 
-  it("spaces deletions by a minute over maxPerMinute", () => {
+  it("spaces deletions by one minute divided by maxPerMinute", () => {
     const tree = newTree();
     for (let i = 0; i < 20; i++) apply(tree, i + 1, ttlBody(`/t${i}`, 1), { time: 0 });
     const reaper = new ContainerReaper(tree, { ...OPTIONS, maxPerMinute: 600 }, at(0));
@@ -144,7 +144,7 @@ describe("ContainerReaper", () => {
     }
   });
 
-  it("does not make up for time in which it was not asked", () => {
+  it("does not catch up in a burst after a time without calls", () => {
     const tree = newTree();
     for (let i = 0; i < 500; i++) apply(tree, i + 1, ttlBody(`/t${i}`, 1), { time: 0 });
     const reaper = new ContainerReaper(tree, { ...OPTIONS, maxPerMinute: 60 }, at(0));
@@ -152,7 +152,7 @@ describe("ContainerReaper", () => {
     expect(reaper.nextDeadline).toBeGreaterThan(600_000);
   });
 
-  it("drops what was written, or got a child, or went, after it was found", () => {
+  it("skips a candidate that was written, got a child or was deleted after the scan found it", () => {
     const tree = newTree();
     for (const name of ["a", "b", "c", "d"]) apply(tree, 1, ttlBody(`/${name}`, 10_000), { time: 0 });
     const reaper = new ContainerReaper(tree, { ...OPTIONS, maxPerMinute: 60 }, at(0));
@@ -163,7 +163,7 @@ describe("ContainerReaper", () => {
     expect(run(reaper, 61_000).map(([, path]) => path)).toEqual([]);
   });
 
-  it("keeps to its rounds, and leaves out the ones it missed", () => {
+  it("keeps its schedule, and skips the rounds that it missed", () => {
     const reaper = new ContainerReaper(newTree(), OPTIONS, at(0));
     reaper.step(at(60_010));
     expect(reaper.nextDeadline).toBe(120_000);
@@ -171,7 +171,7 @@ describe("ContainerReaper", () => {
     expect(reaper.nextDeadline).toBe(360_000);
   });
 
-  it("asks by the wall clock how old a znode is, and by the other when to look", () => {
+  it("uses the wall clock for a znode's age, and the monotonic clock for scheduling", () => {
     const tree = newTree();
     apply(tree, 1, ttlBody("/t", 1000), { time: 5_000_000 });
     const reaper = new ContainerReaper(tree, OPTIONS, at(0, 5_000_000));

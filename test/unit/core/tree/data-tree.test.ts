@@ -69,7 +69,7 @@ describe("lookup", () => {
   apply(tree, 2, createBody("/a/b"));
   apply(tree, 3, createBody("/a/é中"));
 
-  it("takes the empty path for the root", () => {
+  it("treats the empty path as the root", () => {
     expect(tree.lookup("")).toBe(tree.lookup("/"));
   });
 
@@ -89,7 +89,7 @@ describe("lookup", () => {
     "/a/Ã©",
   ])("does not find %j", (path) => expect(tree.lookup(path)).toBe(NO_NODE));
 
-  it("finds by parent and name, and back", () => {
+  it("finds a znode by parent and name, and the reverse", () => {
     const node = tree.child(tree.lookup("/a"), "é中");
     expect(tree.pathOf(node)).toBe("/a/é中");
     expect(tree.nameOf(node)).toBe("é中");
@@ -126,14 +126,14 @@ describe("create (client-protocol 4.7)", () => {
     expect(text(tree.data(tree.lookup("/a")))).toBe("hello");
   });
 
-  it("counts in the parent: counter, pzxid, numChildren", () => {
+  it("updates the parent's counter, pzxid and numChildren", () => {
     const tree = newTree();
     apply(tree, 5, createBody("/a", null, { parentCVersion: 1 }));
     expect(statOf(tree, "/")).toMatchObject({ cversion: 2 * 1 - 2, numChildren: 2, pzxid: 5, mzxid: 0 });
     expect(tree.cversion(tree.lookup("/"))).toBe(1);
   });
 
-  it("counts one up for records of 3.2, whose parentCVersion is -1", () => {
+  it("increments the counter for records of 3.2, whose parentCVersion is -1", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/a", null, { parentCVersion: -1 }));
     apply(tree, 2, createBody("/b", null, { parentCVersion: -1 }));
@@ -149,7 +149,7 @@ describe("create (client-protocol 4.7)", () => {
     expect(tree.lastProcessedZxid).toBe(9);
   });
 
-  it("leaves the counter stuck at its end, pzxid with it (client-protocol 4.6)", () => {
+  it("leaves the counter and pzxid unchanged once the counter is at its maximum (client-protocol 4.6)", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/a", null, { parentCVersion: 2147483647 }));
     apply(tree, 2, createBody("/b", null, { parentCVersion: -2147483648 }));
@@ -158,7 +158,7 @@ describe("create (client-protocol 4.7)", () => {
     expect(statOf(tree, "/").cversion).toBe((2 * 2147483647 - 3) | 0);
   });
 
-  it("keeps null and empty data apart (edge case 44)", () => {
+  it("distinguishes null from empty data (edge case 44)", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/null", null));
     apply(tree, 2, createBody("/empty", new Uint8Array(0)));
@@ -209,7 +209,7 @@ describe("create (client-protocol 4.7)", () => {
 });
 
 describe("delete (client-protocol 4.7)", () => {
-  it("removes the znode and moves the parent's pzxid only", () => {
+  it("removes the znode and updates only the parent's pzxid", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/a", null, { parentCVersion: 1 }));
     expect(apply(tree, 2, deleteBody("/a"))).toMatchObject({ err: 0, path: "/a", stat: null });
@@ -217,7 +217,7 @@ describe("delete (client-protocol 4.7)", () => {
     expect(statOf(tree, "/")).toMatchObject({ cversion: 2 * 1 - 1, numChildren: 1, pzxid: 2 });
   });
 
-  it("moves the parent's pzxid also when the znode is gone already (ZOOKEEPER-3125)", () => {
+  it("updates the parent's pzxid even if the znode is already gone (ZOOKEEPER-3125)", () => {
     const tree = newTree();
     expect(apply(tree, 3, deleteBody("/a"))).toMatchObject({ err: ErrorCode.NONODE });
     expect(tree.pzxid(tree.lookup("/"))).toBe(3);
@@ -234,7 +234,7 @@ describe("delete (client-protocol 4.7)", () => {
     expect(tree.pzxid(tree.lookup("/"))).toBe(0);
   });
 
-  it("takes what a fuzzy snapshot caught below it along, so that nothing is orphaned", () => {
+  it("also removes descendants that a fuzzy snapshot captured, so that none is orphaned", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/a"));
     const before = tree.approximateDataBytes;
@@ -249,7 +249,7 @@ describe("delete (client-protocol 4.7)", () => {
     expect(tree.treeDigest()).toEqual(digestFromScratch(tree));
   });
 
-  it("as deleteContainer is the same", () => {
+  it("behaves the same as deleteContainer", () => {
     const tree = newTree();
     apply(tree, 1, containerBody("/c"));
     expect(apply(tree, 2, { type: OpCode.deleteContainer, path: "/c" })).toMatchObject({ err: 0 });
@@ -259,7 +259,7 @@ describe("delete (client-protocol 4.7)", () => {
 });
 
 describe("setData and setACL (client-protocol 4.7)", () => {
-  it("sets data, version, mzxid and mtime to what the txn says", () => {
+  it("sets data, version, mzxid and mtime to the txn's values", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/a", bytes("1"), { parentCVersion: 1 }), { time: 10 });
     const result = apply(tree, 2, setDataBody("/a", bytes("twenty"), 12), { time: 20 });
@@ -307,7 +307,7 @@ describe("setData and setACL (client-protocol 4.7)", () => {
     expect(tree.acl(tree.lookup("/a"))).toEqual(acl);
   });
 
-  it("do not take a null path for the root", () => {
+  it("do not treat a null path as the root", () => {
     const tree = newTree();
     const path = null;
     expect(apply(tree, 1, { type: OpCode.setData, path, data: bytes("x"), version: 1 }).err).toBe(
@@ -355,7 +355,7 @@ describe("owners (client-protocol 4.4, 12 #47)", () => {
     expect(tree.ephemeralCount).toBe(0);
   });
 
-  it("does not apply a TTL that cannot be, as an Apache server may have logged it (client-protocol 15 #1)", () => {
+  it("does not apply an invalid TTL, which an Apache server may have logged (client-protocol 15 #1)", () => {
     const tree = newTree();
     for (const ttl of [-1, 0, 2 ** 40]) {
       expect(apply(tree, 1, ttlBody("/t", ttl))).toMatchObject({ err: ErrorCode.BADARGUMENTS });
@@ -363,14 +363,14 @@ describe("owners (client-protocol 4.4, 12 #47)", () => {
     expect(tree.nodeCount).toBe(4);
   });
 
-  it("takes TTL owners for sessions while extended types are off", () => {
+  it("treats TTL owners as sessions while extended types are off", () => {
     const tree = newTree({ hasExtendedTypes: false });
     apply(tree, 1, ttlBody("/t", 60_000));
     expect(tree.ownerKind(tree.lookup("/t"))).toBe("session");
     expect(statOf(tree, "/t").ephemeralOwner.key).toBe("ff0000000000ea60");
   });
 
-  it("takes every negative owner for a TTL of 3.5.3 when told so", () => {
+  it("treats every negative owner as a 3.5.3 TTL if configured to", () => {
     const tree = newTree({ emulate353TTLNodes: true });
     const owner = new Int64(-0x8000_0000, 5000);
     apply(tree, 1, createBody("/t", null, { ephemeral: true }), { session: owner });
@@ -415,7 +415,7 @@ describe("closeSession (storage-formats 3.6)", () => {
     ]);
   });
 
-  it("says nothing when the list is complete", () => {
+  it("reports nothing when the list is complete", () => {
     const tree = withEphemerals();
     apply(tree, 6, close(["/e3", "/e1", "/e2"]), { session: session(1) });
     expect(tree.reports).toEqual([]);
@@ -423,7 +423,7 @@ describe("closeSession (storage-formats 3.6)", () => {
 });
 
 describe("multi (client-protocol 3.3)", () => {
-  it("applies its parts in order with one zxid and time, each with its own Stat (edge case 29)", () => {
+  it("applies its operations in order with one zxid and time, each with its own Stat (edge case 29)", () => {
     const tree = newTree();
     const body = {
       type: OpCode.multi,
@@ -451,7 +451,7 @@ describe("multi (client-protocol 3.3)", () => {
     expect(statOf(tree, "/p")).toMatchObject({ pzxid: 9, cversion: 2, numChildren: 0 });
   });
 
-  it("with an error among its parts applies nothing", () => {
+  it("with an error among its operations applies nothing", () => {
     const tree = newTree();
     const before = tree.treeDigest();
     const body = {
@@ -475,7 +475,7 @@ describe("multi (client-protocol 3.3)", () => {
     expect(tree.lastProcessedZxid).toBe(9);
   });
 
-  it("goes on after a part that replay finds done", () => {
+  it("continues after an operation that replay finds already applied", () => {
     const tree = newTree();
     apply(tree, 9, createBody("/p", null, { parentCVersion: 1 }));
     const body = { type: OpCode.multi, txns: [createBody("/p"), createBody("/q")] } as const;
@@ -495,7 +495,7 @@ describe("txns that change nothing", () => {
     [{ type: OpCode.error, err: -110 } as const, -110],
     [{ type: OpCode.createSession, timeOut: 4000 } as const, 0],
     [{ type: OpCode.check, path: "/zookeeper", version: 0 } as const, 0],
-  ])("%j moves lastProcessedZxid only", (body, err) => {
+  ])("%j only advances lastProcessedZxid", (body, err) => {
     const tree = newTree();
     const before = tree.treeDigest();
     expect(apply(tree, 4, body)).toMatchObject({ type: body.type, err, stat: null, parts: null });
@@ -504,7 +504,7 @@ describe("txns that change nothing", () => {
   });
 });
 
-describe("what is written to the wire and to snapshots", () => {
+describe("serialization for replies and snapshots", () => {
   const tree = newTree();
   apply(tree, 0x1_0000_0001, createBody("/d", bytes("data"), { parentCVersion: 1 }), {
     time: 1_795_245_001_969,
@@ -545,7 +545,7 @@ describe("what is written to the wire and to snapshots", () => {
   });
 });
 
-/** Int64 remembers its key lazily: compare values only. */
+/** Int64 caches its key lazily, so compare values only. */
 function plain(stat: Stat | StatPersisted): object {
   return { ...stat, ephemeralOwner: stat.ephemeralOwner.key };
 }

@@ -44,7 +44,7 @@ const create = (id: Int64, zxid: number, timeOut = 4000) =>
 const close = (id: Int64, zxid: number) => logged(zxid, { type: OpCode.closeSession, paths2Delete: [] }, id);
 
 describe("sessions", () => {
-  it("come with createSession and go with closeSession, ephemerals with them", () => {
+  it("are added by createSession, and removed with their ephemerals by closeSession", () => {
     const database = newDatabase();
     database.applyTxn(create(session(1), 1, 4000), NO_CHANGE_SINK);
     database.applyTxn(create(session(2), 2, 5000), NO_CHANGE_SINK);
@@ -69,8 +69,8 @@ describe("applyTxn", () => {
   });
 });
 
-describe("a load", () => {
-  it("replaces what a new tree holds, also the root and the system znodes", () => {
+describe("loading a snapshot", () => {
+  it("replaces the contents of a new tree, including the root and the system znodes", () => {
     const database = newDatabase();
     database.session(session(1), 4000);
     database.acl(4, OPEN);
@@ -87,7 +87,7 @@ describe("a load", () => {
     expect(database.tree.approximateDataBytes).toBe(1 + 4 + 10 + 17 + 3);
   });
 
-  it("restores a missing config znode, with an ACL of its own", () => {
+  it("restores a missing config znode with its own ACL", () => {
     const database = newDatabase();
     database.acl(1, OPEN);
     database.node("", null, -1, ROOT);
@@ -99,7 +99,7 @@ describe("a load", () => {
     expect(database.tree.aversion(config)).toBe(-1);
   });
 
-  it("takes the later of two forms of one znode", () => {
+  it("uses the later of two records of one znode", () => {
     const database = newDatabase();
     database.acl(1, OPEN);
     database.acl(2, [{ perms: 1, id: { scheme: "ip", id: "::1" } }]);
@@ -120,19 +120,19 @@ describe("a load", () => {
     expect(tree.treeDigest()).toEqual(digestFromScratch(tree));
   });
 
-  it.each(["/a/b", "a", "/"])("refuses znode %j without its parent", (path) => {
+  it.each(["/a/b", "a", "/"])("rejects znode %j without its parent", (path) => {
     const database = newDatabase();
     database.node("", null, -1, ROOT);
     expect(() => database.node(path, null, -1, STAT)).toThrow(JuteError);
   });
 
-  it("refuses an extended type that it does not know", () => {
+  it("rejects an unknown extended type", () => {
     const database = newDatabase();
     const ephemeralOwner = Int64.fromHex("ff00010000000005");
     expect(() => database.node("/", null, -1, { ...STAT, ephemeralOwner })).toThrow(/extended type/);
   });
 
-  it("takes an ACL id that the map lacks, reports it, and lets replay bring it", () => {
+  it("accepts and reports an ACL id that the map lacks, and lets replay supply it", () => {
     const database = newDatabase();
     database.acl(1, OPEN);
     database.node("", null, -1, ROOT);
@@ -150,7 +150,7 @@ describe("a load", () => {
     apply(tree, 12, { type: OpCode.delete, path: "/a" });
   });
 
-  it("writes an unknown ACL id back as it was", () => {
+  it("writes an unknown ACL id back unchanged", () => {
     const database = newDatabase();
     database.node("", null, -1, ROOT);
     database.node("/a", null, 7, STAT);
@@ -160,7 +160,7 @@ describe("a load", () => {
     expect(again.tree.aclId(again.tree.lookup("/a"))).toBe(7);
   });
 
-  it("may hear the digest before or after the end of the znodes", () => {
+  it("accepts the digest before or after the end of the znodes", () => {
     for (const order of ["before", "after"]) {
       const database = newDatabase();
       const digest = { zxid: 9 as Zxid, version: 2, treeDigest: Int64.ZERO };
@@ -197,7 +197,7 @@ describe("TTL owners while extendedTypesEnabled is off (client-protocol 15 #13)"
 });
 
 describe("removeDeadEphemerals (storage-formats 3.6)", () => {
-  it("deletes at the last zxid what belongs to no session, and tells the sink", () => {
+  it("deletes ephemerals without a session at the last zxid, and notifies the sink", () => {
     const database = newDatabase();
     database.applyTxn(create(session(1), 1), NO_CHANGE_SINK);
     for (const [zxid, path, owner] of [
@@ -221,7 +221,7 @@ describe("removeDeadEphemerals (storage-formats 3.6)", () => {
 });
 
 describe("replay", () => {
-  it("decodes, applies, and keeps what it applied for learners", () => {
+  it("decodes and applies txns, and keeps them for learners", () => {
     const database = newDatabase({ commitLogCount: 2 });
     const txns = [create(session(1), 1), logged(2, createBody("/a")), logged(3, setDataBody("/a", null, 1))];
     const scratch = Buffer.alloc(1000);
@@ -237,7 +237,7 @@ describe("replay", () => {
     expect([...database.committed][1]!.bytes).toEqual(new Uint8Array(encodeTxn(txns[2]!)));
   });
 
-  it("reads fields as long as this server lets clients send", () => {
+  it("reads fields up to the length that this server accepts from clients", () => {
     const payload = encodeTxn(logged(1, createBody("/big", new Uint8Array(3 << 20))));
     expect(() => newDatabase().replay(payload)).toThrow(JuteError);
     const database = newDatabase({ fieldBytesMax: 4 << 20 });
@@ -245,7 +245,7 @@ describe("replay", () => {
     expect(database.tree.dataLength(database.tree.lookup("/big"))).toBe(3 << 20);
   });
 
-  it("throws JuteError for what is no record", () => {
+  it("throws JuteError for a malformed record", () => {
     expect(() => newDatabase().replay(new Uint8Array(5))).toThrow(JuteError);
     expect(() => newDatabase().replay(encodeTxnOfType99())).toThrow(/99/);
   });
@@ -258,7 +258,7 @@ function encodeTxnOfType99(): Uint8Array {
 }
 
 describe("CommittedLog", () => {
-  it("is a ring of the newest, with a copy of each", () => {
+  it("is a ring buffer with copies of the newest txns", () => {
     const log = new CommittedLog(3);
     expect([log.count, log.zxidMin, log.zxidMax]).toEqual([0, 0, 0]);
     const scratch = Buffer.alloc(1);
@@ -274,7 +274,7 @@ describe("CommittedLog", () => {
     ]);
   });
 
-  it("ignores what it has already", () => {
+  it("ignores txns that it already has", () => {
     const log = new CommittedLog(3);
     for (const zxid of [5, 5, 4, 6]) log.append(zxid as Zxid, new Uint8Array(1), (zxid - 1) as Zxid);
     expect([...log].map(({ zxid }) => zxid)).toEqual([5, 6]);
@@ -309,7 +309,7 @@ describe("snapshotSource (storage-formats 3.4)", () => {
     expect(loaded.tree.treeDigest()).toEqual(database.tree.treeDigest());
   });
 
-  it("is named for the last zxid when it was made, and tells the digest and zxid at its end", () => {
+  it("is named after the last zxid at its start, and reports the digest and zxid at its end", () => {
     const database = populated();
     const source = database.snapshotSource();
     apply(database.tree, 9, createBody("/later"));
@@ -323,7 +323,7 @@ describe("snapshotSource (storage-formats 3.4)", () => {
     expect(newDatabase({ hasDigest: false }).snapshotSource().digest()).toBeUndefined();
   });
 
-  it("holds sessions as they were, and znodes as they are, without those created since", () => {
+  it("has the sessions from its start and the current state of znodes, without those created since", () => {
     const database = populated();
     let zxid = 8;
     const { stream } = writeSnapshot(database, 1, () => {
@@ -353,7 +353,7 @@ describe("snapshotSource (storage-formats 3.4)", () => {
     expect(loaded.tree.childNames(loaded.tree.lookup("/"))).toEqual(["early", "fuzzy", "last"]);
   });
 
-  it("writes the header's words as the format says for an empty database", () => {
+  it("writes the header fields that the format specifies for an empty database", () => {
     const { stream } = writeSnapshot(newDatabase());
     expect(stream.subarray(0, 8).toString("hex")).toBe("0000000000000001");
     expect(stream.subarray(-5).toString("hex")).toBe("000000012f");

@@ -9,7 +9,7 @@ import {
   text,
 } from "../../../support/data/tree.ts";
 
-/** Deeper than anybody needs, and no deeper than any client can make it. */
+/** Deeper than any real path, but within what a client can create. */
 const DEPTH = 5_000;
 const DEEP = "/d".repeat(DEPTH);
 
@@ -20,7 +20,7 @@ function apply(tree: ReturnType<typeof newTree>, body: Parameters<typeof applyAt
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** How often `run` takes a piece of a string: each costs as much as the piece is long. */
+/** Counts the substrings that `run` creates. Each costs time proportional to its length. */
 function slicesOf(run: () => void): number {
   const slice = vi.spyOn(String.prototype, "slice");
   run();
@@ -29,7 +29,7 @@ function slicesOf(run: () => void): number {
   return count;
 }
 
-it("a quota anywhere does not make deep paths cost the square of their length", () => {
+it("a quota on any path does not make deep paths cost quadratic time", () => {
   const tree = newTree();
   apply(tree, createBody("/zookeeper/quota/q"));
   apply(tree, createBody("/zookeeper/quota/q/zookeeper_limits", bytes("count=9,bytes=-1")));
@@ -37,7 +37,7 @@ it("a quota anywhere does not make deep paths cost the square of their length", 
   expect(tree.quota.prefixOf(`/q${DEEP}`)).toBe("/q");
 });
 
-it("prefixes of the same length come and go one by one", () => {
+it("prefixes of the same length are added and removed independently", () => {
   const tree = newTree();
   for (const name of ["a", "b"]) {
     apply(tree, createBody(`/zookeeper/quota/${name}`));
@@ -53,7 +53,7 @@ it("prefixes of the same length come and go one by one", () => {
   expect(tree.quota.prefixOf("/b/x")).toBeUndefined();
 });
 
-it("a recursive watch anywhere does not either", () => {
+it("a recursive watch on any path does not make deep paths cost quadratic time", () => {
   const heard: string[] = [];
   const watches = new WatchManager((_, type, path) => heard.push(`${type} ${path.length}`));
   watches.addRecursive(1, "/other");

@@ -18,7 +18,7 @@ import { apply, bytes, createBody, newTree, setDataBody, TREE_OPTIONS } from "..
 const finish = (state: number) => ~state >>> 0;
 
 describe("CRC-32", () => {
-  it("is the one of zlib, for every length and alignment", () => {
+  it("matches zlib for every length and alignment", () => {
     const data = Uint8Array.from({ length: 300 }, (_, i) => (i * 73) ^ (i >> 2));
     for (let start = 0; start < 5; start++) {
       for (let end = start; end < 300; end += 7) {
@@ -29,7 +29,7 @@ describe("CRC-32", () => {
     }
   });
 
-  it("takes ints and longs big endian", () => {
+  it("encodes ints and longs as big-endian", () => {
     for (const value of [0, 1, -1, 0x1234_5678, -0x8000_0000]) {
       const buffer = Buffer.alloc(4);
       buffer.writeInt32BE(value);
@@ -42,7 +42,7 @@ describe("CRC-32", () => {
     }
   });
 
-  it("takes text as UTF-8", () => {
+  it("encodes text as UTF-8", () => {
     const text = "/app/é中\u07ff\u0800\uffee";
     expect(finish(crc32OfText(-1, text, 0, text.length))).toBe(crc32(Buffer.from(text)));
     expect(finish(crc32OfText(-1, text, 5, 7))).toBe(crc32(Buffer.from("é中")));
@@ -82,19 +82,19 @@ describe("nodeDigest (quorum-protocol 7)", () => {
     expect(nodeDigest("/a", new Uint8Array(0), stat)).toBe(nodeDigest("/a", null, stat));
   });
 
-  it("takes / for the empty path", () => {
+  it("uses / for the empty path", () => {
     expect(nodeDigest("/", null, stat)).toBe(crc32(layout()));
     expect(nodeDigest("", null, stat)).toBe(crc32(layout()));
   });
 
-  it("is 0 below /zookeeper, but not for it", () => {
+  it("is 0 below /zookeeper, but not for /zookeeper itself", () => {
     expect(nodeDigest("/zookeeper/config", bytes("x"), stat)).toBe(0);
     expect(nodeDigest("/zookeeper/quota/a/zookeeper_stats", bytes("x"), stat)).toBe(0);
     expect(nodeDigest("/zookeeper", bytes("x"), stat)).not.toBe(0);
     expect(nodeDigest("/zookeepers/x", bytes("x"), stat)).not.toBe(0);
   });
 
-  it("is what the tree keeps for each of its rows", () => {
+  it("equals the value that the tree stores for each row", () => {
     const tree = newTree();
     apply(tree, 1, createBody("/a", bytes("data")));
     apply(tree, 2, createBody("/a/é中", null));
@@ -151,7 +151,7 @@ describe("DigestTracker (quorum-protocol 7, storage-formats 3.4)", () => {
   const hundred = new Int64(0, 100);
   const wrong = new Int64(0, 101);
 
-  it("compares what comes with a txn, and goes on after a mismatch", () => {
+  it("compares the digest of a txn, and continues after a mismatch", () => {
     const { digests, mismatches } = tracker();
     expect(digests.compareTxn(zxid(1), { version: DIGEST_VERSION, treeDigest: hundred })).toBe(true);
     expect(digests.compareTxn(zxid(2), { version: DIGEST_VERSION, treeDigest: wrong })).toBe(false);
@@ -163,7 +163,7 @@ describe("DigestTracker (quorum-protocol 7, storage-formats 3.4)", () => {
     expect(digests.mismatches).toBe(2);
   });
 
-  it("does not compare what is absent or of another version, nor anything when it is off", () => {
+  it("skips a digest that is absent or of another version, and all digests when it is off", () => {
     const { digests, mismatches } = tracker();
     expect(digests.compareTxn(zxid(1), undefined)).toBe(true);
     expect(digests.compareTxn(zxid(1), { version: 3, treeDigest: wrong })).toBe(true);
@@ -192,7 +192,7 @@ describe("DigestTracker (quorum-protocol 7, storage-formats 3.4)", () => {
     expect(digests.log()).toEqual([{ zxid: 256, version: DIGEST_VERSION, treeDigest: hundred }]);
   });
 
-  it("compares a snapshot that is not fuzzy at once", () => {
+  it("compares a non-fuzzy snapshot immediately", () => {
     const { digests, mismatches } = tracker();
     digests.snapshotLoaded(zxid(256), { zxid: zxid(256), version: DIGEST_VERSION, treeDigest: hundred });
     expect(digests.fuzzyUntil).toBeUndefined();
@@ -213,7 +213,7 @@ describe("DigestTracker (quorum-protocol 7, storage-formats 3.4)", () => {
     expect(mismatches).toEqual([]);
   });
 
-  it("tells when the log leaps over the snapshot digest's zxid, and compares again from there on", () => {
+  it("reports when the log skips the snapshot digest's zxid, and resumes comparing from there", () => {
     const { digests, mismatches, reports } = tracker();
     digests.snapshotLoaded(zxid(100), { zxid: zxid(130), version: DIGEST_VERSION, treeDigest: wrong });
     digests.applied(zxid(131));

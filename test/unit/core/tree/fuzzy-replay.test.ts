@@ -24,7 +24,7 @@ import {
 const OWNER = session(7);
 const ephemeral = (path: string) => createBody(path, bytes("mine"), { ephemeral: true });
 
-/** What is there before the snapshot begins: enough znodes for many slices. */
+/** The txns before the snapshot starts: enough znodes for many slices. */
 const BEFORE: readonly TxnBody[] = [
   { type: OpCode.createSession, timeOut: 4000 },
   ...["/a", "/a/x", "/m", "/m/gone", "/z"].map((path) => createBody(path)),
@@ -32,7 +32,7 @@ const BEFORE: readonly TxnBody[] = [
   ephemeral("/a/e2"),
 ];
 
-/** What happens while it is written. */
+/** The txns that are applied while the snapshot is written. */
 const MEANWHILE: readonly TxnBody[] = [
   createBody("/a/again", bytes("first")),
   deleteBody("/a/again"),
@@ -61,7 +61,7 @@ class Written {
     this.log.push({ ...txn, digest: digestNow(this.database.tree) });
   }
 
-  /** As a leader writes it: with the version that the parent has afterwards, or a replay could not be repeated. */
+  /** As a leader writes it: with the parent's resulting version, which makes replay idempotent. */
   #numbered(body: TxnBody): TxnBody {
     if (body.type === OpCode.multi) return { ...body, txns: body.txns.map((part) => this.#numbered(part)) };
     if (body.type !== OpCode.create || body.path === null) return body;
@@ -77,7 +77,7 @@ interface Snapshot {
   readonly digest: ZxidDigest | undefined;
 }
 
-/** As a start reads it: snapshot, its digest, and the log behind it. */
+/** Recovers as at startup: from the snapshot, its digest, and the log after it. */
 function replayed(log: readonly LoggedTxn[], snapshot?: Snapshot) {
   const database = newDatabase();
   const from = snapshot?.zxid ?? ZXID_ZERO;
@@ -101,7 +101,7 @@ function stateOf(database: Database) {
   };
 }
 
-/** The snapshot's stream; `between` is called behind each slice. */
+/** Returns the snapshot's stream. `between` is called after each slice. */
 function walk(database: Database, between: (slice: number) => void): Snapshot & { readonly slices: number } {
   const source = database.snapshotSource();
   const out = new JuteWriter();
@@ -120,7 +120,7 @@ describe("F45: create, delete and create again, closeSession and a multi while a
   expect(slices).toBeGreaterThan(8);
   const ways = Array.from({ length: slices }, (_, at) => at + 1);
 
-  it.each(ways)("F45: all of it behind slice %i", (at) => {
+  it.each(ways)("F45: all of them after slice %i", (at) => {
     const written = begun();
     const snapshot = walk(written.database, (slice) => {
       if (slice === at) for (const body of MEANWHILE) written.apply(body);
@@ -132,7 +132,7 @@ describe("F45: create, delete and create again, closeSession and a multi while a
     expect([fromStart.sessions, fromStart.ephemerals]).toEqual([[], 0]);
   });
 
-  it.each(ways)("F45: one of them behind each slice from %i on", (from) => {
+  it.each(ways)("F45: one of them after each slice from %i on", (from) => {
     const written = begun();
     const left = [...MEANWHILE];
     const snapshot = walk(written.database, (slice) => {

@@ -54,7 +54,7 @@ describe("a large list of children", () => {
     }
   });
 
-  it("is encoded again only near a change", () => {
+  it("is re-encoded only near a change", () => {
     const { create, remove, listed, visitsOf } = start(20_000);
     expect(visitsOf(listed)).toBe(20_000);
     expect(visitsOf(listed)).toBe(0);
@@ -65,7 +65,7 @@ describe("a large list of children", () => {
 });
 
 describe("the count of a large subtree", () => {
-  it("takes one walk, and then follows changes at any depth", () => {
+  it("needs one walk, and then tracks changes at any depth", () => {
     const { tree, create, remove, visitsOf } = start(2000);
     const count = () => tree.countDescendants(tree.lookup("/top"));
     expect(visitsOf(count)).toBe(2001);
@@ -74,7 +74,7 @@ describe("the count of a large subtree", () => {
     expect([visitsOf(count), count()]).toEqual([0, 2002]);
   });
 
-  it("does not pass to the znode that reuses its row", () => {
+  it("is not inherited by the znode that reuses its row", () => {
     const { tree, names, create, remove } = start(2000);
     const row = tree.lookup("/top/list");
     tree.countDescendants(row);

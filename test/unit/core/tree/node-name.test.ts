@@ -24,8 +24,8 @@ function encode(name: string): Uint8Array {
   return bytes;
 }
 
-describe("names in bytes", () => {
-  it.each(NAMES.slice(1))("%j are UTF-8 and come back", (name) => {
+describe("encoded names", () => {
+  it.each(NAMES.slice(1))("%j are UTF-8 and survive a round trip", (name) => {
     const bytes = encode(name);
     expect(Buffer.from(bytes).toString("utf8")).toBe(name);
     expect(decodeName(bytes, 0, bytes.length)).toBe(name);
@@ -43,7 +43,7 @@ describe("names in bytes", () => {
     }
   });
 
-  it("are taken from the middle of texts and of memory", () => {
+  it("can be read from the middle of a string or a buffer", () => {
     const memory = new Uint8Array(20);
     const end = writeName(memory, 5, "/ab/é中/c", 4, 6);
     expect(end).toBe(10);

@@ -3,7 +3,7 @@ import { InvariantViolation } from "../../../../src/base/invariant.ts";
 import { DoubleField, IntField, NodeRows } from "../../../../src/core/tree/node-rows.ts";
 
 describe("NodeRows", () => {
-  it("gives rows whose fields are empty, also when they were used before", () => {
+  it("allocates rows with empty fields, even reused ones", () => {
     const rows = new NodeRows();
     const row = rows.allocate();
     for (const field of Object.values(IntField)) rows.setInt(row, field, 7);
@@ -23,7 +23,7 @@ describe("NodeRows", () => {
     for (const [name, field] of Object.entries(DoubleField)) expect(rows.double(row, field), name).toBe(0);
   });
 
-  it("keeps rows apart, over the edges of chunks", () => {
+  it("keeps rows separate across chunk boundaries", () => {
     const rows = new NodeRows();
     const all = Array.from({ length: 10_000 }, () => rows.allocate());
     for (const row of all) {
@@ -39,7 +39,7 @@ describe("NodeRows", () => {
     expect(rows.count).toBe(10_000);
   });
 
-  it("keeps all other fields when one gets a value at or beyond the edge of its packed form", () => {
+  it("keeps all other fields when one gets a value at or beyond the limit of its packed form", () => {
     const rows = new NodeRows();
     const fields = Object.values(IntField);
     for (const field of fields) {
@@ -74,7 +74,7 @@ describe("NodeRows", () => {
     expect(rows.bytes).toBe(44 + 64);
   });
 
-  it("notices a row freed twice", () => {
+  it("detects a row that is freed twice", () => {
     const rows = new NodeRows();
     const row = rows.allocate();
     expect(rows.isInUse(row)).toBe(true);

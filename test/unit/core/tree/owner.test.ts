@@ -28,7 +28,7 @@ describe("kinds of owners (client-protocol 4.4)", () => {
     expect(kind(rules(true, true), hex)).toBe(emulated);
   });
 
-  it("refuses to load an extended type that it does not know, and says how to go on", () => {
+  it("rejects an unknown extended type on load, with advice", () => {
     const { hi, lo } = Int64.fromHex("ff00010000000001");
     expect(() => rules(true).rejectUnknownType(hi, lo, "/x")).toThrow(JuteError);
     expect(() => rules(true).rejectUnknownType(hi, lo, "/x")).toThrow(
@@ -41,16 +41,19 @@ describe("kinds of owners (client-protocol 4.4)", () => {
 });
 
 describe("TTL owners", () => {
-  it.each([1, 5, 60_000, 0xffff_ffff, 0x1_0000_0000, 0xff_ffff_ffff])("%i ms go there and back", (ttlMs) => {
-    const { hi, lo } = ttlOwner(ttlMs);
-    expect(hi >>> 24).toBe(0xff);
-    expect(ttlMsOf(hi, lo)).toBe(ttlMs);
-    expect(looksLikeTtl(hi, lo)).toBe(true);
-    expect(rules(false).isStrandedTtl(hi, lo)).toBe(true);
-    expect(rules(true).isStrandedTtl(hi, lo)).toBe(false);
-  });
+  it.each([1, 5, 60_000, 0xffff_ffff, 0x1_0000_0000, 0xff_ffff_ffff])(
+    "%i ms survive a round trip",
+    (ttlMs) => {
+      const { hi, lo } = ttlOwner(ttlMs);
+      expect(hi >>> 24).toBe(0xff);
+      expect(ttlMsOf(hi, lo)).toBe(ttlMs);
+      expect(looksLikeTtl(hi, lo)).toBe(true);
+      expect(rules(false).isStrandedTtl(hi, lo)).toBe(true);
+      expect(rules(true).isStrandedTtl(hi, lo)).toBe(false);
+    },
+  );
 
-  it("are not mistaken for ids of sessions", () => {
+  it("are not mistaken for session ids", () => {
     const { hi, lo } = Int64.fromHex("ff00123400000001");
     expect(looksLikeTtl(hi, lo)).toBe(false);
     expect(looksLikeTtl(-0x100_0000, 0)).toBe(false);

@@ -52,7 +52,7 @@ describe("validatePath (client-protocol 4.2)", () => {
     ["/\ufff0", "invalid character U+FFF0 at offset 1"],
     ["/\uffff", "invalid character U+FFFF at offset 1"],
     ["/😀", "invalid character U+D83D at offset 1"],
-  ])("refuses %j: %s", (path, reason) => expect(validatePath(path)).toBe(reason));
+  ])("rejects %j: %s", (path, reason) => expect(validatePath(path)).toBe(reason));
 });
 
 describe("parts of a path", () => {
@@ -78,12 +78,12 @@ describe("special paths", () => {
   it.each(["", "/zookeeper/", "/zookeeper/quota/a", "/zookeepers"])("%j is an ordinary path", (path) =>
     expect(isSystemPath(path)).toBe(false),
   );
-  it("leaves out of the digest what is below /zookeeper, not /zookeeper itself", () => {
+  it("the digest excludes paths below /zookeeper, but not /zookeeper itself", () => {
     expect(isBelowZookeeper("/zookeeper/config")).toBe(true);
     expect(isBelowZookeeper("/zookeeper")).toBe(false);
     expect(isBelowZookeeper("/zookeepers/a")).toBe(false);
   });
-  it("has the check that create makes first", () => {
+  it("the first check of create requires a slash and no NUL", () => {
     expect(hasSlashAndNoNul("/a/")).toBe(true);
     expect(hasSlashAndNoNul("abc")).toBe(false);
     expect(hasSlashAndNoNul("/a\0")).toBe(false);

@@ -33,7 +33,7 @@ describe("PayloadArena", () => {
     bytes.length === length && bytes.every((byte) => byte === (value & 0xff));
   const filled = (length: number, value: number) => new Uint8Array(length).fill(value);
 
-  it("gives back what was stored, small and large", () => {
+  it("returns the stored payloads, small and large", () => {
     const arena = new PayloadArena();
     const lengths = [1, 7, 8, 9, 100, 128, 129, 1000, 8192, 8193, 1 << 20];
     const refs = lengths.map((length, i) => arena.store(filled(length, i + 1)));
@@ -41,7 +41,7 @@ describe("PayloadArena", () => {
       expect(isFilled(arena.view(refs[i]!, length), length, i + 1)).toBe(true);
   });
 
-  it("begins each size with a small slab", () => {
+  it("starts each size class with a small slab", () => {
     const arena = new PayloadArena();
     const refs = [100, 8192].map((length) => arena.store(filled(length, 1)));
     expect(arena.bytesReserved).toBe(2 * 8192);
@@ -50,7 +50,7 @@ describe("PayloadArena", () => {
     expect(isFilled(arena.view(refs[1]!, 8192), 8192, 1)).toBe(true);
   });
 
-  it("uses freed slots again before it asks for memory", () => {
+  it("reuses freed slots before it allocates memory", () => {
     const arena = new PayloadArena();
     for (const ref of Array.from({ length: 1000 }, () => arena.store(filled(100, 1)))) arena.free(ref);
     expect(arena.bytesReserved).toBe(256 * 1024);
@@ -59,7 +59,7 @@ describe("PayloadArena", () => {
     expect(new Set(again).size).toBe(2600);
   });
 
-  it("returns slabs that become empty, but keeps one for what comes and goes", () => {
+  it("releases empty slabs, but keeps one spare", () => {
     const arena = new PayloadArena();
     const refs = Array.from({ length: 10_000 }, () => arena.store(filled(1000, 1)));
     expect(arena.bytesReserved).toBeGreaterThan(10_000 * 1000);
@@ -67,7 +67,7 @@ describe("PayloadArena", () => {
     expect(arena.bytesReserved).toBe(256 * 1024);
   });
 
-  it("gives the number of a returned slab to another size", () => {
+  it("reuses the number of a released slab for another size class", () => {
     const arena = new PayloadArena();
     const refs = Array.from({ length: 600 }, () => arena.store(filled(1000, 1)));
     for (const ref of refs) arena.free(ref);
@@ -75,7 +75,7 @@ describe("PayloadArena", () => {
     for (const [i, ref] of others.entries()) expect(isFilled(arena.view(ref, 2000), 2000, i)).toBe(true);
   });
 
-  it("returns large payloads at once", () => {
+  it("releases large payloads immediately", () => {
     const arena = new PayloadArena();
     const ref = arena.store(filled(100_000, 1));
     expect(arena.bytesReserved).toBe(100_000);
@@ -84,7 +84,7 @@ describe("PayloadArena", () => {
     expect(arena.store(filled(20_000, 1))).toBe(ref);
   });
 
-  it("knows what may be overwritten in place", () => {
+  it("reports which payloads can be overwritten in place", () => {
     const arena = new PayloadArena();
     expect(arena.fits(97, 100)).toBe(true);
     expect(arena.fits(97, 101)).toBe(false);
@@ -93,7 +93,7 @@ describe("PayloadArena", () => {
     expect(arena.fits(8192, 9000)).toBe(false);
   });
 
-  it("notices a large payload freed twice", () => {
+  it("detects a large payload that is freed twice", () => {
     const arena = new PayloadArena();
     const ref = arena.store(filled(10_000, 1));
     arena.free(ref);

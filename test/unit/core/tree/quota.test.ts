@@ -26,12 +26,12 @@ describe("quota text (client-protocol 9)", () => {
     ["count=1,;,bytes=2", { ...NO_QUOTA, count: 1, bytes: 2 }],
     ["count=1;other=9;toString=3", { ...NO_QUOTA, count: 1 }],
     ["", NO_QUOTA],
-  ])("reads %j", (limits, expected) => expect(parseQuota(bytes(limits))).toEqual(expected));
+  ])("parses %j", (limits, expected) => expect(parseQuota(bytes(limits))).toEqual(expected));
 
-  it("takes null data for no limit", () => expect(parseQuota(null)).toEqual(NO_QUOTA));
+  it("treats null data as no limit", () => expect(parseQuota(null)).toEqual(NO_QUOTA));
 
   it.each(["garbage", "count", "count=x", "count=1.5", "count=1,bytes=2k", "\0\0"])(
-    "does not read %j",
+    "does not parse %j",
     (limits) => expect(parseQuota(bytes(limits))).toBeUndefined(),
   );
 
@@ -55,11 +55,11 @@ function withQuota(limits: string, options: { stats?: boolean } = {}) {
 }
 
 describe("accounting", () => {
-  it("begins with the real totals, the znode itself included", () => {
+  it("starts with the actual totals, including the znode itself", () => {
     expect(withQuota("count=10,bytes=100").stats()).toBe("count=2,bytes=8");
   });
 
-  it("follows create, setData and delete below the znode and on it", () => {
+  it("tracks create, setData and delete on the znode and below it", () => {
     const { next, stats } = withQuota("count=10,bytes=100");
     next(createBody("/a/c", bytes("xy")));
     expect(stats()).toBe("count=3,bytes=10");
@@ -74,13 +74,13 @@ describe("accounting", () => {
     expect(stats()).toBe("count=0,bytes=0");
   });
 
-  it("leaves alone what only begins with the same characters", () => {
+  it("ignores paths that only share a string prefix", () => {
     const { next, stats } = withQuota("count=10,bytes=100");
     next(createBody("/ab", bytes("xyz")));
     expect(stats()).toBe("count=2,bytes=8");
   });
 
-  it("moves no version, mzxid or mtime, fires nothing and is not in the digest (edge case 64)", () => {
+  it("changes no version, mzxid or mtime, fires no watch and is not in the digest (edge case 64)", () => {
     const { tree, stats } = withQuota("count=10,bytes=100");
     const path = `${QUOTA}/a/zookeeper_stats`;
     const { dataLength: _before, ...before } = tree.stat(tree.lookup(path));
@@ -114,7 +114,7 @@ describe("accounting", () => {
     expect(stats("/a")).toBe("count=3,bytes=9");
   });
 
-  it("ends with the limit znode, and goes on when it comes back", () => {
+  it("stops when the limit znode is deleted, and resumes when it is recreated", () => {
     const { tree, next, stats } = withQuota("count=10");
     next(deleteBody(`${QUOTA}/a/zookeeper_limits`));
     expect([...tree.quota.prefixes]).toEqual([]);
@@ -125,7 +125,7 @@ describe("accounting", () => {
     expect(stats()).toBe("count=3,bytes=8");
   });
 
-  it("goes on from what a client wrote into the stats, and counts anew where that is not readable", () => {
+  it("continues from stats that a client wrote, and recounts if they are malformed", () => {
     const { next, stats } = withQuota("count=10");
     next(setDataBody(`${QUOTA}/a/zookeeper_stats`, bytes("count=100,bytes=100"), 1));
     next(createBody("/a/c", bytes("1")));
@@ -187,13 +187,13 @@ describe("limits", () => {
     expect(tree.quota.wouldExceed("/a/b", 0, -1)).toBe(false);
   });
 
-  it("refuse a shrinking setData while the total stays above", () => {
+  it("reject a shrinking setData while the total stays above the limit", () => {
     const { tree } = withQuota("count=-1,bytes=-1=;byteHardLimit=5");
     expect(tree.quota.wouldExceed("/a/b", 0, -1)).toBe(true);
     expect(tree.quota.wouldExceed("/a/b", 0, -3)).toBe(false);
   });
 
-  it("that are soft refuse nothing and are reported; a hard one hides the soft one", () => {
+  it("that are soft reject nothing and are reported, and a hard one hides the soft one", () => {
     const soft = withQuota("count=2,bytes=8");
     expect(soft.tree.quota.wouldExceed("/a/c", 1, 1)).toBe(false);
     const common = { kind: "quotaExceeded", prefix: "/a" };
@@ -210,7 +210,7 @@ describe("limits", () => {
     expect(withQuota("count=-1,bytes=-1=;countHardLimit=0").tree.quota.wouldExceed("/a/c", 1, 0)).toBe(true);
   });
 
-  it("that are garbage limit nothing and are reported (client-protocol 15 #9)", () => {
+  it("that are malformed limit nothing and are reported (client-protocol 15 #9)", () => {
     const { tree } = withQuota("no limits here");
     expect(tree.quota.wouldExceed("/a/c", 1, 1)).toBe(false);
     expect(tree.reports).toEqual([{ kind: "quotaLimitUnreadable", path: `${QUOTA}/a/zookeeper_limits` }]);
@@ -218,7 +218,7 @@ describe("limits", () => {
 });
 
 describe("after a load (storage-formats 3.6)", () => {
-  it("totals are computed anew for every limit znode in the tree", () => {
+  it("totals are recomputed for every limit znode in the tree", () => {
     const database = newDatabase();
     const { tree } = database;
     apply(tree, 1, createBody("/a", bytes("12345")));

@@ -31,7 +31,7 @@ function snapshotOf(znodes: readonly Znode[]): Buffer {
   return out.take();
 }
 
-/** Loads a snapshot, and returns all that can be seen of the result and how many znodes the decoder handled. */
+/** Loads a snapshot, and returns the observable result and the number of znodes that the decoder handled. */
 function load(bytes: Buffer, isFast: boolean, chunkBytes = bytes.length) {
   const reports: unknown[] = [];
   const database = new Database({
@@ -71,7 +71,7 @@ function load(bytes: Buffer, isFast: boolean, chunkBytes = bytes.length) {
 }
 
 describe("loading siblings from the bytes of a snapshot", () => {
-  it("takes all but the first of a run, and the tree writes the same bytes again", () => {
+  it("handles all but the first of a run, and the tree writes the same bytes again", () => {
     const lengths = [1, -1, 0, 7, 8, 9, 383, 384, 4094, 4095, 8192, 8193, 40_000, 100];
     const children = lengths.map((length, i): Znode => [`/a/${"n".repeat(1 + i * i * 30)}`, length]);
     const bytes = snapshotOf([[""], ["/a"], ...children]);

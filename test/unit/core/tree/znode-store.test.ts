@@ -35,7 +35,7 @@ describe("ZnodeStore", () => {
     }
   });
 
-  it("finds every child of a directory of 100,000, after half of them went and others came", () => {
+  it("finds every child of a directory of 100,000, after half were removed and others added", () => {
     const store = new ZnodeStore();
     addTo(store, "/d");
     for (let i = 0; i < 100_000; i++) addTo(store, `/d/${i}`);
@@ -49,7 +49,7 @@ describe("ZnodeStore", () => {
     expect(store.rows.count).toBe(2 + 50_000 + 30_000);
   });
 
-  it("tells names of one, two and three bytes apart", () => {
+  it("distinguishes names of one, two and three bytes", () => {
     const store = new ZnodeStore();
     const names = ["a", "é", "中", "aé", "éa", "中a", "Ã©", "ä¸­", "\u07ff", "\u0800", "\u007f", "\u0080"];
     for (const name of names) addTo(store, `/${name}`);
@@ -57,7 +57,7 @@ describe("ZnodeStore", () => {
     expect(new Set(names.map((name) => store.lookup(`/${name}`))).size).toBe(names.length);
   });
 
-  it("tells equal names in different directories apart", () => {
+  it("distinguishes equal names in different directories", () => {
     const store = new ZnodeStore();
     for (const path of ["/a", "/a/a", "/a/a/a", "/b", "/b/a"]) addTo(store, path);
     for (const path of ["/a", "/a/a", "/a/a/a", "/b", "/b/a"])
@@ -65,7 +65,7 @@ describe("ZnodeStore", () => {
     expect(store.lookup("/b/b")).toBe(NO_NODE);
   });
 
-  it("walks depth first, in the whole tree or in a part", () => {
+  it("walks the whole tree or a subtree depth first", () => {
     const store = new ZnodeStore();
     for (const path of ["/a", "/a/1", "/a/2", "/a/2/x", "/b", "/b/3"]) addTo(store, path);
     const walk = (top: string) => {
@@ -82,7 +82,7 @@ describe("ZnodeStore", () => {
     expect(store.nextAfterSubtree(store.lookup("/b"), store.root)).toBe(NO_NODE);
   });
 
-  it("refuses to remove what has children", () => {
+  it("rejects the removal of a znode with children", () => {
     const store = new ZnodeStore();
     addTo(store, "/a");
     addTo(store, "/a/b");
@@ -102,7 +102,7 @@ describe("ZnodeStore", () => {
 });
 
 describe("the parent of the last lookup", () => {
-  it("is not taken for a longer name, nor for the znode that reuses its row", () => {
+  it("is not reused for a longer name, or for the znode that reuses its row", () => {
     const store = new ZnodeStore();
     const a = store.addChild(store.root, "/a", 1, 2);
     const longer = store.addChild(store.root, "/abx", 1, 4);

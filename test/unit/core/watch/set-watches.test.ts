@@ -28,7 +28,7 @@ describe("setWatches (client-protocol 5.8)", () => {
   }
   const has = (path: string, type: WatcherType) => watches.contains(7, path, type);
 
-  it("tells at once of data that changed or went, and sets the rest again (edge case 40)", () => {
+  it("fires immediately for changed or deleted data, and sets the other watches again (edge case 40)", () => {
     apply(tree, 3, setDataBody("/a", null, 1));
     expect(reconnect(2, { data: ["/a", "/gone", "/a/b"] })).toEqual([
       "NodeDataChanged /a",
@@ -39,24 +39,24 @@ describe("setWatches (client-protocol 5.8)", () => {
     expect(has("/a/b", WatcherType.data)).toBe(true);
   });
 
-  it("takes mzxid = relativeZxid for seen", () => {
+  it("treats mzxid = relativeZxid as already seen", () => {
     expect(reconnect(2, { data: ["/a/b"] })).toEqual([]);
     expect(reconnect(1, { data: ["/a/b"] })).toEqual(["NodeDataChanged /a/b"]);
   });
 
-  it("says NodeDataChanged for what was deleted and created again (edge case 41)", () => {
+  it("sends NodeDataChanged for a znode that was deleted and recreated (edge case 41)", () => {
     apply(tree, 3, deleteBody("/a/b"));
     apply(tree, 4, createBody("/a/b"));
     expect(reconnect(2, { data: ["/a/b"] })).toEqual(["NodeDataChanged /a/b"]);
   });
 
-  it("tells at once of what exists now, and watches what does not", () => {
+  it("fires immediately for a znode that now exists, and watches one that does not", () => {
     expect(reconnect(99, { exist: ["/a", "/none"] })).toEqual(["NodeCreated /a"]);
     expect(has("/none", WatcherType.data)).toBe(true);
     expect(has("/a", WatcherType.any)).toBe(false);
   });
 
-  it("tells of children by pzxid: not of their data, but of their deletion (edge case 41)", () => {
+  it("fires child watches by pzxid: for a child's deletion, but not for its data (edge case 41)", () => {
     apply(tree, 3, setDataBody("/a/b", null, 1));
     expect(reconnect(2, { child: ["/a", "/gone"] })).toEqual(["NodeDeleted /gone"]);
     expect(has("/a", WatcherType.children)).toBe(true);
@@ -64,7 +64,7 @@ describe("setWatches (client-protocol 5.8)", () => {
     expect(reconnect(2, { child: ["/a"] })).toEqual(["NodeChildrenChanged /a"]);
   });
 
-  it("tells in the order data, exist, child, each as listed", () => {
+  it("fires in the order data, exist, child, each in list order", () => {
     const reported = reconnect(0, { child: ["/x", "/a"], exist: ["/a/b", "/a"], data: ["/y", "/a"] });
     expect(reported).toEqual([
       "NodeDeleted /y",

@@ -95,14 +95,14 @@ describe("WatchManager", () => {
       expect(heard()).toEqual(["2 NodeChildrenChanged /"]);
     });
 
-    it("say NodeDeleted when their own znode goes", () => {
+    it("send NodeDeleted when their own znode is deleted", () => {
       change(createBody("/a"));
       watches.addChildWatch(1, "/a");
       change(deleteBody("/a"));
       expect(heard()).toEqual(["1 NodeDeleted /a"]);
     });
 
-    it("are used up without a second NodeDeleted where a data watch told it (edge case 36)", () => {
+    it("are consumed without a second NodeDeleted if a data watch has sent one (edge case 36)", () => {
       change(createBody("/a"));
       watches.addDataWatch(1, "/a");
       watches.addChildWatch(1, "/a");
@@ -122,7 +122,7 @@ describe("WatchManager", () => {
   });
 
   describe("the order of events of one txn (client-protocol 5.2)", () => {
-    it("is data table, child table of the znode, child table of the parent", () => {
+    it("is the data table, the znode's child table, then the parent's child table", () => {
       change(createBody("/a"));
       watches.addChildWatch(1, "/a");
       watches.addDataWatch(2, "/a");
@@ -131,7 +131,7 @@ describe("WatchManager", () => {
       expect(heard()).toEqual(["2 NodeDeleted /a", "1 NodeDeleted /a", "3 NodeChildrenChanged /"]);
     });
 
-    it("follows the parts of a multi (edge case 28)", () => {
+    it("follows the operations of a multi (edge case 28)", () => {
       watches.addPersistent(1, "/");
       watches.addChildWatch(2, "/");
       const txns = [createBody("/p"), createBody("/p/c"), deleteBody("/p/c"), deleteBody("/p")];
@@ -161,7 +161,7 @@ describe("WatchManager", () => {
   });
 
   describe("persistent watches", () => {
-    it("stay, through deletion and creation, and hear of children of their path", () => {
+    it("survive deletion and creation, and fire for children of their path", () => {
       watches.addPersistent(1, "/a");
       change(createBody("/a"));
       change(setDataBody("/a", null, 1));
@@ -180,7 +180,7 @@ describe("WatchManager", () => {
       ]);
     });
 
-    it("stand beside a one-shot watch on the same path: one event, then the next (edge case 38)", () => {
+    it("coexist with a one-shot watch on the same path: one event per change (edge case 38)", () => {
       change(createBody("/a"));
       watches.addPersistent(1, "/a");
       watches.addDataWatch(1, "/a");
@@ -192,7 +192,7 @@ describe("WatchManager", () => {
   });
 
   describe("recursive watches", () => {
-    it("hear of every descendant, with its path, and never of children (edge case 37)", () => {
+    it("fire for every descendant with its path, and never send child events (edge case 37)", () => {
       watches.addRecursive(1, "/");
       watches.addRecursive(2, "/a/b");
       change(createBody("/a"));
@@ -215,13 +215,13 @@ describe("WatchManager", () => {
       ]);
     });
 
-    it("on / hear of / itself", () => {
+    it("on / fire for / itself", () => {
       watches.addRecursive(1, "/");
       change(setDataBody("/", null, 1));
       expect(heard()).toEqual(["1 NodeDataChanged /"]);
     });
 
-    it("give one event however many of a connection match", () => {
+    it("send one event however many of a connection's watches match", () => {
       watches.addRecursive(1, "/");
       watches.addRecursive(1, "/a");
       watches.addPersistent(1, "/a/b");
@@ -231,7 +231,7 @@ describe("WatchManager", () => {
       expect(heard()).toEqual(["1 NodeCreated /a", "1 NodeCreated /a/b"]);
     });
 
-    it("leave a child watch of the same connection alone", () => {
+    it("do not affect a child watch of the same connection", () => {
       change(createBody("/a"));
       watches.addRecursive(1, "/");
       watches.addChildWatch(1, "/a");
@@ -239,7 +239,7 @@ describe("WatchManager", () => {
       expect(heard()).toEqual(["1 NodeCreated /a/b", "1 NodeChildrenChanged /a"]);
     });
 
-    it("no longer matter once they are gone", () => {
+    it("have no effect after their removal", () => {
       watches.addRecursive(1, "/");
       watches.remove(1, "/", WatcherType.persistentRecursive);
       change(createBody("/a"));
@@ -293,13 +293,13 @@ describe("WatchManager", () => {
       expect(heard()).toEqual(["1 NodeCreated /a"]);
     });
 
-    it("knows which type numbers there are", () => {
+    it("recognises the valid type numbers", () => {
       expect([0, 1, 2, 3, 4, 5, 6, 1.5].filter(isWatcherType)).toEqual([1, 2, 3, 4, 5]);
     });
   });
 
   describe("a closed connection", () => {
-    it("leaves nothing behind, and the others alone", () => {
+    it("leaves no watches behind, and does not affect other connections", () => {
       for (let i = 0; i < 100; i++) {
         watches.addDataWatch(1, `/n${i}`);
         watches.addPersistent(2, `/n${i % 2}`);
@@ -319,7 +319,7 @@ describe("WatchManager", () => {
   });
 
   describe("what four-letter words show (operations.md): the data table", () => {
-    it("goes on listing a connection whose watches have fired, as Apache does, until it removes its last one or closes", () => {
+    it("still lists a connection whose watches have fired, as Apache does, until it removes its last one or closes", () => {
       for (const connection of [1, 2, 3]) watches.addDataWatch(connection, "/a");
       change(createBody("/a"));
       expect(watches.summary()).toEqual({ connections: 3, paths: 0, watches: 0 });
@@ -330,7 +330,7 @@ describe("WatchManager", () => {
       expect([...watches.byConnection()]).toEqual([[1, []]]);
     });
 
-    it("sums up, by connection and by path", () => {
+    it("is summarized by connection and by path", () => {
       watches.addDataWatch(1, "/a");
       watches.addDataWatch(1, "/b");
       watches.addPersistent(2, "/a");
@@ -353,7 +353,7 @@ describe("WatchManager", () => {
   });
 
   describe("the ACL of an event (client-protocol 5.6)", () => {
-    it("is the znode's own, as created, as it is, or as it was; for children the parent's", () => {
+    it("is the znode's initial, current or last ACL, and the parent's for child events", () => {
       const seen: string[] = [];
       const reported = new WatchManager((_connection, type, path, aclId) => {
         const ids = tree.aclById(aclId).map(({ id }) => id.id);
@@ -380,7 +380,7 @@ describe("WatchManager", () => {
   });
 
   describe("many watchers", () => {
-    it("of one path all hear of it, once, and are gone", () => {
+    it("of one path are all notified once, and then removed", () => {
       for (let connection = 1; connection <= 1000; connection++) watches.addDataWatch(connection, "/hot");
       change(createBody("/hot"));
       expect(new Set(heard()).size).toBe(1000);
@@ -388,7 +388,7 @@ describe("WatchManager", () => {
       expect([...watches.byPath()]).toEqual([]);
     });
 
-    it("of ids beyond 2^31 are told apart", () => {
+    it("with ids above 2^31 are distinguished", () => {
       const big = 2 ** 40;
       for (let i = 0; i < 3; i++) watches.addDataWatch(big + i, `/only${i}`);
       watches.addChildWatch(big, "/both");
@@ -406,7 +406,7 @@ describe("WatchManager", () => {
     });
   });
 
-  it("lets deliver change the watches", () => {
+  it("the deliver callback may change the watches", () => {
     const manager: WatchManager = new WatchManager((connection, _type, path) => {
       events.push(`${connection} ${path}`);
       manager.removeConnection(connection);

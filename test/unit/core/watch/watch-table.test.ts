@@ -17,7 +17,7 @@ describe("WatchTable", () => {
     }
   });
 
-  it("knows of which lengths the recursively watched paths are", () => {
+  it("tracks the lengths of the recursively watched paths", () => {
     const table = new WatchTable();
     const lengths = () => [1, 2, 4].filter((length) => table.hasRecursiveOfLength(length));
     table.setModes(1, "/a", recursive);
@@ -34,7 +34,7 @@ describe("WatchTable", () => {
     expect(table.hasRecursive).toBe(false);
   });
 
-  it("keeps very long paths, alike up to their ends, in time that does not grow with their number", () => {
+  it("handles very long paths that differ only at the end, in time that does not grow with their number", () => {
     const table = new WatchTable();
     const path = (i: number) => `/${"x".repeat(20_000)}\ud800${String(i).padStart(4, "0")}`;
     const count = 3_000;
@@ -72,7 +72,7 @@ describe("WatchTable", () => {
     expect([table.dataCount, table.childCount, table.hasRecursive]).toEqual([1, 0, false]);
   });
 
-  it("leaves no empty entries behind, however the last watch goes", () => {
+  it("leaves no empty entries, however the last watch is removed", () => {
     for (const watchers of [1, 3]) {
       for (const way of ["set", "clear", "connection"]) {
         const table = new WatchTable();
@@ -104,7 +104,7 @@ describe("WatchTable", () => {
     expect([...found]).toEqual([2, 1]);
   });
 
-  it("clears one mode of everybody and leaves the others", () => {
+  it("clears one mode for all watchers and leaves the others", () => {
     const table = new WatchTable();
     table.setModes(1, "/a", dataOnce | dataPersistent);
     table.clearMode("/a", dataOnce);

@@ -10,7 +10,7 @@ import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/peers/ensemble-
 import { APACHE, int } from "../../../support/peers/foreign-messages.ts";
 import { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 
-/** Server 1 of two, whose log the leader 2 wants cut, at the moment when its disk has told that it cannot be. */
+/** Server 1 of two, just after its disk has reported that it cannot perform the truncation that leader 2 requested. */
 function refusedToCut() {
   const cluster = new PeerCluster(membershipOf(2));
   const peer = new Peer({
@@ -46,7 +46,7 @@ function refusedToCut() {
   return { peer, step, say };
 }
 
-test("what comes on a link to the leader that was given up, in the turn before it is closed, is no reason to give up the leader", () => {
+test("a packet on an abandoned link to the leader, in the turn before it closes, does not make the follower leave the leader", () => {
   const { peer, say } = refusedToCut();
   say(PacketType.PING, 5 as Zxid);
   expect(peer.state).toBe("following");
@@ -55,7 +55,7 @@ test("what comes on a link to the leader that was given up, in the turn before i
   expect(dial).toMatchObject([{ link: -2 }]);
 });
 
-test("a leader that wants to cut what it was told is not there is given up: there is no end to it else", () => {
+test("a follower leaves a leader that repeats an impossible TRUNC, because it would otherwise loop forever", () => {
   const { peer, step } = refusedToCut();
   expect(peer.takeReady().dial).toMatchObject([{ link: -2 }]);
   const say = (type: number, zxid: Zxid, data: Uint8Array | null = null): void =>
@@ -64,6 +64,6 @@ test("a leader that wants to cut what it was told is not there is given up: ther
   say(PacketType.LEADERINFO, makeZxid(9, 0), int(APACHE));
   say(PacketType.TRUNC, 5 as Zxid);
   expect(peer.state).toBe("looking");
-  // Not "truncate" once more; what was forgotten for the first one comes back from the disk.
+  // There is no second "truncate" job. The state that was dropped for the first one is reloaded from disk.
   expect(peer.takeReady().jobs).toEqual([{ kind: "reload" }]);
 });

@@ -4,7 +4,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { servingCluster, untilServing } from "../../../support/peers/scenes.ts";
 
-test("a leader that has lost its followers names itself to nobody, also while its disk keeps it from looking for another", () => {
+test("a leader that has lost its followers stops announcing itself, even while its disk delays the next election", () => {
   const cluster = servingCluster(3);
   cluster.slowDisks.add(3);
   cluster.connect(3).request(OpCode.create, zk.createBody("/a"));

@@ -1,5 +1,5 @@
-// An Apache leader counts the ACK of a follower even after that follower has disconnected. So it can commit the txn at
-// any moment, and the follower must either have the txn on disk or be unable to vote (decision 44).
+// An Apache leader counts the ACK of a follower even after that follower has disconnected. It can therefore commit the
+// txn at any time, and the follower must either have the txn on disk or be unable to vote (decision 44).
 import { describe, expect, it } from "vitest";
 import { encodeNotification } from "../../../../src/core/election/notification.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
@@ -20,7 +20,7 @@ const COMMITTED = makeZxid(EPOCH, 1);
 const ACKED = makeZxid(EPOCH, 2);
 const LATER = makeZxid(EPOCH, 3);
 
-/** Servers 2 and 3 tell server 1 that server 2 leads. */
+/** Servers 2 and 3 notify server 1 that server 2 leads. */
 function announceLeader(cluster: PeerCluster): void {
   const vote = { leader: 2, zxid: START, electionEpoch: 1, peerEpoch: EPOCH, version: 2 };
   for (const from of [2, 3]) {
@@ -59,7 +59,7 @@ describe("a follower that returns before the commit of a txn that it has acknowl
   it.each([
     ["TRUNC", TRUNC],
     ["SNAP", SNAP],
-  ])("keeps the txn in spite of Apache's %s, and joins after the commit", (_, type) => {
+  ])("keeps the txn despite Apache's %s, and joins after the commit", (_, type) => {
     const { cluster, leaders, sync } = returnBeforeCommit();
     cluster.crashes = (_sid, { kind }) => kind === "log";
     sync(type);
@@ -94,14 +94,14 @@ describe("a follower that returns before the commit of a txn that it has acknowl
   it.each([
     ["TRUNC", TRUNC, false],
     ["SNAP", SNAP, true],
-  ])("takes %s at once from a leader of ours", (_, type, isDamaged) => {
+  ])("accepts %s immediately from a Menagerie leader", (_, type, isDamaged) => {
     const { leader, sync } = returnBeforeCommit({ isDamaged, version: OURS });
     sync(type);
     expect(leader.received.at(-1)).toMatchObject({ type: ACK, zxid: ACKED });
   });
 });
 
-it("a leader of ours forgets the ACKs of a follower that reconnects", () => {
+it("a Menagerie leader discards the ACKs of a follower that reconnects", () => {
   const cluster = servingCluster(3);
   const client = cluster.connect(3);
   cluster.slowDisks.add(2).add(3);

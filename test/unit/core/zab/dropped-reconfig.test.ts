@@ -29,8 +29,8 @@ function reconfigAt(zxid: Zxid) {
 }
 
 /**
- * Server 2 of three follows a leader, whom the test speaks for, until their link breaks; then it and server 1 are an
- * ensemble. Returns it.
+ * Server 2 of three follows a leader that the test impersonates, until their link breaks. It then forms an ensemble
+ * with server 1. Returns the cluster.
  */
 function followsUntil(
   act: (leader: Impostor, cluster: PeerCluster) => void,
@@ -59,8 +59,8 @@ function followsUntil(
   return cluster;
 }
 
-describe("a reconfig that is not in the log any more, or was never, is nobody's to complete (F46)", () => {
-  test("its proposal came during a sync that was not finished", () => {
+describe("no server completes a reconfig that is no longer, or never was, in the log (F46)", () => {
+  test("its proposal arrived during an unfinished sync", () => {
     const cluster = followsUntil((leader) => {
       leader.say(DIFF, 0).say(PROPOSAL, makeZxid(9, 1), reconfigAt(makeZxid(9, 1)));
     });
@@ -73,7 +73,7 @@ describe("a reconfig that is not in the log any more, or was never, is nobody's 
     }
   });
 
-  test("a leader has had it cut, and went away before it could say more", () => {
+  test("a leader truncated it, and then disconnected", () => {
     const first = makeZxid(1, 1);
     const cluster = followsUntil(
       (leader) => leader.say(TRUNC, first),
@@ -88,7 +88,7 @@ describe("a reconfig that is not in the log any more, or was never, is nobody's 
     }
   });
 
-  test("a leader's snapshot comes in the place of the log that has it, and the leader went away before it could say more", () => {
+  test("a leader's snapshot replaced the log that had it, and the leader then disconnected", () => {
     const last = makeZxid(8, 1);
     const cluster = followsUntil(
       (leader, cluster) => {
@@ -112,7 +112,7 @@ describe("a reconfig that is not in the log any more, or was never, is nobody's 
     }
   });
 
-  test("the log has it of a time when reconfig was enabled, and now it is not", () => {
+  test("it was logged while reconfig was enabled, and reconfig is now disabled", () => {
     const zxid = makeZxid(8, 1);
     const cluster = followsUntil(
       (leader) => {
@@ -129,7 +129,7 @@ describe("a reconfig that is not in the log any more, or was never, is nobody's 
     }
   });
 
-  test("its file is left of a time before what is committed", () => {
+  test("its leftover file is older than the committed configuration", () => {
     const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
     const { servers, hierarchy } = membershipOf(3);
     const at = (version: number) => ({ servers, hierarchy, version: makeZxid(1, version) });
@@ -152,7 +152,7 @@ describe("a reconfig that is not in the log any more, or was never, is nobody's 
     expect(view(6).lastSeen).toMatchObject(at(6));
   });
 
-  test("its text was written to the node by somebody, and no reconfig did that", () => {
+  test("a client wrote its text to the config znode, without a reconfig", () => {
     const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
     startServing(cluster, 1, 2, 3);
     const { servers, hierarchy } = membershipOf(3);

@@ -52,7 +52,7 @@ test("a leader without an epoch yields to a looking voter only after leader.maxT
   expect(leadsAfterVote()).toBe(false);
 });
 
-test("a follower feeds no observer that has not acknowledged the epoch", () => {
+test("a follower forwards no txns to an observer that has not acknowledged the epoch", () => {
   const cluster = servingCluster(3, 1, { ensemble: { observerMasterPort: 2191 } });
   const observer = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4)).say(PacketType.ACK, 0);
   expect([observer.isClosed, observer.types]).toEqual([true, [PacketType.LEADERINFO]]);
@@ -87,7 +87,7 @@ test.each([
   ["epoch", 1, 0],
   ["txn", 0, 5],
 ])(
-  "a follower with a later %s is not cut back by a new leader, and does not establish it",
+  "a follower with a later %s is not truncated by a new leader, and does not establish it",
   (_, epoch, zxid) => {
     const cluster = electedLeader();
     const follower = cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(epoch, 0), learnerInfo(1));
@@ -116,7 +116,7 @@ test("a leader counts itself once its currentEpoch is stored, and its acceptedEp
   expect(cluster.peer(3).isServing).toBe(true);
 });
 
-/** Server 1 serves in epoch 9 under a leader that the test speaks for. It feeds any observer. */
+/** Server 1 serves in epoch 9 under a leader that the test impersonates. It accepts any observer. */
 function servingFollower() {
   const { cluster, leaders } = followImpostor({
     ensemble: { observerMasterPort: 2191 },
@@ -148,7 +148,7 @@ test("a follower logs a txn of the next epoch only when its disk has confirmed t
   expect(cluster.store(1).log).toHaveLength(1);
 });
 
-test("a follower takes no observer into an epoch that it is leaving", () => {
+test("a follower admits no observer to an epoch that it is leaving", () => {
   const { cluster, leader } = servingFollower();
   lead(leader, 10);
   const observer = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
@@ -156,7 +156,7 @@ test("a follower takes no observer into an epoch that it is leaving", () => {
   expect(notices(cluster, 1)).toContain("the epoch is changing");
 });
 
-test("a follower lets an observer serve only when that has acknowledged this epoch's NEWLEADER", () => {
+test("a follower lets an observer serve only after it has acknowledged this epoch's NEWLEADER", () => {
   const observer = joinAs(servingFollower().cluster.intrude(1), 4, 0, PacketType.OBSERVERINFO);
   expect(observer.say(PacketType.ACK, makeZxid(8, 0)).types).not.toContain(PacketType.UPTODATE);
   expect(observer.say(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);

@@ -12,7 +12,7 @@ import { startServing } from "../../../support/peers/scenes.ts";
 
 const COUNTER_MAX = 10;
 
-/** A follower of ours that a test speaks for, in sync and served by leader 3. */
+/** A Menagerie follower that the test impersonates, in sync with leader 3. */
 function follower(cluster: PeerCluster, sid: number): Impostor {
   return cluster
     .intrude(3)
@@ -26,7 +26,7 @@ function started(): PeerCluster {
   return cluster;
 }
 
-describe("a change of the epoch without an election", () => {
+describe("an epoch rollover without an election", () => {
   test("is possible in an epoch that has no txn yet", () => {
     const cluster = started();
     cluster.store(1).accepted = 7;
@@ -36,7 +36,7 @@ describe("a change of the epoch without an election", () => {
     expect(zk.create(cluster.connect(2), "/a")).toBe(0);
   });
 
-  test("F20: the leader proposes nothing in the new epoch before it has that on its own disk, whoever else has", () => {
+  test("F20: the leader proposes nothing in the new epoch until its own disk has stored it, even if others have", () => {
     const cluster = started();
     startServing(cluster, 1);
     const client = cluster.connect(3);
@@ -56,7 +56,7 @@ describe("a change of the epoch without an election", () => {
     const slow = follower(cluster, 1).say(PacketType.ACK, makeZxid(1, 0));
     expect(slow.types).toContain(PacketType.UPTODATE);
     const client = cluster.connect(3);
-    // 2 and 3 go on to epoch 2; what the third was asked has not reached it.
+    // Servers 2 and 3 move to epoch 2. The request to the third server has not reached it.
     while (counterOf(cluster.peer(3).lastZxid) < COUNTER_MAX)
       expect(zk.create(client, `/n${cluster.peer(3).lastZxid}`)).toBe(0);
     expect(zk.create(client, "/first-of-2")).toBe(0);

@@ -11,12 +11,12 @@ const COUNTER_MAX = 10;
 const started = (observerMasterPort = 0): PeerCluster =>
   servingCluster(3, 1, { ensemble: { counterMax: COUNTER_MAX, observerMasterPort } });
 
-describe("the end of an epoch's counter", () => {
+describe("exhaustion of an epoch's counter", () => {
   test.each([
     ["the leader", 0],
     ["a follower", 2191],
   ])(
-    "F40: among servers of ours the next epoch begins while clients stay connected, and no write is lost or left out; %s feeds the observer",
+    "F40: among Menagerie servers the next epoch begins while clients stay connected, and no write is lost or skipped; %s syncs the observer",
     (_, observerMasterPort) => {
       const cluster = started(observerMasterPort);
       const clients = [1, 2, 3, 4].map((sid) => cluster.connect(sid));
@@ -40,7 +40,7 @@ describe("the end of an epoch's counter", () => {
     },
   );
 
-  test("a server that was away meanwhile comes back by DIFF over the epochs", () => {
+  test("a server that was down meanwhile rejoins with a DIFF across the epochs", () => {
     const cluster = started();
     cluster.kill(1);
     const client = cluster.connect(2);
@@ -62,8 +62,8 @@ describe("the end of an epoch's counter", () => {
   });
 });
 
-describe("a voter that has accepted an epoch from a leader that came to nothing", () => {
-  test("F52: joins, among servers of ours: the working leader goes on to an epoch above, and its clients notice nothing", () => {
+describe("a voter that has accepted an epoch from a leader that was never established", () => {
+  test("F52: joins a Menagerie ensemble, whose leader moves to a higher epoch without affecting its clients", () => {
     const cluster = new PeerCluster(membershipOf(3));
     startServing(cluster, 1, 2, 3);
     cluster.kill(1);

@@ -32,7 +32,7 @@ function create(client: Client, path: string): Client {
   return client;
 }
 
-/** Makes the leader take these followers for Apache servers. */
+/** Makes the leader treat these followers as Apache servers. */
 function disguise(cluster: PeerCluster, ...sids: number[]): void {
   const { learners } = cluster.peer(cluster.leader()!).role as unknown as {
     learners: Map<number, { sid: number; protocolVersion: number }>;
@@ -51,7 +51,7 @@ describe("a hand-over", () => {
     const clients = [1, 2, 3, 4].map((sid) => cluster.connect(sid));
     const before = searches(cluster);
     transfer(cluster, at, 1);
-    // At most a retry of a connection that came before the successor's port was open.
+    // At most one retry, of a connection that arrived before the successor's port was open.
     cluster.advance(10);
     expect(results(cluster, at)).toMatchObject([{ outcome: "handedOver", leader: 1 }]);
     expect([cluster.leader(), searches(cluster)]).toEqual([1, before]);
@@ -59,7 +59,7 @@ describe("a hand-over", () => {
     expectAgreement(cluster);
   });
 
-  /** Server 1 has answered the offer, but its disk holds back a write of server 2's client. */
+  /** Server 1 has replied to the offer, but its disk delays a write of server 2's client. */
   function draining(): { cluster: PeerCluster; clients: Client[] } {
     const cluster = servingCluster(3, 0, HOLDING);
     const clients = [2, 3].map((sid) => cluster.connect(sid));
@@ -87,19 +87,22 @@ describe("a hand-over", () => {
   test.each([
     ["stalls", (cluster: PeerCluster) => cluster.advance(DRAIN_MAX_MS), /not acknowledged/],
     ["dies", (cluster: PeerCluster) => cluster.kill(1), /disconnected/],
-  ])("is aborted if the successor %s, and the held requests are answered in order", (_, fail, reason) => {
-    const { cluster, clients } = draining();
-    const received: number[] = [];
-    cluster.arrived = ({ type }, _from, to) => void (to === 2 && received.push(type));
-    fail(cluster);
-    expect(results(cluster, 3)).toEqual([
-      { outcome: "failed", leader: 3, message: expect.stringMatching(reason) },
-    ]);
-    expect(clients.map(({ frames }) => frames.length)).toEqual([2, 1]);
-    expect(received.lastIndexOf(PacketType.COMMIT)).toBeLessThan(received.indexOf(PacketType.SYNC));
-  });
+  ])(
+    "is aborted if the successor %s, and the held requests get their replies in order",
+    (_, fail, reason) => {
+      const { cluster, clients } = draining();
+      const received: number[] = [];
+      cluster.arrived = ({ type }, _from, to) => void (to === 2 && received.push(type));
+      fail(cluster);
+      expect(results(cluster, 3)).toEqual([
+        { outcome: "failed", leader: 3, message: expect.stringMatching(reason) },
+      ]);
+      expect(clients.map(({ frames }) => frames.length)).toEqual([2, 1]);
+      expect(received.lastIndexOf(PacketType.COMMIT)).toBeLessThan(received.indexOf(PacketType.SYNC));
+    },
+  );
 
-  test("holds no write for a successor that does not answer", () => {
+  test("holds no write for a successor that does not reply", () => {
     const cluster = servingCluster(3);
     cluster.hold(1, 3);
     transfer(cluster, 2, 1);
@@ -108,7 +111,7 @@ describe("a hand-over", () => {
     expect(results(cluster, 2)).toMatchObject([{ outcome: "failed", leader: 3 }]);
   });
 
-  test("passes over a follower that is stopping", () => {
+  test("skips a follower that is stopping", () => {
     const cluster = servingCluster(3);
     cluster.step(1, { kind: "stopping" });
     transfer(cluster, 3, 1);
@@ -117,7 +120,7 @@ describe("a hand-over", () => {
     expect(results(cluster, 3)).toMatchObject([{ outcome: "failed" }, { outcome: "handedOver", leader: 2 }]);
   });
 
-  test("ends in an election within syncLimit if the successor falls silent at the last moment", () => {
+  test("falls back to an election within syncLimit if the successor stops responding at the last step", () => {
     const cluster = servingCluster(3);
     write(cluster, 3, "/kept");
     cluster.arrived = ({ type }, from) =>
@@ -182,7 +185,7 @@ describe("with Apache followers", () => {
     expect(results(cluster, 3)).toMatchObject([{ outcome: "handedOver", leader: 1 }]);
   });
 
-  test("the leader otherwise abstains from an ordinary election, and says so", () => {
+  test("the leader otherwise abstains from an ordinary election, and reports that", () => {
     const cluster = servingCluster(3);
     disguise(cluster, 1, 2);
     transfer(cluster, 3);
@@ -191,7 +194,7 @@ describe("with Apache followers", () => {
     expect(results(cluster, 3)).toEqual([{ outcome: "elected", leader: 2, message }]);
   });
 
-  test("the old leader votes again if the others elect nobody", () => {
+  test("the old leader votes again if the others elect no leader", () => {
     const cluster = servingCluster(3);
     disguise(cluster, 1, 2);
     transfer(cluster, 3);
@@ -200,7 +203,7 @@ describe("with Apache followers", () => {
     expect(results(cluster, 3)).toMatchObject([{ outcome: "failed", leader: 3 }]);
   });
 
-  test("the leader stays if the followers are no quorum without it", () => {
+  test("the leader keeps leading if the followers are not a quorum without it", () => {
     const cluster = servingCluster(2);
     disguise(cluster, 1);
     transfer(cluster, 2);

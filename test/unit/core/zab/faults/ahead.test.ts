@@ -22,11 +22,11 @@ import { servingCluster, startServing, write } from "../../../../support/peers/s
 const { ACK, ACKEPOCH, DIFF, FOLLOWERINFO, LEADERINFO, NEWLEADER, OBSERVERINFO, SNAP, UPTODATE } = PacketType;
 
 /**
- * An Apache server with txns that nobody committed gets a snapshot above them, of the zxid at which the epoch begins.
- * Whoever leads next takes that for what every server has. Server 5 of five leads epoch 2, and is the only one that has
- * its last txn, /5: should it fall before a quorum has that, the others go on without.
+ * An Apache server with uncommitted txns gets a snapshot above them, at the first zxid of the epoch. The next leader
+ * assumes that every server has that state. Server 5 of five leads epoch 2, and is the only one that has its last txn,
+ * /5. If it fails before a quorum has that txn, the others continue without it.
  */
-describe("F69: an Apache server that is ahead comes before a quorum has the leader's history", () => {
+describe("F69: an Apache server that is ahead connects before a quorum has the leader's history", () => {
   const LAST = makeZxid(1, 5);
   const AHEAD = makeZxid(1, 9);
 
@@ -45,13 +45,13 @@ describe("F69: an Apache server that is ahead comes before a quorum has the lead
     return cluster;
   }
 
-  /** A server of Apache with txns that nobody else has. */
+  /** An Apache server with txns that no other server has. */
   function joinAhead(cluster: PeerCluster, sid: number, type: number = FOLLOWERINFO): Impostor {
     const learner = cluster.intrude(5).say(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
     return learner.say(ACKEPOCH, AHEAD, int(1));
   }
 
-  /** Servers of ours that lack the leader's last txn. With 1 and 2 the epoch is chosen. */
+  /** Menagerie servers that lack the leader's last txn. The epoch is chosen once 1 and 2 have connected. */
   function followers(cluster: PeerCluster): Impostor[] {
     const both = [1, 2].map((sid) =>
       cluster.intrude(5).say(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
@@ -66,14 +66,14 @@ describe("F69: an Apache server that is ahead comes before a quorum has the lead
 
   const acknowledge = (learner: Impostor) => learner.say(ACK, makeZxid(2, 0));
 
-  it("F69: it waits until a quorum has it, or has it with this one", () => {
+  it("F69: it waits until a quorum has that history, counting itself", () => {
     const cluster = leading();
     const [first] = followers(cluster);
     const [third, fourth] = [3, 4].map((sid) => joinAhead(cluster, sid));
-    // 5 and 3 are no quorum: 1, 2 and 4 could go on without /5.
+    // 5 and 3 are not a quorum: 1, 2 and 4 could continue without /5.
     expect([third!.types, fourth!.types]).toEqual([[LEADERINFO], [LEADERINFO]]);
     expect(notices(cluster, 5)).toContain("will be synchronized once a quorum has that history");
-    // 5, 1 and 3 are one, and so are 5, 1 and 4.
+    // 5, 1 and 3 are a quorum, and so are 5, 1 and 4.
     acknowledge(first!);
     for (const learner of [third!, fourth!]) {
       expect(learner.received[1]).toMatchObject({ type: SNAP, zxid: makeZxid(2, 0) });
@@ -96,16 +96,16 @@ describe("F69: an Apache server that is ahead comes before a quorum has the lead
     expect(observer.received[1]).toMatchObject({ type: SNAP, zxid: makeZxid(2, 0) });
   });
 
-  it("F69: it keeps nothing of a leader that fell before, when the others go on without", () => {
+  it("F69: it keeps nothing from a leader that failed earlier, if the others continue without that history", () => {
     const unhook = hookPeers({ created: () => foreignLearners() });
     try {
       const cluster = servingCluster(5);
       write(cluster, 5, "/kept");
-      // Server 4 will lead, and nobody get its history.
+      // Server 4 will lead, and no server will receive its history.
       cluster.arrived = ({ type }, from, to) => {
         if (type === LEADERINFO && from === 4 && to <= 3) cluster.hold(from, to);
       };
-      // Two creates that are never committed: server 4 gets the first, nobody the second.
+      // Two creates that are never committed: server 4 receives the first, and no server the second.
       const client = cluster.connect(5);
       for (const [path, sids] of [
         ["/of-4", [1, 2, 3]],

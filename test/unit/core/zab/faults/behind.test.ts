@@ -9,9 +9,9 @@ const SYNCS: readonly number[] = [DIFF, SNAP, TRUNC];
 const COMMIT_LOG_COUNT = 4;
 const PATHS = Array.from({ length: 12 }, (_, at) => `/n${at}`);
 
-/** Fault scenarios of servers that lack much (quorum-protocol 8.3). */
+/** Fault scenarios of servers that lag far behind (quorum-protocol 8.3). */
 
-/** How server 1 is synchronised, each time. */
+/** The method of each sync of server 1. */
 function syncsOf(cluster: PeerCluster): number[] {
   const types: number[] = [];
   const { arrived } = cluster;
@@ -22,7 +22,7 @@ function syncsOf(cluster: PeerCluster): number[] {
   return types;
 }
 
-describe("F30: a follower that was away for more txns than the committed log has", () => {
+describe("F30: a follower that has missed more txns than the committed log has", () => {
   function away(): PeerCluster {
     const cluster = servingCluster(3, 0, { commitLogCount: COMMIT_LOG_COUNT });
     write(cluster, 3, "/before");
@@ -43,7 +43,7 @@ describe("F30: a follower that was away for more txns than the committed log has
     expectAgreement(cluster);
   });
 
-  it("F30: gets a snapshot where the log does not reach back so far", () => {
+  it("F30: gets a snapshot if the log does not reach back that far", () => {
     const cluster = away();
     const syncs = syncsOf(cluster);
     cluster.store(3).log.splice(0, PATHS.length);
@@ -54,14 +54,14 @@ describe("F30: a follower that was away for more txns than the committed log has
     expect(cluster.store(1).log).toEqual([]);
   });
 
-  it.each([1, 3, 6])("F30: is not led over a gap when %i of them are purged meanwhile", (purged) => {
+  it.each([1, 3, 6])("F30: is not synced across a gap when %i of them are purged meanwhile", (purged) => {
     const cluster = away();
     let isArmed = true;
     cluster.arrived = ({ type }, from) => {
       if (type !== ACKEPOCH || from !== 1 || !isArmed) return;
-      // The disk has been asked, and has not answered yet.
+      // The disk read has been requested, and has not completed yet.
       isArmed = false;
-      // With the two that server 1 has.
+      // Including the two that server 1 has.
       cluster.store(3).log.splice(0, 2 + purged);
     };
     const syncs = syncsOf(cluster);
@@ -78,7 +78,7 @@ describe("F30: a follower that was away for more txns than the committed log has
 });
 
 describe("F31: a server whose disk was replaced", () => {
-  it("F31: comes back with a snapshot", () => {
+  it("F31: rejoins with a snapshot", () => {
     const cluster = servingCluster(3, 0, { commitLogCount: COMMIT_LOG_COUNT });
     write(cluster, 3, ...PATHS);
     cluster.kill(1);
@@ -93,7 +93,7 @@ describe("F31: a server whose disk was replaced", () => {
     expect(cluster.peer(1).currentEpoch).toBe(1);
   });
 
-  it("F31: is no voter with another one like it: only the operator may begin with what is left", () => {
+  it("F31: forms no quorum with another empty server: only the operator may start from the remaining data", () => {
     const cluster = servingCluster(3);
     write(cluster, 3, "/precious");
     cluster.kill(1, 2, 3);
@@ -105,7 +105,7 @@ describe("F31: a server whose disk was replaced", () => {
     cluster.advance(300_000);
     expect([1, 2, 3].map((sid) => cluster.peer(sid).state)).toEqual(["looking", "looking", "looking"]);
     expect(hasNode(cluster, 1, "/precious")).toBe(true);
-    // The file `initialize` on one of them.
+    // Simulates the `initialize` file on one of them.
     cluster.kill(2);
     cluster.store(2).mayVote = true;
     startServing(cluster, 2);

@@ -12,12 +12,14 @@ import { servingCluster, startServing, untilServing, write } from "../../../../s
 
 const { ACK, ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, UPTODATE } = PacketType;
 const PATHS = ["/1", "/2", "/3", "/4"];
-/** With the one that made the session. */
+/** Including the txn that created the session. */
 const TXNS = PATHS.length + 1;
 
 /** Fault scenarios of a DIFF (quorum-protocol 8.3). */
 
-/** Servers 1 and 2 have txns of epoch 2, server 3 has none of them; 2 and 3 are to be started, and 2 leads epoch 3. */
+/**
+ * Servers 1 and 2 have txns of epoch 2, and server 3 has none of them. The test starts 2 and 3, and 2 leads epoch 3.
+ */
 function lagging(): PeerCluster {
   const cluster = servingCluster(3);
   cluster.kill(3);
@@ -33,7 +35,7 @@ function isDown(cluster: PeerCluster, sid: number): boolean {
 
 describe("F16: a follower that crashes in the middle of a DIFF", () => {
   it.each(Array.from({ length: TXNS + 1 }, (_, at) => at))(
-    "F16: with %i txns of it in its log does not beat the one that has all of them",
+    "F16: with %i of its txns logged does not win against the server that has all of them",
     (logged) => {
       const cluster = lagging();
       let count = 0;
@@ -48,7 +50,7 @@ describe("F16: a follower that crashes in the middle of a DIFF", () => {
       expect(cluster.store(2)).toMatchObject({ accepted: 3, current: 3 });
       expect(cluster.store(3)).toMatchObject({ accepted: 3, current: 1 });
       expect(logOf(cluster, 3)).toHaveLength(logged);
-      // Who led that epoch is gone; server 1 has epoch 2 and the whole history, and the lower id.
+      // The leader of that epoch is gone. Server 1 has epoch 2 and the whole history, but the lower id.
       cluster.kill(2);
       startServing(cluster, 1, 3);
       if (logged < TXNS) expect(cluster.leader()).toBe(1);
@@ -60,7 +62,7 @@ describe("F16: a follower that crashes in the middle of a DIFF", () => {
   );
 });
 
-it("F17: the ACK of NEWLEADER leaves when all txns of the DIFF, and then currentEpoch, are on the disk (C5)", () => {
+it("F17: the ACK of NEWLEADER is sent once all txns of the DIFF, and then currentEpoch, are on disk (C5)", () => {
   const cluster = lagging();
   const steps: string[] = [];
   cluster.crashes = (sid, step) => {
@@ -97,7 +99,7 @@ function nameOf(step: ServerStep): string {
 }
 
 it.each([[[1, 2]], [[1, 3]], [[2, 3]]])(
-  "F18: all crash when the leader has answered a client: servers %j have its write",
+  "F18: if all servers crash after the leader has replied to a client, servers %j have its write",
   (quorum) => {
     const cluster = lagging();
     startServing(cluster, 2, 3);
@@ -120,7 +122,7 @@ it.each([[[1, 2]], [[1, 3]], [[2, 3]]])(
   },
 );
 
-describe("F19: a PROPOSAL in front of NEWLEADER (ZOOKEEPER-4394)", () => {
+describe("F19: a PROPOSAL before NEWLEADER (ZOOKEEPER-4394)", () => {
   const [first, second] = [makeZxid(LED_EPOCH, 1), makeZxid(LED_EPOCH, 2)];
   const newLeader = [NEWLEADER, makeZxid(LED_EPOCH, 0)] as const;
   const upToDate = [UPTODATE, -1] as const;
@@ -130,7 +132,7 @@ describe("F19: a PROPOSAL in front of NEWLEADER (ZOOKEEPER-4394)", () => {
     ["in front of NEWLEADER", [commit, newLeader, upToDate]],
     ["between NEWLEADER and UPTODATE", [newLeader, commit, upToDate]],
     ["behind UPTODATE", [newLeader, upToDate, commit]],
-  ])("F19: whose COMMIT comes %s is logged, acknowledged and applied once", (name, rest) => {
+  ])("F19: whose COMMIT arrives %s is logged, acknowledged and applied once", (name, rest) => {
     const { cluster, leader, informed } = ledByImpostor();
     informed().say(DIFF, 0);
     leader().say(PROPOSAL, first, errorTxn(first)).say(COMMIT, first);
@@ -142,20 +144,20 @@ describe("F19: a PROPOSAL in front of NEWLEADER (ZOOKEEPER-4394)", () => {
     expect(cluster.peer(1).database.lastProcessedZxid).toBe(second);
     const acks = leader().received.flatMap(({ type, zxid }) => (type === ACK ? [zxid] : []));
     const ofEpoch = makeZxid(LED_EPOCH, 0);
-    // What was committed in front of NEWLEADER is in its acknowledgement.
+    // The ACK of NEWLEADER covers the txns that were committed before it.
     const isInNewLeader = name.startsWith("in front");
     expect(acks).toEqual(isInNewLeader ? [ofEpoch, ofEpoch] : [ofEpoch, second, ofEpoch]);
   });
 });
 
-describe("F20: ACKs that are not the one of NEWLEADER (ZOOKEEPER-4685)", () => {
+describe("F20: ACKs other than the ACK of NEWLEADER (ZOOKEEPER-4685)", () => {
   it.each([
     ["of a txn of the leader's history", makeZxid(2, 1)],
     ["of another epoch", makeZxid(2, 0)],
     ["of an epoch to come", makeZxid(4, 0)],
-  ])("F20: one %s counts for nothing, and the right one behind it does", (_, wrong) => {
+  ])("F20: one %s does not count, and the correct one after it does", (_, wrong) => {
     const cluster = lagging();
-    // The third server is the test's.
+    // The test impersonates the third server.
     cluster.crashes = (sid, step) => sid === 3 && step.kind === "claim";
     cluster.start(2, 3);
     cluster.until(() => isDown(cluster, 3));

@@ -19,10 +19,10 @@ import {
 const { FOLLOWERINFO, LEADERINFO, ACKEPOCH, DIFF, NEWLEADER } = PacketType;
 const INIT_LIMIT_MS = 20_000;
 
-/** Fault scenarios of the time in which an epoch is sought (quorum-protocol 8.3). */
+/** Fault scenarios of the discovery phase (quorum-protocol 8.3). */
 
-describe("F12: a leader that only a minority comes to", () => {
-  /** Server 5 of five, elected; nobody has come. */
+describe("F12: a leader that only a minority connects to", () => {
+  /** Server 5 of five is elected, and no learner has connected. */
   function elected(): PeerCluster {
     const cluster = new PeerCluster(membershipOf(5));
     cluster.start(5);
@@ -43,7 +43,7 @@ describe("F12: a leader that only a minority comes to", () => {
     expect(follower.isClosed).toBe(true);
   });
 
-  it("F12: has accepted the epoch when it was a quorum, and steps down without its ACKEPOCHs", () => {
+  it("F12: has accepted the epoch if a quorum connected, and steps down without their ACKEPOCHs", () => {
     const cluster = elected();
     const followers = [1, 2].map((sid) =>
       cluster.intrude(5).say(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(sid, OURS)),
@@ -56,7 +56,7 @@ describe("F12: a leader that only a minority comes to", () => {
 });
 
 describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", () => {
-  /** Server 3 has led epoch 1, was elected again, and died with epoch 2 accepted, of which nobody has heard. */
+  /** Server 3 led epoch 1, was re-elected, and crashed after accepting epoch 2, which no other server has seen. */
   function crashed(): PeerCluster {
     const cluster = servingCluster(3);
     cluster.kill(1, 2, 3);
@@ -72,7 +72,7 @@ describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", 
     return cluster;
   }
 
-  it("F13: leads a higher one when it is elected again", () => {
+  it("F13: leads a higher epoch when it is elected again", () => {
     const cluster = crashed();
     cluster.kill(1, 2);
     startServing(cluster, 1, 3);
@@ -83,7 +83,7 @@ describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", 
     expectAgreement(cluster);
   });
 
-  it("F13: follows in it, uncounted, when the others use it meanwhile: nobody else had it", () => {
+  it("F13: follows in that epoch without being counted if the others use it meanwhile, since no other server had it", () => {
     const cluster = crashed();
     untilServing(cluster, 1, 2);
     expect(cluster.leader()).toBe(2);
@@ -99,13 +99,13 @@ describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", 
   });
 });
 
-it("F14: a follower that crashed between acceptedEpoch and ACKEPOCH answers -1, and counts for NEWLEADER (C5)", () => {
+it("F14: a follower that crashed between acceptedEpoch and ACKEPOCH replies -1, and counts for NEWLEADER (C5)", () => {
   const cluster = new PeerCluster(membershipOf(5));
   const epochs: number[] = [];
   cluster.arrived = ({ type, data }, from) => {
     if (type !== ACKEPOCH) return;
     if (from === 1) epochs.push(new JuteReader(data!).readInt());
-    // Their acknowledgements of NEWLEADER do not come.
+    // Their ACKs of NEWLEADER do not arrive.
     else if (from <= 3) cluster.slowDisks.add(from);
   };
   let isArmed = true;
@@ -124,7 +124,7 @@ it("F14: a follower that crashed between acceptedEpoch and ACKEPOCH answers -1, 
   expect([2, 3].map((sid) => cluster.peer(sid).isServing)).toEqual([false, false]);
 });
 
-it("F14: its -1 counts for no quorum that has to accept the epoch", () => {
+it("F14: its -1 does not count towards the quorum that has to accept the epoch", () => {
   const cluster = new PeerCluster(membershipOf(3));
   cluster.start(3);
   voteFor(cluster, 3, 3, 1, 2);
@@ -136,7 +136,7 @@ it("F14: its -1 counts for no quorum that has to accept the epoch", () => {
   expect(first!.types).toEqual([LEADERINFO]);
   expect(cluster.store(3)).toMatchObject({ accepted: 1, current: 0 });
   second!.say(ACKEPOCH, 0, int(0));
-  // With a quorum that has, both are brought up to date.
+  // Once a quorum has accepted the epoch, both are synced.
   expect([first, second].map((learner) => learner!.types)).toEqual([
     [LEADERINFO, DIFF, NEWLEADER],
     [LEADERINFO, DIFF, NEWLEADER],
@@ -144,11 +144,11 @@ it("F14: its -1 counts for no quorum that has to accept the epoch", () => {
   expect(cluster.store(3)).toMatchObject({ accepted: 1, current: 1 });
 });
 
-it("F15: who crashed between ACKEPOCH and NEWLEADER has the old currentEpoch, and loses against the new one", () => {
+it("F15: a server that crashed between ACKEPOCH and NEWLEADER has the old currentEpoch, and loses against the new one", () => {
   const cluster = servingCluster(3);
   cluster.cut(1, 3);
   cluster.cut(2, 3);
-  // On the disk of server 3 only: the longest log of all, in the oldest epoch.
+  // Only server 3 has these on disk: the longest log, in the oldest epoch.
   cluster.connect(3).request(OpCode.create, zk.createBody("/lost"));
   cluster.kill(3);
   cluster.heal();

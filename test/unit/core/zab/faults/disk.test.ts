@@ -6,10 +6,10 @@ import { servingCluster, untilServing, write } from "../../../../support/peers/s
 
 /** Fault scenarios of slow disks (quorum-protocol 8.3). Disks that fail are in test/simulation/disk-faults.test.ts. */
 
-it("F37: no commit counts a leader whose disk has not got the txn", () => {
+it("F37: a leader does not count towards a commit until its disk has the txn", () => {
   const cluster = servingCluster(3);
   const client = cluster.connect(3, 60_000);
-  // Of the other two one acknowledges, which is no quorum without the leader.
+  // One of the other two acknowledges, which is not a quorum without the leader.
   cluster.slowDisks.add(1).add(3);
   client.request(OpCode.create, zk.createBody("/a"));
   expect(logOf(cluster, 2)).toEqual(logOf(cluster, 3));
@@ -27,7 +27,7 @@ it("F37: the followers are a quorum without it", () => {
   expect([1, 2, 3].map((sid) => hasNode(cluster, sid, "/a"))).toEqual([true, true, true]);
 });
 
-it("F38: an election waits until the log of the old role has everything, and nothing is in it twice", () => {
+it("F38: an election waits until the old role's log writes are complete, and no txn is logged twice", () => {
   const cluster = servingCluster(3);
   const client = cluster.connect(3, 60_000);
   cluster.slowDisks.add(2);
@@ -35,7 +35,7 @@ it("F38: an election waits until the log of the old role has everything, and not
   const before = logOf(cluster, 2);
   cluster.kill(3);
   expect(cluster.peer(2).role).toBeNull();
-  // It takes part in nothing while its log is being written: alone server 1 elects nobody.
+  // It does not participate while its log is being written, and server 1 alone cannot elect a leader.
   cluster.advance(30_000);
   const looked = cluster.events.filter(
     ({ sid, event }) => sid === 2 && event.kind === "roleChanged" && event.state === "looking",

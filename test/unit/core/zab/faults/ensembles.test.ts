@@ -16,8 +16,8 @@ import { servingCluster, startServing, untilServing } from "../../../../support/
 
 const { ACK, COMMIT, DIFF, PROPOSAL, UPTODATE } = PacketType;
 
-describe("fault scenarios (quorum-protocol 8.3): the end of the counter", () => {
-  test("F40: with a follower of Apache the leader steps down; the next epoch goes on in the same log", () => {
+describe("fault scenarios (quorum-protocol 8.3): zxid counter exhaustion", () => {
+  test("F40: with an Apache follower the leader steps down, and the next epoch continues in the same log", () => {
     const cluster = servingCluster(3, 0, { ensemble: { counterMax: 5 } });
     cluster.kill(1);
     const apache = joinAs(cluster.intrude(3), 1, 0).say(ACK, makeZxid(1, 0));
@@ -40,8 +40,8 @@ describe("fault scenarios (quorum-protocol 8.3): the end of the counter", () => 
 });
 
 describe("fault scenarios (quorum-protocol 8.3): a server that cannot follow", () => {
-  test("F52: acceptedEpoch is ahead of a working leader's: it disturbs nobody, and joins after the next election", () => {
-    // With an observer of Apache among them nobody can go on to another epoch without an election.
+  test("F52: with an acceptedEpoch above a running leader's, it disturbs no server, and joins after the next election", () => {
+    // With an Apache observer in the ensemble, the epoch cannot change without an election.
     const cluster = servingCluster(3, 1);
     cluster.kill(1, 4);
     const apache = joinAs(cluster.intrude(3), 4, 0, PacketType.OBSERVERINFO).say(ACK, makeZxid(1, 0));
@@ -78,8 +78,8 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
   test.each([
     ["the leader has none", 3],
     ["a follower has none", 1],
-  ])("F56: of three servers one goes without digests: %s", (_, without) => {
-    // A tree that does not fit a digest would end the test.
+  ])("F56: one of three servers runs without digests: %s", (_, without) => {
+    // A digest mismatch would fail the test.
     const cluster = new PeerCluster(membershipOf(3), {
       serverOf: (sid) => ({ hasDigest: sid !== without }),
     });
@@ -96,7 +96,7 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
     for (const { bytes: txn } of cluster.store(2).log) {
       expect(decodeTxn(txn).digest === undefined).toBe(without === 3);
     }
-    // Each comes back from its own log, and then by SNAP or DIFF from the other kind.
+    // Each recovers from its own log, and then syncs by SNAP or DIFF from the other kind of server.
     for (const sid of [1, 2]) {
       cluster.kill(sid);
       act(`b${sid}`, 3 - sid, 3);
@@ -115,7 +115,7 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
     }
   });
 
-  test("F56: a digest that does not fit is counted, and the server goes on", () => {
+  test("F56: a digest mismatch is counted, and the server continues", () => {
     const { cluster, leaders } = followImpostor({ survivesMismatches: true });
     const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
     const first = makeZxid(9, 1);
@@ -132,7 +132,7 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
   });
 });
 
-test("F60: the leader's clock jumps back: mtime goes back, the order of zxids and the end of sessions do not", () => {
+test("F60: if the leader's clock jumps back, mtime decreases, but zxid order and session expiry are unaffected", () => {
   const cluster = servingCluster(3);
   const [client, idle] = [cluster.connect(1, 6_000), cluster.connect(2, 6_000)];
   expect(zk.create(idle, "/idle", { flags: 1 })).toBe(0);
@@ -148,7 +148,7 @@ test("F60: the leader's clock jumps back: mtime goes back, the order of zxids an
     cluster.advance(500);
     client.request(OpCode.ping, undefined, -2);
   }
-  // The follower tells with the next ping of its leader, and a bucket of expiry is a tick wide.
+  // The follower reports activity at its leader's next ping, and an expiry bucket is one tick wide.
   expect(cluster.now.elapsedMs - endsAt).toBeGreaterThanOrEqual(0);
   expect(cluster.now.elapsedMs - endsAt).toBeLessThanOrEqual(3_500);
   expect(client.isClosed).toBe(false);
@@ -164,7 +164,7 @@ describe("fault scenarios (quorum-protocol 8.3): groups", () => {
     return { ...membershipOf(9), hierarchy: { groups, weights: [] } };
   }
 
-  test("F62: without one whole group of three it commits, without two it stops", () => {
+  test("F62: commits without one of the three groups, and stops without two", () => {
     const cluster = new PeerCluster(grouped());
     cluster.start(...range(1, 9));
     untilServing(cluster, ...range(1, 9));
@@ -172,11 +172,11 @@ describe("fault scenarios (quorum-protocol 8.3): groups", () => {
     untilServing(cluster, ...range(1, 6));
     const client = cluster.connect(1);
     expect(zk.create(client, "/without-one")).toBe(0);
-    // A majority of one group may go, too.
+    // A majority of one group may fail, too.
     cluster.kill(3);
     untilServing(cluster, 1, 2, 4, 5, 6);
     expect(zk.create(cluster.connect(1), "/without-one-and-one")).toBe(0);
-    // Five of nine are left, more than half, but of one group only a third.
+    // Five of nine remain, which is more than half, but only a third of one group.
     cluster.start(7, 8);
     untilServing(cluster, 1, 2, 4, 5, 6, 7, 8);
     cluster.kill(1, 2, 7);

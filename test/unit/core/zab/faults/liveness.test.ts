@@ -18,7 +18,7 @@ const SYNC_LIMIT_MS = 5 * TICK_MS;
 const ELECTION_WAIT_MS = 200;
 const EPHEMERAL = 1;
 
-/** Liveness (quorum-protocol 8.2): what comes in bounded time. L6 and L7 are about elections, and in their tests. */
+/** Liveness (quorum-protocol 8.2): what must happen in bounded time. L6 and L7 are in the election tests. */
 
 describe("L1: a leader serves soon", () => {
   it.each([3, 5, 7])("L1: of %i fresh servers, within a second", (voters) => {
@@ -40,7 +40,7 @@ describe("L1: a leader serves soon", () => {
 });
 
 it.each([1, 2])(
-  "L1: nobody waits for the vote of a dead leader, also when server %i misses it first",
+  "L1: no server waits for the vote of a dead leader, even if server %i notices its loss first",
   (first) => {
     const cluster = servingCluster(3);
     expect(cluster.leader()).toBe(3);
@@ -55,7 +55,7 @@ it("L2: every server that reaches the leader gets UPTODATE", () => {
   const cluster = new PeerCluster(membershipOf(5, 2));
   startServing(cluster, 3, 4, 5);
   write(cluster, 3, "/a");
-  // Server 1 hears of a quorum, and of nobody else.
+  // Server 1 can reach a quorum, and no other server.
   for (const other of [2, 6, 7]) cluster.cut(1, other);
   cluster.start(1, 2, 6, 7);
   cluster.until(() => serving(cluster, 1, 2, 3, 4, 5, 6, 7), 5000);
@@ -82,7 +82,7 @@ it("L3: a proposal that nobody acknowledges ends the leadership within syncLimit
   expectAgreement(cluster);
 });
 
-it("L4: a leader that hears nothing stops serving within syncLimit and a tick", () => {
+it("L4: a leader that receives nothing stops serving within syncLimit and a tick", () => {
   const cluster = servingCluster(3);
   const client = cluster.connect(3, 60_000);
   cluster.advance(5 * TICK_MS);
@@ -92,8 +92,8 @@ it("L4: a leader that hears nothing stops serving within syncLimit and a tick", 
   expect(client.isClosed).toBe(true);
 });
 
-describe("L5: a session whose client is silent ends, with its ephemerals", () => {
-  it("L5: when its time is over", () => {
+describe("L5: the session of a silent client expires, with its ephemerals", () => {
+  it("L5: after its timeout", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1, 6000);
     expect(zk.create(client, "/e", { flags: EPHEMERAL })).toBe(0);
@@ -106,7 +106,7 @@ describe("L5: a session whose client is silent ends, with its ephemerals", () =>
     }
   });
 
-  it("L5: and once more its time behind each change of the leader", () => {
+  it("L5: with the timeout restarted at each leader change", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1, 6000);
     expect(zk.create(client, "/e", { flags: EPHEMERAL })).toBe(0);

@@ -15,8 +15,8 @@ import {
 } from "../../../../support/peers/scenes.ts";
 
 /**
- * F35 of quorum-protocol 8.3: the connection between a leader and a learner breaks behind each packet of a whole join
- * and of what follows it, in either direction, and both come together again.
+ * F35 of quorum-protocol 8.3: the connection between a leader and a learner breaks after each packet, in either
+ * direction, of a complete join and the traffic that follows. The two must then reconnect.
  */
 
 interface Scene {
@@ -24,18 +24,18 @@ interface Scene {
   /** Who joins. */
   readonly learner: number;
   readonly leader: number;
-  /** Types of packets that must have been among them. */
+  /** Packet types that the run must include. */
   readonly types: readonly (keyof typeof PacketType)[];
-  /** Everything up to the start of the learner. */
+  /** Sets up everything before the learner starts. */
   begin(): PeerCluster;
-  /** What must, and must not be there in the end. */
+  /** Checks what must and must not exist at the end. */
   readonly kept: readonly string[];
   readonly lost?: string;
-  /** How soon everybody serves; default {@link SOON_MS}. */
+  /** The time within which all servers must serve; {@link SOON_MS} by default. */
   readonly withinMs?: number;
 }
 
-/** Less than any limit of time: who waits for one has not heard that the connection is gone. */
+/** Shorter than any timeout: a server that waits for one has not noticed that the connection is gone. */
 const SOON_MS = 3000;
 const INIT_LIMIT_MS = 20_000;
 const DISCOVERY = ["FOLLOWERINFO", "LEADERINFO", "ACKEPOCH"] as const;
@@ -57,7 +57,7 @@ const SCENES: readonly Scene[] = [
     leader: 3,
     types: [...DISCOVERY, "DIFF", "NEWLEADER", "UPTODATE", ...BROADCAST],
     kept: [],
-    // The elected leader waits for a quorum, which without the learner there is none to elect another.
+    // The elected leader waits for a quorum, and without the learner there is none to elect another leader.
     withinMs: INIT_LIMIT_MS + SOON_MS,
     begin: () => {
       const cluster = new PeerCluster(membershipOf(3));
@@ -105,7 +105,7 @@ const SCENES: readonly Scene[] = [
   },
 ];
 
-/** The learner joins, and its clients do everything for which it needs its leader, whatever comes of it. */
+/** The learner joins, and its clients send every kind of request that needs the leader. The results are ignored. */
 function live(cluster: PeerCluster, { learner, leader, withinMs = SOON_MS }: Scene): void {
   const ask = (client: Client, type: number, body: Uint8Array): void => {
     if (cluster.nodes.get(learner)!.peer?.isServing && !client.isClosed) client.request(type, body);
@@ -126,7 +126,8 @@ function live(cluster: PeerCluster, { learner, leader, withinMs = SOON_MS }: Sce
 }
 
 /**
- * Runs the scene; the links between the two break behind packet number `breakAt`. Returns the packets that came before.
+ * Runs the scenario, and breaks the links between the two after packet number `breakAt`. Returns the packets before
+ * that.
  */
 function run(scene: Scene, breakAt: number): { readonly cluster: PeerCluster; readonly types: number[] } {
   const { learner, leader } = scene;
@@ -143,7 +144,7 @@ function run(scene: Scene, breakAt: number): { readonly cluster: PeerCluster; re
 }
 
 describe("F35: the connection breaks", () => {
-  it.each(SCENES)("F35: behind each packet of $name and of what follows", (scene) => {
+  it.each(SCENES)("F35: after each packet of $name and of the traffic that follows", (scene) => {
     const whole = run(scene, Number.POSITIVE_INFINITY).types;
     for (const type of scene.types) expect(whole, type).toContain(PacketType[type]);
     for (let at = 1; at <= whole.length; at++) {

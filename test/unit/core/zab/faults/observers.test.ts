@@ -15,16 +15,16 @@ import { servingCluster, startServing, untilServing } from "../../../../support/
 
 const { ACK, COMMIT, DIFF, INFORM, LEADERINFO, OBSERVERINFO, PROPOSAL } = PacketType;
 
-/** Zxids of txns that the packets bring as committed, in order of their coming. */
+/** The zxids of the txns that the packets deliver as committed, in order of arrival. */
 function committedIn(packets: readonly { readonly type: number; readonly zxid: number }[]): number[] {
   return packets.flatMap(({ type, zxid }) => (type === COMMIT || type === INFORM ? [zxid] : []));
 }
 
 describe("fault scenarios (quorum-protocol 8.3): observers", () => {
-  test("an observer that has asked in vain for long serves soon after there is a leader", () => {
+  test("an observer that has found no leader for a long time serves soon after there is one", () => {
     const cluster = new PeerCluster(membershipOf(3, 1));
     cluster.start(1, 4);
-    // The pause between two notifications is at its longest.
+    // The backoff between two notifications is at its maximum.
     cluster.advance(600_000);
     cluster.start(2);
     untilServing(cluster, 1, 2);
@@ -35,13 +35,14 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
     ["DIFF", {}],
     ["SNAP", { forcesSnapshotSync: true }],
   ])(
-    "F53: an observer connects while txns flow (%s): each comes once, none is left out",
+    "F53: an observer that connects under write load (%s) receives each txn exactly once",
     (mode, ensemble) => {
       const cluster = servingCluster(3, 1, { ensemble });
       cluster.kill(4);
       const client = cluster.connect(3);
       for (const path of ["/a", "/b"]) expect(zk.create(client, path)).toBe(0);
-      // Two are proposed and not committed when the observer asks, two are committed while its snapshot is on its way.
+      // Two txns are proposed but uncommitted when the observer connects, and two are committed while its snapshot is
+      // in flight.
       cluster.slowDisks.add(1).add(2);
       for (const path of ["/c", "/d"]) client.request(OpCode.create, zk.createBody(path));
       cluster.slowSnapshots.add(3);
@@ -75,7 +76,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
     for (const path of ["/b", "/c"]) client.request(OpCode.create, zk.createBody(path));
     cluster.slowSnapshots.add(3);
     const observer = joinAs(cluster.intrude(3), 4, 0, OBSERVERINFO);
-    // Nothing of what is only proposed.
+    // It receives no uncommitted proposal.
     expect(observer.types.filter((type) => type === PROPOSAL)).toHaveLength(mode === "DIFF" ? 2 : 0);
     cluster.slowDisks.clear();
     for (const sid of [1, 2]) cluster.persist(sid);
@@ -86,7 +87,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
     expect(committedIn(observer.received)).toEqual(logOf(cluster, 3).filter((zxid) => zxid >= first));
   });
 
-  describe("F54: the follower that feeds an observer dies", () => {
+  describe("F54: an observer's observer master dies", () => {
     function fed(): { cluster: PeerCluster; master: number } {
       const cluster = servingCluster(3, 1, {
         ensemble: { observerMasterPort: 2191, snapshotSizeFactor: -1 },
@@ -111,13 +112,13 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       expectAgreement(cluster);
     });
 
-    test("F54: a leader that is a quorum alone has no followers, and feeds the observer itself", () => {
+    test("F54: a leader that is a quorum by itself has no followers, and syncs the observer directly", () => {
       const cluster = servingCluster(1, 1, { ensemble: { observerMasterPort: 2191 } });
       expect(zk.create(cluster.connect(2), "/a")).toBe(0);
       expectAgreement(cluster);
     });
 
-    test("F54: no follower takes the observer: the leader does", () => {
+    test("F54: the leader accepts the observer if no follower does", () => {
       const { cluster, master } = fed();
       const leader = cluster.leader()!;
       expect(master).not.toBe(leader);
@@ -128,7 +129,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       expect(zk.create(cluster.connect(4), "/a")).toBe(0);
     });
 
-    test("F54: the next one is behind what the observer has: it takes nothing back, the observer comes again", () => {
+    test("F54: a next master that lags behind the observer does not truncate it, and the observer reconnects", () => {
       const { cluster, master } = fed();
       expect(zk.create(cluster.connect(4), "/before")).toBe(0);
       const { lastZxid } = cluster.peer(master);
@@ -138,18 +139,18 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       expect(zk.create(cluster.connect(master), "/a")).toBe(0);
       const taken = joinAs(cluster.intrude(master), 4, lastZxid + 1, OBSERVERINFO);
       expect(taken.types.slice(0, 2)).toEqual([LEADERINFO, DIFF]);
-      // Of an epoch that is over everything is known here.
+      // This master has the complete history of a finished epoch.
       const old = joinAs(cluster.intrude(master), 4, makeZxid(0, 9), OBSERVERINFO);
       expect(old.isClosed).toBe(false);
     });
 
-    test("F54: what the next one has in memory does not reach back to it: SNAP", () => {
+    test("F54: the next master sends a SNAP if its in-memory log does not reach back far enough", () => {
       const { cluster, master } = fed();
       cluster.kill(4, master);
       const left = [1, 2, 3].filter((sid) => sid !== master);
       untilServing(cluster, ...left);
       const client = cluster.connect(left[0]!);
-      // More than the 500 of commitLogCount.
+      // More than commitLogCount, which is 500.
       for (let at = 0; at < 520; at++) expect(zk.create(client, `/n${at}`)).toBe(0);
       startServing(cluster, 4);
       expect(notices(cluster, 4)).toContain("sends SNAP");
@@ -172,14 +173,14 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       expect(notices(cluster, 4)).toContain("sends DIFF");
       expect(zk.create(client, "/d")).toBe(0);
       expect(reconfig(client, { joiningServers: memberLine(4) })).toBe(0);
-      // The power goes as soon as it follows with a vote.
+      // The power fails as soon as it follows as a voter.
       cluster.until(() => cluster.peer(4).state === "following" && cluster.peer(4).isServing);
       cluster.kill(4);
       const { log, snapshot, current } = cluster.store(4);
       const onDisk = log.at(-1)?.zxid ?? snapshot?.zxid;
       expect(current).toBe(1);
       expect(onDisk).toBe(cluster.peer(3).lastZxid);
-      // With it, and without one that had everything, all is there.
+      // No txn is lost in a quorum that has this server instead of an up-to-date one.
       cluster.kill(3);
       cluster.start(4);
       untilServing(cluster, 1, 2, 4);
@@ -189,7 +190,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       expectAgreement(cluster);
     });
 
-    test("F67: one that keeps no log acknowledges on its disk the history of a leader whose pending reconfig makes it a voter", () => {
+    test("F67: one that keeps no log stores the history before acknowledging a leader whose pending reconfig makes it a voter", () => {
       const ensemble = { observersPersist: false };
       const cluster = new PeerCluster(membershipOf(2, 1), { server: RECONFIG_OPEN, ensemble });
       const leaders = cluster.impersonate(2);
@@ -209,14 +210,14 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       const config = new TextEncoder().encode(configOf(3, 0, zxid));
       leader.say(PacketType.NEWLEADER, makeZxid(9, 0), config);
       expect(leader.received.at(-1)).toMatchObject({ type: PacketType.ACK, zxid: makeZxid(9, 0) });
-      // With this acknowledgement the leader may lead; the power may go at any time.
+      // This acknowledgement lets the leader serve, and the power may fail at any time.
       cluster.kill(3);
       expect(cluster.store(3)).toMatchObject({ snapshot: { zxid }, current: 9 });
     });
   });
 });
 
-/** Text of a configuration of so many voters, and observers behind them. */
+/** The text of a configuration with this many voters, followed by observers. */
 function configOf(voters: number, observers: number, version = ZXID_ZERO): string {
   return formatMembership({ ...membershipOf(voters, observers), version });
 }

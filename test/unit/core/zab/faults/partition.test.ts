@@ -9,7 +9,7 @@ const TICK_MS = 2000;
 const SYNC_LIMIT_TICKS = 5;
 const SYNC_LIMIT_MS = SYNC_LIMIT_TICKS * TICK_MS;
 
-/** Fault scenarios of servers that do not hear of each other (quorum-protocol 8.3). */
+/** Fault scenarios of network partitions (quorum-protocol 8.3). */
 
 /** Why server `sid` closed links and ended roles. */
 function words(cluster: PeerCluster, sid: number): string {
@@ -25,8 +25,8 @@ function words(cluster: PeerCluster, sid: number): string {
 /** With the hold, the write would go to the next leader (`client-hold.test.ts`). */
 const WITHOUT_HOLD = { ensemble: { holdTimeMs: 0 } };
 
-describe("F32: a leader that gets no processor for longer than syncLimit", () => {
-  it("F32: answers no write of its clients when it goes on, and steps down", () => {
+describe("F32: a leader that is paused for longer than syncLimit", () => {
+  it("F32: replies to no client write when it resumes, and steps down", () => {
     const cluster = servingCluster(3, 0, WITHOUT_HOLD);
     const client = cluster.connect(3, 60_000);
     expect(zk.create(client, "/before")).toBe(0);
@@ -38,7 +38,7 @@ describe("F32: a leader that gets no processor for longer than syncLimit", () =>
     });
     expect(cluster.peer(2).state).toBe("leading");
     expect(serving(cluster, 1, 2)).toBe(true);
-    // What waited in its sockets has been dealt with, the client's write first.
+    // The input that waited in its sockets has been processed, starting with the client's write.
     expect(client.frames).toEqual([]);
     cluster.advance(TICK_MS);
     expect(client.frames).toEqual([]);
@@ -50,10 +50,10 @@ describe("F32: a leader that gets no processor for longer than syncLimit", () =>
     expectAgreement(cluster);
   });
 
-  it("F32: nor when it hears of nobody's going: then it finds out itself, within a tick", () => {
+  it("F32: does the same if it sees no disconnect, and detects the loss itself within a tick", () => {
     const cluster = servingCluster(3, 0, WITHOUT_HOLD);
     const client = cluster.connect(3, 60_000);
-    // Nothing of the two gets through any more, and nothing breaks.
+    // No packet from the two followers arrives any more, but no link breaks.
     cluster.mute(3);
     client.request(OpCode.create, zk.createBody("/lonely"));
     cluster.advance(SYNC_LIMIT_MS - TICK_MS);
@@ -66,8 +66,8 @@ describe("F32: a leader that gets no processor for longer than syncLimit", () =>
   });
 });
 
-describe("F33: a follower that never acknowledges a proposal, and answers pings", () => {
-  it("F33: is closed when syncLimit has passed, while the others commit", () => {
+describe("F33: a follower that never acknowledges a proposal, but replies to pings", () => {
+  it("F33: is disconnected after syncLimit, while the others commit", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(3, 60_000);
     cluster.slowDisks.add(1);
@@ -86,7 +86,7 @@ describe("F33: a follower that never acknowledges a proposal, and answers pings"
     expectAgreement(cluster);
   });
 
-  it("F33: without proposals it is not late, however long that lasts", () => {
+  it("F33: never times out while there are no proposals", () => {
     const cluster = servingCluster(3);
     cluster.slowDisks.add(1);
     cluster.advance(10 * SYNC_LIMIT_MS);
@@ -94,7 +94,7 @@ describe("F33: a follower that never acknowledges a proposal, and answers pings"
   });
 });
 
-it("F34: the leader in a minority steps down, the majority elects, and what the minority wrote is cut on its return", () => {
+it("F34: a leader in the minority steps down, the majority elects another, and the minority's writes are truncated when it rejoins", () => {
   const cluster = servingCluster(5);
   write(cluster, 5, "/before");
   const client = cluster.connect(5, 60_000);
@@ -121,14 +121,14 @@ it("F34: the leader in a minority steps down, the majority elects, and what the 
   expectAgreement(cluster);
 });
 
-describe("two of three servers that did not hear of each other for long, while the third is dead", () => {
-  it.each([1, 2, 3])("server %i: serve within two seconds when they do again", (dead) => {
+describe("two of three servers that were partitioned for a long time, while the third is dead", () => {
+  it.each([1, 2, 3])("server %i: serve within two seconds after the partition heals", (dead) => {
     const cluster = servingCluster(3);
     const [one, other] = [1, 2, 3].filter((sid) => sid !== dead) as [number, number];
     cluster.kill(dead);
     untilServing(cluster, one, other);
     cluster.cut(one, other);
-    // The pause between two notifications is at its longest.
+    // The backoff between two notifications is at its maximum.
     cluster.advance(600_000);
     cluster.heal();
     cluster.until(() => serving(cluster, one, other), 2_000);

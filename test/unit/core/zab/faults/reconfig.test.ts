@@ -17,13 +17,13 @@ const { COMMIT, DIFF, PROPOSAL } = PacketType;
 const started = (voters: number, observers = 0): PeerCluster =>
   servingCluster(voters, observers, { server: RECONFIG_OPEN });
 
-/** Another client port of server 2: nobody's role changes by it. */
+/** A different client port for server 2, which changes no server's role. */
 const MOVED = `${memberLine(2).slice(0, -4)}2999`;
 
 const versionsOf = (cluster: PeerCluster, ...sids: readonly number[]): Zxid[] =>
   sids.map((sid) => cluster.peer(sid).view.committed.version);
 
-/** Everybody has this version, in the view and in the znode, and none is proposed. */
+/** Checks that every server has this version in its view and in the znode, and that none is proposed. */
 function expectVersion(cluster: PeerCluster, version: Zxid, ...sids: readonly number[]): void {
   for (const sid of sids) {
     const { view, database } = cluster.peer(sid);
@@ -37,13 +37,13 @@ function expectVersion(cluster: PeerCluster, version: Zxid, ...sids: readonly nu
 }
 
 describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
-  test("F46: the leader dies before the commit; who has it in its log completes it when it leads", () => {
+  test("F46: if the leader dies before the commit, a server that logged the reconfig completes it as leader", () => {
     const cluster = started(3);
     const client = cluster.connect(3);
     cluster.slowDisks.add(2);
     cluster.hold(3, 1);
     expect(reconfig(client, { joiningServers: MOVED })).toBeNaN();
-    // It is in the log of 2, and acknowledged to nobody.
+    // It is in the log of server 2, and no acknowledgement has been delivered.
     const proposed = cluster.peer(2).view.lastSeen!.version;
     cluster.kill(3);
     cluster.release();
@@ -56,7 +56,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expectAgreement(cluster);
   });
 
-  test("F46: the leader dies before the commit; nobody else has it, and it is dropped, also where it was proposed", () => {
+  test("F46: if the leader dies before the commit and no other server has the reconfig, it is dropped everywhere", () => {
     const cluster = started(3);
     const [before] = versionsOf(cluster, 3);
     const client = cluster.connect(3);
@@ -72,7 +72,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expect(reconfig(cluster.connect(1), { joiningServers: MOVED })).toBe(ErrorCode.OK);
   });
 
-  test("F47: COMMITANDACTIVATE is lost to one follower; it learns the configuration from a notification", () => {
+  test("F47: a follower that misses COMMITANDACTIVATE learns the configuration from a notification", () => {
     const cluster = started(3);
     const client = cluster.connect(3);
     cluster.slowDisks.add(1);
@@ -86,7 +86,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expectVersion(cluster, version, 1, 2, 3);
   });
 
-  test("F47: COMMITANDACTIVATE is lost with the link; NEWLEADER and UPTODATE of the next one bring it", () => {
+  test("F47: if COMMITANDACTIVATE is lost with the link, NEWLEADER and UPTODATE on the next link deliver the configuration", () => {
     const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
     const old = cluster.peer(1).view.committed.version;
     const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
@@ -95,7 +95,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     leader.say(PROPOSAL, zxid, reconfigTxn(zxid, formatMembership(next)));
     expect(cluster.peer(1).view.committed.version).toBe(old);
     expect(cluster.peer(1).view.lastSeen?.version).toBe(zxid);
-    // It is committed, and of that this server hears nothing.
+    // It is committed, but this server does not receive the commit.
     leader.say(COMMIT, zxid + 1);
     expect(leader.isClosed).toBe(true);
     const second = lead(elect(cluster, leaders, 2), 10).say(DIFF, zxid);
@@ -104,7 +104,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expectVersion(cluster, zxid, 1);
   });
 
-  test("F48: the leader is removed, and the server that it names is dead: an election finds another", () => {
+  test("F48: if the leader is removed and its designated successor is dead, an election finds another", () => {
     const cluster = started(4);
     const before = cluster.leader()!;
     const others = [1, 2, 3, 4].filter((sid) => sid !== before);
@@ -114,7 +114,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     cluster.hold(before, ...others);
     cluster.slowDisks.clear();
     for (const sid of others) cluster.persist(sid);
-    // It is committed, and who is to lead is on its way to everybody.
+    // It is committed, and the packets that name the successor are in flight.
     const named = cluster.peer(before).vote!.leader;
     expect(others).toContain(named);
     cluster.kill(named);
@@ -132,7 +132,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expectAgreement(cluster);
   });
 
-  test("F49: two at once: the second is refused while the first is proposed, and the first goes on", () => {
+  test("F49: a second reconfig is rejected while the first is proposed, and the first continues", () => {
     const cluster = started(3);
     const [first, second] = [cluster.connect(3), cluster.connect(2)];
     cluster.slowDisks.add(1).add(2);
@@ -149,7 +149,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
         expect(peerType).toBe("participant");
   });
 
-  test("F49: members of which no quorum is connected: refused, and nothing changes", () => {
+  test("F49: a membership without a connected quorum is rejected, and nothing changes", () => {
     const cluster = started(3);
     const before = versionsOf(cluster, 1, 2, 3);
     const client = cluster.connect(2);
@@ -161,7 +161,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expectAgreement(cluster);
   });
 
-  test("F50: a server of an older configuration adopts the newer one, looks anew and joins", () => {
+  test("F50: a server with an older configuration adopts the newer one, restarts its election and joins", () => {
     const cluster = started(3);
     cluster.kill(1);
     const old = cluster.peer(2).view.committed;
@@ -173,7 +173,7 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
     expectVersion(cluster, cluster.peer(3).view.committed.version, 1, 2, 3);
   });
 
-  test("F51: a learner whose configuration is newer than the leader's is refused; the next election spreads it", () => {
+  test("F51: a learner whose configuration is newer than the leader's is rejected, and the next election spreads it", () => {
     const cluster = started(3);
     const { servers, hierarchy, version } = cluster.peer(3).view.committed;
     cluster.kill(1);

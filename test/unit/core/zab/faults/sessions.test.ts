@@ -26,14 +26,14 @@ const CREATE = {
 
 type Session = Pick<Client, "sessionId" | "password">;
 
-/** Says hello for a session that was made elsewhere; the answer may be under way for a while. */
+/** Sends the handshake for a session that was created elsewhere. The response may be delayed. */
 function reconnect(cluster: PeerCluster, sid: number, { sessionId, password }: Session): Client {
   const client = cluster.open(sid);
   client.send(connectPayload({ timeoutMs: TIMEOUT_MS, session: sessionId, password }));
   return client;
 }
 
-/** Of the handshake: 0 when the session is over; undefined while there is no answer. */
+/** The timeout in the handshake response: 0 if the session has expired, undefined until there is a response. */
 function timeoutIn(client: Client): number | undefined {
   return client.frames[0]?.readInt32BE(4);
 }
@@ -50,9 +50,9 @@ function txnsOf(cluster: PeerCluster, sid: number) {
   return cluster.store(sid).log.map(({ bytes }) => decodeTxn(bytes));
 }
 
-describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come and go", () => {
-  describe("F41: a session expires at the leader while its client comes back at another follower", () => {
-    /** A session with an ephemeral, its connection gone; it expires within the next two ticks. */
+describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and rejoin", () => {
+  describe("F41: a session expires at the leader while its client reconnects to another follower", () => {
+    /** A session with an ephemeral and no connection. It expires within the next two ticks. */
     function expiring(): { cluster: PeerCluster; client: Client } {
       const cluster = servingCluster(3);
       const client = cluster.connect(1, TIMEOUT_MS);
@@ -62,7 +62,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
       return { cluster, client };
     }
 
-    test("F41: the word of the follower comes too late: the session is over, and its ephemerals with it", () => {
+    test("F41: if the follower's revalidation arrives too late, the session has expired and its ephemerals are gone", () => {
       const { cluster, client } = expiring();
       cluster.hold(2, 3);
       const late = reconnect(cluster, 2, client);
@@ -74,7 +74,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
       expectAgreement(cluster);
     });
 
-    test("F41: it comes while the end is proposed: the session is over, when everybody can see it", () => {
+    test("F41: if it arrives while closeSession is proposed, the expiry is reported once it is visible to all", () => {
       const { cluster, client } = expiring();
       cluster.slowDisks.add(1).add(2);
       cluster.until(() => txnsOf(cluster, 3).at(-1)!.header.type === OpCode.closeSession);
@@ -86,7 +86,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
       expectNothingOf(cluster, client.sessionId, 1, 2, 3);
     });
 
-    test("F41: it comes in time: the session lives on, although the answer takes longer than it had left", () => {
+    test("F41: if it arrives in time, the session survives, although the response takes longer than its remaining timeout", () => {
       const { cluster, client } = expiring();
       cluster.hold(3, 2);
       const moved = reconnect(cluster, 2, client);
@@ -100,7 +100,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
     });
   });
 
-  test("F42: what a client asked of its old server before it moved comes first, what comes later is refused", () => {
+  test("F42: requests to the old server from before a client moved are applied first, and later ones are rejected", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1, TIMEOUT_MS);
     cluster.slowDisks.add(1).add(2);
@@ -137,7 +137,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
     ["an observer", 4, 0],
     ["an observer that a follower feeds", 4, 2191],
   ])(
-    "F42: a program that goes on with a session, and counts from 1 like the one before it, does not get that one's answers at %s",
+    "F42: a program that resumes a session and restarts its xids at 1 does not get its predecessor's replies at %s",
     (_, sid, observerMasterPort) => {
       const cluster = servingCluster(3, 1, { ensemble: { observerMasterPort } });
       const before = cluster.connect(3, TIMEOUT_MS);
@@ -168,7 +168,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
     },
   );
 
-  test("F42: nor at a follower of an Apache, which answers at once", () => {
+  test("F42: nor at a follower of an Apache leader, which replies immediately", () => {
     const { cluster, leaders } = followImpostor();
     const leader = endSync(lead(leaders[0]!, 9).say(PacketType.DIFF, 0), 9);
     const sessionId = Int64.fromBigInt(77n);
@@ -194,8 +194,8 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
     expect(after.reply()).toMatchObject({ xid: 1, zxid: third, err: 0 });
   });
 
-  describe("F43: a closeSession beside creates of ephemerals of the same session", () => {
-    test("F43: what was proposed before it is in its list, what comes behind it fails", () => {
+  describe("F43: a closeSession that races with ephemeral creates of the same session", () => {
+    test("F43: creates proposed before it are in its list, and later ones fail", () => {
       const cluster = servingCluster(3);
       const client = cluster.connect(1, TIMEOUT_MS);
       const other = cluster.connect(3);
@@ -212,13 +212,13 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
       expect(zk.create(other, "/goes-on")).toBe(0);
     });
 
-    test("F43: the leader closes the session while a create of it is under way from its follower: it fails", () => {
+    test("F43: a create fails if the leader closes the session while the follower is forwarding it", () => {
       const cluster = servingCluster(3);
       const client = cluster.connect(1, TIMEOUT_MS);
       cluster.hold(1, 3);
       client.request(OpCode.create, zk.createBody("/e", { flags: EPHEMERAL }));
-      // The follower lives, but nothing of it arrives: its client's session ends (and not yet the link, which has five
-      // ticks).
+      // The follower is alive, but none of its packets arrive. Its client's session expires before the link's five
+      // ticks.
       cluster.until(() => cluster.peer(2).database.sessions.size === 0, 9_000);
       cluster.release();
       const { body } = txnsOf(cluster, 3).at(-1)!;
@@ -231,7 +231,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
   test.each([
     ["its proposal reached the other follower, its commit did not", false],
     ["nothing of it reached the other follower", true],
-  ])("F44: the leader dies when one follower has heard of a session: %s (C11)", (_, isHeldFromStart) => {
+  ])("F44: the leader dies when only one follower has received a session: %s (C11)", (_, isHeldFromStart) => {
     const cluster = servingCluster(3);
     if (isHeldFromStart) cluster.hold(3, 1);
     else cluster.slowDisks.add(1).add(2);
@@ -257,7 +257,7 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
     expect(timeoutIn(moved)).toBe(TIMEOUT_MS);
   });
 
-  test("a client that has been shown what came to nothing is let in again, and one that is ahead of its server is not", () => {
+  test("a client that saw a txn that was never committed is accepted again, but one that is ahead of its server is not", () => {
     const cluster = servingCluster(3);
     for (const sid of [1, 2, 3]) {
       expect([cluster.peer(sid).currentEpoch, cluster.peer(sid).lastZxid]).toEqual([1, 0]);
@@ -266,8 +266,8 @@ describe("fault scenarios (quorum-protocol 8.3): sessions and servers that come 
       expect(ahead.isClosed).toBe(true);
       expect(ahead.frames).toEqual([]);
     }
-    // A server without a quorum had logged it in the epoch before this one, and showed it to a client that takes such
-    // servers.
+    // A server without a quorum had logged the txn in the previous epoch, and showed it to a client that allows
+    // read-only servers.
     const shown = cluster.open(2);
     shown.send(connectPayload({ timeoutMs: TIMEOUT_MS, lastZxidSeen: makeZxid(0, 5) }));
     expect(timeoutIn(shown)).toBe(TIMEOUT_MS);

@@ -12,7 +12,7 @@ const { ACK, ACKEPOCH, COMMIT, DIFF, NEWLEADER, PROPOSAL, SNAP, UPTODATE } = Pac
 
 /** Fault scenarios of a SNAP (quorum-protocol 8.3). F23 is in peer-cluster.test.ts. */
 
-/** Server 1 has /old and lacks what 2 and 3 have; whoever comes gets a snapshot. */
+/** Server 1 has /old and lacks the txns of 2 and 3. Every learner that connects gets a snapshot. */
 function lagging(): PeerCluster {
   const cluster = servingCluster(3, 0, { ensemble: { forcesSnapshotSync: true } });
   write(cluster, 3, "/old");
@@ -22,7 +22,7 @@ function lagging(): PeerCluster {
 }
 
 it.each([1, 4])(
-  "F21: a connection that is lost in the middle of a snapshot, %i times, leaves the disk as it was",
+  "F21: a connection that is lost in the middle of a snapshot, %i times, leaves the disk unchanged",
   (times) => {
     const cluster = lagging();
     const before = diskOf(cluster);
@@ -43,7 +43,7 @@ it.each([1, 4])(
     cluster.slowSnapshots.delete(3);
     cluster.finishSnapshots(3);
     untilServing(cluster, 1);
-    // What it had lost from memory came back from the disk each time.
+    // Each time, the discarded in-memory state was reloaded from disk.
     expect(output).toEqual(Array.from({ length: times + 1 }, () => before.log.at(-1)));
     expectAgreement(cluster);
   },
@@ -55,7 +55,7 @@ function diskOf(cluster: PeerCluster) {
   return { accepted, current, log: log.map(({ zxid }) => zxid), snapshot: snapshot?.zxid, bytes };
 }
 
-it("F22: a snapshot that came whole counts for nothing before its NEWLEADER: the next sync begins at the disk's zxid (ZOOKEEPER-3642)", () => {
+it("F22: a complete snapshot does not count before its NEWLEADER: the next sync starts at the disk's zxid (ZOOKEEPER-3642)", () => {
   const { cluster, leader, informed, lost } = ledByImpostor(3);
   const onDisk = makeZxid(1, 3);
   informed().say(SNAP, makeZxid(8, 7));
@@ -73,8 +73,8 @@ it("F22: a snapshot that came whole counts for nothing before its NEWLEADER: the
   expect(cluster.store(1).snapshot).toBeUndefined();
 });
 
-describe("F24: a crash between the snapshot on the disk and currentEpoch", () => {
-  it("F24: leaves a server that goes on from the snapshot, without a hole", () => {
+describe("F24: a crash between storing the snapshot and currentEpoch", () => {
+  it("F24: leaves a server that continues from the snapshot, without a gap", () => {
     const cluster = lagging();
     cluster.kill(2, 3);
     startServing(cluster, 2, 3);
@@ -93,7 +93,7 @@ describe("F24: a crash between the snapshot on the disk and currentEpoch", () =>
     expectAgreement(cluster);
   });
 
-  it("F24: also when the snapshot is of the epoch that was not stored: that follows the snapshot", () => {
+  it("F24: also if the snapshot belongs to the epoch that was not stored: the epoch is taken from the snapshot", () => {
     const cluster = lagging();
     cluster.kill(2, 3);
     startServing(cluster, 2, 3);
@@ -103,7 +103,7 @@ describe("F24: a crash between the snapshot on the disk and currentEpoch", () =>
     cluster.until(() => cluster.nodes.get(1)!.peer === undefined);
     cluster.crashes = () => false;
     cluster.kill(2, 3);
-    // It has all that is committed: alone with a wiped one it brings everything back.
+    // It has every committed txn, so it restores all data in a quorum with a wiped server.
     cluster.wipe(2);
     startServing(cluster, 1, 2);
     expect(cluster.leader()).toBe(1);

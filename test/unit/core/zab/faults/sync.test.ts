@@ -19,7 +19,7 @@ function entryOf(zxid: number, path: string) {
 }
 
 describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behind", () => {
-  test("F39: who was synced by DIFF and leads has no hole in what it gives to the next", () => {
+  test("F39: a server that was synced by DIFF and then leads syncs the next learner without a gap", () => {
     const cluster = servingCluster(5);
     const writer = cluster.connect(5);
     expect(zk.create(writer, "/a")).toBe(0);
@@ -27,7 +27,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     for (const path of ["/b", "/c", "/d"]) expect(zk.create(writer, path)).toBe(0);
     startServing(cluster, 1);
     expect(notices(cluster, 1)).toContain("sends DIFF");
-    // Nobody but 1, 4 and 5 has the last one; of 1, 2 and 3 only 1 can lead.
+    // Only 1, 4 and 5 have the last txn, so of 1, 2 and 3 only 1 can lead.
     cluster.kill(3);
     expect(zk.create(writer, "/e")).toBe(0);
     cluster.kill(4, 5);
@@ -43,7 +43,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expectAgreement(cluster);
   });
 
-  test("F39: a hole in what the leader sends is refused, and nothing behind it is logged", () => {
+  test("F39: a gap in the leader's txns is rejected, and nothing after it is logged", () => {
     const { cluster, leaders } = followImpostor();
     const leader = lead(leaders[0]!, 9).say(DIFF, makeZxid(8, 3));
     for (const counter of [1, 3]) {
@@ -55,7 +55,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(cluster.store(1)).toMatchObject({ log: [], current: 0 });
   });
 
-  test("F55: a follower of Apache 3.8 acknowledges what came by DIFF late, when it is committed long since", () => {
+  test("F55: an Apache 3.8 follower acknowledges the txns of a DIFF long after they are committed", () => {
     const cluster = servingCluster(4);
     const client = cluster.connect(4);
     cluster.kill(1);
@@ -64,7 +64,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     const follower = joinAs(cluster.intrude(4), 1, before);
     const synced = range(before + 1, before + 3);
     expect(follower.types.slice(-8)).toEqual([DIFF, ...synced.flatMap(() => [PROPOSAL, COMMIT]), NEWLEADER]);
-    // As seen of 3.8.0 (quorum-protocol 3.5): ACK 1:0, UPTODATE, ACK 1:0, and then one for each.
+    // As observed with 3.8.0 (quorum-protocol 3.5): ACK 1:0, UPTODATE, ACK 1:0, and then one ACK per txn.
     const newLeader = makeZxid(1, 0);
     follower.say(ACK, newLeader).say(ACK, newLeader);
     expect(follower.types.at(-1)).toBe(UPTODATE);
@@ -72,7 +72,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     for (const zxid of synced) follower.say(ACK, zxid);
     expect(follower.isClosed).toBe(false);
     expect(follower.received.length).toBe(sent);
-    // It counts for what comes next: of 2 and 4 and it, all three are needed.
+    // It counts for the next txn, which needs all three of server 2, server 4 and this follower.
     cluster.kill(3);
     cluster.slowDisks.add(2);
     const other = cluster.open(4);
@@ -84,7 +84,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(other.frames).toHaveLength(1);
   });
 
-  test("F61: a follower without a vote acknowledges everything at once, and nothing is committed by it (C6)", () => {
+  test("F61: the immediate ACKs of a non-voting follower commit nothing (C6)", () => {
     const cluster = servingCluster(3, 0, { server: { allowsReconfig: true } });
     const outsider = joinAs(cluster.intrude(3), 9, 0).say(ACK, makeZxid(1, 0));
     expect(outsider.types.at(-1)).toBe(UPTODATE);
@@ -102,7 +102,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(outsider.received.at(-1)).toMatchObject({ type: COMMIT, zxid });
   });
 
-  test("F64: what was logged behind a SNAP, and cut, is neither in the log nor in memory", () => {
+  test("F64: a txn that was logged after a SNAP and then truncated is neither in the log nor in memory", () => {
     const { cluster, leaders } = followImpostor();
     const at = makeZxid(8, 7);
     const first = lead(leaders[0]!, 9).say(SNAP, at);
@@ -125,7 +125,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(hasNode(cluster, 1, "/ghost")).toBe(false);
   });
 
-  test("F65: a log that jumps over the point of the cut loses everything above, and gets what it lacks", () => {
+  test("F65: a log that skips the truncation point loses everything above it, and receives the missing txns", () => {
     const cluster = new PeerCluster(membershipOf(3));
     const history = range(makeZxid(1, 1), makeZxid(1, 8)).map((zxid) => entryOf(zxid, `/n${zxid}`));
     for (const sid of [1, 2])
@@ -141,7 +141,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expectAgreement(cluster);
   });
 
-  test("F66: a cut that a power failure undid is made again by the next sync", () => {
+  test("F66: a truncation that a power failure undid is repeated by the next sync", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(3);
     expect(zk.create(client, "/base")).toBe(0);
@@ -159,7 +159,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
       expect(cluster.store(3).log.at(-1)!.zxid).toBe(cluster.peer(2).lastZxid);
       expectAgreement(cluster);
       cluster.kill(3);
-      // The cut had not reached the disk: the tail is back, and the epoch that came behind it is not there.
+      // The truncation had not reached the disk: the tail is back, and the epoch that was stored after it is missing.
       Object.assign(cluster.store(3), { log: [...tail], current: 1 });
       cluster.start(3);
     }
@@ -167,8 +167,8 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
   });
 });
 
-describe("fault scenario F68 (quorum-protocol 8.3): packets that do not belong there", () => {
-  test("F68: a type that nobody knows is ignored once the sync is over, and the link goes on (C14)", () => {
+describe("fault scenario F68 (quorum-protocol 8.3): unexpected packets", () => {
+  test("F68: an unknown packet type is ignored after the sync, and the link stays open (C14)", () => {
     const { cluster, leaders } = followImpostor();
     const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
     const before = leader.received.length;
@@ -181,7 +181,7 @@ describe("fault scenario F68 (quorum-protocol 8.3): packets that do not belong t
     expect(hasNode(cluster, 1, "/a")).toBe(true);
   });
 
-  test("F68: however long a snapshot takes, no PING comes in front of it or into it (C6)", () => {
+  test("F68: however long a snapshot takes, no PING is sent before or inside it (C6)", () => {
     const cluster = servingCluster(3, 0, { ensemble: { forcesSnapshotSync: true } });
     cluster.kill(1);
     const client = cluster.connect(3);
@@ -189,7 +189,7 @@ describe("fault scenario F68 (quorum-protocol 8.3): packets that do not belong t
     const learner = joinAs(cluster.intrude(3), 1, 0);
     expect(zk.create(client, "/meanwhile")).toBe(0);
     cluster.advance(9_000);
-    // The stream is not at its end: whatever came now would be read as a part of it.
+    // The stream is incomplete, so any packet sent now would be read as part of it.
     expect(learner.types).toEqual([LEADERINFO, SNAP]);
     cluster.finishSnapshots(3);
     expect(learner.types.slice(0, 5)).toEqual([LEADERINFO, SNAP, STREAM, PROPOSAL, COMMIT]);

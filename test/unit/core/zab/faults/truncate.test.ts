@@ -13,28 +13,31 @@ const { ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC }
 
 /** Fault scenarios of a TRUNC (quorum-protocol 8.3). F27 is in ensemble-storage.test.ts. */
 
-describe("F25: a crash while the log is cut", () => {
+describe("F25: a crash during log truncation", () => {
   const points: readonly [string, (step: ServerStep) => boolean, boolean][] = [
     ["in front of the cut", ({ kind }) => kind === "job", false],
     ["between the cut and currentEpoch", ({ kind }) => kind === "current", true],
     ["in front of the ACK", (step) => step.kind === "claim" && step.packet.type === PacketType.ACK, true],
   ];
-  it.each(points)("F25: %s leaves a log that ends at the cut, or all of it; it rejoins", (_, at, isCut) => {
-    const cluster = dividedCluster("/kept");
-    const before = logOf(cluster, 3);
-    cluster.crashes = (sid, step) => sid === 3 && at(step);
-    cluster.start(3);
-    cluster.until(() => cluster.nodes.get(3)!.peer === undefined);
-    cluster.crashes = () => false;
-    expect(logOf(cluster, 3)).toEqual(isCut ? before.slice(0, -1) : before);
-    startServing(cluster, 3);
-    expect(hasNode(cluster, 3, "/lost")).toBe(false);
-    write(cluster, 3, "/next");
-    expectAgreement(cluster);
-  });
+  it.each(points)(
+    "F25: %s leaves either the truncated or the complete log, and the server rejoins",
+    (_, at, isCut) => {
+      const cluster = dividedCluster("/kept");
+      const before = logOf(cluster, 3);
+      cluster.crashes = (sid, step) => sid === 3 && at(step);
+      cluster.start(3);
+      cluster.until(() => cluster.nodes.get(3)!.peer === undefined);
+      cluster.crashes = () => false;
+      expect(logOf(cluster, 3)).toEqual(isCut ? before.slice(0, -1) : before);
+      startServing(cluster, 3);
+      expect(hasNode(cluster, 3, "/lost")).toBe(false);
+      write(cluster, 3, "/next");
+      expectAgreement(cluster);
+    },
+  );
 });
 
-it("F26: what came behind a TRUNC and was not acknowledged with NEWLEADER is not in memory at the next sync (ZOOKEEPER-5094)", () => {
+it("F26: txns after a TRUNC that were not acknowledged with NEWLEADER are not in memory at the next sync (ZOOKEEPER-5094)", () => {
   const { cluster, leader, informed, lost } = ledByImpostor(5);
   const cut = makeZxid(1, 3);
   const next = makeZxid(2, 1);
@@ -49,8 +52,8 @@ it("F26: what came behind a TRUNC and was not acknowledged with NEWLEADER is not
   expect(logOf(cluster, 1)).toEqual([1, 2, 3].map((counter) => makeZxid(1, counter)).concat(next));
 });
 
-describe("F28: an old leader with txns of epoch 1 that nobody has, while epoch 2 has txns", () => {
-  it("F28: loses them when it comes back", () => {
+describe("F28: an old leader with txns of epoch 1 that no other server has, while epoch 2 has txns", () => {
+  it("F28: loses them when it rejoins", () => {
     const cluster = dividedCluster("/kept");
     write(cluster, 1, "/of-epoch-2");
     const lost = logOf(cluster, 3).at(-1)!;
@@ -70,7 +73,7 @@ describe("F28: an old leader with txns of epoch 1 that nobody has, while epoch 2
     const cluster = servingCluster(3);
     write(cluster, 3, "/kept");
     const last = cluster.peer(3).lastZxid;
-    // Epoch 2 has no txn but the one that only the test's server has logged.
+    // The only txn of epoch 2 is one that only the test's server has logged.
     for (let epoch = 2; epoch <= 3; epoch++) {
       cluster.kill(1, 2, 3);
       startServing(cluster, 1, 2, 3);
@@ -95,7 +98,7 @@ it.each([
     2,
   ],
 ])(
-  "F29: with no txn in its epoch yet, an extra txn of a lower one vanishes: %s",
+  "F29: with no txn in its epoch yet, an extra txn of an earlier epoch is removed: %s",
   (_, version, packet, epoch) => {
     const cluster = dividedCluster("/kept");
     const lost = logOf(cluster, 3).at(-1)!;
@@ -112,7 +115,7 @@ it.each([
   },
 );
 
-it("a follower of Apache that comes again with what its leader has proposed, and not committed, is cut", () => {
+it("an Apache follower that reconnects with its leader's uncommitted proposal is truncated", () => {
   const cluster = servingCluster(3);
   const client = cluster.connect(3);
   cluster.kill(1);
