@@ -47,7 +47,7 @@ test("Java's strings are read with NUL and surrogate pairs, and found in other o
   );
 });
 
-test("compressed data that is damaged or too large is refused", async () => {
+test("compressed data that is damaged or too large is rejected", async () => {
   await expect(decompress(fromHex("1f8b 0000 0000"))).rejects.toThrow("cannot be unpacked");
   await expect(decompress(new Uint8Array(gzipSync(Buffer.alloc(17 << 20))))).rejects.toThrow(
     "more than 16 MiB",
@@ -77,7 +77,7 @@ test("an export is read as editors save it, and imported parents first", () => {
   expect(readExport(Buffer.from(partial), "f").unreadable).toBe(2);
 });
 
-test("a line passes over a late sample, and breaks at an outage", () => {
+test("a chart line bridges a late sample, and breaks at an outage", () => {
   const samples = [0, 5100, 30_000].map((time, connections) => ({ time, connections }));
   expect(valuesIn(timeSlots(30_000, 30_000), samples, "connections")).toEqual([
     0,

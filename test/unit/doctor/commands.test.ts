@@ -22,7 +22,7 @@ async function run(target: string | undefined, options: Partial<DoctorOptions> =
 }
 
 describe("menagerie doctor", () => {
-  it("ends with 0 for advice, 1 for a warning and 2 for an error", async () => {
+  it("exits with 0 for advice, 1 for a warning and 2 for an error", async () => {
     const site = new DataSite(newDirectory());
     expect(await run(site.dataDir)).toEqual([0, `No problems found in ${site.dataDir}.\n`]);
     site.quota("/gone", "count=5");
@@ -48,7 +48,7 @@ describe("menagerie doctor", () => {
     ]);
   });
 
-  it("ends with 3 and says what to do if it cannot examine the target", async () => {
+  it("exits with 3 and gives advice if it cannot examine the target", async () => {
     const site = new DataSite(newDirectory());
     for (const [target, options, words] of [
       [undefined, {}, "Name a zoo.cfg"],
@@ -103,7 +103,7 @@ describe("menagerie top", () => {
     expect(lines({}).at(-1)).toContain("stuck\\u001b[2J\\u000a\\u009b");
   });
 
-  it("sorts, scrolls, and fits any size without cutting a number", () => {
+  it("sorts, scrolls, and fits any size without truncating a number", () => {
     expect(
       [{}, { order: "queued" } as const, { skipped: 1 }].map((view) => lines(view)[6]!.slice(0, 4)),
     ).toEqual(["busy", "stuc", "stuc"]);

@@ -211,7 +211,7 @@ describe("the doctor on a zoo.cfg", () => {
     expect(untested(Object.values(CATALOGUE).slice(0, 6), FAULTS)).toEqual([]);
   });
 
-  it("has not even advice for a careful member, or for a single server outside of /tmp", async () => {
+  it("reports nothing, not even advice, for a well-configured member or a single server outside /tmp", async () => {
     const site = new Site();
     const member = { ...site.tls(), "server.1": line("0.0.0.0"), "server.4": `${line("zk4")}:observer` };
     expect(idsOf(await site.examine(member, ["-Xmx1g"]), "data-in-tmp")).toEqual([]);

@@ -109,7 +109,7 @@ export class DataSite {
     return this.write(`snapshot.${source.zxid.toString(16)}`, out.bytes());
   }
 
-  /** The names, sizes and times of last change of everything in the directory. */
+  /** The names, sizes and modification times of everything in the directory. */
   fingerprint(): string[] {
     return ["", ...(readdirSync(this.dataDir, { recursive: true }) as string[])].map((name) => {
       const stats = statSync(join(this.dataDir, name), { bigint: true, throwIfNoEntry: false });

@@ -111,7 +111,7 @@ const IN_FILES: Faults = {
   "quota-orphaned": (site) => site.quota("/gone", "count=5,bytes=-1"),
 };
 
-/** Only root could make these faults, so the answers of statfs and stat are staged. */
+/** Only root could cause these faults, so the results of statfs and stat are stubbed. */
 const IN_THE_MACHINE: Faults = {
   "disk-nearly-full": (site) => (site.machine = machineWith({ bavail: 5e5 })),
   "no-room-for-snapshot disk-nearly-full": (site) => (site.machine = machineWith({ bavail: 100 })),
@@ -144,18 +144,18 @@ describe("the doctor on a data directory", () => {
     expect(untested(Object.values(CATALOGUE).slice(6, 10), faults)).toEqual([]);
   });
 
-  it("does not take the logs of a healthy dataLogDir for wrong data", async () => {
+  it("does not report the logs of a healthy dataLogDir as wrong data", async () => {
     const site = new DataSite(newDirectory()).logEpoch(2).remove("snapshot", "log.1", "log.4", "log.7");
     expect(idsOf(await site.examine())).toEqual(["snapshot-missing"]);
   });
 
-  it("is silent on healthy data", async () => {
+  it("reports nothing for healthy data", async () => {
     const site = new DataSite(newDirectory()).logEpoch(1).epochs(1).quota("/n1", "count=9,bytes=-1");
     site.log(guarded("digest", "root:wCq26OHV37wIZ8dn+ub6CQ8WIRg="));
     expect(await site.examine()).toEqual({ findings: [], gaps: [] });
   });
 
-  it("takes a new, incomplete snapshot for one that Apache is writing, and an old one for damage", async () => {
+  it("treats a new incomplete snapshot as one that Apache is writing, and an old one as damage", async () => {
     const site = new DataSite(newDirectory());
     site.write("snapshot.9", site.read("snapshot.6").subarray(0, 200));
     expect(await site.examine()).toEqual({ findings: [], gaps: [expect.stringContaining("snapshot.9")] });
@@ -163,14 +163,14 @@ describe("the doctor on a data directory", () => {
     expect(idsOf(await site.examine())).toEqual(["snapshot-damaged"]);
   });
 
-  it("does not take a write that overtakes it for damage", async () => {
+  it("does not mistake a concurrent write that overtakes it for damage", async () => {
     const site = new DataSite(newDirectory());
     const whole = site.read("log.7");
     const recordBytes = (whole.length - 16) / 3;
     const disk = createNodeDisk();
     const openRead = disk.openRead.bind(disk);
     let reads = 0;
-    // Each pass finds zeros where the writer is, and the writer's later bytes behind them.
+    // Each pass finds zeros at the writer's position, and the writer's later bytes after them.
     disk.openRead = (path) => {
       const at = 16 + Math.min(reads, 2) * recordBytes;
       if (path.endsWith("log.7") && ++reads) site.write("log.7", Buffer.from(whole).fill(0, at, at + 40));

@@ -22,7 +22,7 @@ import { TestCa } from "../../support/security/test-ca.ts";
 import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 import { directories, keptOutput } from "./stage.ts";
 
-/** File contents by name. `DIR` stands for their directory, and `cfg` is added to a zoo.cfg that works. */
+/** File contents by name. `DIR` is replaced by their directory, and `cfg` is appended to a working zoo.cfg. */
 type Files = Readonly<Record<string, string>>;
 
 const newDirectory = directories();
@@ -157,7 +157,7 @@ describe("the table of differences", () => {
     expect(findDifferences(await setupIn(write(quorumTls(["zk1"]))))).toEqual([]);
   });
 
-  it("says which files it could not read", async () => {
+  it("reports which files it could not read", async () => {
     const { "key.pem": _, ...files } = quorumTls(["zk1"]);
     const { gaps } = await setupIn(
       write({ ...files, "java.env": ". /etc/default/zk\nJVMFLAGS=-Da=$(hostname)" }),
@@ -170,7 +170,7 @@ describe("check, doctor and migrate plan", () => {
   it.each(CASES.filter(([, impact]) => impact !== "note"))("all fail for %s", async (id, impact, files) => {
     const { codes, texts } = await verdicts(files);
     expect(codes).not.toContain(0);
-    // A start that fails reports the error in its own words.
+    // A failed start reports the error with its own message.
     for (const text of impact === "breaks" ? texts : texts.slice(2)) expect(text).toContain(`[${id}]`);
   });
 
@@ -195,7 +195,7 @@ describe("check, doctor and migrate plan", () => {
     expect([codes[0], codes[2]]).toEqual([0, 0]);
   });
 
-  it("let the operator accept a loss, but not a start that fails", async () => {
+  it("let the operator accept a loss, but not a startup failure", async () => {
     expect((await verdicts({ "java.env": "JMXPORT=9999" }, ["jmx-port"])).codes).toEqual([0, 1, 0]);
     expect((await verdicts(flags("-Dzookeeper.snapCount=x"), ["invalid-value"])).codes).toEqual([2, 1, 1]);
     expect((await verdicts({}, ["jmx"])).texts[0]).toContain('there is no difference "jmx"');

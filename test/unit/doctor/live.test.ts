@@ -127,7 +127,7 @@ async function during(
   return examine([at(server.port)], () => act(server));
 }
 
-/** Lets a client try to connect until the server has counted its failure. */
+/** Makes a client try to connect until the server has counted its failure. */
 async function failingClient(
   port: number,
   counter: string,
@@ -217,7 +217,7 @@ const REAL: Faults = {
     }),
 };
 
-/** Replaces the values of lines in the real answers of one member of the healthy ensemble. */
+/** Replaces the values of lines in the real responses of one member of the healthy ensemble. */
 function edited(role: string, values: Record<string, string | number>): () => Promise<Examination> {
   return async () => {
     const unused = new Set(Object.keys(values));
@@ -294,7 +294,7 @@ describe("the doctor on running servers", () => {
     expect(untested(Object.values(CATALOGUE).slice(10, 12), faults)).toEqual([]);
   });
 
-  it("is silent on a healthy ensemble", async () => {
+  it("reports nothing for a healthy ensemble", async () => {
     expect(idsOf(await examine(running(healthy)), "runs-as-root")).toEqual([]);
     const sound = await edited("leader", {
       "user.name": "zookeeper",
@@ -304,12 +304,12 @@ describe("the doctor on running servers", () => {
     expect(JSON.stringify(sound.findings)).not.toContain(`${leaderOf(healthy).name}:`);
   });
 
-  it("checks the settings that an AdminServer tells", async () => {
+  it("checks the settings that an AdminServer reports", async () => {
     const examination = await examine([await withAdmin({ forceSync: "no" })]);
     expect([idsOf(examination, ...UNAVOIDABLE), examination.gaps]).toEqual([["force-sync-off"], []]);
   });
 
-  it("says what it could not examine", async () => {
+  it("reports what it could not examine", async () => {
     const { findings, gaps } = await during({ "4lw.commands.whitelist": "srvr" }, async () => {});
     expect([findings, gaps[0]]).toEqual([[], expect.stringContaining("Add mntr to 4lw.commands.whitelist")]);
     expect((await examine([leaderOf(healthy)])).gaps).toContain("2 of the 3 members. Name all of them.");

@@ -38,7 +38,7 @@ async function atEveryAction(
 }
 
 describe("migrate run", () => {
-  it("takes observers first and the current leader last, and does nothing the second time", async () => {
+  it("migrates observers first and the current leader last, and does nothing the second time", async () => {
     const model = new ModelEnsemble();
     expect([await model.run({ stepsMax: 0 }), await model.run({ stepsMax: 1 })]).toEqual([4, 3]);
     model.leader = 1;
@@ -46,7 +46,7 @@ describe("migrate run", () => {
     expect([stoppedIn(model), programsOf(model)]).toEqual(["4231", "MMMM"]);
   });
 
-  it.each(["Menagerie", "Apache"] as const)("can be killed at every moment, and then go on to %s", (target) =>
+  it.each(["Menagerie", "Apache"] as const)("can be killed at any point, and then continue to %s", (target) =>
     atEveryAction(
       () => {
         throw new Error("killed");
@@ -84,7 +84,7 @@ describe("migrate run", () => {
     ["2 of these servers lead", 3, { role: "leader" }],
     ["counts 1 followers", 2, { numbers: { watch_count: 0, synced_followers: 1 } }],
     ["is no member", 2, { numbers: { watch_count: 0, synced_followers: 2, synced_non_voting_followers: 1 } }],
-  ])("stops no server while a check says: %s", async (words, id, distortion) => {
+  ])("stops no server while a check reports: %s", async (words, id, distortion) => {
     const model = new ModelEnsemble();
     model.distort = ({ serverId }) => serverId === id && distortion;
     await expect(model.run()).rejects.toThrow(words);
@@ -103,7 +103,7 @@ describe("migrate run", () => {
     ["stop Apache 1", undefined, "Check the stop command", "AAAM"],
     ["start Menagerie 1", "failed", "startMenagerie of server 1 failed", "-AAM"],
     ["start Menagerie 1", undefined, "server 1 serves did not pass", "-AAM"],
-  ])("stops where %s has no effect (%s), and can go back", async (command, failure, words, programs) => {
+  ])("stops if %s has no effect (%s), and can roll back", async (command, failure, words, programs) => {
     const model = new ModelEnsemble();
     model.broken.set(command, failure);
     await expect(model.run()).rejects.toThrow(words);
@@ -116,7 +116,7 @@ describe("migrate run", () => {
     ["started standalone", { role: "standalone" }, "AAA-"],
     ["differs from the leader's", { numbers: { watch_count: 0, digest_mismatches_count: 1 } }, "AAAM"],
     ["does not tell its state", { numbers: {}, serverId: undefined, membership: undefined }, "AAAM"],
-  ])("can go back from a new server that %s", async (words, distortion, programs) => {
+  ])("can roll back from a new server that %s", async (words, distortion, programs) => {
     const model = new ModelEnsemble();
     model.distort = ({ version = "" }) => version.includes("menagerie") && distortion;
     await expect(model.run()).rejects.toThrow(words);
@@ -125,7 +125,7 @@ describe("migrate run", () => {
     expect(programsOf(model)).toBe("AAAA");
   });
 
-  it("can go back when a server that was replaced earlier crashes", async () => {
+  it("can roll back when a server that was replaced earlier crashes", async () => {
     const model = new ModelEnsemble();
     await model.run({ stepsMax: 3 });
     model.programs.delete(1);
@@ -140,7 +140,7 @@ describe("migrate run", () => {
     expect(programsOf(model)).toBe("MAMM");
   });
 
-  it("starts nothing beside a server that only hangs", async () => {
+  it("starts no second process next to a server that is only hung", async () => {
     const model = new ModelEnsemble();
     model.distort = ({ role }) =>
       role === "unreachable" && { problem: "no answer from zk4:2181 within 4000 ms" };
@@ -157,7 +157,7 @@ describe("migrate plan", () => {
     ["Server 5 is named 0 times", { membership: membershipIn(`${LINES}\nserver.5=e:1:2:observer`) }],
     ["no quorum without server 1", { membership: membershipIn(LINES.replace("c:1:2", "c:1:2:observer")) }],
     ["no quorum without server 3", { membership: membershipIn(`${LINES}\ngroup.1=1:2:3\nweight.3=2`) }],
-  ])("refuses: %s", (words, distortion) => {
+  ])("rejects: %s", (words, distortion) => {
     const model = new ModelEnsemble();
     expect(model.assess().blockers).toEqual([]);
     model.distort = () => distortion;
@@ -171,7 +171,7 @@ describe("migrate plan", () => {
     ["electionAlg=0", "blockers", "would refuse electionAlg=0"],
     ["authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "notes", "JAAS"],
     ["-Djute.maxbuffer=4000000", "notes", "SERVER_JVMFLAGS"],
-  ])("judges %s", (line, list, words) => {
+  ])("evaluates %s", (line, list, words) => {
     const setup = line.startsWith("-D")
       ? setupOf(new Map(), [line])
       : setupOf(readSettings("zoo.cfg", Buffer.from(line)));
@@ -182,7 +182,7 @@ describe("migrate plan", () => {
     });
   });
 
-  it("fills in commands, and refuses those that do not act on one server", () => {
+  it("fills in commands, and rejects those that do not act on one server", () => {
     const planWith = (stopApache: string) => new ModelEnsemble().assess({ ...TEMPLATES, stopApache }).plan;
     expect(planWith("ssh ${USER}@{host} stop {port}").servers[1]!.commands.stopApache).toBe(
       "ssh ${USER}@zk2 stop 2181",
@@ -192,7 +192,7 @@ describe("migrate plan", () => {
     expect(commandProblems(planWith("")).join()).toContain("Give --stop-apache");
   });
 
-  it("reads a plan however an editor saves it, keeps it, and names its mistakes", async () => {
+  it("reads a plan however an editor saves it, keeps it, and reports its mistakes", async () => {
     const path = newDirectory();
     const directory = new PlanDirectory(path);
     const { plan } = new ModelEnsemble();

@@ -18,16 +18,16 @@ export const LINES = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d
 const IDS = [1, 2, 3, 4];
 const MEMBERSHIP = membershipIn(LINES);
 
-/** Three voters and an observer in virtual time. A command throws if it costs the quorum or runs two programs. */
+/** Three voters and an observer in virtual time. A command throws if it breaks the quorum or runs two programs. */
 export class ModelEnsemble {
   readonly programs = new Map<number, Program>(IDS.map((id) => [id, "Apache"]));
   readonly commands: string[] = [];
   leader = 2;
-  /** Changes what a server tells. */
+  /** Changes what a server reports. */
   distort = (_state: ServerReport): Partial<ServerReport> | false => false;
-  /** Commands that only pretend to act, with the failure that they report. */
+  /** Commands that have no effect, with the failure that they report. */
   readonly broken = new Map<string, string | undefined>();
-  /** Is called before each action of the migration. */
+  /** Called before each action of the migration. */
   beforeAction = (): void => {};
   probe = async (_address: string): Promise<void> => {};
   #nowMs = 0;

@@ -5,14 +5,14 @@ import type { CheckText, Examination } from "../../../src/tools/doctor/check.ts"
 import { type HostMachine, THIS_MACHINE } from "../../../src/tools/doctor/machine.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
-/** Returns a function that makes new directories. All are removed after the tests of the calling file. */
+/** Returns a function that creates new directories. All are removed after the tests of the calling file. */
 export function directories(): () => string {
   const root = temporaryDirectory("doctor");
   afterAll(() => rmSync(root, { recursive: true, force: true }));
   return () => mkdtempSync(join(root, "case-"));
 }
 
-/** This machine with a roomy ext4 disk and without DNS, so that no verdict depends on where the tests run. */
+/** This machine with a large ext4 disk and without DNS, so that no verdict depends on where the tests run. */
 export function machineWith(volume: Partial<StatsFs> = {}): HostMachine {
   const roomy = { type: 0xef53, bsize: 4096, blocks: 1e7, bfree: 5e6, bavail: 5e6, files: 1e6, ffree: 5e5 };
   return {
@@ -22,7 +22,7 @@ export function machineWith(volume: Partial<StatsFs> = {}): HostMachine {
   };
 }
 
-/** The sorted ids of the findings, but for those that the surroundings of a test cause. */
+/** The sorted ids of the findings, except those that the test environment causes. */
 export function idsOf({ findings }: Examination, ...unavoidable: string[]): string[] {
   return findings
     .map(({ id }) => id)
@@ -35,7 +35,7 @@ export function expectedBy(title: string): string[] {
   return title.split(" ").sort();
 }
 
-/** The checks for which no fault is made. */
+/** The checks that no test fault covers. */
 export function untested(checks: readonly (readonly CheckText[])[], faults: object): string[] {
   const tested = Object.keys(faults).map((title) => title.split(" ")[0]);
   return checks
@@ -44,7 +44,7 @@ export function untested(checks: readonly (readonly CheckText[])[], faults: obje
     .filter((id) => !tested.includes(id));
 }
 
-/** An output that keeps what is written to both of its streams. */
+/** An output that records what is written to both of its streams. */
 export function keptOutput() {
   const add = (text: string): void => {
     output.text += text;

@@ -74,7 +74,7 @@ describe("the index", () => {
     return { files, machine, update, index: Buffer.from(files.disk.get(INDEX)!) };
   }
 
-  test("spares reading the blocks of other paths, but what is read is verified", async () => {
+  test("skips the blocks of other paths, but verifies what it reads", async () => {
     const { files } = await indexed();
     flip(files, "/d/log.1", 200, 201);
     expect(await listed(files.machine(), "/n8")).toEqual([8]);
@@ -95,7 +95,7 @@ describe("the index", () => {
     expect(index.equals(files.disk.get(INDEX)!)).toBe(true);
   });
 
-  test("is not trusted after its log was replaced, truncated or continued", async () => {
+  test("is not trusted after its log was replaced, truncated or appended to", async () => {
     const { files, machine } = await indexed();
     files.log(creates(1, 10, "m"));
     expect(await listed(files.machine({ savesIndex: false }), "/m8")).toEqual([8]);
@@ -107,7 +107,7 @@ describe("the index", () => {
     }
   });
 
-  test("files a txn under a bounded number of keys, however deep its path is", () => {
+  test("stores a txn under a bounded number of keys, however deep its path is", () => {
     let keys = 0;
     addKeysOfTxn(Buffer.from(encodeTxn(txn(1, createBody("/d".repeat(10_000))))), () => keys++);
     expect(keys).toBe(17);
@@ -124,7 +124,7 @@ describe("the index", () => {
     expect(await listed(machine, "/d".repeat(level), 1)).toEqual([last]);
   });
 
-  test("comes back when it is deleted, and goes with its log", async () => {
+  test("is rebuilt when it is deleted, and is removed with its log", async () => {
     const { files, update } = await indexed();
     for (const [path, isThere] of [
       [INDEX, true],
@@ -159,7 +159,7 @@ describe("the index", () => {
 });
 
 describe("an incomplete log", () => {
-  test("a gap is named, and the list goes on at the next snapshot", async () => {
+  test("a gap is reported, and the list continues at the next snapshot", async () => {
     const files = new HistoryFixture().log(creates(1, 2)).snapshot(creates(1, 5)).log(creates(6, 7));
     expect(await listed(files.machine())).toEqual([
       1,
@@ -184,7 +184,7 @@ describe("an incomplete log", () => {
     expect((await listed(opening().snapshot(creates(1, 5)).machine()))[2]).toMatch("after 0x2 are missing");
   });
 
-  test("a txn that does not fit ends the list", async () => {
+  test("an inconsistent txn ends the list", async () => {
     const files = new HistoryFixture().log([
       ...creates(1, 1),
       txn(2, { type: OpCode.setData, path: "/n1", data: null, version: 5 }),
@@ -212,7 +212,7 @@ describe("an incomplete log", () => {
     expect((await listed(machine)).slice(0, 4)).toEqual([1, 2, 3, committed]);
   });
 
-  test("txns that were logged twice count once, and a damaged end is named", async () => {
+  test("txns that were logged twice count once, and a damaged tail is reported", async () => {
     const files = new HistoryFixture().log(creates(1, 3)).log(creates(2, 5));
     expect(await listed(files.machine(), "/", 2)).toEqual([4, 5]);
     flip(files, "/d/log.2", 17_000, 17_001);
@@ -225,7 +225,7 @@ describe("an incomplete log", () => {
     ]);
   });
 
-  test("a damaged snapshot is passed over", async () => {
+  test("a damaged snapshot is skipped", async () => {
     const files = new HistoryFixture().log(creates(1, 3)).snapshot(creates(1, 2));
     flip(files, "/d/snapshot.2", 900, 901);
     expect((await stateAt(files, 3)).get("/")!.stat.numChildren).toBe(4);
@@ -254,12 +254,12 @@ describe("history.keep", () => {
     expect(await listed(files.machine())).toEqual(range(oldest + 1, 14));
   });
 
-  test.each(["30", "6months", "-1d", "1d,2d", "1,5GB", "forever"])("%s is refused", (text) => {
+  test.each(["30", "6months", "-1d", "1d,2d", "1,5GB", "forever"])("%s is rejected", (text) => {
     expect(keepLimits.parse(text, "property").ok).toBe(false);
   });
 });
 
-test("the journal knows a session across restarts, until its logs are purged", async () => {
+test("the journal remembers a session across restarts, until its logs are purged", async () => {
   const { disk } = new HistoryFixture().log(creates(1, 1));
   const journal = () => new ActorJournal(disk, "/d");
   for (const zxid of [1, 10])
@@ -273,7 +273,7 @@ test("the journal knows a session across restarts, until its logs are purged", a
   expect(await disk.list("/d/history")).toEqual(["sessions.a"]);
 });
 
-test("moments are read as people write them", () => {
+test("points in time are parsed in their common formats", () => {
   const read = (text: string) => parsePointInTime(text, new Date(2030, 0, 31, 3).getTime());
   for (const text of ["0x12", "0X12", "18"]) expect(read(text)).toEqual({ zxid: 18 });
   for (const text of ["4:00", "23h", "23 hours ago", "2030-01-30 04:00:00,000"]) {

@@ -58,7 +58,7 @@ test("the undo of one txn has the same plan as the undo of its range in the whol
   }
 }, 60_000);
 
-test("a question is refused beyond its memory, which small questions about a large tree do not reach", async () => {
+test("a query that exceeds its memory limit is rejected, but small queries on a large tree stay below it", async () => {
   await zk.createAll("/large/child", { data: "x".repeat(50_000) });
   const { mzxid } = await zk.set("/large", "small");
   for (const files of [
@@ -74,14 +74,14 @@ test("a question is refused beyond its memory, which small questions about a lar
   }
 });
 
-test("a made-up path costs no work for each of its levels", async () => {
+test("a nonexistent path costs no work per level", async () => {
   const loads = vi.spyOn(TreeLoader.prototype, "node");
   onTestFinished(() => loads.mockRestore());
   expect((await run(`history ${"/x".repeat(2000)}`)).out).toContain("No changes");
   expect(loads.mock.calls.length).toBeLessThan(100);
 });
 
-test("a number that never was a zxid is no moment", async () => {
+test("a number that never was a zxid is rejected as a point in time", async () => {
   const txns = logged().map((txn) => ({
     ...txn,
     header: { ...txn.header, zxid: zx(2 ** 32 + txn.header.zxid) },
@@ -126,7 +126,7 @@ test("a change far into a long line is shown", async () => {
   );
 });
 
-test("a time in the future is pointed out", async () => {
+test("a time in the future is reported", async () => {
   expect((await run("ls / --at 2999-01-01")).err).toContain("is in the future");
 });
 
@@ -139,7 +139,7 @@ test.each([
   ["znodes/guarded", { "if-none-match": "*" }, "use POST"],
   ["znodes/100%", {}, "%25"],
 ])(
-  "PUT /v1/%s with %j is refused",
+  "PUT /v1/%s with %j is rejected",
   async (url, headers, advice) => {
     const request = { method: "PUT", headers, body: '{"data": ""}' };
     const response = await fetch(`http://127.0.0.1:${server.server.adminPort}/v1/${url}`, request);

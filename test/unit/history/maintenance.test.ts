@@ -13,7 +13,7 @@ const timer: Timer = {
   after: (delayMs, callback) => nodeTimer.after(delayMs === 10_000 ? 10 : delayMs, callback),
 };
 
-test("a server indexes its logs by itself, and purges as history.keep says", async () => {
+test("a server indexes its logs automatically, and purges according to history.keep", async () => {
   const entries = { snapCount: "4", preAllocSize: "64", forceSync: "no", "admin.enableServer": "false" };
   const { dataDir, port, server } = await startInProcessServer(entries);
   const has = (name: string) => existsSync(`${dataDir}/version-2/${name}`);

@@ -35,7 +35,7 @@ function inOldFormat({ header, body }: LoggedTxn): LoggedTxn {
 }
 
 test.each(["current", "old"])(
-  "answers equal the model, with fuzzy snapshots in the %s format",
+  "results equal the model, with fuzzy snapshots in the %s format",
   { timeout: 120_000 },
   async (format) => {
     const logged = format === "old" ? txns.map(inOldFormat) : txns;
@@ -52,7 +52,7 @@ test.each(["current", "old"])(
   },
 );
 
-test("history begins where the oldest snapshot stops being fuzzy, and says so", async () => {
+test("history begins where the oldest snapshot stops being fuzzy, and reports that", async () => {
   const machine = new HistoryFixture()
     .snapshot(txns.slice(0, 100), txns.slice(100, 110))
     .log(txns.slice(50))

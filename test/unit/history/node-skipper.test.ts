@@ -26,7 +26,7 @@ it.each([0, 1, 2, Infinity])("skips exactly the znodes outside of a scope of dep
   }
 });
 
-it("notes the zxids of what it skips, and leaves the end, the configuration and a cut znode", () => {
+it("records the zxids of skipped znodes, and does not skip the end, the configuration or a truncated znode", () => {
   const skipper = new NodeSkipper({ path: "/other", depth: 0 });
   skipper.skip(encoded("/a", { mzxid: zx(5), ctime: 99, mtime: 99 }), 0);
   expect(skipper.zxidMax).toBe(5);

@@ -9,7 +9,7 @@ function linesOf(registry: MetricsRegistry): Record<string, number> {
   return Object.fromEntries([...registry.values()].map(({ name, value }) => [name, value]));
 }
 
-it("the machine keeps every number that the tables expect of it", () => {
+it("the machine maintains every metric that the tables assign to it", () => {
   const registry = new MetricsRegistry();
   bindMachineStats(registry, new ServerStats());
   const open = registry.unconnected();
@@ -18,7 +18,7 @@ it("the machine keeps every number that the tables expect of it", () => {
   expect(machine.map(([name]) => name).filter((name) => open.includes(name))).toEqual([]);
 });
 
-it("what the machine counts is printed, and a reset is passed on", () => {
+it("the machine's counters are printed, and a reset reaches them", () => {
   const registry = new MetricsRegistry();
   const stats = new ServerStats();
   bindMachineStats(registry, stats);
@@ -50,7 +50,7 @@ it("what the machine counts is printed, and a reset is passed on", () => {
   }
 });
 
-it("a name that is no metric is refused", () => {
+it("an unknown metric name is rejected", () => {
   const stats = new ServerStats();
   Object.assign(stats.counters, { op_count_pong: 1 });
   expect(() => bindMachineStats(new MetricsRegistry(), stats)).toThrow(/op_count_pong/);

@@ -37,7 +37,7 @@ describe("names", () => {
 });
 
 describe("printing", () => {
-  it("everything but gauges and sets is there from the start, with zeros", () => {
+  it("all metrics except gauges and sets are present from the start, with zeros", () => {
     const zeros = lines();
     expect(new Set(Object.values(zeros))).toEqual(new Set([0]));
     const { length: counters } = Object.keys(COUNTERS);
@@ -73,12 +73,12 @@ describe("printing", () => {
     });
   });
 
-  it("only means are printed with a fraction, among what is no gauge", () => {
+  it("apart from gauges, only means are printed with a fraction", () => {
     for (const { name, isDecimal } of registry.values())
       expect(isDecimal, name).toBe(name.startsWith("avg_"));
   });
 
-  it("percentiles never leave the range of what was seen", () => {
+  it("percentiles stay within the range of the observed values", () => {
     const latency = registry.summary("readlatency");
     latency.add(1_000_001);
     expect(linesOf("p999_readlatency")).toEqual({ p999_readlatency: 1_000_001 });
@@ -124,7 +124,7 @@ describe("printing", () => {
 });
 
 describe("reset", () => {
-  it("sets counters and summaries to zero, and leaves gauges alone", () => {
+  it("sets counters and summaries to zero, and leaves gauges unchanged", () => {
     registry.registerGauges({ znode_count: () => 8 });
     registry.counter("response_bytes").add(10);
     registry.summary("readlatency").add(3);
@@ -134,7 +134,7 @@ describe("reset", () => {
     expect(Object.values(after).filter((value) => value !== 0)).toEqual([8]);
   });
 
-  it("a counter that is counted elsewhere starts again from where it stood", () => {
+  it("an externally maintained counter restarts relative to its value at the reset", () => {
     let counted = 5;
     registry.bindCounter("op_count_ping", () => counted);
     expect(lines().op_count_ping).toBe(5);
@@ -146,7 +146,7 @@ describe("reset", () => {
 });
 
 describe("connecting", () => {
-  it("names everything that has a feeder and is not fed yet", () => {
+  it("lists every metric that has a source and is not connected yet", () => {
     const { readlatency: _, ...others } = PERCENTILE_SUMMARIES;
     registry.summary("readlatency");
     const open = registry.unconnected();
@@ -176,9 +176,9 @@ describe("connecting", () => {
 });
 
 describe("operation counters", () => {
-  it("each is counted by an operation, but for those that no client may ask for", () => {
+  it("each is counted by an operation, except those that no client may request", () => {
     const counted = Object.values(SERVED_OPERATIONS).flatMap(({ counter }) => counter ?? []);
-    // A check stands only in a multi, and whoever begins a session is counted by its handshake.
+    // A check occurs only in a multi, and a new session is counted by its handshake.
     const others = ["op_count_total", "op_count_check", "op_count_create_session"];
     const names = Object.keys(COUNTERS).filter((name) => name.startsWith("op_count_"));
     expect([...new Set([...counted, ...others])].sort()).toEqual(names.sort());

@@ -26,7 +26,7 @@ function linesOf(registry: MetricsRegistry): Record<string, number> {
   return Object.fromEntries([...registry.values()].map(({ name, value }) => [name, value]));
 }
 
-it("a member feeds every number that the tables expect of it", () => {
+it("a member updates every metric that the tables assign to it", () => {
   const tables: Record<string, MetricRow> = {
     ...COUNTERS,
     ...SUMMARIES,
@@ -41,7 +41,7 @@ it("a member feeds every number that the tables expect of it", () => {
   expect(linesOf(bound(new PeerStats()))).toMatchObject({ quorum_size: 0, synced_observers: 1 });
 });
 
-it("what a member counts is printed, and a reset is passed on", () => {
+it("a member's counters are printed, and a reset reaches them", () => {
   const stats = new PeerStats();
   const registry = bound(stats);
   stats.proposed(40);
@@ -63,7 +63,7 @@ it("what a member counts is printed, and a reset is passed on", () => {
   expect([stats.lastProposalBytes, stats.minProposalBytes, stats.maxProposalBytes]).toEqual([-1, -1, -1]);
 });
 
-it("the sets of a member have a limit", () => {
+it("a member's metric sets are bounded", () => {
   const stats = new PeerStats();
   for (let sid = 0; sid < 5000; sid++) stats.acked(sid, 1);
   expect([...stats.ackLatencies()]).toHaveLength(1000);

@@ -38,7 +38,7 @@ describe("the initial message", () => {
     expect(decodeInitialMessage(bytesOf("0000000000000007 000000"))).toEqual([{ sid: 7, addresses: [] }, 8]);
   });
 
-  it("names IPv6 addresses in brackets; wildcards tell nothing", () => {
+  it("has IPv6 addresses in brackets, and wildcards give no address", () => {
     const six = { host: "2001:db8::7", port: 3888 };
     expect(Buffer.from(encodeInitialMessage(1, [six], 1)).toString("utf8", 20)).toBe("[2001:db8::7]:3888");
     expect(decodeInitialMessage(withText("[2001:db8::7]:3888|0.0.0.0:1|[::]:2|h:3"))?.[0].addresses).toEqual([
@@ -48,7 +48,7 @@ describe("the initial message", () => {
     expect(decodeInitialMessage(withText("0.0.0.0:3888"))?.[0].addresses).toEqual([]);
   });
 
-  it("is waited for, byte by byte", () => {
+  it("is assembled byte by byte", () => {
     for (const bytes of [bytesOf(V1), bytesOf(V2)]) {
       for (let length = 0; length < bytes.length; length++) {
         expect(decodeInitialMessage(bytes.subarray(0, length))).toBeUndefined();
@@ -73,15 +73,15 @@ describe("the initial message", () => {
     ["an observer without an id", bytesOf("7fffffffffffffff")],
     ["an observer without an id, in version 1", bytesOf("ffffffffffff0000 7fffffffffffffff 00000003 613a31")],
     ["a sid that is no exact number", bytesOf("0040000000000001")],
-  ])("is refused with %s", (_, bytes) => {
+  ])("is rejected with %s", (_, bytes) => {
     expect(() => decodeInitialMessage(bytes)).toThrow(ElectionWireError);
   });
 });
 
-describe("what arrives on an election connection", () => {
+describe("the input of an election connection", () => {
   const frames = [Buffer.from("one"), Buffer.alloc(NOTIFICATION_BYTES_MAX, 7), Buffer.from("three")];
 
-  it.each([1, 3, 64, 1_000_000])("is cut in pieces of %d bytes as in one", (size) => {
+  it.each([1, 3, 64, 1_000_000])("is parsed the same in chunks of %d bytes as in one chunk", (size) => {
     const some = size === 1 ? [frames[0]!, frames[2]!] : frames;
     const stream = Buffer.concat([bytesOf(V1), ...some.map(encodeElectionFrame)]);
     const reader = new ElectionWireReader(true);
@@ -97,7 +97,7 @@ describe("what arrives on an election connection", () => {
     expect(seen).toEqual(["from 3", ...some.map((frame) => frame.toString("latin1"))]);
   });
 
-  it("is frames only where this side has dialed", () => {
+  it("has only frames if this side has dialed", () => {
     const reader = new ElectionWireReader(false);
     reader.push(encodeElectionFrame(frames[0]!));
     expect(reader.initial()).toBeUndefined();
@@ -110,7 +110,7 @@ describe("what arrives on an election connection", () => {
     ["one more than 512 KiB", "00080001"],
     ["F63: SASL", "5f2435013501edcc"],
     ["GET ", Buffer.from("GET / HTTP/1.1").toString("hex")],
-  ])("is refused with a frame of %s bytes", (_, hex) => {
+  ])("is rejected with a frame of %s bytes", (_, hex) => {
     const reader = new ElectionWireReader(false);
     reader.push(bytesOf(hex));
     expect(() => reader.next()).toThrow(ElectionWireError);

@@ -17,21 +17,21 @@ function drain(reader: FrameReader): string[] {
 }
 
 describe("FrameReader", () => {
-  it("cuts a chunk of several frames, an empty one among them", () => {
+  it("splits a chunk of several frames, including an empty one", () => {
     const reader = new FrameReader(100);
     reader.push(Buffer.concat([frame("one"), frame(""), frame("three")]));
     expect(drain(reader)).toEqual(["one", "", "three"]);
     expect(reader.pendingBytes).toBe(0);
   });
 
-  it("returns whole frames as views and broken ones as memory of their own", () => {
+  it("returns whole frames as views and fragmented ones as copies", () => {
     const reader = new FrameReader(100);
     const chunk = Buffer.concat([frame("whole"), frame("broken").subarray(0, 7)]);
     reader.push(chunk);
     const whole = reader.next()!;
     expect(whole.buffer).toBe(chunk.buffer);
     expect(reader.next()).toBeUndefined();
-    chunk.fill(0); // the chunk's memory is the caller's again
+    chunk.fill(0); // the caller may now reuse the chunk's memory
     reader.push(frame("broken").subarray(7));
     const broken = reader.next()!;
     expect(broken.toString()).toBe("broken");
@@ -50,7 +50,7 @@ describe("FrameReader", () => {
     expect(out).toEqual(["ab", "c".repeat(90)]);
   });
 
-  it("takes a payload of exactly the limit and refuses one byte more, before it has arrived", () => {
+  it("accepts a payload of exactly the limit, and rejects one byte more before it has arrived", () => {
     const reader = new FrameReader(8);
     reader.push(frame("12345678"));
     expect(drain(reader)).toEqual(["12345678"]);
@@ -59,7 +59,7 @@ describe("FrameReader", () => {
     expect(() => reader.next()).toThrow(/9 bytes is out of range \(limit jute\.maxbuffer = 8 bytes\)/);
   });
 
-  it("refuses a negative length, also when it comes in pieces", () => {
+  it("rejects a negative length, even a fragmented one", () => {
     const reader = new FrameReader(8);
     reader.push(Buffer.of(0xff, 0xff));
     expect(reader.next()).toBeUndefined();
@@ -67,7 +67,7 @@ describe("FrameReader", () => {
     expect(() => reader.next()).toThrow(expect.objectContaining({ name: "FrameLengthError", length: -1 }));
   });
 
-  it("shows the first four bytes without taking them, so that a four-letter word can be told from a length", () => {
+  it("peeks at the first four bytes, so that a four-letter word can be distinguished from a length", () => {
     const reader = new FrameReader(100);
     reader.push(Buffer.from("st"));
     expect(reader.peekInt()).toBeUndefined();
@@ -81,7 +81,7 @@ describe("FrameReader", () => {
     expect(drain(reader)).toEqual(["x"]);
   });
 
-  it("keeps what was not read when the next chunk is pushed", () => {
+  it("keeps unread bytes when the next chunk is pushed", () => {
     const reader = new FrameReader(100);
     reader.push(Buffer.concat([frame("a"), frame("b"), frame("c").subarray(0, 2)]));
     expect(reader.next()?.toString()).toBe("a");
@@ -89,7 +89,7 @@ describe("FrameReader", () => {
     expect(drain(reader)).toEqual(["b", "c", "d"]);
   });
 
-  it("does not take memory for bytes that were announced and have not come", () => {
+  it("allocates no memory for announced bytes that have not arrived", () => {
     const reader = new FrameReader(0x7fffffff);
     const before = process.memoryUsage().arrayBuffers;
     for (let i = 0; i < 50; i++) {

@@ -33,14 +33,14 @@ describe("handshake", () => {
     });
   });
 
-  it("takes any password of a new session: null, empty, short (client-protocol 2.1)", () => {
+  it("accepts any password for a new session: null, empty, short (client-protocol 2.1)", () => {
     for (const passwd of [null, Buffer.alloc(0), Buffer.alloc(4)]) {
       const request = { ...REQUEST, sessionId: Int64.ZERO, passwd };
       expect(decodeConnectRequest(encodeConnectRequest(request)).record).toEqual(request);
     }
   });
 
-  it("refuses a request that ends early or promises a longer password than it has", () => {
+  it("rejects a request that is truncated or declares a longer password than it has", () => {
     const bytes = encodeConnectRequest(REQUEST);
     for (let length = 0; length < 44; length++) {
       expect(() => decodeConnectRequest(bytes.subarray(0, length))).toThrow(JuteError);
@@ -50,7 +50,7 @@ describe("handshake", () => {
     expect(() => decodeConnectRequest(lying)).toThrow(/buffer at offset 28 needs 18 bytes, 17 are left/);
   });
 
-  it("mirrors the readOnly byte in the response: 37 or 36 bytes", () => {
+  it("echoes the readOnly byte in the response: 37 or 36 bytes", () => {
     const response = {
       protocolVersion: 0,
       timeOut: 4000,
@@ -68,16 +68,16 @@ describe("handshake", () => {
     }
   });
 
-  it("refuses with zeros that every client understands", () => {
+  it("encodes a rejection as zeros, which every client understands", () => {
     const writer = new JuteWriter();
     writeConnectResponse(writer, refusedConnectResponse(false), true);
-    // As Apache refuses a wrong password (client-protocol 14 G46).
+    // As Apache rejects a wrong password (client-protocol 14 G46).
     expect(writer.bytes().toString("hex")).toBe(
       "00000000000000000000000000000000000000100000000000000000000000000000000000",
     );
   });
 
-  it("tells a ConnectResponse from the bare header of a server that cannot be used", () => {
+  it("distinguishes a ConnectResponse from the bare header of an unusable server", () => {
     const header = Buffer.from("000000000000000100000022ffffff89", "hex");
     expect(() => decodeConnectResponse(header)).toThrow(JuteError);
   });

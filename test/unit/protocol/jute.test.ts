@@ -53,7 +53,7 @@ describe("numbers", () => {
     expect(value.key).toBe(hex.replace(/^0+/, ""));
   });
 
-  it("zxid: none, zero, epochs, an observer's vote; refused where a double would round", () => {
+  it("zxid: none, zero, epochs, an observer's vote; rejected if a double would round it", () => {
     const zxids = [ZXID_NONE, ZXID_ZERO, makeZxid(1, 2), makeZxid(0x1fffff, 0xffffffff), -(2 ** 63) as Zxid];
     for (const zxid of zxids) {
       const hex = written((w) => w.writeZxid(zxid));
@@ -67,7 +67,7 @@ describe("numbers", () => {
 });
 
 describe("buffers and strings", () => {
-  it("keeps null and empty apart", () => {
+  it("distinguishes null from empty", () => {
     expect(written((w) => w.writeBuffer(null))).toBe("ffffffff");
     expect(written((w) => w.writeBuffer(new Uint8Array(0)))).toBe("00000000");
     expect(written((w) => w.writeString(null))).toBe("ffffffff");
@@ -107,7 +107,7 @@ describe("buffers and strings", () => {
     expect(reader("00000006 eda0bdedb880").readString()).toMatch(/^\ufffd+$/);
   });
 
-  it("grows from one byte to whatever is written", () => {
+  it("grows from one byte to any written size", () => {
     const text = "x€".repeat(5000);
     const writer = new JuteWriter(1);
     writer.writeString(text);
@@ -120,7 +120,7 @@ describe("buffers and strings", () => {
 });
 
 describe("limits", () => {
-  it("limits a field to jute.maxbuffer and its extra by default", () => {
+  it("limits a field to jute.maxbuffer plus its extra size by default", () => {
     expect(FIELD_BYTES_MAX).toBe(2 * 1_048_575);
     const header = Buffer.alloc(4 + FIELD_BYTES_MAX + 1);
     header.writeInt32BE(FIELD_BYTES_MAX, 0);
@@ -129,7 +129,7 @@ describe("limits", () => {
     expect(() => new JuteReader(header).readBuffer()).toThrow(/Unreasonable length = 2097151 of a buffer/);
   });
 
-  it("refuses lengths below -1, above the limit, beyond the end", () => {
+  it("rejects lengths below -1, above the limit, or beyond the end", () => {
     expect(() => reader("fffffffe").readBuffer()).toThrow(/Unreasonable length = -2/);
     expect(() => reader("80000000").readString()).toThrow(/Unreasonable length = -2147483648/);
     expect(() => reader("00000009 112233445566778899", 8).readBuffer()).toThrow(/limit 8 bytes/);
@@ -138,7 +138,7 @@ describe("limits", () => {
     );
   });
 
-  it("reads -1 elements as null, other negative counts as none, and refuses what cannot fit", () => {
+  it("reads a count of -1 as null and other negative counts as empty, and rejects a count that cannot fit", () => {
     const ints = vector(int);
     expect(ints.read(reader("ffffffff"))).toBeNull();
     expect(ints.read(reader("fffffffe"))).toEqual([]);
@@ -152,7 +152,7 @@ describe("limits", () => {
     expect(() => vector(buffer).read(reader("00000001"))).toThrow(JuteError);
   });
 
-  it("refuses to set the position outside the bytes", () => {
+  it("rejects a position outside the bytes", () => {
     const r = reader("0011");
     r.position = 2;
     expect(r.remaining).toBe(0);
@@ -164,14 +164,14 @@ describe("limits", () => {
     }).toThrow(JuteError);
   });
 
-  it("knows the size of fixed records", () => {
+  it("computes the size of fixed records", () => {
     expect(Stat.bytesMin).toBe(68);
     expect(StatPersisted.bytesMin).toBe(60);
   });
 });
 
 describe("JuteWriter memory", () => {
-  it("hands its memory over with take, keeps it with reset", () => {
+  it("transfers its memory with take, and keeps it with reset", () => {
     const writer = new JuteWriter(16);
     writer.writeInt(7);
     const taken = writer.take();
@@ -195,14 +195,14 @@ describe("JuteWriter memory", () => {
 });
 
 describe("reading in place", () => {
-  it("reads a common string, a similar one and null, and refuses one that is cut off", () => {
+  it("reads a common string, a similar one and null, and rejects a truncated one", () => {
     const strings = reader("00000002 6970  00000002 6971  ffffffff  00000002 69");
     const next = () => strings.readCommonString(["ip"]);
     expect([next(), next(), next()]).toEqual(["ip", "iq", null]);
     expect(next).toThrow(JuteError);
   });
 
-  it("keeps a nested read inside its buffer, and goes on behind it", () => {
+  it("confines a nested read to its buffer, and continues after it", () => {
     const outer = reader("00000005 00000007 ff  00000002 0000  ffffffff  00000009");
     expect(outer.readNested(() => outer.readInt())).toBe(7);
     expect(() => outer.readNested(() => outer.readInt())).toThrow(JuteError);

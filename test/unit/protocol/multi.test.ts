@@ -49,24 +49,24 @@ describe("multi request", () => {
     expect(readMultiRequest(new JuteReader(encoded(READS)))).toEqual({ kind: "read", ops: READS });
   });
 
-  it("takes an empty list", () => {
+  it("accepts an empty list", () => {
     expect(read(header(-1, 1))).toEqual({ kind: undefined, ops: [] });
   });
 
-  it("ends at done, whatever type and err stand beside it, and ignores what follows", () => {
+  it("ends at done, regardless of that header's type and err, and ignores what follows", () => {
     expect(read(`${header(14, 1, 77)}ffff`)).toEqual({ kind: undefined, ops: [] });
   });
 
-  it("refuses reads among writes and the reverse", () => {
+  it("rejects reads among writes and the reverse", () => {
     expect(() => readMultiRequest(new JuteReader(encoded([WRITES[0]!, READS[0]!])))).toThrow(JuteError);
     expect(() => readMultiRequest(new JuteReader(encoded([READS[1]!, WRITES[6]!])))).toThrow(JuteError);
   });
 
-  it.each([3, 6, 7, 9, 12, 14, 16, 20, 22, 0, -1, -11])("refuses an operation of type %i", (type) => {
+  it.each([3, 6, 7, 9, 12, 14, 16, 20, 22, 0, -1, -11])("rejects an operation of type %i", (type) => {
     expect(() => read(header(type, 0) + header(-1, 1))).toThrow(`operation type ${type} in a multi`);
   });
 
-  it("refuses a list without its end", () => {
+  it("rejects a list without its end marker", () => {
     const bytes = encoded(WRITES);
     for (let length = 0; length < bytes.length; length++) {
       expect(() => readMultiRequest(new JuteReader(bytes.subarray(0, length)))).toThrow(JuteError);
@@ -75,7 +75,7 @@ describe("multi request", () => {
 });
 
 describe("multi response", () => {
-  it("refuses an unknown result and a list without its end", () => {
+  it("rejects an unknown result and a list without its end marker", () => {
     const unknown = Buffer.from(header(3, 0, 0) + header(-1, 1), "hex");
     expect(() => readMultiResponse(new JuteReader(unknown))).toThrow("result type 3 in a multi response");
     const writer = new JuteWriter();

@@ -63,7 +63,7 @@ describe("Int64", () => {
 });
 
 describe("zxid", () => {
-  it("takes apart what it puts together", () => {
+  it("splits into the parts that it was built from", () => {
     const zxid = zxids.makeZxid(0x1fffff, 0xfffffffe);
     expect([zxids.epochOf(zxid), zxids.counterOf(zxid)]).toEqual([0x1fffff, 0xfffffffe]);
     expect(zxids.counterOf(zxids.nextZxid(zxid))).toBe(zxids.COUNTER_MAX);
@@ -73,7 +73,7 @@ describe("zxid", () => {
     expect(zxids.zxidFromHex("ffffffffffffffff")).toBe(zxids.ZXID_NONE);
   });
 
-  it.each(["", "g", "0x1", "1 ", "12345678901234567", "-1"])("refuses %j as hex", (text) => {
+  it.each(["", "g", "0x1", "1 ", "12345678901234567", "-1"])("rejects %j as hex", (text) => {
     expect(zxids.zxidFromHex(text)).toBeUndefined();
   });
 });
@@ -89,13 +89,13 @@ describe("names", () => {
     expect([errorName(-101), errorName(0), errorName(-9)]).toEqual(["NONODE", "OK", undefined]);
   });
 
-  it("has ZooKeeper's number for every operation, none twice (client-protocol 3.1)", () => {
+  it("has ZooKeeper's number for every operation, without duplicates (client-protocol 3.1)", () => {
     expect(OpCode).toMatchObject(ZOOKEEPERS);
     const numbers = Object.values(OpCode);
     expect(new Set(numbers).size).toBe(numbers.length);
   });
 
-  it("has a number for every error, none twice (client-protocol 4.1)", () => {
+  it("has a number for every error, without duplicates (client-protocol 4.1)", () => {
     expect(new Set(Object.values(ErrorCode)).size).toBe(32);
   });
 });

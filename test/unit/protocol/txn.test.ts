@@ -54,7 +54,7 @@ describe("txn codec", () => {
     },
   );
 
-  it("reads a create of before 3.3, which ends without parentCVersion", () => {
+  it("reads a create from before 3.3, which ends without parentCVersion", () => {
     const writer = new JuteWriter();
     TxnHeader.write(writer, header(OpCode.create));
     CreateTxnV0.write(writer, { path: "/old", data: Buffer.from("o"), acl, ephemeral: false });
@@ -77,7 +77,7 @@ describe("txn codec", () => {
     expect(decodeTxn(encodeTxn(txn))).toEqual(txn);
   });
 
-  it("refuses an unknown type, a multi in a multi, and a payload that ends early", () => {
+  it("rejects an unknown type, a nested multi, and a truncated payload", () => {
     const writer = new JuteWriter();
     TxnHeader.write(writer, header(99));
     expect(() => decodeTxn(writer.bytes())).toThrow("unknown transaction type 99");
@@ -91,14 +91,14 @@ describe("txn codec", () => {
     }
   });
 
-  it("holds the parts of a multi to the limit too", () => {
+  it("applies the limit to the operations of a multi too", () => {
     const body: TxnBody = { type: OpCode.multi, txns: [{ type: OpCode.delete, path: "/123456789" }] };
     const bytes = encodeTxn({ header: header(OpCode.multi), body, digest: undefined });
     expect(decodeTxn(bytes, 14).body).toEqual(body);
     expect(() => decodeTxn(bytes, 13)).toThrow(/Unreasonable length = 14/);
   });
 
-  it("refuses to write a header and a body of different types", () => {
+  it("rejects a header and a body of different types when writing", () => {
     const txn: LoggedTxn = { header: header(OpCode.delete), body: BODIES[0]!, digest: undefined };
     expect(() => encodeTxn(txn)).toThrow("txn header of type 2 on a body of type 1");
   });

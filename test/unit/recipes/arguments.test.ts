@@ -27,7 +27,7 @@ const PATH = one("path", "/r", "path");
 const LISTENER = one("listener", () => {}, "function");
 
 interface Subject {
-  /** Behind the client. */
+  /** The constructor's arguments after the client. */
   readonly constructor: readonly Argument[];
   readonly methods: Readonly<Record<string, readonly Argument[]>>;
 }
@@ -254,7 +254,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
   WorkerIds: { constructor: [PATH, given({ count: ONE_ON, ...HOLD })], methods: { claim: WAITS } },
 };
 
-/** They are made by the recipes, and their methods take nothing, or what another test gives them. */
+/** Classes that only the recipes create. Their methods take no arguments, or are covered by another test. */
 const RESULTS = ["Hold", "LostError", "MultiHold", "Registration", "TakenItem"];
 
 const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
@@ -268,7 +268,7 @@ const FUNCTIONS: Readonly<Record<string, readonly Argument[]>> = {
   uniqueName: [one("client", undefined, "object"), PATH, one("prefix", "p", "text", "empty"), ...WAITS],
 };
 
-/** A client that remembers what it was asked for and does none of it. */
+/** A client that records its calls and performs none of them. */
 function silentClient(): { readonly client: Client; readonly asked: string[] } {
   const asked: string[] = [];
   const own = { state: "connected", session: { id: new Int64(0, 1), password: new Uint8Array(16) } };
@@ -289,7 +289,7 @@ const exported = recipes as unknown as Record<
   Call & (new (...args: unknown[]) => Record<string, Call>)
 >;
 
-it("the lists name all that there is", () => {
+it("the lists are complete", () => {
   const names = [...Object.keys(CLASSES), ...Object.keys(FUNCTIONS), ...RESULTS].sort();
   expect(Object.keys(recipes).sort()).toEqual(names);
   for (const [name, { methods }] of Object.entries(CLASSES))
@@ -297,7 +297,7 @@ it("the lists name all that there is", () => {
 });
 
 describe.each(Object.entries(CLASSES))(
-  "a wrong argument is refused before anything is sent: %s",
+  "an invalid argument is rejected before anything is sent: %s",
   (name, subject) => {
     const Recipe = exported[name]!;
     const right = subject.constructor.map((argument) => argument.right);
@@ -309,7 +309,7 @@ describe.each(Object.entries(CLASSES))(
     });
 
     it.each([["new", []], ...Object.entries(subject.methods)] as [string, readonly Argument[]][])(
-      "null as options is as good as none: %s",
+      "null options are treated as no options: %s",
       async (method, args) => {
         const { client } = silentClient();
         const orNull = (all: readonly Argument[]) =>
@@ -331,7 +331,7 @@ describe.each(Object.entries(CLASSES))(
   },
 );
 
-it.each(Object.entries(FUNCTIONS))("a wrong argument is refused: %s", async (name, args) => {
+it.each(Object.entries(FUNCTIONS))("an invalid argument is rejected: %s", async (name, args) => {
   const { client, asked } = silentClient();
   const whole = args.map((argument) =>
     argument.name === "client" ? { ...argument, right: client } : argument,
@@ -339,7 +339,7 @@ it.each(Object.entries(FUNCTIONS))("a wrong argument is refused: %s", async (nam
   await refuses(whole, exported[name]!, asked);
 });
 
-it("messages say what is wrong, what came and what was probably meant", () => {
+it("messages state the problem, the actual value and the likely intent", () => {
   const { client } = silentClient();
   const { Barrier, Lock, Semaphore, SetPartitioner } = recipes;
   const wrong = (value: unknown): never => value as never;

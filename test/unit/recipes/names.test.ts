@@ -20,7 +20,7 @@ describe("sequence numbers", () => {
     expect(sequenceOf(name)).toBe(sequence);
   });
 
-  it("order contenders whatever stands in front", () => {
+  it("order contenders regardless of their prefix", () => {
     const names = ["z-lock-0000000002", "a__lock__0000000010", "m__rlock__0000000001"];
     const sorted = bySequence(names);
     expect(sorted).toEqual(["m__rlock__0000000001", "z-lock-0000000002", "a__lock__0000000010"]);
@@ -45,7 +45,7 @@ describe("queue items", () => {
     [[0, 1, 0, 1, 1, 0, 0, 0, 9, 1, 2]],
     [[0, 1, 0, 1, 1, 255, 255, 255, 255, 2]],
     [[0, 1, 0, 1, 3]],
-  ])("refuse %j", (bytes) => {
+  ])("reject %j", (bytes) => {
     expect(() => curatorQueue.decode(new Uint8Array(bytes))).toThrow(/not in the format/);
   });
 

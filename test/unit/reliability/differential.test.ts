@@ -30,7 +30,7 @@ test.each<[Difference["action"], string, string, boolean]>([
   expect(ALLOWANCES.some((each) => each.explains({ step: 1, action, ours, theirs }))).toBe(isAllowed);
 });
 
-test("the seed decides the stream", () => {
+test("the seed determines the stream", () => {
   const [first, again, other] = [1, 1, 3].map((seed) => formatStream(generateStream(seed, 3)));
   expect(again).toBe(first);
   expect(other).not.toBe(first);

@@ -13,7 +13,7 @@ export const spins = failingWith(() => {
   for (;;);
 });
 
-/** Its fault needs six changes, and one input has at most four. Only the guidance by coverage gets there. */
+/** Its fault needs six changes, and one input has at most four, so only coverage guidance reaches it. */
 export const hidesACrash = (): Target => ({
   seeds: [Buffer.alloc(6)],
   read(input) {

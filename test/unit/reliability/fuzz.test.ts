@@ -19,7 +19,7 @@ test.each([
   expect(findings).toMatchObject([{ kind }]);
 });
 
-test("coverage leads the fuzzer to a crash behind six conditions", async () => {
+test("coverage guides the fuzzer to a crash that is guarded by six conditions", async () => {
   const { findings, inputs } = await fuzz({ ...JOB, name: "hidesACrash", hangMs: 30_000, inputs: 50_000 });
   expect(findings).toMatchObject([{ kind: "crash", text: expect.stringContaining("planted") }]);
   expect([...findings[0]!.input.subarray(0, 6)]).toEqual([1, 2, 4, 8, 2, 4]);

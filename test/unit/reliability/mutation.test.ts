@@ -18,7 +18,7 @@ test.each([
   ["epoch check removed", true, "synced created"],
   ["comparison turned round", false, "synced turned"],
   ["watch event swapped", false, "synced deleted"],
-])("only the mutant that is on changes the code: %s", (operator, isOldEpoch, expected) => {
+])("only the enabled mutant changes the code: %s", (operator, isOldEpoch, expected) => {
   const steps: string[] = [];
   const result = runInNewContext(plantMutants("a.ts", SOURCE, MUTANTS), {
     isOldEpoch,
@@ -29,7 +29,7 @@ test.each([
   expect([...steps, result].join(" ")).toBe(expected);
 });
 
-test("the seed alone decides the draw", () => {
+test("the seed alone determines the sample", () => {
   const all = findMutants("a.ts", "a < b;\n".repeat(50));
   expect(drawMutants(all, 1, 10)).toHaveLength(10);
   expect(drawMutants(all, 1, 10)).toEqual(drawMutants(all.toReversed(), 1, 10));
@@ -41,7 +41,7 @@ test.each([
   ["fails once", ["wrong"], undefined, false],
   ["fails without the mutant too", ["wrong", "wrong"], "wrong", false],
   ["runs into its timeout", ["Test timed out in 5ms", "Test timed out in 5ms"], undefined, false],
-])("whether a test notices a mutant: it %s", async (_, withMutant, without, isNoticed) => {
+])("whether a test detects a mutant: it %s", async (_, withMutant, without, isNoticed) => {
   const failure = await notice(
     {
       async run({ mutant }) {
@@ -55,7 +55,7 @@ test.each([
   expect(failure !== undefined).toBe(isNoticed);
 });
 
-test("a place inside another one has a switch of its own", () => {
+test("a mutation site nested in another one has its own switch", () => {
   const source = "if (epoch > 1 && epoch < 3) taken.push(epoch);";
   const mutants = findMutants("a.ts", source);
   const takenWith = (on: number): number[] => {
@@ -99,7 +99,7 @@ test.each([
   );
 });
 
-test("a test that fails on every second run notices nothing", async () => {
+test("a test that fails on every second run detects no mutant", async () => {
   let runs = 0;
   const run = async () => ({ passed: [], failure: runs++ % 2 === 0 ? { text: "wrong" } : undefined });
   const trial = { file: "a.test.ts", mutant: "m", cpuMsMax: 1, idleMsMax: 1 };

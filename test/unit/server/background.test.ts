@@ -57,7 +57,7 @@ describe("SnapshotWorker", () => {
     expect(worker.last?.zxid).toBe(9);
   });
 
-  it("tells of one that fails and keeps the one before as the newest", async () => {
+  it("reports a failed snapshot and keeps the previous one as the newest", async () => {
     const { failures, writes, worker } = create();
     const failure = new Error("ENOSPC");
     worker.start();
@@ -77,7 +77,7 @@ describe("SnapshotWorker", () => {
     return made;
   }
 
-  it("puts snapshots off during the rest, and takes one when it ends", async () => {
+  it("defers snapshots during the minimum interval, and takes one when it ends", async () => {
     const { clock, log, writes, worker } = await afterOne(1000);
     worker.due(4);
     worker.due(5);
@@ -91,7 +91,7 @@ describe("SnapshotWorker", () => {
     expect(log.messages("warn")).toEqual([]);
   });
 
-  it("ends the rest when the log has the size of the last snapshot, and then counts anew", async () => {
+  it("ends the interval early when the log reaches the size of the last snapshot, and then restarts the count", async () => {
     const { clock, writes, worker } = await afterOne(1000);
     worker.due(4);
     worker.due(6);
@@ -105,13 +105,16 @@ describe("SnapshotWorker", () => {
     expect(writes).toHaveLength(3);
   });
 
-  it.each([0, 100])("takes a snapshot at once if an interval of %i ms is over", async (minIntervalMs) => {
-    const { writes, worker } = await afterOne(minIntervalMs);
-    worker.due(1);
-    expect(writes).toHaveLength(2);
-  });
+  it.each([0, 100])(
+    "takes a snapshot immediately if an interval of %i ms has passed",
+    async (minIntervalMs) => {
+      const { writes, worker } = await afterOne(minIntervalMs);
+      worker.due(1);
+      expect(writes).toHaveLength(2);
+    },
+  );
 
-  it("keeps a waiting snapshot through an election and a backup", async () => {
+  it("keeps a deferred snapshot through an election and a backup", async () => {
     const { clock, log, writes, tree, worker } = await afterOne(1000);
     worker.due(1);
     tree.isServed = false;
@@ -127,7 +130,7 @@ describe("SnapshotWorker", () => {
     expect(log.messages("warn")).toEqual([]);
   });
 
-  it("keeps a waiting snapshot when an operator's request fails", async () => {
+  it("keeps a deferred snapshot when an operator's request fails", async () => {
     const { clock, writes, worker } = await afterOne(1000);
     worker.due(1);
     await expect(worker.onRequest(() => Promise.reject(new Error("no quorum")))).rejects.toThrow("no quorum");
@@ -135,7 +138,7 @@ describe("SnapshotWorker", () => {
     expect(writes).toHaveLength(2);
   });
 
-  it("drops a waiting snapshot when an operator takes one, and when the server ends", async () => {
+  it("drops a deferred snapshot when an operator takes one, and when the server stops", async () => {
     const { clock, writes, worker } = await afterOne(1000);
     worker.due(1);
     await worker.onRequest(async () => ({ path: "snapshot.2", zxid: 2 as Zxid, bytes: 10 }));
@@ -149,7 +152,7 @@ describe("SnapshotWorker", () => {
 });
 
 describe("purge schedule", () => {
-  it("purges at once and then every interval, also after a failure, until it is stopped", async () => {
+  it("purges immediately and then at every interval, even after a failure, until it is stopped", async () => {
     const clock = new VirtualClock();
     const log = new RecordedLog();
     let count = 0;
@@ -199,7 +202,7 @@ describe("purge schedule", () => {
 });
 
 describe("stall monitor", () => {
-  it("measures how late a timer comes, and tells above the thresholds", async () => {
+  it("measures how late a timer fires, and logs delays above the thresholds", async () => {
     const clock = new VirtualClock();
     const log = new RecordedLog();
     const delays: number[] = [];

@@ -74,7 +74,7 @@ async function server(
 const text = (value: string) => Buffer.from(value);
 const ms = (duration: number) => clock.advance(duration);
 
-/** Dials as somebody who is no ElectionNetwork; what comes back is put into `arrived`. */
+/** Dials with a raw link instead of an ElectionNetwork. Replies are added to `arrived`. */
 async function dial(
   where: string,
   ...writes: Uint8Array[]
@@ -101,7 +101,7 @@ async function dial(
 }
 
 describe("a notification", () => {
-  it("to a smaller id goes out on a link that is dialed, and answers come back on it", async () => {
+  it("to a smaller id is sent on a dialed link, and replies return on it", async () => {
     const one = await server(1);
     const three = await server(3);
     three.send(1, text("hello"));
@@ -112,7 +112,7 @@ describe("a notification", () => {
     expect([wires.dials, wires.links.size]).toEqual([["h1:3888"], 2]);
   });
 
-  it("to a larger id makes that one dial back, with no link left over (C1)", async () => {
+  it("to a larger id makes that server dial back, with no link left over (C1)", async () => {
     const one = await server(1);
     await server(3);
     one.send(3, text("hello"));
@@ -121,7 +121,7 @@ describe("a notification", () => {
     expect([wires.dials, wires.links.size]).toEqual([["h3:3888", "h1:3888"], 2]);
   });
 
-  it("that counts for nothing goes to a smaller id that asks twice for a link and stays silent on it", async () => {
+  it("that has no effect is sent to a smaller id that requests a link twice and stays silent on it", async () => {
     await server(1);
     await server(3);
     const requestLink = async (): Promise<void> => {
@@ -134,7 +134,7 @@ describe("a notification", () => {
     expect(arrived).toEqual([`1<3: ${Buffer.from(encodeAbstention(3))}`]);
   });
 
-  it("keeps a link with a handshake when a request for one crosses it, unless it stays silent", async () => {
+  it("keeps a link with a handshake when a link request crosses it, unless it stays silent", async () => {
     const one = await server(1);
     await server(3, THREE, { hasHandshake: true });
     const requestLink = () =>
@@ -151,7 +151,7 @@ describe("a notification", () => {
     expect([dialsBack(), arrived.at(-1)]).toEqual([2, "3<1: vote"]);
   });
 
-  it("L6: between all at once leaves one link per pair, and nobody dials again (C3)", async () => {
+  it("L6: between all servers at once leaves one link per pair, and no server dials again (C3)", async () => {
     const all = [await server(1), await server(2), await server(3)];
     for (const from of [1, 2, 3]) for (const to of [1, 2, 3]) all[from - 1]!.send(to, text(`from ${from}`));
     await ms(50);
@@ -167,7 +167,7 @@ describe("a notification", () => {
     ]);
   });
 
-  it("waits for its link; a newer one takes its place", async () => {
+  it("waits for its link, and a newer one replaces it", async () => {
     const three = await server(3);
     three.send(1, text("old"));
     await ms(5);
@@ -180,7 +180,7 @@ describe("a notification", () => {
     expect(lines).toEqual(["3 warn: cannot connect to the election port of server 1: h1:3888 refused"]);
   });
 
-  it("is sent again on a new link, until it is not true any more", async () => {
+  it("is resent on a new link, until it is outdated", async () => {
     const one = await server(1);
     const three = await server(3);
     three.send(1, text("vote"));
@@ -196,7 +196,7 @@ describe("a notification", () => {
     expect(one.linkedPeers).toEqual([3]);
   });
 
-  it("to a peer that has died is told to be in vain, also when it was on its way already", async () => {
+  it("to a dead peer is reported as undeliverable, even if it was already in flight", async () => {
     const one = await server(1);
     const three = await server(3);
     three.send(1, text("hello"));
@@ -208,7 +208,7 @@ describe("a notification", () => {
     expect(wires.dials).toEqual(["h1:3888", "h1:3888"]);
   });
 
-  it("goes out on another link when nothing has come back for several of them: the way may be dead without a word", async () => {
+  it("is sent on a new link after several got no reply, because the old link may have failed silently", async () => {
     const three = await server(3);
     const one = await server(1);
     for (const word of ["a", "b", "c", "d", "e"]) {
@@ -226,7 +226,7 @@ describe("a notification", () => {
     expect(wires.dials).toHaveLength(2);
   });
 
-  it("to a peer that has several addresses is in vain when none answers", async () => {
+  it("to a peer with several addresses is undeliverable when none responds", async () => {
     const three = await server(3, membershipOf([1, 2, 3]), {});
     three.send(2, text("hello"));
     await ms(10);
@@ -234,7 +234,7 @@ describe("a notification", () => {
     three.forget();
   });
 
-  it("to a peer that takes nothing costs the memory of one", async () => {
+  it("to a peer that does not read buffers only one notification", async () => {
     const three = await server(3);
     await server(1);
     three.send(1, text("a"));
@@ -247,7 +247,7 @@ describe("a notification", () => {
     expect(link.drain()).toBe(1);
     await ms(5);
     expect(arrived).toEqual(["1<3: a", "1<3: b999"]);
-    // The same link can be held up again.
+    // The same link can be blocked again.
     link.bufferedBytes = 1_000_000;
     three.send(1, text("c"));
     link.drain();
@@ -255,7 +255,7 @@ describe("a notification", () => {
     expect(arrived.at(-1)).toBe("1<3: c");
   });
 
-  it("to oneself is nobody's business here, and after the end nothing is sent", async () => {
+  it("to this server itself is ignored, and nothing is sent after closing", async () => {
     const three = await server(3);
     three.send(3, text("me"));
     await three.close();
@@ -266,7 +266,7 @@ describe("a notification", () => {
 });
 
 describe("dialing", () => {
-  it("resolves names anew each time, and goes on when they do not resolve", async () => {
+  it("resolves names again each time, and continues when they do not resolve", async () => {
     const three = await server(3);
     await server(1);
     wires.unresolved.add("h1");
@@ -282,13 +282,13 @@ describe("dialing", () => {
     expect(arrived).toEqual(["1<3: vote"]);
   });
 
-  it("is done once at a time for a peer", async () => {
+  it("runs only once at a time per peer", async () => {
     const three = await server(3);
     for (let i = 0; i < 10; i++) three.send(1, text("vote"));
     expect(wires.dials).toHaveLength(1);
   });
 
-  it("tries the address of the proposed configuration when that of the committed one does not answer", async () => {
+  it("tries the address of the proposed configuration when that of the committed one does not respond", async () => {
     const three = await server(3);
     const moved = parseMembershipText(
       "server.1=moved:1:2\nserver.2=h2:2888:3888\nserver.3=h3:2888:3888\nversion=5",
@@ -302,7 +302,7 @@ describe("dialing", () => {
     expect(arrived).toEqual(["1<3: vote"]);
   });
 
-  it("goes on beside an address that gives no answer, and tells when none is left", async () => {
+  it("continues alongside an address that does not respond, and reports when none is left", async () => {
     const rules = { ...PLAIN_RULES, allowsSeveralAddresses: true };
     const committed = parseMembershipText("server.1=dead:1:2|h1:1:2\nserver.3=h3:1:2", rules);
     const three = await server(3, committed);
@@ -317,7 +317,7 @@ describe("dialing", () => {
     expect(wires.dials).toEqual(["dead:2", "h1:2", "h1:2"]);
   });
 
-  it("back goes to the address that the peer sent, then to the configured one", async () => {
+  it("back uses the address that the peer sent, then the configured one", async () => {
     const three = await server(3);
     three.send(1, text("vote"));
     await ms(5);
@@ -326,13 +326,13 @@ describe("dialing", () => {
     expect(wires.dials.slice(1)).toEqual(["h3:3888", "new:9", "h1:3888", "h3:3888", "h1:3888"]);
   });
 
-  it("a server that nobody knows is not dialed", async () => {
+  it("an unknown server is not dialed", async () => {
     const three = await server(3);
     three.send(8, text("vote"));
     expect(wires.dials).toEqual([]);
   });
 
-  it("that is lost on the way back is repeated with the next notification, and leaves nothing behind (F11)", async () => {
+  it("whose dial-back is lost is repeated with the next notification, and leaks nothing (F11)", async () => {
     const one = await server(1);
     await server(3);
     wires.unresolved.add("h1");
@@ -345,7 +345,7 @@ describe("dialing", () => {
     expect(arrived).toEqual(["3<1: b"]);
   });
 
-  it("is given up when the peer has dialed meanwhile", async () => {
+  it("is abandoned when the peer has dialed meanwhile", async () => {
     const one = await server(1);
     const three = await server(3);
     three.send(1, text("from 3"));
@@ -356,7 +356,7 @@ describe("dialing", () => {
     expect(arrived.sort()).toEqual(["1<3: from 3", "3<1: from 1"]);
   });
 
-  it("sends all own addresses where that is allowed (C1)", async () => {
+  it("sends all of this server's addresses if that is enabled (C1)", async () => {
     const rules = { ...PLAIN_RULES, allowsSeveralAddresses: true };
     const committed = parseMembershipText("server.1=h1:1:2|x1:1:3\nserver.3=h3:1:2", rules);
     const one = await server(1, committed, { sendsV2: true });
@@ -382,13 +382,13 @@ describe("an accepted link", () => {
     expect(arrived).toEqual(["1<2: a", "test: vote", "1<2: b", "test: vote"]);
   });
 
-  it("of an older kind, which sends its id alone, is taken too", async () => {
+  it("of the older protocol, which sends only its id, is accepted too", async () => {
     await server(1);
     await dial("h1:3888", Buffer.from("0000000000000002", "hex"), encodeElectionFrame(text("a")));
     expect(arrived).toEqual(["1<2: a"]);
   });
 
-  it("whose initial message and notification come in one piece, or in many", async () => {
+  it("may deliver its initial message and notification in one chunk, or in many", async () => {
     await server(1);
     const stream = Buffer.concat([initial(2), encodeElectionFrame(text("abc"))]);
     await dial("h1:3888", stream);
@@ -415,7 +415,7 @@ describe("an accepted link", () => {
       Buffer.from("1603010200010001fc0303", "hex"),
       "it speaks TLS (sslQuorum=true there), and this server speaks plain",
     ],
-  ])("with %s is closed with a line, and nothing else happens (F10)", async (_, bytes, why) => {
+  ])("with %s is closed with a log line, and nothing else happens (F10)", async (_, bytes, why) => {
     await server(1);
     const { isClosed } = await dial("h1:3888", bytes);
     expect(isClosed()).toBe(true);
@@ -428,7 +428,7 @@ describe("an accepted link", () => {
   it.each([
     ["0 bytes", "00000000", "a notification of 0 bytes"],
     ["more than 512 KiB", "00080001", "a notification of 524289 bytes"],
-  ])("with a frame of %s is closed with a line", async (_, hex, why) => {
+  ])("with a frame of %s is closed with a log line", async (_, hex, why) => {
     await server(1);
     const { isClosed } = await dial(
       "h1:3888",
@@ -441,7 +441,7 @@ describe("an accepted link", () => {
     expect(arrived).toEqual(["1<2: a"]);
   });
 
-  it("on which something came that is no notification, is closed", async () => {
+  it("that delivers a malformed notification is closed", async () => {
     const one = await server(1);
     const { isClosed } = await dial("h1:3888", initial(2), encodeElectionFrame(text("nonsense")));
     expect(isClosed()).toBe(false);
@@ -453,7 +453,7 @@ describe("an accepted link", () => {
     expect(lines).toEqual(["1 warn: election link of server 2 closed: a notification of 8 bytes"]);
   });
 
-  it("whose dialer does not say who it is, is closed", async () => {
+  it("whose dialer does not identify itself is closed", async () => {
     await server(1);
     const { isClosed } = await dial("h1:3888", Buffer.from("ff", "hex"));
     await ms(9_990);
@@ -465,7 +465,7 @@ describe("an accepted link", () => {
     ]);
   });
 
-  it("many silent ones do not keep others out", async () => {
+  it("many silent ones do not lock others out", async () => {
     await server(1);
     for (let i = 0; i < 70; i++) await dial("h1:3888");
     await dial("h1:3888", initial(2), encodeElectionFrame(text("a")));
@@ -473,7 +473,7 @@ describe("an accepted link", () => {
     expect(wires.links.size).toBeLessThanOrEqual(2 * 65);
   });
 
-  it("of a server outside of the configuration is taken", async () => {
+  it("of a server outside the configuration is accepted", async () => {
     const one = await server(1);
     const larger = await dial("h1:3888", initial(9), encodeElectionFrame(text("a")));
     one.send(9, text("answer"));
@@ -495,7 +495,7 @@ describe("an accepted link", () => {
     expect(wires.links.size).toBe(128);
   });
 
-  it("of servers outside of the configuration that have gone keep no others out, whatever was to be said to them", async () => {
+  it("of departed servers outside the configuration lock no others out, even with notifications pending for them", async () => {
     const one = await server(1);
     for (let sid = 100; sid < 170; sid++) {
       const { link } = await dial("h1:3888", initial(sid));
@@ -511,7 +511,7 @@ describe("an accepted link", () => {
 });
 
 describe("the listener", () => {
-  it("tries again, and comes up when its address is there", async () => {
+  it("retries, and starts when its address becomes available", async () => {
     wires.unbindable.add("h1:3888");
     clock.after(2500, () => wires.unbindable.clear());
     await server(1, THREE, { bindRetries: 0 });
@@ -520,7 +520,7 @@ describe("the listener", () => {
     expect(failures).toEqual([]);
   });
 
-  it("gives up after the allowed tries and tells it", async () => {
+  it("gives up after the allowed attempts, and reports that", async () => {
     wires.unbindable.add("h1:3888");
     await server(1);
     expect(failures).toEqual(["h1:3888 cannot be bound"]);
@@ -528,14 +528,14 @@ describe("the listener", () => {
     expect(clock.now().elapsedMs).toBe(2000);
   });
 
-  it("listens on every address when told to", async () => {
+  it("listens on every address if configured to", async () => {
     const committed = parseMembershipText("server.1=elsewhere:2888:3888", PLAIN_RULES);
     const one = await server(1, committed, { listensOnAllAddresses: true });
     expect(wires.listening).toEqual(["h1:3888"]);
     expect(one.ports).toEqual([3888]);
   });
 
-  it("moves when the own election address changes, and stays when this server is left out", async () => {
+  it("moves when this server's election address changes, and stays when this server is removed", async () => {
     const one = await server(1);
     const moved = (line: string) =>
       parseMembershipText(`${line}\nserver.2=h2:1:2\nserver.3=h3:1:2\nversion=5`, PLAIN_RULES);
@@ -550,7 +550,7 @@ describe("the listener", () => {
     expect(wires.listening).toEqual(["h1:4000"]);
   });
 
-  it("that is closed while it tries, tries no more", async () => {
+  it("that is closed while it retries stops retrying", async () => {
     wires.unbindable.add("h1:3888");
     const listening = server(1, THREE, { bindRetries: 0 });
     await Promise.resolve();

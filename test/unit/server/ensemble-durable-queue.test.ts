@@ -17,7 +17,7 @@ let events: string[];
 let open: Map<string, { resolve: () => void; reject: (error: Error) => void }>;
 let queue: DurableQueue;
 
-/** Something that the test lets happen. */
+/** A pending operation that the test completes. */
 function pending(name: string): Promise<void> {
   events.push(`${name} begun`);
   return new Promise((resolve, reject) => open.set(name, { resolve, reject }));
@@ -53,7 +53,7 @@ beforeEach(() => {
   });
 });
 
-it("sends an ACK when what it claims is on the disk", () => {
+it("sends an ACK when the txn that it acknowledges is on disk", () => {
   queue.add({ ...NOTHING, ...append(1, 2), ...acks(1, 2) });
   queue.add({ ...NOTHING, ...append(3), ...acks(3) });
   queue.add({ ...NOTHING, ...append(4), ...acks(4) });
@@ -67,7 +67,7 @@ it("sends an ACK when what it claims is on the disk", () => {
   expect(queue.size).toBe(0);
 });
 
-it("sends at once when nothing is on its way", () => {
+it("sends immediately when no write is pending", () => {
   queue.add({ ...NOTHING, ...acks(1) });
   expect(events).toEqual(["ack 1"]);
 });
@@ -81,7 +81,7 @@ it("an entry waits for the appends of earlier Readys too", () => {
   expect(events).toEqual(["ack 3"]);
 });
 
-it("log, then configurations, then epochs, then packets, then jobs, and nothing overtakes (C5)", async () => {
+it("the order is log, configurations, epochs, packets, jobs, without overtaking (C5)", async () => {
   queue.add({
     ...append(5),
     epochs: { accepted: 2, current: 2 },
@@ -101,9 +101,9 @@ it("log, then configurations, then epochs, then packets, then jobs, and nothing 
   expect(events.slice(5)).toEqual(["step snapshotInstalled", "ack 6"]);
 });
 
-it("zxids may go back behind a job", async () => {
+it("zxids may decrease after a job", async () => {
   queue.add({ ...NOTHING, ...append(50), jobs: [{ kind: "truncate", zxid: zx(10) }] });
-  // The job closes the log, and so makes durable what was appended.
+  // The job closes the log, which makes the appended txns durable.
   queue.persisted(zx(50));
   queue.add({ ...NOTHING, epochs: { accepted: 3 } });
   await finish("truncate");
@@ -115,7 +115,7 @@ it("zxids may go back behind a job", async () => {
   expect(events.at(-1)).toBe("ack 11");
 });
 
-it("a disk that fails is told once, and nothing more leaves", async () => {
+it("a disk failure is reported once, and nothing more is sent", async () => {
   queue.add({ ...NOTHING, epochs: { current: 4 }, ...acks(4) });
   queue.add({ ...NOTHING, ...acks(5) });
   open.get("epochs undefined 4")!.reject(new Error("EIO"));
@@ -125,7 +125,7 @@ it("a disk that fails is told once, and nothing more leaves", async () => {
   expect(events).toEqual(["epochs undefined 4 begun", "failed: EIO"]);
 });
 
-it("has stopped when what was being stored is on the disk: another server may come then", async () => {
+it("stops only when the pending writes are on disk, so that another server may then start", async () => {
   queue.add({ ...NOTHING, epochs: { current: 4 }, ...acks(4) });
   void queue.stop().then(() => events.push("stopped"));
   await new Promise((resolve) => setImmediate(resolve));
@@ -134,7 +134,7 @@ it("has stopped when what was being stored is on the disk: another server may co
   expect(events.slice(1)).toEqual(["stopped"]);
 });
 
-it("keeps no memory of what is done while others wait", () => {
+it("retains no memory for completed entries while others wait", () => {
   for (let zxid = 1; zxid <= 10_000; zxid++) {
     queue.add({ ...NOTHING, ...append(zxid), ...acks(zxid) });
     if (zxid > 1) queue.persisted(zx(zxid - 1));
@@ -143,12 +143,12 @@ it("keeps no memory of what is done while others wait", () => {
   expect(events).toHaveLength(9_999);
 });
 
-it("stores a membership that comes without anything else", () => {
+it("stores a membership that arrives on its own", () => {
   queue.add({ ...NOTHING, memberships: {} as NonNullable<PeerReady["memberships"]> });
   expect(events).toEqual(["memberships begun"]);
 });
 
-it("a job alone does not tell the machine that epochs are stored", async () => {
+it("a job alone does not notify the machine that epochs are stored", async () => {
   queue.add({ ...NOTHING, jobs: [RELOAD] });
   await finish("reload");
   expect(events).toEqual(["reload begun", "step snapshotInstalled"]);

@@ -27,7 +27,7 @@ function record(zxid: number, bytes = Buffer.from(`txn ${zxid}`)): LogRecord {
   return { zxid: zx(zxid), bytes, offset: 0, checksum: 0 };
 }
 
-/** Hands out portions whose bytes are overwritten when the next one is asked for. */
+/** Yields chunks whose bytes are overwritten when the next one is requested. */
 async function* chunks(records: readonly LogRecord[], size: number): AsyncGenerator<readonly LogRecord[]> {
   for (let at = 0; at < records.length; at += size) {
     const chunk = records.slice(at, at + size).map((each) => ({ ...each, bytes: Buffer.from(each.bytes) }));
@@ -72,7 +72,7 @@ beforeEach(() => {
     timer: clock,
     log: { debug: note, info: note, warn: note, error: note, fatal: note },
     step(input) {
-      // The object is used again, and the bytes are the network's.
+      // The object is reused, and the bytes belong to the network.
       if (input.kind !== "packet") inputs.push(input);
       else {
         const { data } = input.packet;
@@ -108,7 +108,7 @@ function dial(link = -1): FakeNetLink {
   return net;
 }
 
-/** The packets in what was sent. */
+/** The packets in the sent bytes. */
 function packetsIn(bytes: Buffer): { type: number; zxid: number; data: string | undefined }[] {
   const stream = new QuorumStream();
   const packets = [];
@@ -121,7 +121,7 @@ function packetsIn(bytes: Buffer): { type: number; zxid: number; data: string | 
   return packets;
 }
 
-/** Writes `size` bytes of itself in slices. */
+/** A snapshot source that writes `size` bytes in slices. */
 function walkOf(size: number) {
   const walk = {
     written: 0,
@@ -140,7 +140,7 @@ function walkOf(size: number) {
 }
 
 describe("links", () => {
-  it("are told of, with numbers that say who dialed", () => {
+  it("are reported, with numbers that show which side dialed", () => {
     accept();
     accept();
     dial(-1);
@@ -157,7 +157,7 @@ describe("links", () => {
     expect(inputs).toEqual([{ kind: "linkDown", link: -3, reason: "leader:2888 refuses connections" }]);
   });
 
-  it("that the machine closes are not told of, and dials are given up", async () => {
+  it("that the machine closes are not reported, and their dials are cancelled", async () => {
     const net = accept();
     links.dial({ link: -1, host: "leader", port: 2888, timeoutMs: 1000 });
     links.close([1, -1, 77]);
@@ -169,7 +169,7 @@ describe("links", () => {
     expect(links.size).toBe(0);
   });
 
-  it("that break are told of once", () => {
+  it("that break are reported once", () => {
     const net = accept();
     net.handler.closed("the connection broke");
     expect(inputs.slice(1)).toEqual([{ kind: "linkDown", link: 1, reason: "the connection broke" }]);
@@ -187,7 +187,7 @@ describe("links", () => {
     expect(lines).toEqual(["refused a learner: there are 1024 connections already"]);
   });
 
-  it("of silent strangers keep no learner out: the oldest of them goes", async () => {
+  it("of silent unknown peers lock no learner out: the oldest of them is closed", async () => {
     const learner = accept();
     learner.handler.received(encodeCommit(zx(1)));
     const silent = Array.from({ length: 1023 }, accept);
@@ -207,8 +207,8 @@ describe("links", () => {
   });
 });
 
-describe("what comes in", () => {
-  it("is one input for each packet, whatever the portions", () => {
+describe("received data", () => {
+  it("yields one input per packet, with any chunk sizes", () => {
     const net = accept();
     const bytes = Buffer.concat([encodeProposal(zx(5), Buffer.from("five")), encodeCommit(zx(5))]);
     expect(bytes.length).toBeLessThan(1024);
@@ -223,7 +223,7 @@ describe("what comes in", () => {
     expect(Buffer.from(packets[0]!.packet.data!).toString()).toBe("five");
   });
 
-  it("may be long once the learner has said who it is, and not before: half packets of strangers must not fill the memory", async () => {
+  it("may be long only after the learner has identified itself, so that partial packets of unknown peers cannot fill the memory", async () => {
     const long = encodeProposal(zx(1), Buffer.alloc(1025));
     const learner = accept();
     learner.handler.received(encodeCommit(zx(1)));
@@ -238,7 +238,7 @@ describe("what comes in", () => {
     expect(lines.join()).toContain("Unreasonable length = 1025 of the data of a packet (limit 1024 bytes)");
   });
 
-  it("is a closed link and one line when it is nonsense", async () => {
+  it("closes the link with one log line if it is malformed", async () => {
     const net = accept();
     net.handler.received(Buffer.from("GET / HTTP/1.1\r\nHost: leader\r\n\r\n"));
     expect(net.isDestroyed).toBe(true);
@@ -251,7 +251,7 @@ describe("what comes in", () => {
     expect(inputs).toHaveLength(2);
   });
 
-  it("is a database when a leader sends a snapshot", async () => {
+  it("yields a database when a leader sends a snapshot", async () => {
     const source = newDatabase();
     const leader = accept();
     links.send([
@@ -270,7 +270,7 @@ describe("what comes in", () => {
     expect(database).not.toBe(source);
   });
 
-  it("is a closed link when the snapshot is none", async () => {
+  it("closes the link if the snapshot is invalid", async () => {
     const learner = dial(-1);
     learner.handler.received(encodeBare(PacketType.SNAP, zx(7)));
     learner.handler.received(Buffer.from("00000000000000008000000000", "hex"));
@@ -279,7 +279,7 @@ describe("what comes in", () => {
     expect(lines[0]).toContain("its snapshot cannot be read");
   });
 
-  it("is only a packet when a learner sends SNAP", () => {
+  it("yields only a packet when a learner sends SNAP", () => {
     const net = accept();
     net.handler.received(encodeBare(PacketType.SNAP, zx(7)));
     net.handler.received(encodeCommit(zx(8)));
@@ -292,8 +292,8 @@ describe("what comes in", () => {
   }
 });
 
-describe("what is sent", () => {
-  it("keeps its order, also behind a snapshot that is still being made", async () => {
+describe("sent data", () => {
+  it("keeps its order, also after a snapshot that is still being generated", async () => {
     const net = accept();
     net.takesAtOnce = false;
     const walk = walkOf(2_000_000);
@@ -304,7 +304,7 @@ describe("what is sent", () => {
     ]);
     links.sendDurable([{ link: 1, bytes: encodeAck(zx(11)) }]);
     await clock.advance(0);
-    // It is not made ahead of the network.
+    // It is not generated faster than the network sends it.
     expect(walk.written).toBeLessThan(500_000);
     while (walk.written < 2_000_000) {
       net.take();
@@ -319,19 +319,19 @@ describe("what is sent", () => {
     expect(walk.isAbandoned).toBe(false);
   });
 
-  it("makes one slice of a snapshot per turn", async () => {
+  it("generates one slice of a snapshot per turn", async () => {
     accept();
     const walk = walkOf(1_000_000);
     links.send([{ kind: "snapshot", link: 1, walk }]);
     let turns = 0;
     while (clock.runNext()) turns++;
-    // The first slice at once; the last turn tells that it is done.
+    // The first slice is generated immediately, and the last turn reports completion.
     expect(turns).toBe(Math.ceil(1_000_000 / 65536));
     expect(inputs.at(-1)).toEqual({ kind: "snapshotSent", link: 1 });
     expect(walk.written).toBe(1_000_000);
   });
 
-  it("lets go of a snapshot when the link ends, whoever ends it", async () => {
+  it("releases a snapshot when either side closes the link", async () => {
     const walks = [walkOf(5_000_000), walkOf(5_000_000), walkOf(5_000_000)];
     for (const [i, walk] of walks.entries()) {
       accept();
@@ -375,7 +375,7 @@ describe("what is sent", () => {
     expect([packets[0]!.type, packets.at(-1)!.zxid]).toEqual([PacketType.DIFF, 0x1_0000_0002]);
   });
 
-  it("reads no more of the log than the network takes", async () => {
+  it("reads no more of the log than the network accepts", async () => {
     log = Array.from({ length: 100 }, (_, i) => record(i + 1, Buffer.alloc(50_000, i)));
     const net = accept();
     net.takesAtOnce = false;
@@ -422,7 +422,7 @@ describe("what is sent", () => {
     expect(lines[0]).toContain(`bytes wait for it to read (limit ${BYTES_MAX} bytes)`);
   });
 
-  it("closes a learner for which too much gathers behind its snapshot", async () => {
+  it("disconnects a learner with too much data queued after its snapshot", async () => {
     const net = accept();
     net.takesAtOnce = false;
     const walk = walkOf(5_000_000);

@@ -26,7 +26,7 @@ let snapshots: SnapshotWorker;
 let persisted: number[];
 let failures: unknown[];
 let storageManager: StorageManager;
-/** What serves clients. */
+/** The database that serves clients. */
 let served: DatabaseServer | undefined;
 
 function txn(zxid: number, path = `/n${zxid.toString(16)}`): Uint8Array {
@@ -84,7 +84,7 @@ function perform(job: StorageJob): Promise<JobDone> {
   return clock.runUntil(storageManager.perform(job));
 }
 
-/** What the leader sends: these txns, in a database whose last one it is. */
+/** The leader's snapshot: a database that ends with these txns. */
 function fromLeader(zxids: readonly number[]): Database {
   const database = storage.storageFactory.createDatabase();
   for (const zxid of zxids) database.replay(txn(zxid, `/leader${zxid.toString(16)}`));
@@ -99,7 +99,7 @@ function names(database: Database): string[] {
     .sort();
 }
 
-/** What a start after a power failure finds. */
+/** What recovery finds after a power failure. */
 async function restart(): Promise<{ names: string[]; lastZxid: number }> {
   await open(disk.reboot("lost", createPrng(2)));
   return { names: names(storage.database), lastZxid: storage.recovered.lastZxid };
@@ -111,7 +111,7 @@ beforeEach(async () => {
 });
 
 describe("installSnapshot", () => {
-  it("makes the leader's tree this server's, and the log goes on behind it", async () => {
+  it("replaces this server's tree with the leader's, and the log continues after it", async () => {
     const leader = fromLeader([...range(1, 4), EPOCH_2 + 1]);
     const done = await perform({ kind: "installSnapshot", zxid: zx(EPOCH_2 + 1), database: leader });
     expect(done).toEqual({ kind: "snapshotInstalled", zxid: EPOCH_2 + 1 });
@@ -131,7 +131,7 @@ describe("installSnapshot", () => {
     expect(found).toEqual({ lastZxid: 8, names: [...names(leader), "n8"].sort() });
   });
 
-  it("F39: leaves no hole in the log that a learner could be led over (and F30)", async () => {
+  it("F39: leaves no gap in the log that a learner could be synced across (and F30)", async () => {
     const end = EPOCH_2 + 1;
     await perform({ kind: "installSnapshot", zxid: zx(50), database: fromLeader(range(1, 50)) });
     await append(end);
@@ -139,7 +139,7 @@ describe("installSnapshot", () => {
     expect(await storageManager.inspection(1, zx(end))).toMatchObject({ atOrBelow: end, above: undefined });
   });
 
-  it("waits for a snapshot that is being written, and lets none begin", async () => {
+  it("waits for a snapshot that is being written, and lets no new one start", async () => {
     for (const zxid of range(1, 10)) storage.database.replay(txn(zxid));
     snapshots.start();
     const installing = storageManager.perform({
@@ -154,7 +154,7 @@ describe("installSnapshot", () => {
     expect((await restart()).lastZxid).toBe(5);
   });
 
-  it("is all or nothing when the power fails", async () => {
+  it("is atomic when the power fails", async () => {
     for (let cutAt = 0; ; cutAt++) {
       await open(newDisk());
       await append(...range(1, 10));
@@ -181,13 +181,13 @@ describe("installSnapshot", () => {
 });
 
 describe("truncate", () => {
-  it("F27: brings nothing back that a snapshot could hold whose tree went on to what was not committed", async () => {
+  it("F27: does not restore uncommitted txns from a snapshot whose tree advanced to them", async () => {
     const set = encodeTxn(
       logged(11, { type: OpCode.setData, path: "/n5", data: Buffer.from("ghost"), version: 1 }),
     );
     for (const zxid of range(1, 10)) storage.database.replay(txn(zxid));
     snapshots.start();
-    // The leader is lost: the tree is brought to the end of the log, whatever of it is committed.
+    // The leader is lost, so the tree is advanced to the end of the log, committed or not.
     served = undefined;
     storageManager.append([{ zxid: zx(11), bytes: set }]);
     storage.database.replay(set);
@@ -199,7 +199,7 @@ describe("truncate", () => {
     expect(disk.paths().filter((path) => path.includes("snapshot"))).toEqual(["/data/version-2/snapshot.0"]);
   });
 
-  it("F27: a snapshot above the cut goes, and what it held is not there after a restart (ZOOKEEPER-4837)", async () => {
+  it("F27: removes a snapshot above the truncation point, whose txns do not return after a restart (ZOOKEEPER-4837)", async () => {
     for (const zxid of range(1, 10)) storage.database.replay(txn(zxid));
     snapshots.start();
     await clock.runUntil(snapshots.idle());
@@ -212,7 +212,7 @@ describe("truncate", () => {
     expect(found.names).toEqual([...range(1, 7).map((zxid) => `n${zxid}`), "n200000001"].sort());
   });
 
-  it("F64: takes what was logged behind an installed snapshot, and only that, from the log and from memory", async () => {
+  it("F64: removes only the txns logged after an installed snapshot, from the log and from memory", async () => {
     const leader = fromLeader(range(1, 7));
     await perform({ kind: "installSnapshot", zxid: zx(7), database: leader });
     await append(8);
@@ -222,7 +222,7 @@ describe("truncate", () => {
     expect(await restart()).toEqual({ lastZxid: 7, names: names(leader) });
   });
 
-  it("cuts, recovers, and the log goes on", async () => {
+  it("truncates and recovers, and the log continues", async () => {
     const done = await perform({ kind: "truncate", zxid: zx(6) });
     expect(done).toMatchObject({ kind: "recovered", lastZxid: 6 });
     expect(names((done as Extract<JobDone, { kind: "recovered" }>).database)).toHaveLength(6);
@@ -231,7 +231,7 @@ describe("truncate", () => {
     expect((await restart()).lastZxid).toBe(8);
   });
 
-  it("that is impossible changes nothing, and the log goes on", async () => {
+  it("that is impossible changes nothing, and the log continues", async () => {
     await disk.remove("/data/version-2/snapshot.0");
     const done = await perform({ kind: "truncate", zxid: zx(6) });
     expect(done).toMatchObject({ kind: "truncateRefused" });
@@ -255,7 +255,7 @@ it("a job on a broken disk rejects", async () => {
   await expect(perform({ kind: "reload" })).rejects.toThrow();
 });
 
-describe("what others want of the log", () => {
+describe("reading the log for learners", () => {
   async function read(after: number, through: number): Promise<number[]> {
     const zxids: number[] = [];
     for await (const records of storageManager.readLog(zx(after), zx(through)))
@@ -263,7 +263,7 @@ describe("what others want of the log", () => {
     return zxids;
   }
 
-  it("is what is durable", async () => {
+  it("returns only durable txns", async () => {
     expect(await read(3, 6)).toEqual([4, 5, 6]);
     storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
     expect(await read(8, 11)).toEqual([9, 10]);
@@ -276,7 +276,7 @@ describe("what others want of the log", () => {
     });
   });
 
-  it("is not offered again where it could not be read", async () => {
+  it("does not offer a range again that could not be read", async () => {
     storageManager.logFailed(zx(5));
     expect(await storageManager.inspection(1, zx(4))).toMatchObject({
       atOrBelow: undefined,
@@ -285,7 +285,7 @@ describe("what others want of the log", () => {
     expect(await storageManager.inspection(1, zx(5))).toMatchObject({ atOrBelow: 5, above: 6 });
   });
 
-  it("is refused when a purge has taken its beginning since the survey, though an epoch begins where the rest does", async () => {
+  it("fails if a purge has removed the start of the range since the inspection, even if the rest starts an epoch", async () => {
     await perform({ kind: "reload" });
     await append(EPOCH_2 + 1, EPOCH_2 + 2);
     expect(await storageManager.inspection(1, zx(4))).toMatchObject({ atOrBelow: 4, above: 5 });
@@ -294,10 +294,10 @@ describe("what others want of the log", () => {
     await expect(read(4, EPOCH_2 + 2)).rejects.toThrow("it does not have 0x4 any more");
   });
 
-  describe("is nothing in front of a hole that only a snapshot bridges, though an epoch begins behind it (S16)", () => {
+  describe("offers nothing before a gap that only a snapshot bridges, even if an epoch starts after it (S16)", () => {
     const end = EPOCH_2 + 2;
 
-    /** As an Apache server leaves it that got a snapshot of txn 0x32: what it had logged before stays where it is. */
+    /** The files of an Apache server that received a snapshot of txn 0x32: its earlier logs stay in place. */
     async function openBridged(logs: Readonly<Record<string, readonly number[]>>): Promise<void> {
       const bridge = fromLeader(range(1, 50));
       await clock.runUntil(storage.snapshots.write(bridge.snapshotSource()));
@@ -323,7 +323,7 @@ describe("what others want of the log", () => {
     });
   });
 
-  it("is nothing when the file is gone meanwhile", async () => {
+  it("offers nothing if the file has been removed meanwhile", async () => {
     await disk.remove("/data/version-2/log.1");
     expect(await storageManager.inspection(1, zx(4))).toMatchObject({
       atOrBelow: undefined,
@@ -337,13 +337,13 @@ describe("a reload that finds zeroed sectors in the log", () => {
   const zeroSector = (last: number): void =>
     disk.put("/data/version-2/log.1", logBytes(range(1, last), txn).fill(0, 1536, 2048));
 
-  it("ends the server if txns are gone that it had on disk", async () => {
+  it("stops the server if txns are missing that it had on disk", async () => {
     await append(...range(11, 40));
     zeroSector(40);
     await expect(perform({ kind: "reload" })).rejects.toThrow("Start the server again");
   });
 
-  it("ends the server if a later epoch follows them, although its last zxid is unchanged", async () => {
+  it("stops the server if a later epoch follows them, although its last zxid is unchanged", async () => {
     await append(...range(11, 40));
     await perform({ kind: "reload" });
     await append(EPOCH_2 + 1);
@@ -351,7 +351,7 @@ describe("a reload that finds zeroed sectors in the log", () => {
     await expect(perform({ kind: "reload" })).rejects.toThrow(/zeroed sectors.*Start the server again/);
   });
 
-  it("goes on if they are the torn end that the start has accepted", async () => {
+  it("continues if they are the torn tail that was accepted at startup", async () => {
     zeroSector(40);
     const { lastZxid } = await restart();
     expect(await perform({ kind: "reload" })).toMatchObject({ kind: "recovered", lastZxid });

@@ -19,14 +19,14 @@ function warn(message: string, level: LogMessage["level"] = "warn"): void {
   limit.take({ level, wallMs: 0, origin: "x@1", fields: {}, message });
 }
 
-it("writes what does not come in masses as it is, in order", () => {
+it("writes infrequent lines unchanged and in order", () => {
   const lines = Array.from({ length: SAME_LINES_MAX }, (_, i) => `link from 10.0.0.${i}:4711 closed`);
   for (const line of lines) warn(line);
   vi.advanceTimersByTime(1000);
   expect(written).toEqual(lines);
 });
 
-it("counts the others of a second, tells how many and shows the last of them", () => {
+it("counts the excess lines of a second, and reports their number and the last one", () => {
   for (let i = 1; i <= 3000; i++) warn(`link from [fe80::${i.toString(16)}]:${i} closed: "${"x".repeat(i)}"`);
   warn("cannot connect to server 2");
   expect(written).toHaveLength(SAME_LINES_MAX + 1);
@@ -39,13 +39,13 @@ it("counts the others of a second, tells how many and shows the last of them", (
   expect(written).toHaveLength(SAME_LINES_MAX + 3);
 });
 
-it("lets no other level wait", () => {
+it("does not limit other levels", () => {
   for (let i = 0; i < 100; i++) warn(`error ${i}`, "error");
   for (let i = 0; i < 100; i++) warn(`session ${i} expired`, "info");
   expect(written).toHaveLength(200);
 });
 
-it("cannot be made to grow by what others put into their lines", () => {
+it("uses bounded memory, whatever text others put into their lines", () => {
   const word = (i: number): string => i.toString(26).replace(/\d/g, (digit) => "qrstuvwxyz"[Number(digit)]!);
   for (let i = 0; i < 5000; i++) warn(`said ${word(i)}`);
   expect(written.length).toBeLessThan(200);
@@ -53,7 +53,7 @@ it("cannot be made to grow by what others put into their lines", () => {
   expect(written.at(-1)).toMatch(/more similar lines/);
 });
 
-it("tells what was left out at the end", () => {
+it("reports the suppressed lines at the end", () => {
   for (let i = 0; i < 30; i++) warn(`number ${i}`);
   limit.flush();
   expect(written.at(-1)).toBe("number 29 (the last of 10 more similar lines within a second)");

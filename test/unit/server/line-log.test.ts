@@ -6,13 +6,13 @@ const AT = new Date(2026, 10, 21, 9, 5, 7, 42).getTime();
 const line = (message: string, fields: object = {}, level: LogMessage["level"] = "info"): string =>
   formatLine({ level, wallMs: AT, origin: "LogWorker@12", fields, message }, 3);
 
-/** What log shippers look for in a line of ZooKeeper's log, and in one of its audit log. */
+/** The patterns that log shippers match in a line of ZooKeeper's log and of its audit log. */
 const SERVER_LINE =
   /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} \[myid:(\d*)\] - (\w+) +\[(.+):(.+)@(\d+)\] - (.*)\n$/;
 const AUDIT_LINE = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} (\w+) ([\w.$]+): ((?:session|user)=.*)\n$/;
 
 describe("formatLine", () => {
-  it("has the shape of Apache's lines", () => {
+  it("has the format of Apache's lines", () => {
     expect(
       line("it happened", { count: 3, path: "/a", name: "two words", empty: "", absent: undefined }),
     ).toBe(
@@ -29,12 +29,12 @@ describe("formatLine", () => {
     ]);
   });
 
-  it("leaves the place of the id empty on a server that has none", () => {
+  it("leaves the id field empty on a server without an id", () => {
     const record = { level: "warn", wallMs: AT, origin: "serve@1", fields: {}, message: "x" } as const;
     expect(formatLine(record, null)).toBe("2026-11-21 09:05:07,042 [myid:] - WARN  [main:serve@1] - x\n");
   });
 
-  it("writes values that JSON does not know", () => {
+  it("writes values that JSON cannot represent", () => {
     const circle: { self?: object } = {};
     circle.self = circle;
     expect(line("x", { big: 12n, list: [1n], circle })).toMatch(
@@ -42,14 +42,14 @@ describe("formatLine", () => {
     );
   });
 
-  it("stays one line whatever is in it, and keeps the tabs of the audit log", () => {
+  it("stays on one line with any content, and keeps the tabs of the audit log", () => {
     const text = line("a\tb\nFATAL forged\u2028", { path: "/x\ny", list: ["p\n"] });
     expect(text.trimEnd()).not.toMatch(/[\n\r\u2028]/);
     expect(text).toContain("a\tb\\u000aFATAL forged\\u2028");
     expect(text).toContain('path="/x\\ny"');
   });
 
-  it("gives audit lines the shape that Apache's audit log has", () => {
+  it("gives audit lines the format of Apache's audit log", () => {
     const text = line("user=bob\tresult=success", { audit: true });
     expect(text).toBe("2026-11-21 09:05:07,042 INFO o.a.z.a.Slf4jAuditLogger: user=bob\tresult=success\n");
     expect(text).toMatch(AUDIT_LINE);
@@ -57,7 +57,7 @@ describe("formatLine", () => {
 });
 
 describe("RecordLog", () => {
-  it("hands on what is at least of its level", () => {
+  it("forwards records at or above its level", () => {
     const levels: string[] = [];
     const log = new RecordLog("warn", ({ level }) => levels.push(level));
     for (const level of ["debug", "info", "warn", "error", "fatal"] as const) log[level]({}, "x");
@@ -65,7 +65,7 @@ describe("RecordLog", () => {
   });
 });
 
-describe("the place that a line comes from", () => {
+describe("the origin of a line", () => {
   const origins: string[] = [];
   const log = new RecordLog("info", ({ origin }) => origins.push(origin));
   class Teller {
@@ -80,7 +80,7 @@ describe("the place that a line comes from", () => {
     log.info({}, "x");
   }
 
-  it("is the class, else the function, else `server`, and the line", () => {
+  it("is the class, else the function, else `server`, with the line number", () => {
     new Teller().tell();
     tellPlainly();
     (() => log.info({}, "x"))();
@@ -91,7 +91,7 @@ describe("the place that a line comes from", () => {
     ]);
   });
 
-  it("leaves stacks as they were", () => {
+  it("leaves stack traces unchanged", () => {
     const { stackTraceLimit, prepareStackTrace } = Error;
     tellPlainly();
     expect([Error.stackTraceLimit, Error.prepareStackTrace]).toEqual([stackTraceLimit, prepareStackTrace]);
@@ -109,7 +109,7 @@ describe("ProcessLog", () => {
     return { lines, processLog, log: processLog.log };
   }
 
-  it("writes JSON lines at once, in order and with their times", () => {
+  it("writes JSON lines immediately, in order and with their times", () => {
     const { lines, log } = create("json");
     const before = Date.now();
     log.info({ n: 1 }, "early");
@@ -125,13 +125,13 @@ describe("ProcessLog", () => {
     expect(parsed[1].time).toBeGreaterThanOrEqual(parsed[0].time);
   });
 
-  it("writes lines for people", () => {
+  it("writes human-readable lines", () => {
     const { lines, log } = create("text");
     log.error({ path: "/a" }, "broken");
     expect(SERVER_LINE.exec(lines[0]!)?.[6]).toBe("broken path=/a");
   });
 
-  it("goes on when the disk under it is full, and tells then how much is missing", () => {
+  it("continues when its disk is full, and later reports how much is missing", () => {
     const lines: string[] = [];
     let isFull = true;
     const write = (text: string): void => {

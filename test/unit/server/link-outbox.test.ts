@@ -8,7 +8,7 @@ import { range, TURNS, zx } from "../../support/data/storage.ts";
 const KIB = 1024;
 const WHOLE_LOG = { kind: "log", link: 1, after: zx(0), through: zx(500) } as const;
 
-/** An outbox over a log of 500 txns of 1 KiB each, for a learner that reads only when the test says so. */
+/** An outbox over a log of 500 txns of 1 KiB each, for a learner whose reads the test triggers. */
 function slowLink() {
   const net = Object.assign(new FakeNetLink(), { takesAtOnce: false });
   const progress = vi.fn();
@@ -39,7 +39,7 @@ test("a log is sent in slices of 64 KiB, and only four of them wait for a slow l
   expect(net.sent.length).toBeGreaterThan(500 * KIB);
 });
 
-test("a closed link abandons the snapshots that wait and those that come later", () => {
+test("a closed link abandons queued snapshots and those that are added later", () => {
   const { outbox } = slowLink();
   const walk = { writeNext: vi.fn(), abandon: vi.fn() };
   outbox.stream(WHOLE_LOG);

@@ -5,7 +5,7 @@ import { LogWorker, type LogWorkerOptions } from "../../../src/server/disk/log-w
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A log whose disk writes end when the test says so, each with everything that was appended when it began. */
+/** A log whose disk writes the test completes. Each write has everything that was appended when it started. */
 class SlowLog {
   fileBytes = 0;
   readonly done: string[] = [];
@@ -30,7 +30,7 @@ class SlowLog {
     this.done.push("close");
   }
 
-  /** The write under way ends; it held everything up to `zxid`. */
+  /** Completes the current write, which has everything up to `zxid`. */
   async written(zxid: number): Promise<void> {
     const ready = this.#waiters.filter((waiter) => waiter.zxid <= zxid);
     this.#waiters = this.#waiters.filter((waiter) => waiter.zxid > zxid);
@@ -72,7 +72,7 @@ const entries = (...zxids: number[]) =>
   zxids.map((zxid) => ({ zxid: zxid as Zxid, bytes: new Uint8Array(10) }));
 
 describe("LogWorker", () => {
-  it("tells how many bytes were logged since the last snapshot was due", () => {
+  it("reports how many bytes were logged since the last snapshot was due", () => {
     const sizes: number[] = [];
     let records = 0;
     const policy = { appended: () => [3, 5].includes(++records) };
@@ -82,7 +82,7 @@ describe("LogWorker", () => {
     expect(sizes).toEqual([30, 20]);
   });
 
-  it("asks for one commit per turn and reports each durable zxid once", async () => {
+  it("requests one commit per turn and reports each durable zxid once", async () => {
     const { log, persisted, worker } = create();
     worker.append(entries(1, 2));
     worker.append(entries(3));
@@ -104,14 +104,14 @@ describe("LogWorker", () => {
     expect(flushes.map(([records]) => records)).toEqual([1, 3]);
   });
 
-  it("reports nothing before the disk has answered", async () => {
+  it("reports nothing before the disk write completes", async () => {
     const { persisted, worker } = create();
     worker.append(entries(1));
     await settle();
     expect(persisted).toEqual([]);
   });
 
-  it("rolls the log and asks for a snapshot behind the record that the policy names", () => {
+  it("rolls the log and requests a snapshot after the record that the policy selects", () => {
     let count = 0;
     const { log, worker, snapshots } = create({ policy: { appended: () => ++count === 2 } });
     worker.append(entries(1, 2, 3));
@@ -119,7 +119,7 @@ describe("LogWorker", () => {
     expect(snapshots()).toBe(1);
   });
 
-  it("tells of a failed append or commit once, and takes nothing more", async () => {
+  it("reports a failed append or commit once, and accepts nothing more", async () => {
     const { log, persisted, failures, worker } = create();
     worker.append(entries(1));
     worker.append(entries(2));
@@ -135,7 +135,7 @@ describe("LogWorker", () => {
     expect(other.failures).toEqual([failure]);
   });
 
-  it("with flushDelay, waits until that long after the last flush, or until nothing more comes", async () => {
+  it("with flushDelay, waits that long after the last flush, or until no more records arrive", async () => {
     const { log, time, worker } = create({ flushDelayMs: 30, idleFlushMs: 10 });
     worker.append(entries(1));
     await time.advance(9);

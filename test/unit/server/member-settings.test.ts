@@ -11,7 +11,7 @@ test("a member whose server line has no client address reports the one of its se
   expect((await command("zabstate")).client_address).toContain("127.0.0.1");
 });
 
-test("a lower end of the zxid counter reaches Zab, so that simulations run through epoch changes", () => {
+test("a lower maximum of the zxid counter reaches Zab, so that simulations run through epoch changes", () => {
   const config = configFromEntries({ dataDir: "/data", clientPort: "0" }, [], () => undefined);
   expect(ensembleOptionsOf({ ...config, ensemble: { ...config.ensemble, counterMax: 9 } }).counterMax).toBe(
     9,

@@ -44,7 +44,7 @@ async function wordOf(view: FakeAdminView, word: string): Promise<string> {
   return text;
 }
 
-describe("what an operator sees of a member", () => {
+describe("the operator's view of a member", () => {
   it("on a leader", () => {
     const cluster = started(3, 1);
     const view = viewOf(cluster, 3);
@@ -133,7 +133,7 @@ describe("what an operator sees of a member", () => {
     expect([...view.syncedObservers][0]).toMatchObject({ packetsReceived: 0, packetsSent: 0, requests: 0 });
   });
 
-  it("observers that a follower feeds are told by that follower", () => {
+  it("an observer master reports its observers", () => {
     const cluster = started(3, 1, { observerMasterPort: 2191 });
     const master = viewOf(cluster, 4).observerMasterId;
     expect([1, 2, 3]).toContain(master);
@@ -203,7 +203,7 @@ describe("the metrics of a member", () => {
     }
   });
 
-  it("an acknowledgement that is late shows in the latency of its server", () => {
+  it("a late acknowledgement shows in the latency of its server", () => {
     const cluster = started(3);
     const client = cluster.connect(3);
     cluster.kill(2);
@@ -227,7 +227,7 @@ describe("the metrics of a member", () => {
       cnt_follower_sync_time: 1,
       cnt_unavailable_time: 0,
     });
-    // For a second nobody of the two can be elected: they do not hear each other.
+    // For one second neither of the two can be elected, because they are partitioned.
     cluster.cut(1, 2);
     cluster.kill(3);
     cluster.advance(1000);

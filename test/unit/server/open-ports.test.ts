@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { openPortsLine } from "../../../src/server/startup/open-ports.ts";
 
-it("names each port, and claims a certificate only where no plain connection gets around it", () => {
+it("lists each port, and reports a certificate as required only if no plain connection can bypass it", () => {
   const config = configFromEntries({
     dataDir: "data",
     clientPort: "2181",

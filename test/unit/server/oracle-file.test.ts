@@ -29,7 +29,7 @@ it.each([
   expect(await readTwice(contents)).toEqual({ isGranted: false, warnings: [expect.stringContaining(words)] });
 });
 
-it("one server of two serves alone when its file of oraclePath says 1", async () => {
+it("one server of two serves alone when its oraclePath file contains 1", async () => {
   await using zk = await startTestEnsemble({
     size: 2,
     settings: { tickTime: "2000", oraclePath: "/oracle/grant" },
@@ -47,7 +47,7 @@ it("one server of two serves alone when its file of oraclePath says 1", async ()
   expect(await client.exists("/alone")).not.toBeNull();
 });
 
-it("leader() passes over a leader that is cut off without a grant", async () => {
+it("leader() skips a leader that is isolated without a grant", async () => {
   await using zk = await startTestEnsemble({
     size: 2,
     settings: { tickTime: 2000, oraclePath: "/oracle/grant" },

@@ -26,7 +26,7 @@ function start() {
   return { pacer, due, sent, events };
 }
 
-it("spreads a wide watch event over turns, and sends replies at once", () => {
+it("spreads a watch event for many watchers over several turns, and sends replies immediately", () => {
   const { pacer, due, sent, events } = start();
   pacer.send([...events(), output(-5, Xid.notification, 7)]);
   expect([[...sent.keys()][0], sent.size]).toEqual([-5, 1 + EVENT_SENDS_PER_TURN]);

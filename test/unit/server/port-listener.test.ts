@@ -47,7 +47,7 @@ function listenerWith(options: Partial<PortListenerOptions> = {}): PortListener 
   });
 }
 
-it("opens and closes as it is told, and does nothing twice", async () => {
+it("opens and closes on request, and does nothing twice", async () => {
   void listener.listen([NEAR]);
   await listener.listen([NEAR]);
   expect(events).toEqual(["open 10.0.0.1:2888"]);
@@ -58,7 +58,7 @@ it("opens and closes as it is told, and does nothing twice", async () => {
   expect(events.slice(3)).toEqual(["close *:2888"]);
 });
 
-it("closes before it opens the same again", async () => {
+it("closes an address before it reopens it", async () => {
   bindMs = 100;
   void listener.listen([NEAR]);
   await clock.advance(50);
@@ -69,7 +69,7 @@ it("closes before it opens the same again", async () => {
   expect(listener.ports).toEqual([2888]);
 });
 
-it("opens at the addresses that can be bound, names the others, and goes on trying them", async () => {
+it("opens the addresses that can be bound, reports the others, and keeps retrying them", async () => {
   taken.add(FAR.host);
   await listener.listen([FAR, NEAR]);
   expect(events).toEqual(["open 10.0.0.1:2888"]);
@@ -82,7 +82,7 @@ it("opens at the addresses that can be bound, names the others, and goes on tryi
   expect(events.slice(4)).toEqual(["close 10.0.0.1:2888"]);
 });
 
-it("tries again while the port is taken, and tells once", async () => {
+it("retries while the port is in use, and reports that once", async () => {
   taken.add(FAR.host);
   void listener.listen([FAR]);
   await clock.advance(10_000);
@@ -92,7 +92,7 @@ it("tries again while the port is taken, and tells once", async () => {
   expect(events[1]).toBe("open 10.1.0.1:2888");
 });
 
-it("tries no more when it is not wanted any more", async () => {
+it("stops retrying when the address is no longer wanted", async () => {
   taken.add(NEAR.host);
   void listener.listen([NEAR]);
   await clock.advance(1_500);
@@ -102,7 +102,7 @@ it("tries no more when it is not wanted any more", async () => {
   expect(events).toEqual([]);
 });
 
-it("is given up only when no address can be bound", async () => {
+it("gives up only when no address can be bound", async () => {
   const failed = (error: Error): void => void events.push(`given up: ${error.message}`);
   listener = listenerWith({ giveUp: { tries: 3, failed } });
   taken.add(FAR.host);

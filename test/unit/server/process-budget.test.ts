@@ -21,7 +21,7 @@ it("the default leaves room for the rest of the process", () => {
   expect(limits).toEqual([16, 224, 608, 5984]);
 });
 
-it("servers in one process share the default until they end", () => {
+it("servers in one process share the default until they stop", () => {
   const memory = { bytes: 1024 * MIB, heapBytes: 1024 * MIB, servers: new Set<ProcessBudget>() };
   const [first, second, own] = [null, null, 5].map((limit) => new ProcessBudget(limit, memory));
   const tree = {

@@ -80,7 +80,7 @@ it("shows the highest sequence counter, also after a snapshot, until its znode i
   expect(await highest()).toBe(1_000_000_000);
 });
 
-it("serves only GET /metrics, and gives its port back", async () => {
+it("serves only GET /metrics, and releases its port", async () => {
   const { server } = await startInProcessServer({ ...EXPORTER, "metricsProvider.exportJvmInfo": "false" });
   const url = `http://127.0.0.1:${server.metricsPort}`;
   expect((await scrape(server.metricsPort)).text).not.toMatch(/^(process_|jvm_memory)/m);

@@ -46,7 +46,7 @@ function snapshot(...during: TxnBody[]): Uint8Array {
 const read = (bytes: Uint8Array, into = newDatabase()) =>
   readBackup(Readable.from([bytes]), into, { fieldBytesMax: 1024, bytesMax: 4096 });
 
-test("a flipped bit in any byte is noticed", async () => {
+test("a flipped bit in any byte is detected", async () => {
   const bytes = snapshot();
   expect(await read(bytes)).toEqual({ bytes: bytes.length, warnings: [] });
   for (let at = 0; at < bytes.length; at++) {

@@ -70,7 +70,7 @@ function borrowing(suspectedLoss?: SuspectedLoss) {
   };
 }
 
-test("a member that appears is asked once, and its vote waits two ticks for the records", () => {
+test("a member that appears is queried once, and its vote waits two ticks for the records", () => {
   const { hear, tick, requests, step } = borrowing();
   hear(1);
   hear(1);
@@ -81,7 +81,7 @@ test("a member that appears is asked once, and its vote waits two ticks for the 
   expect(step.mock.calls).toMatchObject([[{ kind: "notification", from: 1 }]]);
 });
 
-test("a record that comes in two answers is put together", () => {
+test("a record that arrives in two replies is reassembled", () => {
   const { lend, requests, repair } = borrowing();
   const frame = logBytes([6]).subarray(LOG_HEADER_BYTES);
   lend(0, frame.subarray(0, 30));
@@ -90,7 +90,7 @@ test("a record that comes in two answers is put together", () => {
   expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }], 1);
 });
 
-test("a lender that had nothing is asked again after each syncLimit", () => {
+test("a source that had no records is queried again after each syncLimit", () => {
   const { lend, tick, requests } = borrowing();
   lend(0, new Uint8Array(0));
   tick(14);
@@ -110,7 +110,7 @@ test.each([
   [3, 4, true],
   [1, 6, false],
 ])(
-  "if doubtful server %i can read up to txn %i, server 2 with 5 cuts its log first: %s",
+  "if doubtful server %i can read up to txn %i, server 2 with 5 truncates its log first: %s",
   (sid, readable, cuts) => {
     const { hear, tick, repair } = borrowing({ kind: "torn", lastZxid: zx(5) });
     hear(sid, { kind: "doubtful", after: zx(readable), skip: 0, bytes: encodeReadable(zx(readable), zx(0)) });

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { RejectionLog } from "../../../src/server/ensemble/security/rejection-log.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
-test("a repeated refusal is logged once in a period, and a flood of different ones is cut off", () => {
+test("a repeated rejection is logged once per period, and a flood of different ones is capped", () => {
   const ports = new ManualPorts();
   const warn = vi.spyOn(ports.log, "warn");
   const log = new RejectionLog(ports.log, ports.clock);

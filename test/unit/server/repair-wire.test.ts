@@ -21,7 +21,7 @@ describe("the messages of a repair", () => {
     expect(repairMessageIn(VOTE)).toBeUndefined();
   });
 
-  it("carry records behind a notification that nobody counts", () => {
+  it("carry records after a notification that no server counts", () => {
     const bytes = Buffer.from("records");
     const payload = encodeDonatedRecords(2, REQUEST, bytes);
     expect(decodeNotification(payload)).toMatchObject({ state: "observing", config: null });
@@ -32,7 +32,7 @@ describe("the messages of a repair", () => {
     ["length", 0],
     ["kind", 4],
     ["zxid", 8],
-  ])("are ignored if their %s is impossible", (_, at) => {
+  ])("are ignored if their %s is invalid", (_, at) => {
     const payload = withRepairMessage(VOTE, REQUEST);
     payload[VOTE.length + at] = 0x7f;
     expect(repairMessageIn(payload)).toBeUndefined();

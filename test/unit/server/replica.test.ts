@@ -72,7 +72,7 @@ function create() {
 const closed = (connection: number): Input => ({ kind: "connectionClosed", connection });
 
 describe("Replica", () => {
-  it("steps inputs at once and performs what they led to once, at the end of the turn", () => {
+  it("steps inputs immediately, and performs their effects once at the end of the turn", () => {
     const { machine, time, done, turns, replica } = create();
     replica.step(closed(1));
     replica.step(closed(2));
@@ -88,7 +88,7 @@ describe("Replica", () => {
     expect(machine.taken).toBe(1);
   });
 
-  it("gives the log its work before anything is sent, and resumes last", () => {
+  it("passes records to the log before anything is sent, and resumes connections last", () => {
     const { machine, time, done, replica } = create();
     replica.step(closed(1));
     machine.next = {
@@ -106,11 +106,11 @@ describe("Replica", () => {
     };
     time.runNext();
     expect(done).toEqual(["append 5,6", "send 1", "send 2", "pause 3", "staleRequestDropped", "resume 4"]);
-    // Only what the transport is done with.
+    // Only the buffers that the transport has released.
     expect(machine.reused).toEqual([1]);
   });
 
-  it("takes what a resumed connection hands over as the next turn's input", () => {
+  it("treats the data of a resumed connection as the next turn's input", () => {
     const { machine, time, handlers, replica } = create();
     handlers.resumeReading = () => void replica.step(closed(9));
     replica.step(closed(1));
@@ -122,7 +122,7 @@ describe("Replica", () => {
     expect(machine.inputs.at(-1)?.input).toEqual(closed(9));
   });
 
-  it("reads the clock once for a turn", () => {
+  it("reads the clock once per turn", () => {
     const { machine, time, replica } = create();
     let reads = 0;
     const now = time.now.bind(time);
@@ -136,7 +136,7 @@ describe("Replica", () => {
     expect(third).toBeGreaterThan(first!);
   });
 
-  it("ticks at the machine's deadline with one timer, and keeps it when the deadline moves back", async () => {
+  it("ticks at the machine's deadline with one timer, and keeps it when the deadline is postponed", async () => {
     const { machine, time, replica } = create();
     const startMs = time.now().elapsedMs;
     machine.nextDeadline = startMs + 100;
@@ -161,12 +161,12 @@ describe("Replica", () => {
     expect(time.nextDeadlineMs).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("lets what has arrived during a stall go before the tick", () => {
+  it("processes input that arrived during a stall before the tick", () => {
     const { machine, time, replica } = create();
     machine.nextDeadline = time.now().elapsedMs + 100;
     replica.start();
     time.runNext();
-    // The timer is late, and with it comes what waited in the sockets.
+    // The timer is late, and arrives together with the input that waited in the sockets.
     time.runNext();
     expect(machine.kinds()).toEqual(["tick"]);
     replica.step(closed(1));
@@ -174,7 +174,7 @@ describe("Replica", () => {
     expect(machine.kinds()).toEqual(["tick", "connectionClosed", "tick"]);
   });
 
-  it("tells how late a tick comes", () => {
+  it("reports how late a tick is", () => {
     let elapsedMs = 0;
     const due: { delayMs: number; callback: () => void }[] = [];
     const late: number[] = [];
@@ -205,7 +205,7 @@ describe("Replica", () => {
     expect(late).toEqual([0, 3600]);
   });
 
-  it("ticks at once when the deadline has passed", () => {
+  it("ticks immediately when the deadline has passed", () => {
     const { machine, time, replica } = create();
     machine.nextDeadline = time.now().elapsedMs - 10;
     replica.start();
@@ -213,7 +213,7 @@ describe("Replica", () => {
     expect(time.nextDeadlineMs).toBe(time.now().elapsedMs);
   });
 
-  it("tells of a machine that throws, once, and leaves it alone then", async () => {
+  it("reports a machine that throws once, and no longer calls it", async () => {
     const { machine, time, done, failures, replica } = create();
     machine.nextDeadline = time.now().elapsedMs + 10;
     replica.step(closed(1));

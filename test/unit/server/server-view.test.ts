@@ -21,7 +21,7 @@ async function createEphemeral(client: WireClient, path: string): Promise<void> 
 }
 
 describe("ServerView", () => {
-  it("lists connections, sessions, ephemerals and watches with what belongs to them", async () => {
+  it("lists connections, sessions, ephemerals and watches with their details", async () => {
     const { server, port } = await startInProcessServer();
     const [a, b] = [await WireClient.connect(port), await WireClient.connect(port)];
     const silent = await WireClient.open(port);
@@ -72,7 +72,7 @@ describe("ServerView", () => {
     silent.destroy();
   });
 
-  it("shows no element of an expiry listing twice that moves while it is read", async () => {
+  it("does not list a session twice if it changes expiry buckets during the listing", async () => {
     const { server, port } = await startInProcessServer({ tickTime: "10000" });
     const client = await WireClient.connect(port, { timeoutMs: 20_000 });
     const other = await WireClient.connect(port, { timeoutMs: 200_000 });
@@ -88,7 +88,7 @@ describe("ServerView", () => {
     expect(seen.filter((id) => id === String(other.session.sessionId)).length).toBeLessThanOrEqual(1);
   });
 
-  it("counts, and starts again at zero when asked", async () => {
+  it("counts, and resets to zero on request", async () => {
     const { server, port } = await startInProcessServer();
     const client = await WireClient.connect(port);
     await client.create("/a");
@@ -109,7 +109,7 @@ describe("ServerView", () => {
     expect(view.statistics()).toMatchObject({ packetsReceived: 1, packetsSent: 1 });
   });
 
-  it("tells of its settings, its files and its tree", async () => {
+  it("reports its settings, its files and its tree", async () => {
     const { server, port, dataDir } = await startInProcessServer({ preAllocSize: "64" });
     const client = await WireClient.connect(port);
     await client.create("/a", Buffer.alloc(1000));
@@ -132,7 +132,7 @@ describe("ServerView", () => {
     expect(view.traceMask().lo).toBe(7);
   });
 
-  it("lets in whom the ACL of the path lets in", async () => {
+  it("authorizes callers by the ACL of the path", async () => {
     const { server, port } = await startInProcessServer();
     const { view } = server;
     const caller = (scheme: string, credential: string | null) => ({
@@ -156,7 +156,7 @@ describe("ServerView", () => {
     expect(view.authorize(caller("ip", null), 1, "/missing")).toBe("unauthorized");
   });
 
-  it("closes about as many connections as asked, whose sessions live on", async () => {
+  it("closes about as many connections as requested, and keeps their sessions", async () => {
     const { server, port } = await startInProcessServer();
     const clients = await Promise.all(Array.from({ length: 6 }, () => WireClient.connect(port)));
     expect(server.view.shedConnections(0)).toBe(0);

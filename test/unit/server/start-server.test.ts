@@ -24,7 +24,7 @@ function startInMemory(disk: VirtualDisk, entries: Readonly<Record<string, strin
 const memory = () => new VirtualDisk({ rng: createPrng(1) });
 
 describe("startServer", () => {
-  it("serves from a disk in memory, and finds everything there again", async () => {
+  it("serves from an in-memory disk, and recovers all data from it", async () => {
     const disk = memory();
     const first = await startInMemory(disk);
     const client = await WireClient.connect(first.port);
@@ -35,7 +35,7 @@ describe("startServer", () => {
     expect((await again.create("/kept")).err).toBe(-110);
   });
 
-  it("answers what was accepted before it closes, and closes every connection", async () => {
+  it("replies to accepted requests before it closes, and closes every connection", async () => {
     const { server, port } = await startInProcessServer();
     const clients = await Promise.all(Array.from({ length: 5 }, () => WireClient.connect(port)));
     const replies = clients.flatMap((client, i) =>
@@ -52,7 +52,7 @@ describe("startServer", () => {
     await expect(WireClient.open(port)).rejects.toMatchObject({ code: "ECONNREFUSED" });
   });
 
-  it("says when no client can connect", async () => {
+  it("reports when no client can connect", async () => {
     const log = new RecordedLog();
     const config = configFromEntries({ dataDir: "/data", preAllocSize: "64" });
     const server = await startServer(config, { disk: memory(), log });
@@ -61,13 +61,13 @@ describe("startServer", () => {
     await server.close();
   });
 
-  it("can be closed twice, and gives its directory back", async () => {
+  it("can be closed twice, and releases its directory", async () => {
     const { server, dataDir } = await startInProcessServer();
     await Promise.all([server.close(), server.close()]);
     await (await startInProcessServer({ dataDir })).server.close();
   });
 
-  it("feeds every metric that it says it has", async () => {
+  it("updates every metric that it declares", async () => {
     const { server, port } = await startInProcessServer();
     await WireClient.connect(port);
     const values = new Map([...server.view.monitorValues()].map(({ name, value }) => [name, value]));
@@ -80,7 +80,7 @@ describe("startServer", () => {
     expect(server.unfedMetrics).toEqual([]);
   });
 
-  it("starts the AdminServer behind the client port, over the same view", async () => {
+  it("starts the AdminServer after the client port, with the same view", async () => {
     const { server, port } = await startInProcessServer({
       "admin.enableServer": "true",
       "admin.serverPort": "0",
@@ -92,8 +92,8 @@ describe("startServer", () => {
   });
 });
 
-describe("a server that cannot go on", () => {
-  it("ends with code 1 when the log cannot be written, and answers nothing that is not durable", async () => {
+describe("a server with a fatal error", () => {
+  it("exits with code 1 when the log cannot be written, and acknowledges nothing that is not durable", async () => {
     const disk = memory();
     const { server, port } = await startInMemory(disk);
     const client = await WireClient.connect(port);
@@ -109,7 +109,7 @@ describe("a server that cannot go on", () => {
     disk.clearFaults();
     const again = await WireClient.connect((await startInMemory(disk)).port);
     expect((await again.create("/durable")).err).toBe(-110);
-    // Nobody was told about it: what the system had taken of the refused write may be there.
+    // The failed write was never acknowledged, but the bytes that the system accepted may have survived.
     expect([0, -110]).toContain((await again.create("/lost")).err);
   });
 
@@ -117,7 +117,7 @@ describe("a server that cannot go on", () => {
     ["ENOSPC", "The disk is full: make room there"],
     ["EDQUOT", "The user of this process may not store more there: make room, or raise its quota"],
     ["EWHATEVER", "Check the disk"],
-  ])("says what to do when a write of the log fails with %s", async (code, advice) => {
+  ])("gives advice when a log write fails with %s", async (code, advice) => {
     const disk = memory();
     const { server, port } = await startInMemory(disk);
     const client = await WireClient.connect(port);
@@ -128,7 +128,7 @@ describe("a server that cannot go on", () => {
     expect(message).toContain(`. ${advice}, then start the server again`);
   });
 
-  it("ends with code 10 when a snapshot cannot be written", async () => {
+  it("exits with code 10 when a snapshot cannot be written", async () => {
     const disk = memory();
     const { server, port } = await startInMemory(disk, { snapCount: "10" });
     disk.inject({ operation: "create", path: /snapshot\./, code: "ENOSPC" });
@@ -142,7 +142,7 @@ describe("a server that cannot go on", () => {
     });
   });
 
-  it("ends with code 4 when the AdminServer's port is in use", async () => {
+  it("exits with code 4 when the AdminServer's port is in use", async () => {
     const other = await startInProcessServer();
     const { server } = await startInProcessServer({
       "admin.enableServer": "true",
@@ -153,14 +153,14 @@ describe("a server that cannot go on", () => {
   });
 });
 
-describe("a start that is refused", () => {
+describe("a failed start", () => {
   const start = (entries: Readonly<Record<string, string>>, disk = memory()) =>
     startServer(configFromEntries({ clientPort: "0", dataDir: "/data", ...entries }), {
       disk,
       log: new RecordedLog(),
     });
 
-  it("tells what is wrong and gives the directory back", async () => {
+  it("reports the cause and releases the directory", async () => {
     const disk = memory();
     const { port } = await startInProcessServer();
     const inUse = { clientPort: String(port), clientPortAddress: "127.0.0.1" };
@@ -170,14 +170,14 @@ describe("a start that is refused", () => {
     await server.close();
   });
 
-  it("when there is no data, db.autocreate=false and nothing confirms that", async () => {
+  it("when there is no data, db.autocreate=false and no initialize file", async () => {
     await expect(start({ "db.autocreate": "false" })).rejects.toMatchObject({
       exitCode: ExitCode.dataDirInaccessible,
       message: expect.stringContaining("/data/initialize"),
     });
   });
 
-  it("when the disk takes no file of epochs", () => {
+  it("when the epoch files cannot be written", () => {
     const error = new DiskError("ENOSPC", "write", "/data/f", "cannot write /data/f: ENOSPC");
     const config = configFromEntries({ clientPort: "0", dataDir: "/data" });
     expect(startFailure(error, config)).toMatchObject({
@@ -186,14 +186,14 @@ describe("a start that is refused", () => {
     });
   });
 
-  it("when directories must not be made and are not there", async () => {
+  it("when directories are missing and may not be created", async () => {
     await expect(start({ "datadir.autocreate": "false" })).rejects.toMatchObject({
       exitCode: ExitCode.dataDirInaccessible,
     });
   });
 });
 
-it("keeps a create that was answered when a session continues after a restart", async () => {
+it("keeps an acknowledged create when a session resumes after a restart", async () => {
   const disk = memory();
   const first = await startInMemory(disk);
   const client = await WireClient.connect(first.port);

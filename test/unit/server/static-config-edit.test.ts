@@ -12,7 +12,7 @@ function edit(text: string, hasClientAddress = true): string {
 }
 
 describe("editStaticConfig", () => {
-  it("takes the ensemble out and points to it, and leaves the rest as it is", () => {
+  it("replaces the ensemble's lines with a pointer to the dynamic file, and leaves the rest unchanged", () => {
     const text = [
       "# our ensemble",
       "tickTime = 2000",
@@ -36,23 +36,23 @@ describe("editStaticConfig", () => {
     );
   });
 
-  it("keeps the client port that no server line says", () => {
+  it("keeps a client port that no server line specifies", () => {
     expect(edit("clientPort=2181\nserver.1=a:1:2\n", false)).toBe(
       `clientPort=2181\ndynamicConfigFile=${FILE}\n`,
     );
   });
 
-  it("takes a setting out with all its lines", () => {
+  it("removes a setting with all its lines", () => {
     expect(edit("server.1=a:1:2\\\n  ;2181\na=1\\\n  2\nser\\\nver.2=b\n")).toBe(
       `a=1\\\n  2\ndynamicConfigFile=${FILE}\n`,
     );
   });
 
-  it("makes a file of nothing", () => {
+  it("creates a file from empty input", () => {
     expect(edit("")).toBe(`dynamicConfigFile=${FILE}\n`);
   });
 
-  it("can be done again", () => {
+  it("can be repeated", () => {
     const once = edit("a=1\r\nserver.1=a:1:2;3\r\n");
     expect(edit(once)).toBe(once);
     expect(once).toBe(`a=1\ndynamicConfigFile=${FILE}\n`);

@@ -29,7 +29,7 @@ function start(entries: Record<string, string> = {}) {
 }
 
 describe("the top lists", () => {
-  it("name the leader by each measure, and forget it after a minute", () => {
+  it("name the top entry by each measure, and forget it after a minute", () => {
     const { harness, meter } = start();
     const [chatty, bulky] = [harness.connect(), harness.connect(30_000, { peerAddress: "192.0.2.2" })];
     zk.create(chatty, "/large", { data: new Uint8Array(10) });
@@ -87,7 +87,7 @@ describe("the top lists", () => {
   });
 });
 
-it("logs who sent a slow request, what it was and how long it took, ten times a second at most", () => {
+it("logs the sender, contents and duration of a slow request, at most ten times a second", () => {
   const { harness, log } = start({ slowRequestThresholdMs: "200" });
   const client = harness.connect();
   harness.autoPersist = false;
@@ -109,7 +109,7 @@ it("logs who sent a slow request, what it was and how long it took, ten times a 
   expect(log.lines[10]!.fields.omitted).toBe(15);
 });
 
-it("reports the top paths as the options pathStats.* say", () => {
+it("reports the top paths according to the pathStats.* options", () => {
   const options = { enabled: true, sampleRate: 1, maxDepth: 2, topPathMax: 1, initialDelay: 1, delay: 2 };
   const all = Object.entries({ ...options, slotCapacity: 2, slotDuration: 5 });
   const { harness, meter, log, timers } = start(

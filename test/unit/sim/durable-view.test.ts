@@ -8,7 +8,7 @@ import { EpochFiles } from "../../../src/storage/directory/epoch-files.ts";
 import { TxnLog } from "../../../src/storage/log/txn-log.ts";
 import { txn, z } from "./checkers/bad-history.ts";
 
-it("sees what is durable, and nothing else, with what was before it", async () => {
+it("reports only durable records, each with its predecessor", async () => {
   let view: DurableView | undefined;
   const disk = new VirtualDisk({ rng: createPrng(1), onDurable: () => view?.refresh() });
   await disk.makeDirectory("/data/version-2");

@@ -27,7 +27,7 @@ describe("how the simulator counts quorums", () => {
     expect(rule.isQuorum([])).toBe(false);
   });
 
-  it("with weights: what weighs nothing counts for nothing, and an observer makes its group heavier only", () => {
+  it("with weights: weight 0 does not count, and an observer only adds to its group's total weight", () => {
     const zero = quorumRuleOf(
       `${servers(4)}\ngroup.1=1\ngroup.2=2\ngroup.3=3\ngroup.4=4\nweight.4=0\nversion=5`,
     );

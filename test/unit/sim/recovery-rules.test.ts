@@ -20,7 +20,7 @@ function serving(running: number[], batches: string, more: Partial<Phase> = {}):
   return { ...waiting(running), services, final: services, stored: writes, ...more };
 }
 
-/** A phase in which nobody serves and nothing is discarded. */
+/** A phase in which no server serves and nothing is discarded. */
 function waiting(running: number[], more: Partial<Phase> = {}): Phase {
   const nothing = { servingBefore: [], newWrites: [], services: [], final: [] };
   return { running, ...nothing, stored: writesOf("abcdef"), namesWayOut: true, ...more };
@@ -74,13 +74,13 @@ describe("when a member returns with writes that a quorum lacked", () => {
   const without = serving([1, 2], "abcd", { stored: writesOf("abcde") });
   const { services } = without;
 
-  it("the ensemble may adopt them or stop, and may take a moment to notice", () => {
+  it("the ensemble may adopt them or stop, and may take some time to notice", () => {
     const noticing = { servingBefore: [1, 2], services };
     expect(verdictOn("lagging,wiped,intact", without, serving(ALL, "abcde", noticing))).toEqual([]);
     expect(verdictOn("lagging,wiped,intact", without, waiting(ALL, noticing))).toEqual([]);
   });
 
-  it("it may not serve without them after a restart, even for a moment", () => {
+  it("it may not serve without them after a restart, even briefly", () => {
     expect(verdictOn("lagging,wiped,intact", without, waiting(ALL, { services }))).toEqual([
       "no-loss: serves for a while without readable writes",
     ]);
@@ -112,7 +112,7 @@ describe("when a member returns with writes that a quorum lacked", () => {
   });
 });
 
-it("members need not serve while a record has no copy, but must once they hold all together", () => {
+it("members need not serve while a record has no copy, but must once they hold all records between them", () => {
   expect(verdictOn("flipped,flipped,lagging", waiting(ALL))).toEqual([]);
   expect(verdictOn("flipped,old-flipped,intact", waiting([1, 2]))).toEqual([
     "repair-when-possible: no server serves",

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { SparseBytes } from "../../../sim/virtual/sparse-bytes.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 
-it("clones that share pages each follow their own model through writes, zeros and cuts", () => {
+it("clones that share pages each follow their own model through writes, zeros and truncations", () => {
   const rng = createPrng(1);
   const files = [{ bytes: new SparseBytes(), model: Buffer.alloc(0) }];
   for (let step = 0; step < 1000; step++) {

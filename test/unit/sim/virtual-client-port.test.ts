@@ -12,7 +12,7 @@ import { ServerRun } from "../../../src/server/server-run.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {}, fatal() {} };
 
-it("production's server serves production's client, and both survive what happens between them", async () => {
+it("the production server serves the production client, and both survive network faults", async () => {
   const world = new VirtualClock();
   const rng = createPrng(3);
   const net = new VirtualNetwork({ clock: world, rng });
@@ -53,7 +53,7 @@ it("production's server serves production's client, and both survive what happen
   expect(new TextDecoder().decode((await world.runUntil(client.get("/a"))).data!)).toBe("2");
   await world.runUntil(client.close());
   await world.runUntil(server.close());
-  // What was still under way has arrived.
+  // The data that was in flight has arrived.
   await world.advance(100);
   expect(net.machine("s1").connections.size).toBe(0);
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 
 describe("VirtualClock", () => {
-  it("stands still until it is moved", () => {
+  it("does not advance by itself", () => {
     const clock = new VirtualClock({ elapsedMs: 5, wallMs: 1000 });
     expect(clock.now()).toEqual({ elapsedMs: 5, wallMs: 1005 });
     clock.after(10, () => undefined);
@@ -10,7 +10,7 @@ describe("VirtualClock", () => {
     expect(clock.nextDeadlineMs).toBe(15);
   });
 
-  it("jumps from one timer to the next, in order of time and then of asking", () => {
+  it("jumps from one timer to the next, ordered by time and then by scheduling order", () => {
     const clock = new VirtualClock();
     const seen: string[] = [];
     const note = (name: string) => () => seen.push(`${name}@${clock.now().elapsedMs}`);
@@ -23,7 +23,7 @@ describe("VirtualClock", () => {
     expect(clock.nextDeadlineMs).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("does not call what was cancelled", async () => {
+  it("does not call a cancelled callback", async () => {
     const clock = new VirtualClock();
     let calls = 0;
     const cancel = clock.after(10, () => calls++);
@@ -33,7 +33,7 @@ describe("VirtualClock", () => {
     expect(clock.now().elapsedMs).toBe(100);
   });
 
-  it("runs an hour of a chain of timers and promises at once", async () => {
+  it("runs an hour of chained timers and promises without waiting", async () => {
     const clock = new VirtualClock();
     let beats = 0;
     const loop = async () => {
@@ -48,7 +48,7 @@ describe("VirtualClock", () => {
     expect(clock.now().elapsedMs).toBe(3_600_000);
   });
 
-  it("runs until a promise settles, and says so when nothing can settle it", async () => {
+  it("runs until a promise settles, and throws if nothing can settle it", async () => {
     const clock = new VirtualClock();
     const later = new Promise<number>(
       (resolve) => void clock.after(500, () => resolve(clock.now().elapsedMs)),

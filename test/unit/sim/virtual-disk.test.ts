@@ -16,7 +16,7 @@ const textOf = (disk: VirtualDisk, path: string) => {
 };
 
 describe("without a power failure", () => {
-  it("is a file system", async () => {
+  it("behaves as a file system", async () => {
     const disk = await newDisk();
     const file = await disk.create("/d/a");
     await file.write(Buffer.from("hello"), 0);
@@ -38,7 +38,7 @@ describe("without a power failure", () => {
     expect(disk.paths()).toEqual([]);
   });
 
-  it("refuses what is not there", async () => {
+  it("rejects missing paths", async () => {
     const disk = await newDisk();
     await expect(disk.list("/x")).rejects.toMatchObject({ code: "ENOENT" });
     await expect(disk.create("/x/a")).rejects.toMatchObject({ code: "ENOENT" });
@@ -47,7 +47,7 @@ describe("without a power failure", () => {
     expect(await disk.size("/d/a")).toBeUndefined();
   });
 
-  it("lets one server have a directory", async () => {
+  it("lets only one server lock a directory", async () => {
     const disk = await newDisk();
     const lock = await disk.lock("/d");
     await expect(disk.lock("/d")).rejects.toMatchObject({ code: "EBUSY" });
@@ -68,7 +68,7 @@ describe("without a power failure", () => {
 });
 
 describe("after a power failure", () => {
-  it.each(KINDS)("what was synced, contents and name, is there (%s)", async (kind) => {
+  it.each(KINDS)("synced contents and names survive (%s)", async (kind) => {
     for (let seed = 0; seed < 20; seed++) {
       const disk = await newDisk(seed);
       const file = await disk.create("/d/a");
@@ -82,7 +82,7 @@ describe("after a power failure", () => {
     }
   });
 
-  it("unsynced contents are lost, kept, cut at any byte, or mixed by sectors", async () => {
+  it("unsynced contents are lost, kept, truncated at any byte, or mixed by sectors", async () => {
     const seen: Record<CrashKind, Set<string>> = {
       lost: new Set(),
       kept: new Set(),
@@ -136,7 +136,7 @@ describe("after a power failure", () => {
     expect(removed.reboot("kept").paths()).toEqual([]);
   });
 
-  it("names survive in the order in which they were made", async () => {
+  it("names survive in the order in which they were created", async () => {
     const counts = new Set<number>();
     for (let seed = 0; seed < 40; seed++) {
       const disk = await newDisk(seed);
@@ -148,7 +148,7 @@ describe("after a power failure", () => {
     expect(counts).toEqual(new Set([0, 1, 2, 3, 4]));
   });
 
-  it("the old disk and its files answer nothing any more", async () => {
+  it("the old disk and its files no longer respond", async () => {
     const disk = await newDisk();
     const file = await disk.create("/d/a");
     disk.cutPower();
@@ -156,7 +156,7 @@ describe("after a power failure", () => {
     await expect(disk.list("/d")).rejects.toMatchObject({ code: "EPOWER" });
   });
 
-  it("cut at a change, that change is not acknowledged but may have happened", async () => {
+  it("the change at which the power fails is not acknowledged, but may have happened", async () => {
     const outcomes = new Set<number>();
     for (let seed = 0; seed < 30; seed++) {
       const disk = await newDisk(seed);
@@ -185,7 +185,7 @@ describe("after a power failure", () => {
 });
 
 describe("errors", () => {
-  it("come where they were asked for, and as often", async () => {
+  it("occur where and as often as they were injected", async () => {
     const disk = await newDisk();
     disk.inject({ operation: "write", path: /a$/, code: "EIO", skip: 1, times: 2 });
     const a = await disk.create("/d/a");
@@ -207,7 +207,7 @@ describe("errors", () => {
     expect(await disk.list("/d")).toHaveLength(2);
   });
 
-  it("of a sync lose what was to be synced, whatever a later sync says", async () => {
+  it("of a sync lose the unsynced data, even if a later sync succeeds", async () => {
     const disk = await newDisk();
     const file = await disk.create("/d/a");
     await disk.syncDirectory("/d");
@@ -219,7 +219,7 @@ describe("errors", () => {
     expect(textOf(disk.reboot("kept"), "/d/a")).toBe("");
   });
 
-  it("of a full disk leave a part of the write", async () => {
+  it("of a full disk leave a partial write", async () => {
     const disk = new VirtualDisk({ rng: createPrng(1), capacityBytes: 8192 });
     await disk.makeDirectory("/d");
     const file = await disk.create("/d/a");

@@ -5,7 +5,7 @@ import { VirtualClocks, VirtualProcess } from "../../../sim/virtual/virtual-proc
 import type { NetLink, NetLinkHandler, Network } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 
-/** A side of a connection that notes what it is told. */
+/** One side of a connection, which records its events. */
 class Side implements NetLinkHandler {
   readonly link: NetLink;
   text = "";
@@ -80,7 +80,7 @@ async function pair(): Promise<[Side, Side]> {
 }
 
 describe("a connection", () => {
-  it("brings bytes in order, cut at any place, after a while", async () => {
+  it("delivers bytes in order, in arbitrary chunks, after a delay", async () => {
     const [near, far] = await pair();
     const words = Array.from({ length: 200 }, (_, i) => `${i},`);
     far.say("back");
@@ -94,7 +94,7 @@ describe("a connection", () => {
     expect(far.portions).toBeGreaterThan(10);
   });
 
-  it("is closed behind what was written", async () => {
+  it("closes after the written data is delivered", async () => {
     const [near, far] = await pair();
     near.say("last words");
     near.link.close();
@@ -114,7 +114,7 @@ describe("a connection", () => {
     expect(net.machine("a").connections.size).toBe(0);
   });
 
-  it("keeps what a paused reader does not take, and tells the writer", async () => {
+  it("buffers data for a paused reader, and signals backpressure to the writer", async () => {
     const [near, far] = await pair();
     far.link.pause();
     near.link.write(new Uint8Array(400_000));
@@ -133,14 +133,14 @@ describe("a connection", () => {
 });
 
 describe("dialing", () => {
-  it("is refused where nobody listens, and times out where nobody is", async () => {
+  it("is refused if no process listens, and times out if the host is absent", async () => {
     expect(await dial(b, "a")).toMatch(/refuses/);
     net.cut("b", "a");
     expect(await dial(a, "b", 700)).toMatch(/700 ms/);
     expect(world.now().elapsedMs).toBeGreaterThanOrEqual(700);
   });
 
-  it("can be given up", async () => {
+  it("can be cancelled", async () => {
     let reported = 0;
     const cancel = a.network.dial(
       { to: { host: "b", port: 1 }, timeoutMs: 1000 },
@@ -155,13 +155,13 @@ describe("dialing", () => {
     expect(reported).toBe(0);
   });
 
-  it("a port is bound once", async () => {
+  it("a port can be bound only once", async () => {
     await expect(b.listen()).rejects.toThrow("in use");
   });
 });
 
 describe("faults", () => {
-  it("a cut of one direction loses nothing when it ends soon", async () => {
+  it("a short one-way partition loses nothing", async () => {
     const [near, far] = await pair();
     net.cut("a", "b");
     near.say("late");
@@ -173,7 +173,7 @@ describe("faults", () => {
     expect(far.text).toBe("late");
   });
 
-  it("a long cut ends the writer's side; the other side knows nothing until it writes", async () => {
+  it("a long partition closes the writer's side, and the other side notices only when it writes", async () => {
     const [near, far] = await pair();
     net.cut("a", "b");
     near.say("never");
@@ -187,7 +187,7 @@ describe("faults", () => {
     expect(far.closedBecause).toMatch(/reset/);
   });
 
-  it("a process that ends closes its connections; a machine without power does not", async () => {
+  it("a process that exits closes its connections, but a machine without power does not", async () => {
     const [near] = await pair();
     b.process.kill();
     net.processEnded("b");
@@ -213,7 +213,7 @@ describe("faults", () => {
     expect([near.closedBecause, far.closedBecause]).toEqual(Array(2).fill("the connection was reset"));
   });
 
-  it("a paused process gets everything later, in order", async () => {
+  it("a paused process receives everything later, in order", async () => {
     const [near, far] = await pair();
     b.process.pause();
     near.say("one");

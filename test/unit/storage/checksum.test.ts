@@ -12,7 +12,7 @@ describe("adlerOf", () => {
     expect(adlerOf(Buffer.from(text))).toBe(expected);
   });
 
-  it("is what the library computes, for every length around its block sizes and with any seed", () => {
+  it("matches the library for every length around its block sizes, with any seed", () => {
     const rng = createPrng(7);
     for (const length of [0, 1, 15, 16, 17, 31, 767, 768, 769, 831, 2879, 2880, 2881, 5760, 5761, 100_003]) {
       const bytes = rng.bytes(length);
@@ -28,7 +28,7 @@ describe("adlerOf", () => {
     expect(adlerOf(bytes, seed)).toBe(library.buf(bytes, seed) >>> 0);
   });
 
-  it("continues over portions", () => {
+  it("continues across chunks", () => {
     const bytes = createPrng(8).bytes(10_000);
     let sum: number | undefined;
     for (let at = 0; at < bytes.length; at += 777) sum = adlerOf(bytes.subarray(at, at + 777), sum);
@@ -54,7 +54,7 @@ describe("isOneByteOff", () => {
       expect(isOneByteOff(bytes, (adlerOf(bytes) ^ (0x5a << shift)) >>> 0)).toBe(true);
   });
 
-  it("does not find one where many bytes are missing", () => {
+  it("finds none if many bytes are missing", () => {
     let found = 0;
     for (let round = 0; round < 2000; round++) {
       const bytes = rng.bytes(1500);

@@ -52,19 +52,19 @@ test("a settled log keeps its name", async () => {
   expect(disk.reboot("lost").paths()).toContain(`${DIRECTORY}/log.2`);
 });
 
-test("an empty log that was removed stays away", async () => {
+test("an empty log that was removed does not reappear", async () => {
   const disk = diskWith(LOG, logBytes([]));
   await clearLogTail(disk, DIRECTORY, { ...cleanTail(), empty: ["log.1"] });
   expect(disk.reboot("lost").paths()).toEqual([]);
 });
 
-test("the marker that allows an empty start is used up", async () => {
+test("the marker that allows an empty start is consumed", async () => {
   const disk = diskWith("/data/initialize", Buffer.alloc(0));
   await recoverZxids(disk);
   expect(disk.reboot("lost").paths()).not.toContain("/data/initialize");
 });
 
-test("a mended log stays mended", async () => {
+test("a repaired log stays repaired", async () => {
   const disk = diskWith(LOG, Buffer.from("a??d"));
   await (await damagedFiles(disk)).repair(
     { file: { name: "log.1" }, offset: 1 } as LogHole,
@@ -79,7 +79,7 @@ test("a log is moved aside durably, and only once the leader's snapshot has a du
   disk.put(`${DIRECTORY}/snapshot.0`, Buffer.alloc(1));
   const files = await damagedFiles(disk, "/logs");
   await leaveUnnamed(disk, install);
-  // The step ends between the two directories.
+  // The step is interrupted between the two directories.
   disk.inject({ operation: "rename", path: /snapshot\.0/, code: "EIO" });
   await expect(files.moveReplacedAside()).rejects.toMatchObject({ code: "EIO" });
   const paths = disk.reboot("lost").paths();
@@ -91,20 +91,20 @@ test("a resumed install deletes the log only once the leader's snapshot has a du
   const disk = diskWith("/logs/version-2/log.1");
   const directory = await openDirectory(disk, "/data", "/logs");
   await leaveUnnamed(disk, `${DIRECTORY}/install.snapshot.5`);
-  // The step ends after the log is gone.
+  // The step is interrupted after the log is deleted.
   disk.inject({ operation: "rename", code: "EIO" });
   await expect(completeInstall({ disk, directory })).rejects.toMatchObject({ code: "EIO" });
   expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/install.snapshot.5`]);
 });
 
-test("an installed snapshot keeps its name, and the log in another directory stays away", async () => {
+test("an installed snapshot keeps its name, and the log in another directory does not reappear", async () => {
   const disk = diskWith("/logs/version-2/log.1");
   disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
   await completeInstall({ disk, directory: await openDirectory(disk, "/data", "/logs") });
   expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.5`]);
 });
 
-test("a resumed install does not let the log return that a killed process has deleted", async () => {
+test("after a resumed install, a log that a killed process has deleted does not reappear", async () => {
   const disk = diskWith("/logs/version-2/log.1");
   disk.put(`${DIRECTORY}/install.snapshot.5`, Buffer.alloc(1));
   await disk.remove("/logs/version-2/log.1");
@@ -117,14 +117,14 @@ test("txns that a killed process has truncated do not return after a recovery wi
   const directory = await openDirectory(disk, "/data", "/logs");
   await recoverZxids(disk, { directory });
   disk.put("/logs/version-2/log.1", logBytes([1]));
-  // The truncation ends after it has deleted the only log file.
+  // The truncation is interrupted after it has deleted the only log file.
   disk.inject({ operation: "syncDirectory", code: "EIO", times: 1 });
   await expect(truncateLog({ disk, directory, zxid: ZXID_ZERO })).rejects.toMatchObject({ code: "EIO" });
   expect((await recoverZxids(disk, { directory })).lastZxid).toBe(0);
   expect(disk.reboot("lost").paths()).toEqual([`${DIRECTORY}/snapshot.0`]);
 });
 
-test("a purged snapshot stays away", async () => {
+test("a purged snapshot does not reappear", async () => {
   const disk = newDisk();
   const directory = await openDirectory(disk, "/data", "/logs");
   const store = new SnapshotStore({ disk, timer: TURNS, directory: DIRECTORY });

@@ -17,14 +17,14 @@ import { startServing, untilServing } from "../../../support/peers/scenes.ts";
 
 const EPOCH = 0x1_0000_0000;
 
-/** Servers 1, 2 and 3 of four; the fourth is the impostor's. */
+/** Servers 1, 2 and 3 of four. The impostor acts as the fourth. */
 function started(): PeerCluster {
   const cluster = new PeerCluster(membershipOf(4));
   startServing(cluster, 1, 2, 3);
   return cluster;
 }
 
-describe("a learner that is no learner: its link is closed with one line that says why, and nothing else happens", () => {
+describe("a misbehaving learner: its link is closed with one log line that gives the reason, and nothing else happens", () => {
   const cases: [string, (impostor: Impostor) => void, RegExp][] = [
     ["another first packet", (it) => it.say(PacketType.ACK, 0), /first packet has type 3/],
     [
@@ -109,7 +109,7 @@ describe("a learner that is no learner: its link is closed with one line that sa
   }
 });
 
-test("a second server of one id does not push the first one out, until that one is silent for a tick", () => {
+test("a second server with the same id replaces the first only after the first has been silent for a tick", () => {
   const cluster = started();
   for (let tries = 0; tries < 5; tries++) {
     expect(cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
@@ -121,23 +121,26 @@ test("a second server of one id does not push the first one out, until that one 
     const { isClosed } = cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
     isTaken.push(!isClosed);
   });
-  // A tick after it has answered for the last time.
+  // One tick after its last reply.
   expect(isTaken.indexOf(true)).toBeGreaterThanOrEqual(2);
   expect(notices(cluster, 3)).toContain("server 2 has reconnected");
 });
 
-test.each([false, true])("strangers are limited, and keep no member out (reconfig: %s)", (allowsReconfig) => {
-  const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
-  startServing(cluster, 1, 2, 3);
-  const nonMembers = Array.from({ length: 65 }, (_, at) =>
-    cluster.intrude(3).say(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
-  );
-  expect(nonMembers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
-  expect(notices(cluster, 3)).toMatch(/server 164 is not in the configuration, and neither are 64 others/);
-  expect(cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
-});
+test.each([false, true])(
+  "unknown servers are limited, and lock no member out (reconfig: %s)",
+  (allowsReconfig) => {
+    const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
+    startServing(cluster, 1, 2, 3);
+    const nonMembers = Array.from({ length: 65 }, (_, at) =>
+      cluster.intrude(3).say(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
+    );
+    expect(nonMembers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
+    expect(notices(cluster, 3)).toMatch(/server 164 is not in the configuration, and neither are 64 others/);
+    expect(cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
+  },
+);
 
-test("whoever is no member does not make the leader use epochs up, whether it leads already or not", () => {
+test("a non-member cannot make the leader consume epochs, whether or not it is established", () => {
   const cluster = new PeerCluster(membershipOf(3), { server: { allowsReconfig: true } });
   cluster.start(2, 3);
   cluster.until(() => cluster.peer(3).state === "leading");
@@ -149,7 +152,7 @@ test("whoever is no member does not make the leader use epochs up, whether it le
   expect(cluster.peer(2).isServing).toBe(true);
 });
 
-test("what is no notification costs the peer its election link", () => {
+test("a malformed notification closes the peer's election link", () => {
   const cluster = started();
   cluster.step(1, { kind: "notification", from: 2, payload: new Uint8Array(5) });
   expect(cluster.endedElectionLinks).toEqual([{ sid: 1, peer: 2, reason: "a notification of 5 bytes" }]);
@@ -160,11 +163,11 @@ function join(impostor: Impostor): Impostor {
   return impostor.say(PacketType.FOLLOWERINFO, EPOCH, learnerInfo(4)).say(PacketType.ACKEPOCH, 0, int(-1));
 }
 
-test("a COMMIT of what came before NEWLEADER waits for UPTODATE: Apache's followers break off at it (ZOOKEEPER-4394) (C7)", () => {
+test("a COMMIT of a proposal from before NEWLEADER waits for UPTODATE, because Apache's followers fail on it (ZOOKEEPER-4394) (C7)", () => {
   const { PROPOSAL, COMMIT, NEWLEADER, UPTODATE } = PacketType;
   const cluster = started();
   const client = cluster.connect(3);
-  // Without the acknowledgement of server 1 two of four have it.
+  // Without the acknowledgement of server 1, only two of four have it.
   cluster.slowDisks.add(1);
   const body = CreateRequest.encode({ path: "/a", data: null, acl: OPEN_ACL, flags: 0 });
   client.request(OpCode.create, body);
@@ -189,8 +192,8 @@ function request(type: number): Uint8Array {
   return writer.take();
 }
 
-describe("a leader that is no leader: nothing of it is adopted", () => {
-  /** Server 1 of two, that has been made to follow an impostor of server 2. */
+describe("a misbehaving leader: none of its state is adopted", () => {
+  /** Server 1 of two, which follows an impostor of server 2. */
   function following(): { cluster: PeerCluster; leader: Impostor; accepted: readonly Impostor[] } {
     const { cluster, leaders } = followImpostor();
     const leader = leaders[0]!;
@@ -199,7 +202,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
   }
 
   const info = (it: Impostor, epoch = 9) => lead(it, epoch);
-  /** A leader that serves in its epoch, with nothing before it. */
+  /** A leader that serves in its epoch, with no earlier history. */
   const serve = (it: Impostor) => endSync(info(it).say(PacketType.DIFF, 0), 9);
   const propose = (it: Impostor, zxid: number, inside = zxid) =>
     it.say(PacketType.PROPOSAL, zxid, errorTxn(inside));
@@ -264,7 +267,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     });
   }
 
-  test("F52: an epoch below the accepted one is refused, and the epoch files stay", () => {
+  test("F52: an epoch below the accepted one is rejected, and the epoch files are unchanged", () => {
     const cluster = new PeerCluster(membershipOf(2));
     cluster.store(1).accepted = 12;
     const leaders = cluster.impersonate(2);
@@ -277,7 +280,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
   test.each([
     [11, /that election did not finish/],
     [12, /belongs to another ensemble/],
-  ])("F52: with data of epoch %i, the refusal of epoch 11 says %s", (current, advice) => {
+  ])("F52: with data of epoch %i, the rejection of epoch 11 reports %s", (current, advice) => {
     const cluster = new PeerCluster(membershipOf(2));
     Object.assign(cluster.store(1), { accepted: 12, current });
     const leaders = cluster.impersonate(2);
@@ -287,7 +290,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     expect(endings(cluster, 1)).toMatch(advice);
   });
 
-  test("F68: a PING before UPTODATE has no answer: it would overtake the ACK of NEWLEADER, for which Apache's leaders wait", () => {
+  test("F68: a PING before UPTODATE gets no reply, which would overtake the ACK of NEWLEADER that Apache's leaders wait for", () => {
     const { cluster, leader } = following();
     info(leader).say(PacketType.DIFF, 0).say(PacketType.PING, 0);
     leader.say(PacketType.NEWLEADER, makeZxid(9, 0)).say(PacketType.PING, 0);
@@ -309,7 +312,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     expect(acks.map(({ zxid }) => zxid)).toEqual(acknowledged);
   });
 
-  test("the second commit first: the link is closed and what was proposed stays in the log for the next leader to judge", () => {
+  test("an out-of-order commit closes the link, and the proposals stay in the log for the next leader to decide", () => {
     const { cluster, leader } = following();
     serve(leader);
     expect(cluster.peer(1).isServing).toBe(true);
@@ -322,7 +325,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     expect(cluster.store(1)).toMatchObject({ accepted: 9, current: 9 });
   });
 
-  test("what came during the installation of its snapshot is not logged once the role is over", () => {
+  test("txns that arrived during the installation of its snapshot are not logged once the role has ended", () => {
     const { cluster, leader } = following();
     info(leader).say(PacketType.SNAP, 7);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(7) });
@@ -336,7 +339,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     expect(cluster.peer(1).lastZxid).toBe(7);
   });
 
-  test("txns of an epoch that it goes on to are logged when that epoch is stored, and not before (S11)", () => {
+  test("txns of its next epoch are logged only after that epoch is stored (S11)", () => {
     const { cluster, leader } = following();
     serve(leader);
     const first = makeZxid(10, 1);
@@ -352,7 +355,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     ]);
   });
 
-  test("a txn of an epoch that nobody has announced is refused: with it on disk no start would be possible", () => {
+  test("a txn of an unannounced epoch is rejected, because the server could not start with it on disk", () => {
     const { cluster, leader } = following();
     serve(leader);
     propose(leader, makeZxid(12, 1));
@@ -360,7 +363,7 @@ describe("a leader that is no leader: nothing of it is adopted", () => {
     expect(cluster.store(1)).toMatchObject({ log: [], accepted: 9, current: 9 });
   });
 
-  test("TRUNC to a txn that is not here: everything is asked for, as what comes next begins behind that txn", () => {
+  test("a TRUNC to an unknown txn leads to a full sync, because the following txns start after that one", () => {
     const { cluster, leader, accepted } = following();
     info(leader).say(PacketType.TRUNC, 5);
     expect(leader.isClosed).toBe(true);

@@ -29,9 +29,9 @@ const {
   UPTODATE,
 } = PacketType;
 
-/** What servers of Java count on (quorum-protocol 9). */
+/** The behaviour that Java servers rely on (quorum-protocol 9). */
 
-describe("among servers of Java", () => {
+describe("among Java servers", () => {
   test("C4: a serving peer reports the new epoch, with zxid and round of its election", () => {
     const cluster = servingCluster(3);
     expect(zk.create(cluster.connect(3), "/later")).toBe(0);
@@ -49,7 +49,7 @@ describe("among servers of Java", () => {
     expect(acks()).toEqual([makeZxid(9, 0)]);
     leader.say(UPTODATE, -1);
     expect(acks()).toEqual([makeZxid(9, 0), makeZxid(9, 0)]);
-    // A client's session: made by the leader, touched by what the client says.
+    // A client's session is created by the leader, and touched by the client's requests.
     const client = cluster.open(1);
     client.send(connectPayload({ timeoutMs: 6_000 }));
     const request = leader.received.at(-1)!;
@@ -63,7 +63,7 @@ describe("among servers of Java", () => {
     expect(echo).toMatchObject({ type: PING, zxid: first });
     const table = new JuteReader(echo.data!);
     expect([table.readInt64().key, table.readInt(), table.remaining]).toEqual([session.key, 6_000, 0]);
-    // Nobody has said anything since.
+    // No client has sent anything since.
     leader.say(PING, first);
     expect(leader.received.at(-1)!.data).toHaveLength(0);
     for (const zxid of range(first + 1, first + 3)) leader.say(PROPOSAL, zxid, createTxn(zxid, `/n${zxid}`));
@@ -82,7 +82,7 @@ describe("among servers of Java", () => {
     expect(leader.received.at(-1)).toMatchObject({ type: ACK, zxid });
   });
 
-  test("C6: a leader takes LearnerInfo of 12 bytes, pings each half tick, and takes ACKs that say nothing new", () => {
+  test("C6: a leader accepts a 12-byte LearnerInfo, pings every half tick, and accepts redundant ACKs", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const info = learnerInfo(1).subarray(0, 12);
@@ -101,7 +101,7 @@ describe("among servers of Java", () => {
     expect(follower.types.filter((type) => type === PING).length - before).toBe(6);
   });
 
-  test("C7: what a follower is sent: every COMMIT is of its oldest pending PROPOSAL on that connection", () => {
+  test("C7: every COMMIT to a follower is for its oldest pending PROPOSAL on that connection", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const client = cluster.connect(4);
@@ -123,7 +123,7 @@ describe("among servers of Java", () => {
     expect([commits, pending]).toEqual([5, []]);
   });
 
-  test("C9, C10: each write has one zxid, refused ones too, and the leader's time; the first of an epoch is number 1", () => {
+  test("C9, C10: each write, even a rejected one, has one zxid and the leader's time, and an epoch starts at counter 1", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1);
     expect(zk.create(client, "/a")).toBe(0);
@@ -147,16 +147,16 @@ describe("among servers of Java", () => {
     expect(new Set(times)).toEqual(new Set([cluster.now.wallMs]));
   });
 
-  test("C11: a session's id has the number of the server where its client connected in its top byte", () => {
+  test("C11: the top byte of a session id is the id of the server to which its client connected", () => {
     const cluster = servingCluster(3, 1);
     for (const sid of [1, 2, 3, 4]) expect(cluster.connect(sid).sessionId.hi >>> 24).toBe(sid);
   });
 
-  test("C13: a follower logs the bytes of the PROPOSAL as they came, and gives them out again", () => {
+  test("C13: a follower logs the bytes of a PROPOSAL unchanged, and sends the same bytes on", () => {
     const { cluster, leaders } = followImpostor();
     const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
     const zxid = makeZxid(9, 1);
-    // With a tail that nobody knows yet: what comes behind the body and is no digest of ours.
+    // With unknown trailing bytes after the body, which are not a digest that we know.
     const bytes = encodeTxn({
       ...decodeTxn(createTxn(zxid, "/a")),
       digest: { version: 99, treeDigest: new Int64(1, 2) },
@@ -175,8 +175,8 @@ function sessionTxn(zxid: Zxid, session: Int64): Uint8Array {
   });
 }
 
-describe("nonsense from a leader, told to a follower of ours instead of one of Java (quorum-protocol 9.1)", () => {
-  test("9.1: LEADERINFO, DIFF, NEWLEADER, UPTODATE, a txn, a session, and a type that nobody knows", () => {
+describe("invalid packets from a leader, sent to a Menagerie follower instead of a Java one (quorum-protocol 9.1)", () => {
+  test("9.1: LEADERINFO, DIFF, NEWLEADER, UPTODATE, a txn, a session, and an unknown type", () => {
     const { cluster, leaders } = followImpostor();
     const [leader] = leaders;
     lead(leader!, 7);
@@ -198,7 +198,7 @@ describe("nonsense from a leader, told to a follower of ours instead of one of J
     expect(cluster.peer(1).isServing).toBe(true);
   });
 
-  test("9.1: where the one of Java ends its process, or goes on with a hole, ours closes the link and looks again", () => {
+  test("9.1: where a Java follower exits or continues with a gap, ours closes the link and starts an election", () => {
     const cases: [string, (leader: ReturnType<typeof lead>) => void][] = [
       ["a PING as first sync packet (exit 13)", (it) => it.say(PING, 0)],
       [
@@ -226,7 +226,7 @@ describe("nonsense from a leader, told to a follower of ours instead of one of J
     }
   });
 
-  test("9.1: TRUNC to a zxid reached by SNAP: the record behind it goes (that of Java kept it)", () => {
+  test("9.1: a TRUNC to a zxid reached by SNAP removes the record after it (a Java follower keeps it)", () => {
     const { cluster, leaders } = followImpostor();
     const at = makeZxid(6, 9);
     const first = lead(leaders[0]!, 7).say(SNAP, at);

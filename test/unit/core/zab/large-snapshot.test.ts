@@ -20,7 +20,7 @@ test("a new leader waits beyond initLimit for the follower that receives its lar
   vi.spyOn(tree, "memory").mockReturnValue({ ...tree.memory(), usedBytes: 4e9 });
   cluster.step(3, { kind: "linkProgress", link: learner()!.link });
   for (let slice = 0; slice < 6; slice++) {
-    // Each attempt to dial has used up one number.
+    // Each dial attempt has consumed one link number.
     for (let link = -1; link > -10; link--) cluster.step(1, { kind: "linkProgress", link });
     cluster.advance(INIT_LIMIT_MS / 2);
   }

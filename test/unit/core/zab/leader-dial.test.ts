@@ -10,8 +10,8 @@ import { lonePeerOptions } from "../../../support/peers/lone-peer.ts";
 const LIMIT_MS = ENSEMBLE_OPTIONS.connectLimitTicks * serverOptions().tickTimeMs;
 
 /**
- * Whom `sid` dials when, in ms, to reach leader 5, while every dial of `silent` gets no answer and all others are
- * refused. Server 6 is an observer of five voters.
+ * Returns the addresses that `sid` dials to reach leader 5, with the times in ms. Every dial to `silent` gets no
+ * response, and all others are refused. Server 6 is an observer of five voters.
  */
 function dialsWhile(
   silent: (host: string) => boolean,
@@ -53,7 +53,7 @@ function withTwoAddresses(): Membership {
   };
 }
 
-test("an observer whose first master's machine is dead tries the others before it goes to the leader", () => {
+test("an observer whose first master's machine is dead tries the other masters before the leader", () => {
   const [first] = dialsWhile(() => false);
   const dials = dialsWhile((host) => host === first!.host);
   const others = dials.filter(
@@ -73,12 +73,12 @@ test("when all machines but the leader's are dead, it tries each of them, and th
 test.each([
   ["a follower", 1],
   ["an observer", 6],
-])("%s tries all addresses of its leader at the same time, each again and again", (_, sid) => {
+])("%s tries all addresses of its leader in parallel, and retries each", (_, sid) => {
   const dials = dialsWhile((host) => host === "s5", sid, withTwoAddresses());
   const first = dials.find(({ host }) => host === "s5")!;
   const second = dials.filter(({ host }) => host === "s5b");
   expect(second[0]!.atMs).toBe(first.atMs);
-  // Its port is about to open: four tries at once, and five with a pause.
+  // Its port is about to open: four immediate attempts, and five with a pause.
   expect(second).toHaveLength(9);
 });
 

@@ -8,10 +8,10 @@ import { Int64 } from "../../../../src/protocol/int64.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 
-/** What Apache's leader takes as the data of one packet: `jute.maxbuffer` and as much again. */
+/** The largest packet data that Apache's leader accepts: twice `jute.maxbuffer`. */
 const DATA_BYTES_MAX = 2 * 0xfffff;
 
-/** How many sessions each answer to a PING names when `count` were heard of. */
+/** Returns the number of sessions in each reply to a PING, when `count` sessions were active. */
 function answered(count: number): number[] {
   const sessions = Array.from({ length: count }, (_, i) => ({
     id: new Int64(1, i),
@@ -30,7 +30,7 @@ function answered(count: number): number[] {
   });
 }
 
-it("a learner answers a PING with all sessions that it has heard of, in packets that a leader takes", () => {
+it("a learner replies to a PING with all active sessions, in packets that a leader accepts", () => {
   expect(answered(0)).toEqual([0]);
   expect(answered(1000)).toEqual([1000]);
   const many = answered(200_000);

@@ -32,7 +32,7 @@ function offer(epochs: EpochStart[], joined = [1, 2, 3]) {
 }
 
 describe("the txn that keeps a member from following a leader", () => {
-  it("is none if the leader lacks only txns that were never committed", () => {
+  it("does not exist if the leader lacks only txns that were never committed", () => {
     expect(missingTxn(MEMBER, offer([ORIGIN, start(2, z(1, 5))]))).toBeUndefined();
   });
 
@@ -46,7 +46,7 @@ describe("the txn that keeps a member from following a leader", () => {
     expect(missingTxn(MEMBER, offer([ORIGIN, start(2, z(1, 9), unverified)]))).toBeUndefined();
   });
 
-  it("is the last one if the same epoch number was used for another history", () => {
+  it("is the last one if the same epoch number was used for a different history", () => {
     expect(missingTxn(MEMBER, offer([OTHER_ORIGIN], [2, 3]))).toBe(z(1, 9));
   });
 
@@ -63,7 +63,7 @@ describe("the txn that keeps a member from following a leader", () => {
   });
 });
 
-it("data of another origin is another ensemble's only if the member has joined this one before", () => {
+it("data of another origin belongs to another ensemble only if the member has joined this one before", () => {
   expect(isFromOtherEnsemble(MEMBER, offer([OTHER_ORIGIN]))).toBe(true);
   expect(isFromOtherEnsemble(MEMBER, offer([OTHER_ORIGIN], [2, 3]))).toBe(false);
 });
@@ -74,7 +74,7 @@ it("the lineage of a peer that has missed later epochs proves nothing, unless it
   expect(isOutdated(offer([OTHER_ORIGIN]), later)).toBe(false);
 });
 
-it("a stored epoch that the log contradicts is dropped at the start", () => {
+it("a stored epoch that the log contradicts is dropped at startup", () => {
   const lineage = { epochs: [ORIGIN, start(2, z(1, 4))], joined: [] };
   expect(new LineageTracker({ lineage, committed: ZXID_ZERO }, z(1, 6)).lineage.epochs).toEqual([ORIGIN]);
 });

@@ -27,7 +27,7 @@ describe("local sessions of an ensemble", () => {
     expect(zk.create(client, "/a")).toBe(0);
     const before = cluster.peer(3).lastZxid;
     expect(zk.create(client, "/e", { flags: 1 })).toBe(ErrorCode.EPHEMERALONLOCALSESSION);
-    // A leader does not know the local sessions of others, and Apache's says of each that it has expired.
+    // A leader does not know other servers' local sessions, and an Apache leader reports each as expired.
     const err = sid === 3 ? ErrorCode.EPHEMERALONLOCALSESSION : ErrorCode.SESSIONEXPIRED;
     expect(zk.multi(client, [CREATE_M, EPHEMERAL_M, CREATE_M])).toEqual([
       { type: -1, err: 0 },
@@ -39,7 +39,7 @@ describe("local sessions of an ensemble", () => {
     expect(cluster.peer(3).database.sessions.size).toBe(0);
   });
 
-  test("are refused elsewhere, and go on at home", () => {
+  test("are rejected on other servers, and resume on their own server", () => {
     const cluster = startCluster(false);
     const client = cluster.connect(1);
     const elsewhere = cluster.open(2);
@@ -48,7 +48,7 @@ describe("local sessions of an ensemble", () => {
     expect(zk.create(client, "/a")).toBe(0);
   });
 
-  test.each([1, 3])("become everybody's with an ephemeral, at server %i", (sid) => {
+  test.each([1, 3])("become global with an ephemeral, at server %i", (sid) => {
     const cluster = startCluster(true);
     const client = cluster.connect(sid);
     expect(zk.create(client, "/a")).toBe(0);
@@ -61,7 +61,7 @@ describe("local sessions of an ensemble", () => {
     expect(zk.create(moved, "/b")).toBe(0);
   });
 
-  test("are nobody else's before the txn that makes them everybody's is committed", () => {
+  test("are not valid on other servers until their upgrade txn is committed", () => {
     const cluster = startCluster(true);
     const client = cluster.connect(1);
     for (const sid of [1, 2]) cluster.slowDisks.add(sid);

@@ -9,8 +9,8 @@ import { RECONFIG_OPEN } from "../../../support/peers/reconfiguring.ts";
 const ZXID = makeZxid(1, 1);
 
 /**
- * Three servers, none started; the log of the third ends with a reconfig that removes the second, and its file was lost
- * to a crash.
+ * Three stopped servers. The log of the third ends with a reconfig that removes the second, and its file was lost in a
+ * crash.
  */
 function withLoggedReconfig(ensemble: ClusterOptions["ensemble"] = {}): PeerCluster {
   const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN, ensemble });
@@ -23,8 +23,8 @@ function withLoggedReconfig(ensemble: ClusterOptions["ensemble"] = {}): PeerClus
 }
 
 /**
- * With the reconfig in the log of `sid`, it and server 2 are a quorum of the old members, but it alone is none of the
- * new ones.
+ * With the reconfig in the log of `sid`, it and server 2 are a quorum of the old members, but it alone is not a quorum
+ * of the new ones.
  */
 function expectToWaitForNewMembers(cluster: PeerCluster, sid: number): void {
   cluster.advance(30_000);
@@ -33,7 +33,7 @@ function expectToWaitForNewMembers(cluster: PeerCluster, sid: number): void {
   expect(cluster.peer(sid).isServing).toBe(false);
 }
 
-describe("a reconfig in the log whose file was lost to a crash still needs the quorum of its members", () => {
+describe("a logged reconfig whose file was lost in a crash still needs a quorum of its members", () => {
   test("at the server that has logged it", () => {
     const cluster = withLoggedReconfig();
     cluster.start(2, 3);
@@ -43,7 +43,7 @@ describe("a reconfig in the log whose file was lost to a crash still needs the q
     expect(cluster.peer(3).view.committed.version).toBe(ZXID);
   });
 
-  test("at one that got it in a snapshot, and crashed; the leader had served read-only clients before it led", () => {
+  test("at a server that got it in a snapshot and crashed, from a leader that had been in read-only mode", () => {
     const cluster = withLoggedReconfig({ hasReadOnlyMode: true, forcesSnapshotSync: true });
     cluster.start(3);
     cluster.until(() => cluster.peer(3).server !== null);

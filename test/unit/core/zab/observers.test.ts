@@ -18,7 +18,7 @@ function syncBody(path: string): Uint8Array {
   return Uint8Array.from([0, 0, 0, text.length, ...text]);
 }
 
-describe("observers fed by followers", () => {
+describe("observers with observer masters", () => {
   test("see every write, forward their clients' writes and syncs, and move to another follower", () => {
     const cluster = new PeerCluster(membershipOf(3, 2), { ensemble: { observerMasterPort: 2191 } });
     startServing(cluster, 1, 2, 3, 4, 5);
@@ -31,7 +31,7 @@ describe("observers fed by followers", () => {
     expect(moved.sessionId).toEqual(client.sessionId);
     expect(zk.create(moved, "/b", { flags: 1 })).toBe(0);
     expect(cluster.peer(4).lastZxid).toBe(cluster.peer(3).lastZxid);
-    // A session that nobody has is refused through the follower too.
+    // An unknown session is rejected through the follower too.
     const outsider = cluster.open(4);
     outsider.connect(30_000, moved.sessionId, new Uint8Array(16));
     expect(outsider.timeoutMs).toBe(0);
@@ -42,27 +42,30 @@ describe("observers fed by followers", () => {
     expect(cluster.peer(5).lastZxid).toBe(cluster.peer(3).lastZxid);
   });
 
-  test.each([false, true])("strangers are fed only where they may come by reconfig: %s", (allowsReconfig) => {
-    const cluster = servingCluster(3, 1, {
-      server: { allowsReconfig },
-      ensemble: { observerMasterPort: 2191 },
-    });
-    const known = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
-    const outsider = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(9));
-    expect([known.isClosed, outsider.isClosed]).toEqual([false, !allowsReconfig]);
-    expect(/server 9 is not in the configuration/.test(notices(cluster, 1))).toBe(!allowsReconfig);
-  });
+  test.each([false, true])(
+    "unknown servers are served only if they may join by reconfig: %s",
+    (allowsReconfig) => {
+      const cluster = servingCluster(3, 1, {
+        server: { allowsReconfig },
+        ensemble: { observerMasterPort: 2191 },
+      });
+      const known = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
+      const outsider = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(9));
+      expect([known.isClosed, outsider.isClosed]).toEqual([false, !allowsReconfig]);
+      expect(/server 9 is not in the configuration/.test(notices(cluster, 1))).toBe(!allowsReconfig);
+    },
+  );
 });
 
-describe("observers that are synchronised at once", () => {
+describe("observers that are synchronised concurrently", () => {
   const { ACK, DIFF, LEADERINFO, NEWLEADER, OBSERVERINFO, SNAP } = PacketType;
-  /** Of an epoch of which nothing is in the log: it needs a snapshot. */
+  /** From an epoch that is not in the log, so it needs a snapshot. */
   const OLD = makeZxid(0, 9);
 
   test.each([
     ["leader", 3],
     ["follower that feeds them", 1],
-  ])("are limited by what each needs (%s)", (_, host) => {
+  ])("are limited by the kind of sync that each needs (%s)", (_, host) => {
     const ensemble = { observerMasterPort: 2191, snapSyncsMax: 1, diffSyncsMax: 1 };
     const cluster = new PeerCluster(membershipOf(3, 4), { ensemble });
     startServing(cluster, 1, 2, 3);
@@ -82,7 +85,7 @@ describe("observers that are synchronised at once", () => {
       expect([refused.types, refused.isClosed]).toEqual([[LEADERINFO], true]);
       expect(notices(cluster, host)).toContain(limit);
     }
-    // Who has acknowledged makes room for the next one of its kind.
+    // An observer that has acknowledged frees a slot for the next one of its kind.
     old.say(ACK, makeZxid(1, 0));
     expect(join(6, lastZxid).isClosed).toBe(true);
     expect(join(6, OLD).types.slice(0, 2)).toEqual([LEADERINFO, SNAP]);
@@ -92,7 +95,7 @@ describe("observers that are synchronised at once", () => {
 });
 
 describe("a server without a quorum, with readonlymode.enabled", () => {
-  test("serves reads to clients that ask for it, until there is a quorum again", () => {
+  test("serves reads to clients that allow read-only mode, until there is a quorum again", () => {
     const cluster = new PeerCluster(membershipOf(3), { ensemble: { hasReadOnlyMode: true } });
     startServing(cluster, 1, 2, 3);
     expect(zk.create(cluster.connect(1), "/a", { data: bytes("x") })).toBe(0);
@@ -121,7 +124,7 @@ describe("a server without a quorum, with readonlymode.enabled", () => {
   });
 });
 
-describe("a follower that feeds an observer", () => {
+describe("a follower that acts as an observer master", () => {
   const ensemble = { observerMasterPort: 2191 };
 
   test("keeps the sessions of the observer's clients alive while they only read", () => {
@@ -136,14 +139,14 @@ describe("a follower that feeds an observer", () => {
     expect(hasNode(cluster, 3, "/mine")).toBe(false);
   });
 
-  test("gives the answer to a sync to the one who asked", () => {
+  test("routes the reply to a sync to its sender", () => {
     const cluster = servingCluster(3, 1, { ensemble });
     const clients = [1, 2, 4].map((sid) => cluster.connect(sid));
     for (const client of [...clients, ...clients])
       expect(client.call(OpCode.sync, syncBody("/")).err).toBe(0);
   });
 
-  test("passes a reconfig on with its leader, and any other txn without", () => {
+  test("forwards a reconfig with its designated leader, and any other txn without", () => {
     const cluster = servingCluster(3, 1, { ensemble, server: RECONFIG_OPEN });
     const observer = joinAs(cluster.intrude(1), 9, 0, PacketType.OBSERVERINFO).say(
       PacketType.ACK,
@@ -175,13 +178,13 @@ describe("a follower that feeds an observer", () => {
   });
 });
 
-test("a read-only server does not continue a session that only a quorum can keep alive", () => {
+test("a read-only server does not resume a session that only a quorum can keep alive", () => {
   const cluster = servingCluster(3, 0, { ensemble: { hasReadOnlyMode: true } });
   const { sessionId, password } = cluster.connect(1);
   cluster.kill(2, 3);
   cluster.until(() => cluster.peer(1).server?.role === "read-only");
   const client = cluster.open(1);
-  // The last byte says that the client accepts a read-only server.
+  // The last byte indicates that the client accepts a read-only server.
   client.send(connectPayload({ session: sessionId, password }).with(-1, 1));
   expect([client.isClosed, client.frames]).toEqual([true, []]);
 });

@@ -103,7 +103,7 @@ describe("two voters with an oracle", () => {
     expect(cluster.leader()).toBeUndefined();
   });
 
-  test("a leader that is alone begins the next epoch when its counter is used up", () => {
+  test("a leader that is alone starts the next epoch when its counter is exhausted", () => {
     const cluster = leaveAlone(pair({ ensemble: { counterMax: 3 } }), 2);
     write(cluster, 2, "/a", "/b", "/c", "/d");
     expect(cluster.peer(2).currentEpoch).toBe(4);
@@ -139,7 +139,7 @@ describe("two voters with an oracle", () => {
   test.each([
     ["three voters", () => servingCluster(3, 0, { ensemble: { rules } })],
     ["no oraclePath", () => servingCluster(2)],
-  ])("with %s the oracle is never asked", (_, start) => {
+  ])("with %s the oracle is never queried", (_, start) => {
     const cluster = start();
     cluster.oracle = () => expect.unreachable();
     cluster.kill(...[...cluster.nodes.keys()].slice(1));
@@ -171,7 +171,7 @@ describe("an oracle that grants the wrong server", () => {
   test.each([
     { ahead: 2, diesAt: PacketType.DIFF, line: "it had not caught up with its leader" },
     { ahead: 1, diesAt: PacketType.FOLLOWERINFO, line: "server 1 has newer data" },
-  ])("cannot make a server lead that knows: $line", ({ ahead, diesAt, line }) => {
+  ])("cannot make a server lead that knows that it is behind: $line", ({ ahead, diesAt, line }) => {
     const behind = 3 - ahead;
     const cluster = leaveAlone(pair(), ahead);
     write(cluster, ahead, "/alone");
@@ -184,7 +184,7 @@ describe("an oracle that grants the wrong server", () => {
     startServing(cluster, behind);
   });
 
-  test("makes two leaders in a partition, and the one that keeps its grant keeps its data", () => {
+  test("causes two leaders in a partition, and the one that keeps its grant keeps its data", () => {
     const cluster = pair();
     grant(cluster, 1, 2);
     cluster.cut(1, 2);
@@ -240,7 +240,7 @@ class FaultRun {
     return [...this.#writes].filter(([, client]) => isSuccess(client)).map(([path]) => path);
   }
 
-  /** Returns whether the write was answered at once. */
+  /** Returns whether the write got an immediate reply. */
   write(sid: number): boolean {
     const client = this.cluster.connect(sid);
     if (client.timeoutMs === 0) return false;
@@ -292,7 +292,7 @@ test("an oracle that follows the documented rule loses no acknowledged write und
   expect(aloneCount).toBeGreaterThan(5);
 });
 
-test("the log tells each change of the oracle's answer once", () => {
+test("each change of the oracle's decision is logged once", () => {
   const cluster = leaveAlone(pair(), 2);
   grant(cluster);
   cluster.advance(LONG_MS);

@@ -16,7 +16,7 @@ describe("an ensemble", () => {
     expect(cluster.store(1)).toMatchObject({ accepted: 1, current: 1 });
   });
 
-  test("a write through any server is answered and is everywhere", () => {
+  test("a write through any server gets a reply and reaches every server", () => {
     const cluster = servingCluster(3, 1);
     for (const sid of [1, 2, 3, 4]) {
       const client = cluster.connect(sid);
@@ -29,7 +29,7 @@ describe("an ensemble", () => {
     expectAgreement(cluster);
   });
 
-  test("the loss of the leader loses nothing; it comes back by DIFF", () => {
+  test("the loss of the leader loses no data, and it rejoins by DIFF", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1);
     expect(zk.create(client, "/a")).toBe(0);
@@ -49,7 +49,7 @@ describe("an ensemble", () => {
     ["small one, which goes out as it was", 100],
     ["large one, of which parts are written later", 100_000],
   ])(
-    "F23: what is written during a snapshot, a %s, comes before NEWLEADER (ZOOKEEPER-3104) (C6)",
+    "F23: a write during a snapshot, a %s, is sent before NEWLEADER (ZOOKEEPER-3104) (C6)",
     (_, dataBytes) => {
       const cluster = servingCluster(3, 0, { ensemble: { forcesSnapshotSync: true } });
       cluster.kill(1);
@@ -59,7 +59,7 @@ describe("an ensemble", () => {
       cluster.slowSnapshots.add(3);
       cluster.start(1);
       cluster.until(() => cluster.peer(1).role?.syncMode === "SNAP");
-      // Server 1 throws where a digest does not fit.
+      // Server 1 throws on a digest mismatch.
       for (let i = 0; i < 20; i++) expect(zk.setData(client, `/n${i}`, bytes("new"))).toBe(0);
       expect(zk.create(client, "/later")).toBe(0);
       cluster.advance(5_000);
@@ -86,14 +86,14 @@ describe("an ensemble", () => {
     expectAgreement(cluster);
   });
 
-  test("what a leader proposed to nobody is cut when it comes back", () => {
+  test("a proposal that only the leader logged is truncated when it rejoins", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(3);
     expect(zk.create(client, "/kept")).toBe(0);
     cluster.cut(1, 3);
     cluster.cut(2, 3);
     client.request(OpCode.create, zk.createBody("/lost"));
-    // A client that stayed would have its write submitted again.
+    // A client that stayed connected would have its write resubmitted.
     cluster.drop(client);
     cluster.until(() => cluster.peer(3).state === "looking" && serving(cluster, 1, 2));
     expect(zk.create(cluster.connect(1), "/next")).toBe(0);
@@ -104,7 +104,7 @@ describe("an ensemble", () => {
     expectAgreement(cluster);
   });
 
-  test("sessions move between servers, expire once, and take their ephemerals along", () => {
+  test("sessions move between servers, and expire once with their ephemerals", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1, 6_000);
     expect(zk.create(client, "/e", { flags: EPHEMERAL })).toBe(0);
@@ -112,7 +112,7 @@ describe("an ensemble", () => {
     moved.connect(6_000, client.sessionId, client.password);
     expect(moved.sessionId).toEqual(client.sessionId);
     expect(zk.create(moved, "/f", { flags: EPHEMERAL })).toBe(0);
-    // The old connection's write is refused at the leader: the session is elsewhere.
+    // The leader rejects the old connection's write, because the session has moved.
     client.request(OpCode.create, zk.createBody("/late"));
     expect(client.isClosed).toBe(true);
     cluster.advance(30_000);
@@ -124,14 +124,14 @@ describe("an ensemble", () => {
     expectAgreement(cluster);
   });
 
-  test("a leader that did not get the processor asks for sessions before it lets them expire", () => {
+  test("a leader that was paused polls for session activity before it expires sessions", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(1, 4_000);
     expect(zk.create(client, "/e", { flags: EPHEMERAL })).toBe(0);
-    // For 7 s, less than syncLimit, the leader hears and says nothing, while the client pings its follower.
+    // For 7 s, less than syncLimit, the leader receives and sends nothing, while the client pings its follower.
     cluster.stall(3, 7_000, () => client.request(OpCode.ping, undefined, -2));
     cluster.advance(3_000);
-    // The follower could not tell the stall from a partition, so the client has to reconnect.
+    // The follower could not distinguish the stall from a partition, so the client has to reconnect.
     expect(client.isClosed).toBe(true);
     const again = cluster.open(1);
     again.connect(client.timeoutMs, client.sessionId, client.password);
@@ -141,7 +141,7 @@ describe("an ensemble", () => {
     expect(cluster.peer(3).database.tree.ephemeralCount).toBe(0);
   });
 
-  test("a session ends although followers come and go: their coming is no sign of its client's life (quorum-protocol 3.12)", () => {
+  test("a session expires although followers keep rejoining, which is not client activity (quorum-protocol 3.12)", () => {
     const cluster = servingCluster(3);
     const client = cluster.connect(3, 8000);
     expect(zk.create(client, "/mine", { flags: 1 })).toBe(0);
@@ -165,7 +165,7 @@ describe("an ensemble", () => {
     expect(reader.call(OpCode.exists, existsBody("/s")).err).toBe(0);
   });
 
-  test("without a quorum a connection may ask a four-letter word; it gets no session, and does not stay silent for long", () => {
+  test("without a quorum a connection may send a four-letter word, but gets no session and cannot stay idle for long", () => {
     const cluster = new PeerCluster(membershipOf(3));
     cluster.start(1);
     cluster.advance(1000);
@@ -178,7 +178,7 @@ describe("an ensemble", () => {
     expect(silent.isClosed).toBe(true);
   });
 
-  test("without a quorum nobody serves, with one again everybody does", () => {
+  test("no server serves without a quorum, and all serve once there is one again", () => {
     const cluster = servingCluster(5);
     cluster.kill(5, 4, 3);
     cluster.until(() => cluster.peer(1).state === "looking" && cluster.peer(2).state === "looking");

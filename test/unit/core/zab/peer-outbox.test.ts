@@ -7,7 +7,7 @@ import type { Zxid } from "../../../../src/protocol/zxid.ts";
 const ready = () => new Outbox().take();
 const zxid = (value: number) => value as Zxid;
 
-it("of the ACKs of a turn that say the same and more, the last one is sent, in its place", () => {
+it("of a turn's cumulative ACKs only the last is sent, in its position", () => {
   const out = new PeerOutbox();
   out.acknowledgeUpTo(-1, zxid(1));
   out.acknowledgeUpTo(-1, zxid(2));

@@ -29,9 +29,9 @@ describe("reconfig", () => {
     }
   });
 
-  test("a server that comes later finds the leader whoever tells it of the configuration first", () => {
+  test("a late server finds the leader, whichever server sends it the configuration first", () => {
     const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
-    // So that the leader is the one that answers first.
+    // Makes the leader reply first.
     Object.assign(cluster.store(1), { accepted: 1, current: 1 });
     startServing(cluster, 1, 2);
     expect(cluster.leader()).toBe(1);
@@ -58,7 +58,7 @@ describe("reconfig", () => {
     expect(zk.create(client, "/with-two-of-three")).toBe(0);
   });
 
-  test("refusals", () => {
+  test("rejections", () => {
     const cluster = started(3);
     const client = cluster.connect(2);
     expect(reconfig(client, { joiningServers: memberLine(9), curConfigId: 5 })).toBe(ErrorCode.BADVERSION);
@@ -69,7 +69,7 @@ describe("reconfig", () => {
     expect(zk.create(client, "/still-here", { data: bytes("x") })).toBe(0);
   });
 
-  test("an observer, which acknowledges nothing, is no part of the quorum that a new configuration needs", () => {
+  test("an observer acknowledges nothing, so it is not part of the quorum that a new configuration needs", () => {
     const cluster = new PeerCluster(membershipOf(3, 1), { server: RECONFIG_OPEN });
     startServing(cluster, 1, 2, 3, 4);
     const leader = cluster.leader()!;
@@ -94,11 +94,11 @@ describe("reconfig", () => {
     for (const sid of [1, 2, 3, 4]) expect(cluster.peer(sid).view.committed.servers).toHaveLength(3);
   });
 
-  test("who joins while a reconfig is proposed does not take it for committed", () => {
+  test("a server that joins while a reconfig is proposed does not treat it as committed", () => {
     const cluster = started(3);
     const client = cluster.connect(3);
     const before = cluster.peer(3).view.committed.version;
-    // Nothing is committed: no ACK comes.
+    // Nothing is committed, because no ACK arrives.
     cluster.slowDisks.add(1).add(2);
     reconfig(client, { joiningServers: memberLine(2, "observer") });
     const proposed = cluster.peer(3).view.lastSeen!.version;
@@ -110,7 +110,7 @@ describe("reconfig", () => {
     }
   });
 
-  test("a leader that completes a reconfig of before by which it loses its vote gives way to a voter", () => {
+  test("a leader that completes an earlier reconfig which removes its vote hands over to a voter", () => {
     const cluster = started(3);
     const client = cluster.connect(3);
     cluster.slowDisks.add(1).add(2);
@@ -126,7 +126,7 @@ describe("reconfig", () => {
   });
 });
 
-test("a reconfig is answered with the new configuration", () => {
+test("the reply to a reconfig has the new configuration", () => {
   const cluster = started(3);
   const request = { joiningServers: null, leavingServers: "1", newMembers: null, curConfigId: -1 };
   const { body } = cluster.connect(3).call(OpCode.reconfig, ReconfigRequest.encode(request));
@@ -164,7 +164,7 @@ test("an observer counts towards a quorum only if a pending reconfig promotes it
   expect(counts).toEqual([false, false, true]);
 });
 
-test("the configuration in Apache's NEWLEADER is not taken as committed while its txn is only proposed", () => {
+test("the configuration in Apache's NEWLEADER is not treated as committed while its txn is only proposed", () => {
   const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
   const version = makeZxid(9, 1);
   const text = formatMembership({ ...membershipOf(3), version });
@@ -174,7 +174,7 @@ test("the configuration in Apache's NEWLEADER is not taken as committed while it
   expect(cluster.peer(1).view).toMatchObject({ committed: { version: 0 }, lastSeen: { version } });
 });
 
-test("a follower notes the configuration in NEWLEADER as proposed, and commits it at UPTODATE", () => {
+test("a follower records the configuration in NEWLEADER as proposed, and commits it at UPTODATE", () => {
   const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
   const version = makeZxid(9, 0);
   const leader = lead(leaders[0]!, 9).say(PacketType.DIFF, 0);

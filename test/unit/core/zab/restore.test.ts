@@ -70,7 +70,7 @@ describe("a restore on the leader", () => {
     expect(new TextDecoder().decode(tree.data(tree.lookup("/zookeeper/config"))!)).not.toContain("server.5");
   });
 
-  test("comes after the proposals that are outstanding", () => {
+  test("is ordered after the outstanding proposals", () => {
     const cluster = withOldData();
     const client = cluster.connect(3);
     for (const sid of [1, 2]) cluster.hold(sid, 3);
@@ -80,7 +80,7 @@ describe("a restore on the leader", () => {
     expect(agreedData(cluster)).toBe("/new");
   });
 
-  test("is dropped everywhere if the others go on without that leader", () => {
+  test("is dropped everywhere if the others continue without that leader", () => {
     const cluster = withOldData();
     for (const sid of [1, 2]) cluster.cut(sid, 3);
     restore(cluster);
@@ -91,7 +91,7 @@ describe("a restore on the leader", () => {
     expect(agreedData(cluster)).toBe("/old /after");
   });
 
-  test("is whole or absent, and final once served, whatever step crashes", () => {
+  test("is atomic, and final once served, whichever step crashes", () => {
     const outcomes = new Set<string>();
     for (const crashesAll of [false, true]) {
       for (let at = 1, isDone = false; !isDone; at++) {
@@ -104,7 +104,7 @@ describe("a restore on the leader", () => {
         cluster.crashes = () => false;
         isDone = steps < at;
         if (crashesAll) cluster.start(...down());
-        // A leader that lost both followers while it raised its epoch takes no writes until it has given up.
+        // A leader that lost both followers while it raised its epoch accepts no writes until it has stepped down.
         cluster.until(() => {
           const sid = cluster.leader();
           return sid !== undefined && !(cluster.peer(sid).role as Leader).isChangingEpoch;
@@ -121,7 +121,7 @@ describe("a restore on the leader", () => {
   });
 });
 
-describe("a restore is refused", () => {
+describe("a restore is rejected", () => {
   const blocker = (cluster: PeerCluster, sid: number) =>
     restoreBlocker(cluster.peer(sid).role, cluster.peer(sid).view);
 
@@ -143,7 +143,7 @@ describe("a restore is refused", () => {
   });
 });
 
-test("a snapshot of the last possible epoch is not restored, and keeps no member out afterwards", () => {
+test("a snapshot of the last possible epoch is not restored, and locks no member out afterwards", () => {
   const cluster = servingCluster(3, 0, { ensemble: { counterMax: 3 } });
   restore(cluster, backup(EPOCH_MAX));
   write(cluster, 3, "/old", "/a", "/b", "/after");

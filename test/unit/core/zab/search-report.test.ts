@@ -10,7 +10,7 @@ const reports = (cluster: PeerCluster, sid: number): string[] =>
     .split("\n")
     .filter((line) => line.startsWith("no leader"));
 
-test("a member without a leader says why after 10 s, then once a minute until it has one", () => {
+test("a member without a leader logs the reason after 10 s, then once a minute until it has one", () => {
   const cluster = new PeerCluster(membershipOf(5));
   cluster.start(1, 2);
   cluster.advance(9999);

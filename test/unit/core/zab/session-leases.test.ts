@@ -100,7 +100,7 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
   test.each(PARTITIONS)(
     "the connection closes before the session can expire when %s",
     (_name, layout, sid, cut) => {
-      // A busy client, and an idle one that is cut off just after and just before a ping.
+      // A busy client, and an idle one that is partitioned just after and just before a ping.
       for (const [pingEvery, stepsAfterPing] of [
         [1, 0],
         [10, 0],
@@ -115,7 +115,7 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
           cluster.advance(timeoutMs / STEPS_PER_TIMEOUT);
           if (step % pingEvery === 0 && !client.isClosed) client.request(OpCode.ping);
         }
-        // If the client's server has found a new leader in time, the session simply lives on.
+        // If the client's server has found a new leader in time, the session survives.
         const { isServing, currentEpoch } = cluster.peer(sid);
         expect(client.isClosed || (isServing && currentEpoch > 1)).toBe(true);
         // The client has this long to notice.
@@ -159,7 +159,7 @@ test("a write that waits for slow disks closes no connection", () => {
   expect(clients.filter((client) => client.isClosed)).toEqual([]);
 });
 
-test("a partition spares the sessions that have time left, and the event says why the others are closed", () => {
+test("a partition spares the sessions that have time left, and the event gives the reason for closing the others", () => {
   const cluster = clusterOf({ voters: 3 });
   const [short, long] = [cluster.connect(1, 4000), cluster.connect(1, 30_000)];
   cluster.mute(1);
@@ -187,7 +187,7 @@ test.each([1, 5])(
   },
 );
 
-test("a probe that an older observer master forwards is answered in order, and a follower's own at once", () => {
+test("a probe that an older observer master forwards gets its reply in order, and a follower's own probe immediately", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
   const follower = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(1, 0));

@@ -31,7 +31,7 @@ describe("a standalone server's data in an ensemble", () => {
     for (const sid of [1, 2, 3]) expect(cluster.peer(sid).database.tree.lookup("/old5")).toBeGreaterThan(0);
   });
 
-  test("is not thrown away when empty servers have formed an ensemble without it", () => {
+  test("is not discarded when empty servers have formed an ensemble without it", () => {
     const cluster = new PeerCluster(membershipOf(3));
     seedStandalone(cluster, 1);
     startServing(cluster, 2, 3);
@@ -44,7 +44,7 @@ describe("a standalone server's data in an ensemble", () => {
       sid === 1 && event.kind === "roleChanged" ? [event.reason] : [],
     );
     expect(reasons.join()).toMatch(/written by a standalone server.*menagerie recover/);
-    // It does not keep the others busy: a try a second, not one after the other.
+    // It retries once a second, so that it does not keep the others busy.
     expect(reasons.length).toBeLessThan(80);
     expect(zk.create(cluster.connect(2), "/still-served")).toBe(0);
   });
@@ -59,7 +59,7 @@ describe("a standalone server's data in an ensemble", () => {
 });
 
 describe("the data of another ensemble, of a later epoch", () => {
-  test("is not replaced, and both sides go on", () => {
+  test("is not replaced, and both sides keep running", () => {
     const cluster = new PeerCluster(membershipOf(3));
     const other = new PeerCluster(membershipOf(3));
     for (const sid of [1, 2, 3]) Object.assign(other.store(sid), { accepted: 8, current: 8 });

@@ -8,8 +8,8 @@ const HISTORY = range(at(1, 1), at(1, 0x22)) as Zxid[];
 const LATER = [at(3, 1), at(3, 2), at(3, 3)];
 
 /**
- * As in the second table of quorum-protocol 3.4: a leader of epoch 3, whose committed log has everything but for what a
- * learner without data lacks.
+ * As in the second table of quorum-protocol 3.4: a leader of epoch 3, whose committed log can sync every learner except
+ * one without data.
  */
 function facts(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): SyncFacts {
   return {
@@ -26,7 +26,7 @@ function facts(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): Sy
   };
 }
 
-/** Mode and point of a plan, and how many txns follow. */
+/** A plan's mode and zxid, and the number of txns that follow. */
 function planned(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): string {
   const plan = planSync(facts(peer, committed, cutsExactly));
   if (plan.mode === "inspect" || plan.mode === "wait") return plan.mode;
@@ -35,19 +35,19 @@ function planned(peer: Zxid, committed: readonly Zxid[], cutsExactly: boolean): 
   return `${plan.mode} ${plan.zxid.toString(16)} + ${rest}`;
 }
 
-describe("C8: what an Apache and what a server of ours gets, by its last zxid (quorum-protocol 3.4)", () => {
+describe("C8: the sync plan for an Apache and a Menagerie learner, by its last zxid (quorum-protocol 3.4)", () => {
   it.each([
-    // last zxid, Apache without a txn in epoch 3, ours, and both with three of them
+    // Last zxid; the plans for Apache and for ours while epoch 3 has no txn; and both plans once it has three.
     [at(1, 0x22), "DIFF 100000022 + 0", "DIFF 100000022 + 0", "DIFF 300000003 + 3", "DIFF 300000003 + 3"],
     [at(1, 1), "DIFF 100000022 + 33", "DIFF 100000022 + 33", "DIFF 300000003 + 36", "DIFF 300000003 + 36"],
     [at(1, 0x21), "DIFF 100000022 + 1", "DIFF 100000022 + 1", "DIFF 300000003 + 4", "DIFF 300000003 + 4"],
-    // What nobody has committed: ours is cut. Apache's gets a snapshot above it, as a start replays what is not below
-    // one.
+    // Uncommitted txns: ours truncates them. Apache's gets a snapshot above them, because its recovery replays every
+    // txn that is not below a snapshot.
     [at(1, 0x23), "SNAP 300000000", "TRUNC 100000022 + 0", "SNAP 300000003", "TRUNC 100000022 + 3"],
     [at(2, 5), "SNAP 300000000", "TRUNC 100000022 + 0", "SNAP 300000003", "TRUNC 100000022 + 3"],
-    // Of the epoch that is led it comes again.
+    // Txns of the current epoch will be proposed again.
     [at(3, 0x50), "SNAP 300000000", "TRUNC 100000022 + 0", "TRUNC 300000003 + 0", "TRUNC 300000003 + 0"],
-    // An epoch that began and had no txn is what was there before.
+    // An epoch without any txn has the same state as the one before it.
     [at(2, 0), "SNAP 300000000", "TRUNC 100000022 + 0", "DIFF 300000003 + 3", "DIFF 300000003 + 3"],
     [at(4, 0), "SNAP 300000000", "TRUNC 100000022 + 0", "SNAP 300000003", "TRUNC 300000003 + 0"],
     [at(0, 0), "SNAP 100000022", "SNAP 100000022", "SNAP 300000003", "SNAP 300000003"],
@@ -59,26 +59,26 @@ describe("C8: what an Apache and what a server of ours gets, by its last zxid (q
     expect(planned(peer, both, true)).toBe(oursLater);
   });
 
-  it("C8: with forceSnapshotSync nobody is told to cut", () => {
+  it("C8: with forceSnapshotSync no learner gets a TRUNC", () => {
     for (const cutsExactly of [true, false]) {
       const forced = { ...facts(at(1, 0x23), HISTORY, cutsExactly), isSnapshotForced: true };
       expect(planSync(forced).mode).toBe("SNAP");
     }
   });
 
-  it("C8: before a quorum has the leader's history, no learner hears of the zxid at which the epoch begins if it may get what is taken back", () => {
+  it("C8: until a quorum has the leader's history, the epoch's first zxid is not sent to a learner that could get txns that are later dropped", () => {
     const plan = (peer: Zxid, cutsExactly: boolean, isSnapshotForced = false) =>
       planSync({ ...facts(peer, HISTORY, cutsExactly), isHistorySafe: false, isSnapshotForced });
     for (const peer of [at(1, 0x23), at(2, 5)]) {
       for (const isForced of [true, false]) expect(plan(peer, false, isForced)).toEqual({ mode: "wait" });
       expect(plan(peer, true)).toMatchObject({ mode: "TRUNC", zxid: at(1, 0x22) });
     }
-    // Which has just what is here, whoever leads later.
+    // This learner has exactly the leader's state, whichever server leads later.
     expect(plan(at(2, 0), false)).toEqual({ mode: "SNAP", zxid: at(3, 0) });
     expect(plan(at(1, 0x21), false)).toMatchObject({ mode: "DIFF" });
   });
 
-  it("C8: a learner of Apache is told to cut nothing but what will be proposed again, and gets snapshots that are above its log", () => {
+  it("C8: an Apache learner truncates only txns that will be proposed again, and gets snapshots that are above its log", () => {
     for (const committed of [HISTORY, [...HISTORY, ...LATER]]) {
       for (const epoch of [1, 2, 3]) {
         for (const counter of [0, 1, 2, 3, 4, 0x22, 0x23, 0x50]) {
@@ -92,7 +92,7 @@ describe("C8: what an Apache and what a server of ours gets, by its last zxid (q
   });
 });
 
-it("the log on disk is sent up to where memory begins, unless it is large beside a snapshot", () => {
+it("the log on disk is sent up to the start of the in-memory log, unless it is large relative to a snapshot", () => {
   const planWith = (bytes: number) =>
     planSync({
       ...facts(at(1, 5), LATER, true),

@@ -12,7 +12,7 @@ import { servingCluster } from "../../../support/peers/scenes.ts";
 
 const ALMOST_INIT_LIMIT_MS = (ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS;
 
-test("a sync that waits for a commit is answered although another follower is lost meanwhile", () => {
+test("a sync that waits for a commit gets its reply although another follower is lost meanwhile", () => {
   const cluster = servingCluster(3);
   const [staying, lost, writer] = [cluster.connect(1), cluster.connect(2), cluster.connect(3)];
   cluster.slowDisks.add(1).add(2);
@@ -37,7 +37,7 @@ test("a learner waits beyond initLimit for a snapshot as long as bytes of it arr
   expect(leader.isClosed).toBe(true);
 });
 
-test("a leader waits beyond initLimit for a learner as long as that takes bytes", () => {
+test("a leader waits beyond initLimit for a learner as long as the learner keeps reading", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
   const learner = joinAs(cluster.intrude(3), 1, 0);

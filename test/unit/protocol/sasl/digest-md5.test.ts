@@ -33,7 +33,7 @@ function acceptor(users: Readonly<Record<string, string>>, seed = 2): DigestMd5A
   });
 }
 
-/** What the server makes of a response that `edit` has changed. */
+/** Returns the server's result for a response that `edit` has changed. */
 function rejection(edit: (response: string) => string, users = { bob: "secret" }): string {
   const server = acceptor(users);
   const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
@@ -85,7 +85,7 @@ describe("DIGEST-MD5 as the client", () => {
       cnonce: CNONCE,
     });
 
-  it("says what Java's client says (G50)", () => {
+  it("sends the same response as Java's client (G50)", () => {
     const sasl = recorded("adminsecret");
     expect(sasl.initial).toHaveLength(0);
     expect(text(sasl.respond(bytes(G50_CHALLENGE)))).toBe(G50_RESPONSE);
@@ -107,7 +107,7 @@ describe("DIGEST-MD5 as the client", () => {
     expect(one).not.toBe(two);
   });
 
-  it.each(["", "realm=x", 'nonce="a",algorithm=md5', "\u0001"])("refuses the challenge %j", (challenge) => {
+  it.each(["", "realm=x", 'nonce="a",algorithm=md5', "\u0001"])("rejects the challenge %j", (challenge) => {
     expect(initiator("u", "p").respond(bytes(challenge))).toBeInstanceOf(Error);
   });
 });
@@ -129,7 +129,7 @@ describe("DIGEST-MD5 as the server", () => {
     ["empty", ""],
     [" blanks ", " "],
     ["😀", "😀"],
-  ])("lets %j in, and proves that it knows the password", (user, password) => {
+  ])("authenticates %j, and proves that it knows the password", (user, password) => {
     const server = acceptor({ [user]: password });
     const client = initiator(user, password);
     const challenge = server.answer(client.initial) as Extract<SaslStep, { kind: "challenge" }>;
@@ -138,18 +138,18 @@ describe("DIGEST-MD5 as the server", () => {
     expect(client.respond((end as Extract<SaslStep, { kind: "accepted" }>).token!)).toBeUndefined();
   });
 
-  it("tells a wrong password from an unknown user, to its own log", () => {
+  it("distinguishes a wrong password from an unknown user, for its own log", () => {
     expect(rejection((response) => response, { bob: "other" })).toBe('wrong password for user "bob"');
     expect(rejection((response) => response, { ann: "secret" } as never)).toBe('there is no user "bob"');
   });
 
-  it("knows nobody by the names that every object has", () => {
+  it("does not treat inherited object properties as users", () => {
     expect(rejection((response) => response.replace('"bob"', '"__proto__"'))).toBe(
       'there is no user "__proto__"',
     );
   });
 
-  it("takes a nonce once", () => {
+  it("accepts a nonce only once", () => {
     const server = acceptor({ bob: "secret" });
     const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
     const response = initiator("bob", "secret").respond(challenge.token) as Uint8Array;
@@ -160,7 +160,7 @@ describe("DIGEST-MD5 as the server", () => {
     expect(next.answer(response)).toMatchObject({ reason: expect.stringMatching(/for nonce/) });
   });
 
-  it("gives no second try after a failure", () => {
+  it("allows no second attempt after a failure", () => {
     const server = acceptor({ bob: "secret" });
     const challenge = server.answer(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
     expect(server.answer(bytes("garbage")).kind).toBe("refused");
@@ -177,7 +177,7 @@ describe("DIGEST-MD5 as the server", () => {
     ["no charset", (r: string) => r.replace("charset=utf-8,", ""), "accepted"],
     ["quotes around qop", (r: string) => r.replace("qop=auth", 'qop="auth"'), "accepted"],
     ["an unknown directive", (r: string) => `${r},zoo=animals`, "accepted"],
-  ])("takes a response where %s", (_what, edit, expected) => {
+  ])("accepts a response where %s", (_what, edit, expected) => {
     expect(rejection(edit)).toBe(expected);
   });
 
@@ -195,11 +195,11 @@ describe("DIGEST-MD5 as the server", () => {
     ["two users", (r: string) => `${r},username="eve"`, /username is there twice/],
     ["too much", (r: string) => `${r},x="${"y".repeat(5000)}"`, /more than 4096/],
     ["an open quote", (r: string) => `${r},x="`, /cannot be read/],
-  ])("refuses a response with %s", (_what, edit, expected) => {
+  ])("rejects a response with %s", (_what, edit, expected) => {
     expect(rejection(edit)).toMatch(expected);
   });
 
-  it("never lets noise in, and never throws", () => {
+  it("never accepts random input, and never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
         const server = acceptor({ "": "", bob: "secret" });

@@ -8,7 +8,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../../src/protocol/txn.ts";
 import { makeZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
 
-/** A disk as a test wants it. */
+/** A fake disk whose state the test sets. */
 class FakeDisk implements DurableState {
   accepted: number | undefined = 0;
   current: number | undefined = 0;
@@ -30,7 +30,7 @@ export const OPEN = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
 const SERVERS = [1, 2, 3];
 
-/** Three servers of which a test says what is on their disks and what passes between them. */
+/** Three fake servers whose disk contents and traffic the test specifies. */
 export class FakeFacts implements Facts {
   nowMs = 0;
   rule = quorumRuleOf(SERVERS.map((server) => `server.${server}=h:1:2:participant;3`).join("\n"));
@@ -50,7 +50,7 @@ export class FakeFacts implements Facts {
     return undefined;
   }
 
-  /** The txn is on these servers' disks. */
+  /** Puts the txn on these servers' disks. */
   log(zxid: Zxid, previous: Zxid, servers: readonly number[] = [1, 2, 3]): void {
     this.history.add(zxid, previous, txn(zxid));
     for (const server of servers) this.durable(server).zxids.push(zxid);
@@ -98,7 +98,7 @@ export function int(value: number): Uint8Array {
   return bytes;
 }
 
-/** Shows the checker what happened, and returns what it said: undefined for each thing that is in order. */
+/** Passes the observations to the checker, and returns its results: undefined for each valid one. */
 export function show(checker: Checker, facts: FakeFacts, ...seen: Observation[]): (string | undefined)[] {
   return seen.map((one) => checker.see(one, facts));
 }

@@ -10,7 +10,7 @@ import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { FakeFacts, quiet, show, txn, z } from "./bad-history.ts";
 
 describe("session-order", () => {
-  it("rings when an answer is older than one before", () => {
+  it("fails if a reply is older than an earlier one", () => {
     const answered = (zxid: Zxid, session = "7"): Observation => ({
       kind: "answered",
       client: "c1",
@@ -29,7 +29,7 @@ describe("session-order", () => {
 });
 
 describe("linearizable-sync", () => {
-  it("rejects a sync that is answered from before an acknowledged write", () => {
+  it("fails if the reply to a sync predates an acknowledged write", () => {
     const synced = (zxid: Zxid, err = 0): Observation => ({
       kind: "replied",
       server: 1,
@@ -58,7 +58,7 @@ describe("linearizable-sync", () => {
 });
 
 describe("expiry", () => {
-  it("rings when a session is closed whose client is there", () => {
+  it("fails if the session of a connected client is closed", () => {
     const facts = new FakeFacts();
     const checker = new Expiry();
     facts.history.add(z(1, 1), z(0, 0), txn(z(1, 1), { type: OpCode.closeSession, paths2Delete: [] }));
@@ -70,7 +70,7 @@ describe("expiry", () => {
 });
 
 describe("own-writes", () => {
-  it("rings on writes out of order, and on a read that does not show them", () => {
+  it("fails on out-of-order writes, and on a read that does not show them", () => {
     const wrote = (counter: number, sequence: number): Observation => ({
       kind: "acknowledged",
       client: "c1",
@@ -95,7 +95,7 @@ describe("own-writes", () => {
 });
 
 describe("watch-order", () => {
-  it("rings when a change is seen before its event", () => {
+  it("fails if a change is seen before its event", () => {
     const at = (kind: "watched" | "read", counter: number): Observation => ({
       kind,
       client: "c1",

@@ -14,7 +14,7 @@ import { FakeFacts, fromLeader, fromLearner, int, quiet, show, started, z } from
 const { ACK, ACKEPOCH, LEADERINFO, NEWLEADER, UPTODATE } = PacketType;
 
 describe("leader-completeness", () => {
-  it("rings when a leader begins to serve without what is decided", () => {
+  it("fails if a leader starts to serve without a committed txn", () => {
     const facts = new FakeFacts();
     const checker = new LeaderCompleteness();
     facts.log(z(1, 1), z(0, 0));
@@ -27,7 +27,7 @@ describe("leader-completeness", () => {
     expect(show(checker, facts, ...serve(3))).toEqual([quiet, expect.stringMatching(/epoch 3 with 1:1/)]);
   });
 
-  it("rings on a beginning behind a later epoch, not on a learner that comes late to what had begun", () => {
+  it("fails if an epoch starts after a later one, but not if a learner joins an established epoch late", () => {
     const facts = new FakeFacts();
     const checker = new LeaderCompleteness();
     const serve = (epoch: number) => [fromLeader(NEWLEADER, z(epoch, 0)), fromLeader(UPTODATE, -1 as Zxid)];
@@ -44,7 +44,7 @@ describe("leader-completeness", () => {
   });
 });
 
-describe("leader-completeness, when acknowledgements come late", () => {
+describe("leader-completeness with late acknowledgements", () => {
   const acknowledge = (checker: LeaderCompleteness, facts: FakeFacts) =>
     show(checker, facts, fromLeader(NEWLEADER, z(1, 0)), fromLearner(ACK, z(1, 0)));
   const decideInEpoch2 = (facts: FakeFacts) => {
@@ -54,7 +54,7 @@ describe("leader-completeness, when acknowledgements come late", () => {
     facts.commit(z(2, 1));
   };
 
-  it("is quiet when a quorum had acknowledged the epoch before a later one decided anything", () => {
+  it("passes if a quorum acknowledged the epoch before a later one committed anything", () => {
     const facts = new FakeFacts();
     const checker = new LeaderCompleteness();
     acknowledge(checker, facts);
@@ -62,7 +62,7 @@ describe("leader-completeness, when acknowledgements come late", () => {
     expect(show(checker, facts, fromLeader(UPTODATE, -1 as Zxid))).toEqual([quiet]);
   });
 
-  it("rings all the same when the leader has begun without what was decided before it", () => {
+  it("still fails if the leader started without a txn that was committed earlier", () => {
     const facts = new FakeFacts();
     const checker = new LeaderCompleteness();
     facts.log(z(1, 1), z(0, 0));
@@ -78,7 +78,7 @@ describe("leader-completeness, when acknowledgements come late", () => {
     ]);
   });
 
-  it("rings when it did so afterwards", () => {
+  it("fails if the quorum acknowledged the epoch only after that commit", () => {
     const facts = new FakeFacts();
     const checker = new LeaderCompleteness();
     decideInEpoch2(facts);
@@ -90,7 +90,7 @@ describe("leader-completeness, when acknowledgements come late", () => {
 });
 
 describe("one-leader", () => {
-  it("rings on an epoch with two leaders, or with one that has died meanwhile", () => {
+  it("fails on an epoch with two leaders, or with one that has died meanwhile", () => {
     const checker = new OneLeader();
     const lead = (leader: number, id: number) => [
       fromLeader(NEWLEADER, z(4, 0), { id, learner: 1, leader, isRelayed: false }),
@@ -104,7 +104,7 @@ describe("one-leader", () => {
 });
 
 describe("electable", () => {
-  it("rings on a leader that weighs nothing, as long as nothing was reconfigured", () => {
+  it("fails on a leader with weight 0, as long as there was no reconfig", () => {
     const facts = new FakeFacts();
     const checker = new Electable();
     const zero = quorumRuleOf([...facts.rule.lines.values(), "group.1=1:2:3", "weight.3=0"].join("\n"));
@@ -122,7 +122,7 @@ describe("electable", () => {
 });
 
 describe("epoch-files", () => {
-  it("rings when an epoch goes back or is ahead of what is accepted", () => {
+  it("fails if an epoch decreases or exceeds the accepted one", () => {
     const facts = new FakeFacts();
     const checker = new EpochFiles();
     const disk = facts.durable(1);
@@ -142,7 +142,7 @@ describe("epoch-files", () => {
 });
 
 describe("ack-epoch", () => {
-  it("rings when an epoch is accepted or offered that is not on the disk, and when it counts twice", () => {
+  it("fails if an accepted or offered epoch is not on disk, or counts twice", () => {
     const facts = new FakeFacts();
     const checker = new AckEpoch();
     facts.durable(3).accepted = 5;
@@ -162,7 +162,7 @@ describe("ack-epoch", () => {
 });
 
 describe("votes", () => {
-  it("rings when a server offers what it does not have, or less than it has", () => {
+  it("fails if a server votes with more or less than it has", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0));
     facts.durable(1).current = 1;

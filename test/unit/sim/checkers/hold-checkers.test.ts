@@ -38,7 +38,7 @@ function replied(xid: number, counter: number, reply: Partial<SeenReply> = {}): 
 }
 
 describe("exactly-once", () => {
-  it("rejects a second txn of one request, and a reply that is not the result of the request's txn", () => {
+  it("fails on a second txn of one request, and on a reply that is not the result of the request's txn", () => {
     const [checker, facts] = [new ExactlyOnce(), new FakeFacts()];
     facts.history.add(z(1, 1), z(0, 0), bytesOf(1, 5));
     expect(checker.see(committed(1, 5), facts)).toBeUndefined();
@@ -51,7 +51,7 @@ describe("exactly-once", () => {
 });
 
 describe("request-order", () => {
-  it("rejects a write that takes effect after a later write or sync, and a reply out of order", () => {
+  it("fails on a write that takes effect after a later write or sync, and on an out-of-order reply", () => {
     const checker = new RequestOrder();
     expect(checker.see(committed(1, 5))).toBeUndefined();
     expect(checker.see(committed(2, 4, { type: OpCode.error, err: ErrorCode.SESSIONMOVED }))).toBeUndefined();
@@ -63,7 +63,7 @@ describe("request-order", () => {
 });
 
 describe("session-safety", () => {
-  it("rejects a reply to an expired session during a hold and at its end", () => {
+  it("fails on a reply to an expired session during a hold and at its end", () => {
     const [checker, facts] = [new SessionSafety(), new FakeFacts()];
     const ping = replied(-2, 1, { op: OpCode.ping });
     checker.see({ kind: "voted", from: 1, to: 2, notification: { state: 0 } as SeenNotification }, facts);

@@ -12,7 +12,7 @@ import { FakeFacts, fromLeader, logged, quiet, show, txn, z } from "./bad-histor
 const { COMMIT, DIFF, LEADERINFO, NEWLEADER, TRUNC } = PacketType;
 
 describe("log-agreement", () => {
-  it("rings on one zxid with two txns, or behind two different ones", () => {
+  it("fails on one zxid with two txns, or with two different predecessors", () => {
     const facts = new FakeFacts();
     const output = show(
       new LogAgreement(),
@@ -34,7 +34,7 @@ describe("log-agreement", () => {
 });
 
 describe("contiguous-log", () => {
-  it("rings on a gap, and on an epoch that begins behind its first txn", () => {
+  it("fails on a gap, and on an epoch that starts after its first txn", () => {
     const output = show(
       new ContiguousLog(),
       new FakeFacts(),
@@ -53,7 +53,7 @@ describe("contiguous-log", () => {
 });
 
 describe("committed-order", () => {
-  it("takes what a leader that is a quorum alone says to who comes to it for decided", () => {
+  it("treats the sync of a leader that is a quorum by itself as committed", () => {
     const facts = new FakeFacts();
     const checker = new CommittedOrder();
     facts.log(z(1, 1), z(0, 0), [3]);
@@ -68,7 +68,7 @@ describe("committed-order", () => {
     expect(facts.history.tip).toBe(z(1, 1));
   });
 
-  it("rings when what is decided leaves out what was decided before", () => {
+  it("fails if a commit omits a previously committed txn", () => {
     const facts = new FakeFacts();
     const checker = new CommittedOrder();
     facts.log(z(1, 1), z(0, 0));
@@ -93,14 +93,14 @@ describe("committed-order", () => {
     expect(after).toEqual([quiet, expect.stringMatching(/1:2, committed before, is lost/)]);
   });
 
-  it("rings when a client is told of a write that nobody has", () => {
+  it("fails if a write that no server has is acknowledged to a client", () => {
     const ack = { kind: "acknowledged", client: "c1", zxid: z(1, 5), path: "/a", data: null } as const;
     expect(show(new CommittedOrder(), new FakeFacts(), ack)).toEqual([
       expect.stringMatching(/nobody ever logged/),
     ]);
   });
 
-  it("does not take a COMMIT of a sync for a decision", () => {
+  it("does not treat a COMMIT within a sync as a commit", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0), [3]);
     show(new CommittedOrder(), facts, fromLeader(DIFF, z(1, 1)), fromLeader(COMMIT, z(1, 1)));
@@ -109,7 +109,7 @@ describe("committed-order", () => {
 });
 
 describe("commit-quorum", () => {
-  it("rings when a txn is decided that one disk has", () => {
+  it("fails if a committed txn is on only one disk", () => {
     const facts = new FakeFacts();
     for (const disk of facts.disks.values()) disk.current = 1;
     facts.log(z(1, 1), z(0, 0), [1, 3]);
@@ -120,7 +120,7 @@ describe("commit-quorum", () => {
     expect(output).toEqual([quiet, "1:2 is committed and durable on [3] only, of [1,2,3]"]);
   });
 
-  it("does not count who has not stored the epoch", () => {
+  it("does not count a server that has not stored the epoch", () => {
     const facts = new FakeFacts();
     facts.durable(3).current = 1;
     facts.log(z(1, 1), z(0, 0));
@@ -130,7 +130,7 @@ describe("commit-quorum", () => {
 });
 
 describe("truncation", () => {
-  it("rings when what is decided would go", () => {
+  it("fails if a committed txn would be truncated", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0));
     facts.log(z(1, 2), z(1, 1));
@@ -142,7 +142,7 @@ describe("truncation", () => {
     ]);
   });
 
-  it("rings on what the leader's own epoch has decided, not on what only a later one has", () => {
+  it("fails on txns that the leader's own epoch committed, but not on those that only a later one did", () => {
     const [before, later] = [
       { id: 1, learner: 1, leader: 3, isRelayed: false },
       { id: 2, learner: 2, leader: 1, isRelayed: false },

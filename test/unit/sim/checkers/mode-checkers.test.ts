@@ -35,7 +35,7 @@ function logged(server: number, counter: number, bytes: Uint8Array): Observation
 describe("read-only", () => {
   const readOnly = (server = 1, session = "r"): Observation => greeted(server, { session, isReadOnly: true });
 
-  it("rings when a server without a quorum answers a write, or shows what is not in its log", () => {
+  it("fails if a server without a quorum acknowledges a write, or shows state that is not in its log", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0));
     const checker = new ReadOnly();
@@ -49,7 +49,7 @@ describe("read-only", () => {
     expect(checker.see(replied(1, { mzxid: z(1, 2) }), facts)).toMatch(/not on its disk/);
   });
 
-  it("is quiet on the configuration, which its peers tell it, and on no other txn of theirs", () => {
+  it("allows a configuration learned from peers, but no other txn of theirs", () => {
     const facts = new FakeFacts();
     const checker = new ReadOnly();
     checker.see(readOnly(), facts);
@@ -67,7 +67,7 @@ describe("read-only", () => {
     expect(checker.see(replied(1, { zxid: z(0, 0), mzxid: z(1, 2) }), facts)).toMatch(/not on its disk/);
   });
 
-  it("rings when it serves who did not ask, logs or stores an epoch", () => {
+  it("fails if it serves a client that does not allow read-only mode, logs a txn or stores an epoch", () => {
     const facts = new FakeFacts();
     const checker = new ReadOnly();
     const uninvited = {
@@ -84,7 +84,7 @@ describe("read-only", () => {
     expect(checker.see(logged(1, 1, txn(z(1, 1))), facts)).toBeUndefined();
   });
 
-  it("rings for a new snapshot, unless it is of a committed txn", () => {
+  it("fails on a new snapshot, unless it is of a committed txn", () => {
     const facts = new FakeFacts();
     const checker = new ReadOnly();
     facts.log(z(1, 1), z(0, 0));
@@ -99,7 +99,7 @@ describe("read-only", () => {
     );
   });
 
-  it("rings when a session goes on that began without a quorum, or a txn is of it", () => {
+  it("fails if a session created without a quorum is resumed, or appears in a txn", () => {
     const facts = new FakeFacts();
     const checker = new ReadOnly();
     checker.see(readOnly(1, OWN), facts);
@@ -114,7 +114,7 @@ describe("read-only", () => {
 describe("local-sessions", () => {
   const close = txn(z(1, 2), { type: OpCode.closeSession, paths2Delete: [] });
 
-  it("rings when a local session goes on elsewhere, or where its server has stopped to serve", () => {
+  it("fails if a local session is resumed on another server, or after its server has stopped serving", () => {
     const facts = new FakeFacts();
     const checker = new LocalSessions("upgrading");
     const again = (server: number) =>
@@ -130,7 +130,7 @@ describe("local-sessions", () => {
     expect(checker.see(logged(1, 2, close), facts)).toBeUndefined();
   });
 
-  it("rings at txns that local sessions do not make, and at sessions without one where they are global", () => {
+  it("fails on txns that local sessions cannot cause, and on a global session without its txn", () => {
     const facts = new FakeFacts();
     expect(new LocalSessions("refusing").see(logged(1, 1, txn(z(1, 1))), facts)).toMatch(
       /sessions are local/,
@@ -142,7 +142,7 @@ describe("local-sessions", () => {
 });
 
 describe("client-order", () => {
-  it("rings when a client is shown the past by whatever session", () => {
+  it("fails if a client sees older state, in any session", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0));
     facts.log(z(1, 2), z(1, 1));
@@ -154,19 +154,19 @@ describe("client-order", () => {
     expect(answered("a", 2)).toBeUndefined();
     expect(answered("b", 1)).toMatch(/as of 1:1 behind one as of 1:2/);
     answered("b", 2);
-    // An epoch that begins with it will decide it.
+    // An epoch that starts from this txn will commit it.
     facts.history.begin(2, z(1, 2));
     expect(answered("c", 1)).toMatch(/behind one as of 1:2/);
     answered("b", 2);
     facts.history.begin(3, z(1, 1));
     expect(answered("c", 1)).toBeUndefined();
-    // Should it be decided after all, it was no nothing.
+    // If it is committed after all, the older read was a violation.
     const decided = {
       kind: "committed",
       txns: [{ zxid: z(1, 2), bytes: txn(z(1, 2)), previous: z(1, 1) }],
     } as const;
     expect(checker.see(decided, facts)).toMatch(/as of 1:1 behind one as of 1:2/);
-    // What was shown without a quorum, and came to nothing, may be taken back.
+    // A change that was shown without a quorum and never committed may disappear.
     expect([read(2), read(1)]).toEqual([undefined, undefined]);
     facts.commit(z(1, 2));
     expect([read(2), read(1)]).toEqual([undefined, expect.stringMatching(/has read it as of 1:2/)]);
@@ -174,7 +174,7 @@ describe("client-order", () => {
 });
 
 describe("steady and phantoms", () => {
-  it("ring when a client is suspended in peace, and when a session is nobody's", () => {
+  it("fail if a client is suspended without faults, or a session has no client", () => {
     const facts = new FakeFacts();
     const steady = new Steady();
     const suspended: Observation = { kind: "state", client: "c1", state: "suspended" };

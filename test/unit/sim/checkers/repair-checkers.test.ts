@@ -8,7 +8,7 @@ it.each([
   ["lacks its last txn", [1], 1, "damaged server 1 had 1:2, and counts for a leader with 1:1"],
   ["lacks it, and the server abstains", [1], -1, quiet],
   ["has it", [1, 3], 1, quiet],
-])("judges a damaged server's ACKEPOCH if the leader %s", (_, holders, epoch, verdict) => {
+])("checks a damaged server's ACKEPOCH if the leader %s", (_, holders, epoch, verdict) => {
   const facts = new FakeFacts();
   facts.log(z(1, 1), z(0, 0));
   facts.log(z(1, 2), z(1, 1), holders);
@@ -21,7 +21,7 @@ it.each([
   ]);
 });
 
-it("rejects a safety halt", () => {
+it("fails on a safety halt", () => {
   const message = "this server has stopped serving to protect data: server 2 holds txns";
   const output = { kind: "said", server: 1, level: "error", message } as const;
   expect(show(new NoHalt(), new FakeFacts(), output, { ...output, message: "leading" })).toEqual([

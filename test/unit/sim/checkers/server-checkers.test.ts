@@ -12,12 +12,12 @@ import { FakeFacts, fromLeader, fromLearner, quiet, show, started, txn, z } from
 const { ACK, NEWLEADER, UPTODATE } = PacketType;
 
 describe("service", () => {
-  it("rings when a leader does not wait for the acknowledgement", () => {
+  it("fails if a leader does not wait for the acknowledgement", () => {
     const sent = [fromLeader(NEWLEADER, z(1, 0)), fromLeader(UPTODATE, -1 as Zxid)];
     expect(show(new Service(), new FakeFacts(), ...sent)[1]).toMatch(/which it has not acknowledged/);
   });
 
-  it("rings when a server answers before it may, and again after it has looked for a leader", () => {
+  it("fails if a server replies before it may serve, also after a new election", () => {
     const facts = new FakeFacts();
     const checker = new Service();
     const served = (server: number): Observation => ({ kind: "served", server, as: "member" });
@@ -35,7 +35,7 @@ describe("service", () => {
 });
 
 describe("membership", () => {
-  it("rings when a server acts on a configuration that is not decided, or on an older one", () => {
+  it("fails if a server activates an uncommitted or older configuration", () => {
     const facts = new FakeFacts();
     const checker = new Membership();
     const disk = facts.durable(1);
@@ -64,7 +64,7 @@ describe("membership", () => {
 });
 
 describe("startable", () => {
-  it("rings when a server refuses its own data, unless that had to be expected", () => {
+  it("fails if a server rejects its own data, unless that is expected", () => {
     const refused = (isExpected: boolean): Observation => ({
       kind: "refused",
       server: 2,
@@ -79,7 +79,7 @@ describe("startable", () => {
 });
 
 describe("alive", () => {
-  it("rings when a server ends by itself", () => {
+  it("fails if a server exits by itself", () => {
     const failed = (isExpected: boolean): Observation => ({
       kind: "failed",
       server: 1,

@@ -15,13 +15,13 @@ describe("newleader-ack", () => {
     fromLeader(NEWLEADER, z(2, 0), undefined, "arrived"),
   ];
 
-  it("rings when a proposal is acknowledged first", () => {
+  it("fails if a proposal is acknowledged before NEWLEADER", () => {
     const facts = new FakeFacts();
     const output = show(new NewLeaderAck(), facts, ...sync, fromLearner(ACK, z(1, 2)));
     expect(output.at(-1)).toMatch(/acknowledges 1:2 before the leadership/);
   });
 
-  it("rings when the txns are not on the disk", () => {
+  it("fails if the txns are not on disk", () => {
     const facts = new FakeFacts();
     facts.durable(1).current = 2;
     const output = show(new NewLeaderAck(), facts, ...sync, fromLearner(ACK, z(2, 0)));
@@ -30,14 +30,14 @@ describe("newleader-ack", () => {
     expect(show(new NewLeaderAck(), facts, ...sync, fromLearner(ACK, z(2, 0))).at(-1)).toBe(quiet);
   });
 
-  it("rings when the epoch is not", () => {
+  it("fails if the epoch is not on disk", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0));
     const output = show(new NewLeaderAck(), facts, ...sync, fromLearner(ACK, z(2, 0)));
     expect(output.at(-1)).toMatch(/currentEpoch on its disk is 0/);
   });
 
-  it("rings when the epoch is on the disk before the txns", () => {
+  it("fails if the epoch is on disk before the txns", () => {
     const facts = new FakeFacts();
     const checker = new NewLeaderAck();
     show(checker, facts, ...sync);
@@ -46,7 +46,7 @@ describe("newleader-ack", () => {
     expect(output.at(-1)).toMatch(/has stored currentEpoch 2 and does not have 1:1/);
   });
 
-  it("rings when a snapshot is not", () => {
+  it("fails if a snapshot is not on disk", () => {
     const facts = new FakeFacts();
     facts.durable(1).current = 2;
     const output = show(
@@ -61,7 +61,7 @@ describe("newleader-ack", () => {
 });
 
 describe("proposal-ack", () => {
-  it("rings when a proposal, or one before it, is not on the disk", () => {
+  it("fails if a proposal, or one before it, is not on disk", () => {
     const facts = new FakeFacts();
     const proposals = [1, 2, 3].map((counter) => fromLeader(PROPOSAL, z(1, counter)));
     facts.durable(1).zxids.push(z(1, 1), z(1, 3));
@@ -77,7 +77,7 @@ describe("proposal-ack", () => {
 });
 
 describe("link-order", () => {
-  it("rings on a gap in a DIFF and on a COMMIT out of turn", () => {
+  it("fails on a gap in a DIFF and on an out-of-order COMMIT", () => {
     const facts = new FakeFacts();
     const output = show(
       new LinkOrder(),
@@ -106,7 +106,7 @@ describe("link-order of a snapshot", () => {
     fromLeader(PROPOSAL, z(2, 2)),
   ];
 
-  it("rings when NEWLEADER comes in front of what the snapshot may hold parts of", () => {
+  it("fails if NEWLEADER precedes txns that the snapshot may partly contain", () => {
     const facts = new FakeFacts();
     facts.log(z(2, 1), z(0, 0));
     for (const counter of [2, 3]) facts.log(z(2, counter), z(2, counter - 1));

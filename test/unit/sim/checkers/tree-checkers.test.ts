@@ -9,7 +9,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { FakeFacts, newDatabase, OPEN, quiet, show, txn, z } from "./bad-history.ts";
 
-describe("what trees must be", () => {
+describe("the tree checkers", () => {
   const create = {
     type: OpCode.create,
     path: "/e",
@@ -19,7 +19,7 @@ describe("what trees must be", () => {
     parentCVersion: 1,
   } as const;
 
-  it("digest rings on a txn that says another one, and when a server says so", () => {
+  it("digest fails on a txn with a different digest, and if a server reports a mismatch", () => {
     const facts = new FakeFacts();
     const output: Observation = {
       kind: "said",
@@ -35,7 +35,7 @@ describe("what trees must be", () => {
     expect(show(new Digest(), facts, ...facts.committed)).toEqual([expect.stringMatching(/another digest/)]);
   });
 
-  it("sessions rings on an ephemeral without a session", () => {
+  it("sessions fails on an ephemeral without a session", () => {
     const facts = new FakeFacts();
     const committed: Observation = { kind: "committed", txns: [] };
     facts.expected.replay(txn(z(1, 1)));
@@ -46,7 +46,7 @@ describe("what trees must be", () => {
     expect(show(new Sessions(), orphaned, committed)).toEqual([expect.stringMatching(/session .* is over/)]);
   });
 
-  it("same-trees rings on a server that is behind, has more, or has something else", () => {
+  it("same-trees fails on a server that lags, has extra data, or has different data", () => {
     const facts = new FakeFacts();
     facts.log(z(1, 1), z(0, 0));
     facts.commit(z(1, 1));
@@ -65,7 +65,7 @@ describe("what trees must be", () => {
     expect(show(new SameTrees(), facts, settled(more))[0]).toMatch(/server 1: \/ is .*numChildren":2/);
   });
 
-  it("acknowledged-writes rings on a write that is lost, or is another one", () => {
+  it("acknowledged-writes fails on a write that is lost or differs from its txn", () => {
     const facts = new FakeFacts();
     const path = "/e";
     facts.history.add(z(1, 1), z(0, 0), txn(z(1, 1), { ...create, data: new TextEncoder().encode("a") }));

@@ -30,7 +30,7 @@ describe("EpochFiles", () => {
     expect([await rebooted.readAccepted(), await rebooted.readCurrent()]).toEqual([2, 2_097_151]);
   });
 
-  it("replaces the file as a whole, durably", async () => {
+  it("replaces the file atomically and durably", async () => {
     const { disk, calls } = traced((await files("1")).disk);
     await new EpochFiles(disk, DIR).writeAccepted(7);
     expect(calls).toEqual([
@@ -49,7 +49,7 @@ describe("EpochFiles", () => {
   });
 
   it.each(["", "\n", "x", "-1", "1.5", "12 3", "0x1", "99999999999", "2097152", "1\n2"])(
-    "refuses %j",
+    "rejects %j",
     async (text) => {
       const { epochs } = await files(text);
       await expect(epochs.readAccepted()).rejects.toMatchObject({
@@ -60,7 +60,7 @@ describe("EpochFiles", () => {
     },
   );
 
-  it("does not write what is no epoch", async () => {
+  it("does not write an invalid epoch", async () => {
     const { epochs } = await files();
     for (const epoch of [-1, 1.5, Number.NaN, 2_097_152])
       await expect(epochs.writeCurrent(epoch)).rejects.toThrow("is not an epoch");

@@ -6,7 +6,7 @@ import { newDisk, zx } from "../../../support/data/storage.ts";
 
 const DIR = "/data/version-2";
 
-/** What is found, and afterwards on disk: accepted, current. */
+/** The epochs that are found, and those on disk afterwards: accepted, current. */
 async function open(accepted: number | undefined, current: number | undefined, lastZxid: number) {
   const disk = newDisk();
   await disk.makeDirectory(DIR);
@@ -19,7 +19,7 @@ async function open(accepted: number | undefined, current: number | undefined, l
   return { epochs, stored: [await files.readAccepted(), await files.readCurrent()] };
 }
 
-describe("epochs at the start", () => {
+describe("epochs at startup", () => {
   it.each([
     ["both there", 5, 4, makeZxid(4, 9), 5, 4],
     ["data of an earlier epoch", 5, 4, makeZxid(1, 9), 5, 4],
@@ -40,7 +40,7 @@ describe("epochs at the start", () => {
     ["accepted below current", 3, 4, makeZxid(2, 1), "currentEpoch is 4, but acceptedEpoch is 3"],
     ["data beyond what was accepted", 5, 5, makeZxid(6, 1), "is of epoch 6, but acceptedEpoch is 5"],
     ["acceptedEpoch lost", undefined, 4, makeZxid(2, 1), "acceptedEpoch is missing"],
-  ])("refuses %s, and changes nothing", async (_, accepted, current, lastZxid, message) => {
+  ])("rejects %s, and changes nothing", async (_, accepted, current, lastZxid, message) => {
     const { epochs, stored } = await open(accepted, current, lastZxid);
     expect(epochs).toMatchObject({ name: "StartRejectedError", reason: "epoch-order" });
     expect((epochs as unknown as Error).message).toContain(message);

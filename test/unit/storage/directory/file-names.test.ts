@@ -9,8 +9,8 @@ import {
 } from "../../../../src/storage/directory/file-names.ts";
 import { zx } from "../../../support/data/storage.ts";
 
-describe("names of files", () => {
-  it("are the zxid in hex without padding, with the compression behind", () => {
+describe("file names", () => {
+  it("have the zxid in hex without padding, followed by the compression suffix", () => {
     expect(logName(zx(0x1_0000_0021))).toBe("log.100000021");
     expect(snapshotName(zx(0), "")).toBe("snapshot.0");
     expect(snapshotName(zx(0x2b), "gz")).toBe("snapshot.2b.gz");
@@ -19,7 +19,7 @@ describe("names of files", () => {
     expect(pathIn("/", "log.1")).toBe("/log.1");
   });
 
-  it("are put in the order of numbers, not of text", () => {
+  it("are sorted numerically, not as text", () => {
     expect(logNames(["log.10", "log.9", "log.1ff", "log.20"]).map(({ name }) => name)).toEqual([
       "log.9",
       "log.10",
@@ -32,7 +32,7 @@ describe("names of files", () => {
     ]);
   });
 
-  it("of anything else are not taken for logs or snapshots", () => {
+  it("of other files are not mistaken for logs or snapshots", () => {
     expect(logNames(["log.", "log.xyz", "log.1.bak", "log.1.tmp", "xlog.1", "LOG.1x", "snapshot.1"])).toEqual(
       [],
     );
@@ -48,14 +48,14 @@ describe("names of files", () => {
     ).toEqual([]);
   });
 
-  it("of unfinished snapshots are known as such", () => {
+  it("of unfinished snapshots are recognised", () => {
     expect(isSnapshotLeftover("snapshot.5.tmp")).toBe(true);
     expect(isSnapshotLeftover("snapshot.5.gz.tmp")).toBe(true);
     expect(isSnapshotLeftover("currentEpoch.tmp")).toBe(false);
     expect(isSnapshotLeftover("snapshot.5")).toBe(false);
   });
 
-  it("tell the compression, and -1 for a snapshot without zxid", () => {
+  it("give the compression, and -1 for a snapshot without a zxid", () => {
     expect(snapshotNames(["snapshot.2b.gz", "snapshot.ffffffffffffffff", "snapshot.2c"])).toEqual([
       { name: "snapshot.2c", zxid: 0x2c, compression: "" },
       { name: "snapshot.2b.gz", zxid: 0x2b, compression: "gz" },
@@ -64,7 +64,7 @@ describe("names of files", () => {
   });
 });
 
-it("of snapshots with one zxid, the uncompressed one comes first", () => {
+it("of snapshots with the same zxid sort the uncompressed one first", () => {
   const names = ["snapshot.5", "snapshot.5.gz"];
   for (const listed of [names, names.toReversed()])
     expect(snapshotNames(listed).map(({ name }) => name)).toEqual(names);

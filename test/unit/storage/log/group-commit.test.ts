@@ -41,7 +41,7 @@ async function meanLatency(diskMs: number, load: Load, isAdaptive: boolean): Pro
   return latencies.reduce((sum, ms) => sum + ms) / latencies.length;
 }
 
-/** Each client writes again a millisecond after its answer. */
+/** Each client writes again one millisecond after its reply. */
 function clients(count: number): Load {
   return (write, pause) => {
     const run = (): Promise<void> =>
@@ -59,7 +59,7 @@ const steadyStream: Load = async (write, pause) => {
   }
 };
 
-it("lets clients that come back share one round of a slow disk", async () => {
+it("lets returning clients share one flush of a slow disk", async () => {
   expect(await meanLatency(10, clients(8), false)).toBeGreaterThan(18);
   expect(await meanLatency(10, clients(8), true)).toBeLessThan(10.5);
 });
@@ -72,7 +72,7 @@ it("never waits on a fast disk", async () => {
   expect(await meanLatency(1, clients(2), true)).toBe(await meanLatency(1, clients(2), false));
 });
 
-it("gives up waiting if writes do not depend on answers", async () => {
+it("stops waiting if writes do not depend on replies", async () => {
   const without = await meanLatency(10, steadyStream, false);
   expect(await meanLatency(10, steadyStream, true)).toBeLessThan(without * 1.02);
 });

@@ -19,7 +19,7 @@ beforeEach(async () => {
   disk.put("/data/version-2/snapshot.13", Buffer.alloc(123));
 });
 
-/** The server has begun with snapshot.13. */
+/** The server started from snapshot.13. */
 const KNOWN = { wholeFrom: zx(0x13), snapshotSizeFactor: 0 };
 
 function inspection(zxid: number, through = 0x1_0000_0004, known = KNOWN) {
@@ -38,18 +38,18 @@ describe("surveyLog", () => {
     ["in a gap", 0x50, 19, 0x1_0000_0001],
     ["at the end", 0x1_0000_0004, 0x1_0000_0004, undefined],
     ["behind the end", 0x2_0000_0000, 0x1_0000_0004, undefined],
-  ])("finds what is around a zxid: %s", async (_, zxid, atOrBelow, above) => {
+  ])("finds the records around a zxid: %s", async (_, zxid, atOrBelow, above) => {
     expect(await inspection(zxid)).toMatchObject({ atOrBelow, above, snapshotBytes: 123 });
   });
 
-  it("tells the size of what would have to be read", async () => {
+  it("reports the number of bytes that would have to be read", async () => {
     expect((await inspection(7)).bytes).toBe(sizes("log.5", "log.a", "log.100000001"));
     expect((await inspection(9)).bytes).toBe(sizes("log.a", "log.100000001"));
     expect((await inspection(19)).bytes).toBe(sizes("log.100000001"));
     expect((await inspection(0x2_0000_0000)).bytes).toBe(0);
   });
 
-  it("sees nothing beyond the last durable record, where the file is being written", async () => {
+  it("ignores everything after the last durable record of a file that is being written", async () => {
     const begun = { ...KNOWN, wholeFrom: zx(4) };
     const whole = logBytes(range(10, 19));
     disk.put("/data/version-2/log.a", whole.subarray(0, whole.length - 7));
@@ -74,7 +74,7 @@ describe("surveyLog", () => {
     expect(new Set(opened)).toEqual(new Set(["/data/version-2/log.a"]));
   });
 
-  it("nothing there is nothing found", async () => {
+  it("finds nothing if there is no log", async () => {
     const empty = newDisk();
     const nowhere = await openDirectory(empty);
     expect(
@@ -87,16 +87,16 @@ describe("surveyLog", () => {
     });
   });
 
-  it("offers nothing in front of the log", async () => {
+  it("offers nothing before the start of the log", async () => {
     expect(await inspection(3)).toMatchObject(NOTHING);
   });
 
-  describe("for a learner that is older than the snapshot with which the server has begun", () => {
+  describe("for a learner that is older than the snapshot from which the server started", () => {
     const E1 = 0x1_0000_0000;
     const begunAt = (zxid: number) => ({ ...KNOWN, wholeFrom: zx(zxid) });
     const end = E1 + 4;
 
-    it("offers the log over the beginning of an epoch if no snapshot stands there", async () => {
+    it("offers the log across the start of an epoch if there is no snapshot at that point", async () => {
       expect(await inspection(12, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 12, above: 13 });
       expect(await inspection(19, end, begunAt(E1 + 2))).toMatchObject({ atOrBelow: 19, above: E1 + 1 });
     });
@@ -104,7 +104,7 @@ describe("surveyLog", () => {
     it.each([
       ["of a txn that the log does not have", 0x20],
       ["of the zxid at which the epoch begins", E1],
-    ])("but not if one does: %s", async (_, bridge) => {
+    ])("offers nothing if there is such a snapshot: %s", async (_, bridge) => {
       disk.put(`/data/version-2/snapshot.${bridge.toString(16)}`, Buffer.alloc(1));
       for (const begun of [bridge, E1 + 2]) {
         expect(await inspection(12, end, begunAt(begun))).toMatchObject(NOTHING);
@@ -116,20 +116,20 @@ describe("surveyLog", () => {
       });
     });
 
-    it("nor if one may have been purged", async () => {
+    it("offers nothing if such a snapshot may have been purged", async () => {
       await disk.remove("/data/version-2/snapshot.4");
       await disk.remove("/data/version-2/snapshot.13");
       disk.put(`/data/version-2/snapshot.${(E1 + 1).toString(16)}`, Buffer.alloc(1));
       expect(await inspection(12, end, begunAt(E1 + 2))).toMatchObject(NOTHING);
     });
 
-    it("nor with a hole inside an epoch, in the same file", async () => {
+    it("offers nothing across a gap inside an epoch, in the same file", async () => {
       disk.put("/data/version-2/log.a", logBytes([...range(10, 14), ...range(17, 19)]));
       expect(await inspection(12)).toMatchObject(NOTHING);
       expect(await inspection(17)).toMatchObject({ atOrBelow: 17, above: 18 });
     });
 
-    it("and looks through no more than would be sent", async () => {
+    it("scans no more than would be sent", async () => {
       const { disk: watched } = traced(disk);
       let opened = 0;
       const counting = {

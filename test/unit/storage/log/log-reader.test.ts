@@ -41,11 +41,11 @@ describe("readLog", () => {
     [12, 30],
     [40, 40],
     [0, 3],
-  ])("gives the records %d to %d", async (from, through) => {
+  ])("returns the records %d to %d", async (from, through) => {
     expect(await read(diskWith(logs), from, through)).toEqual(range(Math.max(1, from), through));
   });
 
-  it("gives what there is when the log is shorter, and nothing for an empty range", async () => {
+  it("returns the available records of a shorter log, and nothing for an empty range", async () => {
     expect(await read(diskWith(logs), 38, 90)).toEqual([38, 39, 40]);
     expect(await read(diskWith(logs), 50, 90)).toEqual([]);
     expect(await read(diskWith(logs), 9, 8)).toEqual([]);
@@ -58,14 +58,14 @@ describe("readLog", () => {
     expect(await read(disk, 11, 20)).toEqual(range(11, 20));
   });
 
-  it("gives the records of a small file in one portion", async () => {
+  it("returns the records of a small file in one chunk", async () => {
     const options = { disk: diskWith(logs), directory: DIR, from: zx(1), through: zx(30) };
     const counts: number[] = [];
     for await (const records of readLog(options)) counts.push(records.length);
     expect(counts).toEqual([9, 16, 5]);
   });
 
-  it("reads large files in portions", async () => {
+  it("reads large files in chunks", async () => {
     const disk = diskWith({
       "log.1": logBytes(range(1, 30), (zxid) => payloadOf(zxid, new Uint8Array(200_000))),
     });
@@ -79,7 +79,7 @@ describe("readLog", () => {
     expect(chunks).toBeGreaterThan(4);
   });
 
-  it("reads what is durable while the log is being written", async () => {
+  it("reads the durable records while the log is being written", async () => {
     const disk = newDisk();
     await disk.makeDirectory(DIR);
     const log = new TxnLog({
@@ -98,7 +98,7 @@ describe("readLog", () => {
     }
   });
 
-  it("stops at damage, and says where", async () => {
+  it("stops at damage, and reports its position", async () => {
     const bytes = logBytes(range(1, 9));
     bytes[200]! ^= 1;
     await expect(read(diskWith({ "log.1": bytes }), 1, 9)).rejects.toThrow(
@@ -106,7 +106,7 @@ describe("readLog", () => {
     );
   });
 
-  it("closes the file when the reader leaves half-way", async () => {
+  it("closes the file when the reader stops early", async () => {
     const disk = diskWith(logs);
     for await (const records of readLog({ disk, directory: DIR, from: zx(1), through: zx(40) })) {
       expect(records[0]!.zxid).toBe(1);
