@@ -7,6 +7,7 @@ import {
   type Schema,
   string,
 } from "../base/arguments/index.ts";
+import { aclEntryParts } from "../protocol/acl-text.ts";
 import { aclEntries } from "../protocol/argument-schemas.ts";
 import type { ACL } from "../protocol/records/data.ts";
 import { MisuseError } from "./errors.ts";
@@ -68,12 +69,9 @@ export function parsePerms(text: string): number {
 export function parseAcl(text: string): ACL[] {
   string.check(text, "parseAcl", "text");
   return text.split(",").map((entry) => {
-    const first = entry.indexOf(":");
-    const last = entry.lastIndexOf(":");
-    if (first < 0 || first === last)
-      throw new MisuseError(`"${entry}" is not an ACL entry: write scheme:id:perms`);
-    const id = { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) };
-    return { perms: parsePerms(entry.slice(last + 1)), id };
+    const parts = aclEntryParts(entry);
+    if (parts === undefined) throw new MisuseError(`"${entry}" is not an ACL entry: write scheme:id:perms`);
+    return { perms: parsePerms(parts.perms), id: { scheme: parts.scheme, id: parts.id } };
   });
 }
 

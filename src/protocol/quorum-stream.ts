@@ -86,7 +86,7 @@ export class QuorumStream {
 
   /** Adds the next chunk. The previous chunk must have been fully consumed. */
   push(chunk: Uint8Array): void {
-    if (this.#at !== this.#chunk.length) throw new Error("the portion before was not read to its end");
+    if (this.#at !== this.#chunk.length) throw new Error("the previous chunk was not read completely");
     this.#chunk = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
     this.#at = 0;
   }

@@ -1,17 +1,11 @@
-/** The parts of an ACL entry in the form `scheme:id:perms`. */
-export interface AclEntry {
-  readonly scheme: string;
-  readonly id: string;
-  /** Letters of `cdrwa`. */
-  readonly perms: string;
-}
+import { type AclEntry, aclEntryParts } from "../protocol/acl-text.ts";
+
+export type { AclEntry };
 
 /** Splits one entry, or returns undefined if it is malformed. The id may contain colons and commas. */
 export function splitAclEntry(entry: string): AclEntry | undefined {
-  const [first, last] = [entry.indexOf(":"), entry.lastIndexOf(":")];
-  const perms = entry.slice(last + 1);
-  if (first < 1 || first === last || !/^[cdrwa]*$/.test(perms)) return undefined;
-  return { scheme: entry.slice(0, first), id: entry.slice(first + 1, last), perms };
+  const parts = aclEntryParts(entry);
+  return parts !== undefined && parts.scheme !== "" && /^[cdrwa]*$/.test(parts.perms) ? parts : undefined;
 }
 
 /**
