@@ -1,7 +1,7 @@
 @echo off
 rem The shell:
 rem
-rem   zkCli.cmd [-server host:port[,...][/chroot]] [-timeout ms] [-r] [command [words...]]
+rem   zkCli.cmd [-server host:port[,...][/chroot]] [-timeout ms] [-r] [command [args...]]
 
 setlocal
 call "%~dp0zkEnv.cmd"

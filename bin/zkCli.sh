@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The shell:
 #
-#   zkCli.sh [--config <conf-dir>] [-server host:port[,...][/chroot]] [-timeout ms] [-r] [command [words...]]
+#   zkCli.sh [--config <conf-dir>] [-server host:port[,...][/chroot]] [-timeout ms] [-r] [command [args...]]
 
 ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
 . "$ZOOBINDIR/zkEnv.sh"

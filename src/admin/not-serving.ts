@@ -3,4 +3,4 @@ export const NOT_SERVING = "This ZooKeeper instance is not currently serving req
 
 /** Why a read-only server gives no snapshot and no backup. */
 export const NO_QUORUM =
-  "This server has no quorum, so it cannot tell which txns are committed: try again later";
+  "This server has no quorum, so it cannot determine which txns are committed: try again later";

@@ -124,6 +124,9 @@ export class BackupArchive {
     const start = this.store.read(name, Math.min(bytes, HEADER_BYTES_MAX));
     const header = await decodeHeader(start, where, this.#password);
     if (header.name === name) return header;
-    throw new BackupRejectedError("foreign", `${where} is foreign: it was written as ${header.name}`);
+    throw new BackupRejectedError(
+      "foreign",
+      `${where} does not belong here: it was written as ${header.name}`,
+    );
   }
 }

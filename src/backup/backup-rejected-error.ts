@@ -54,5 +54,8 @@ export function damagedSource(name: string, finding: string): BackupRejectedErro
 
 /** The refusal of a file that some other program wrote. */
 export function notABackup(where: string): BackupRejectedError {
-  return new BackupRejectedError("foreign", `${where} is foreign: it was not written by "menagerie backup"`);
+  return new BackupRejectedError(
+    "foreign",
+    `${where} does not belong here: it was not written by "menagerie backup"`,
+  );
 }

@@ -170,7 +170,7 @@ function missingCommits(
   committed: Zxid | undefined,
 ): string | undefined {
   if (committed === undefined || committed <= last) return undefined;
-  return `the log in ${logDir} ends at ${zxidText(last)}, but ${COMMITTED} says that ${zxidText(committed)} was committed.`;
+  return `the log in ${logDir} ends at ${zxidText(last)}, but ${COMMITTED} records that ${zxidText(committed)} was committed.`;
 }
 
 function digestDamage(database: CheckedDatabase, logDir: string): string | undefined {
@@ -182,5 +182,5 @@ function digestDamage(database: CheckedDatabase, logDir: string): string | undef
 /** Describes the mark that a server leaves while it has not repaired its data, if there is one. */
 export async function markedDamage(disk: Disk, snapDir: string): Promise<string | undefined> {
   if (!(await new EpochFiles(disk, snapDir).isFenced())) return undefined;
-  return `${pathIn(snapDir, "currentEpoch")} says that its server has found damage and not repaired it yet.`;
+  return `${pathIn(snapDir, "currentEpoch")} records that its server has found damage and not repaired it yet.`;
 }

@@ -171,7 +171,7 @@ function partAt(at: PointInTime, catalog: Catalog, location: string): Part {
   const unreadable = catalog.slice(before + 1).find((entry): entry is DamagedPart => !isReadable(entry));
   if (unreadable !== undefined) throw unreadable.problem;
   const wanted = "zxid" in at ? zxidText(at.zxid) : new Date(at.timeMs).toISOString();
-  const problem = `No backup in ${location} holds ${wanted}. These moments can be restored:`;
+  const problem = `No backup in ${location} holds ${wanted}. These points in time can be restored:`;
   const advice = parts.every(({ to }) => compare(to, at) < 0)
     ? '\nIf the data has changed since the last backup, run "menagerie backup" first. Otherwise leave out --at.'
     : "";

@@ -72,7 +72,7 @@ async function removeSeries(
   if (denial === undefined) return ordered;
   const stored = new Set((await store.list()).map(({ name }) => name));
   const removed = ordered.filter((name) => !stored.has(name));
-  warn(`Old backups that stay for now: ${ordered.length - removed.length}. ${denial.message}`);
+  warn(`Old backups that could not be removed yet: ${ordered.length - removed.length}. ${denial.message}`);
   return removed;
 }
 

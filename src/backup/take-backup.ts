@@ -108,7 +108,7 @@ class BackupRun {
       if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
       this.#hasDiverged = error.kind !== "log-gone";
       this.warnings.push(
-        `This backup does not continue the one before it (${error.kind}): no moment in between can be restored`,
+        `This backup does not continue the one before it (${error.kind}): no point in between can be restored`,
       );
     });
     return full;

@@ -45,7 +45,7 @@ export class LogOutput {
     const bytes = Buffer.from(line);
     if (this.#waitingBytes > 0) this.#send();
     if (this.#waitingBytes + bytes.length > WAITING_BYTES_MAX) this.#isFull = true;
-    if (this.#isFull) throw new Error("nobody reads the log");
+    if (this.#isFull) throw new Error("the reader of the log has closed it");
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
     this.#send();

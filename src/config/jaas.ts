@@ -45,7 +45,7 @@ function readSections(reader: TokenReader, properties: Properties): Map<string, 
   while (reader.peek() !== undefined) {
     const name = reader.word("the name of a section");
     if (sections.has(name)) throw reader.problem(`there are two sections ${name}`);
-    reader.symbol("{", `behind ${name}`);
+    reader.symbol("{", `after ${name}`);
     const modules: JaasModule[] = [];
     while (reader.peek() !== "}") {
       // The word after a misplaced ";" may be part of a password, so the message does not quote it.
@@ -55,8 +55,8 @@ function readSections(reader: TokenReader, properties: Properties): Map<string, 
         );
       modules.push(readModule(reader, name, properties));
     }
-    reader.symbol("}", `behind ${name}`);
-    reader.symbol(";", `behind the "}" of ${name}`);
+    reader.symbol("}", `after ${name}`);
+    reader.symbol(";", `after the "}" of ${name}`);
     sections.set(name, modules);
   }
   return sections;
@@ -68,7 +68,7 @@ const isFlag = (word: string): boolean => FLAGS.includes(word.toLowerCase());
 
 function readModule(reader: TokenReader, section: string, properties: Properties): JaasModule {
   const module = reader.word(`a login module in ${section}`);
-  const wanted = `required, requisite, sufficient or optional behind ${module}`;
+  const wanted = `required, requisite, sufficient or optional after ${module}`;
   const flag = reader.word(wanted, isFlag).toLowerCase();
   const options = new Map<string, string>();
   while (reader.peek() !== ";" && reader.peek() !== "}" && reader.peek() !== undefined) {
@@ -76,10 +76,10 @@ function readModule(reader: TokenReader, section: string, properties: Properties
     // Neither word is quoted in the message, because either may be part of a password.
     if (reader.peek() !== "=")
       throw reader.problem(`an option of ${module} has no "=". Write each option as name="value"`);
-    reader.symbol("=", `behind ${key}`);
+    reader.symbol("=", `after ${key}`);
     options.set(key, expandProperties(reader.word('a value after "="'), properties));
   }
-  reader.symbol(";", `behind the options of ${module}`);
+  reader.symbol(";", `after the options of ${module}`);
   return { module, flag, options };
 }
 

@@ -34,7 +34,7 @@ export class OptionReader {
     this.#warnOfMissingFeature(option, setting);
     const isFromFile = setting.origin.kind !== "flag";
     if (setting.value === "" && takesDefaultIfEmpty(option)) {
-      this.warn(setting.key, `${setting.key} is empty: the default ${defaultOf(option)} is taken`);
+      this.warn(setting.key, `${setting.key} is empty: the default ${defaultOf(option)} is used`);
       return option.default;
     }
     // Apache's metrics provider reads its own switches, and takes any text but "true" for false.
@@ -96,7 +96,7 @@ export class OptionReader {
   missing(key: string, problem: ConfigProblem): void {
     if (this.hasRejected(key)) return;
     const near = [...this.#file.values()].find((other) => other.key !== key && nearestKey(other.key) === key);
-    const advice = `This line says ${near?.key}: write ${key}`;
+    const advice = `This line has ${near?.key}: write ${key}`;
     this.problems.push(near === undefined ? problem : { ...problem, origin: near.origin, advice });
   }
 

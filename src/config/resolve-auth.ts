@@ -73,7 +73,7 @@ function loginOf(
     const { jaasFile, saslServerSection } = options;
     const why =
       jaasFile === null ? "there is no JAAS file" : `${jaasFile} has no section ${saslServerSection}`;
-    reader.warn("authProvider", `nobody can log in by SASL: ${why}, and sasl.passwordFile is not set`);
+    reader.warn("authProvider", `no user can log in by SASL: ${why}, and sasl.passwordFile is not set`);
   }
   return login;
 }

@@ -214,7 +214,7 @@ function noticesAboutFlags(flags: JvmFlags): ConfigNotice[] {
   const foreign = [...flags.properties.keys()].filter((name) => !isOurs(name)).map((name) => `-D${name}`);
   const ignored = [...flags.ignored, ...foreign];
   if (ignored.length === 0) return [];
-  const message = `these JVM flags mean nothing to this server and are ignored: ${ignored.join(" ")}`;
+  const message = `these JVM flags do not apply to this server and are ignored: ${ignored.join(" ")}`;
   return [{ level: "info", key: undefined, message }];
 }
 

@@ -92,7 +92,7 @@ function ownId(text: string | null, host: string, myid: ServerId, reader: Option
   const id = Number(digits) + Number(form[2] ?? 0);
   if (typeof myid !== "number" || myid === id) return id;
   return reject(
-    `this is server ${id}, but myid in dataDir says ${myid}`,
+    `this is server ${id}, but myid in dataDir contains ${myid}`,
     "Check that this is the right disk",
   );
 }

@@ -41,7 +41,7 @@ export function resolveLogin(
   if (section !== undefined && section.foreignModules.length > 0) {
     const place = `${jaasFile}, section ${saslServerSection}`;
     warn(
-      `${place}: nobody can log in by ${section.foreignModules.join(" or ")}: this server knows DIGEST-MD5 and Kerberos only`,
+      `${place}: no user can log in by ${section.foreignModules.join(" or ")}: this server knows DIGEST-MD5 and Kerberos only`,
     );
   }
   const digestUsers = digestUsersOf(section, options, readFile);

@@ -118,7 +118,7 @@ export function ratio(min: number, max: number, corrected?: RatioCorrection): Va
       if (parsed >= min && parsed <= max) return accept(parsed);
       if (corrected === undefined) return { ok: false, reason: "is out of range" };
       const taken = parsed < min ? corrected.below : corrected.above;
-      return { ok: true, value: taken, correction: `is outside ${min}..${max}, ${taken} is taken` };
+      return { ok: true, value: taken, correction: `is outside ${min}..${max}, ${taken} is used` };
     },
   };
 }
@@ -201,7 +201,7 @@ export function hoursOrInterval(maxMs = INTERVAL_MAX_MS): ValueType<number> {
       }
       const intervalMs = Number(match[1]) * unit;
       if (intervalMs > maxMs) {
-        const correction = `is too long, ${Math.floor(maxDays * 10) / 10} days are taken`;
+        const correction = `is too long, ${Math.floor(maxDays * 10) / 10} days are used`;
         return { ok: true, value: maxMs, correction };
       }
       return accept(Math.max(0, intervalMs) + 0);

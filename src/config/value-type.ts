@@ -63,7 +63,7 @@ export function integer(unit: string, limits: IntegerLimits = {}): ValueType<num
         return { ok: false, reason: `For input string: "${text}"`, advice: "Write digits only" };
       if (parsed < min || parsed > max) return { ok: false, reason: "is out of range" };
       if (raiseTo !== undefined && parsed < raiseTo) {
-        return { ok: true, value: raiseTo * scale, correction: `is too small, ${raiseTo} is taken` };
+        return { ok: true, value: raiseTo * scale, correction: `is too small, ${raiseTo} is used` };
       }
       return { ok: true, value: Math.max(parsed, floor ?? parsed) * scale };
     },

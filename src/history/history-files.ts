@@ -36,6 +36,6 @@ export function listIfThere(disk: Disk, directory: string): Promise<string[]> {
 export function openLog(disk: Disk, path: string): Promise<DiskReader> {
   return disk.openRead(path).catch((error) => {
     if (!(error instanceof DiskError) || error.code !== "ENOENT") throw error;
-    throw new HistoryUnavailableError(`${path} was removed while it was being read. Ask again`);
+    throw new HistoryUnavailableError(`${path} was removed while it was being read. Retry the query`);
   });
 }

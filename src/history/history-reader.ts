@@ -47,7 +47,7 @@ export class HistoryReader {
       await new Promise<void>((resolve) => server.timer.after(waitMs, resolve));
     }
     throw new HistoryUnavailableError(
-      "This server has not logged the latest txns. Ask again, or ask another server",
+      "This server has not logged the latest txns. Retry, or use another server",
     );
   }
 

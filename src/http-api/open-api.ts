@@ -165,7 +165,7 @@ export const OPEN_API = {
       ],
       get: {
         operationId: "history",
-        summary: "Ask about the past",
+        summary: "Query the history",
         parameters: [
           parameter("query", "path", "string", "The znode. The default is the root."),
           parameter("query", "depth", "integer", "How many levels below it are included; -1 for all."),
@@ -182,7 +182,7 @@ export const OPEN_API = {
             description: "One JSON object a line. The last one has the type `end` or `error`.",
             content: { "application/x-ndjson": { schema: { type: "object" } } },
           },
-          410: failure("History does not reach that moment."),
+          410: failure("History does not reach that point in time."),
           ...ERRORS,
         },
       },

@@ -48,7 +48,7 @@ export const OMITTED_METRICS = {
     "a request is forwarded to the leader in the step in which its turn comes",
   skip_learner_request_to_next_processor_count: LEARNERS,
   requests_not_forwarded_to_commit_processor: LEARNERS,
-  socket_closing_time: "closing a link to a learner makes nobody wait",
+  socket_closing_time: "closing a link to a learner does not block",
   om_proposal_process_time_ms: MASTERS,
   om_commit_process_time_ms: MASTERS,
   learner_handler_qp_size: PACKETS,

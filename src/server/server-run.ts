@@ -329,7 +329,7 @@ function rejectUnconfirmedEmpty({ recovered, directory }: OpenStorage): void {
   if (recovered.origin !== "untrusted-empty") return;
   throw new ServerFailure(
     ExitCode.dataDirInaccessible,
-    `${directory.snapDir} holds no data, and db.autocreate=false forbids to begin with an empty database: ` +
+    `${directory.snapDir} holds no data, and db.autocreate=false forbids starting with an empty database: ` +
       `restore the data, or create the empty file ${directory.dataLogDir}/initialize to confirm that there is none`,
   );
 }

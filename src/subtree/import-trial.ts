@@ -91,8 +91,8 @@ function rejected({ write, shown: path }: Tried, code: string): ImportError {
     NONODE: `${path} needs ${parent}, which is neither in the file nor on the server`,
     NOCHILDRENFOREPHEMERALS: `${path} cannot be created, because ${parent} is ephemeral`,
     QUOTAEXCEEDED: `${path} would exceed a hard quota`,
-    NODEEXISTS: `somebody has just created ${path}. Import again`,
-    BADVERSION: `somebody has just changed ${path}. Import again`,
+    NODEEXISTS: `another client has just created ${path}. Import again`,
+    BADVERSION: `another client has just changed ${path}. Import again`,
   };
   return new ImportError(reasons[code] ?? `the server rejects ${path} with ${code}`, code);
 }

@@ -35,7 +35,7 @@ export interface ClientOutcome {
   readonly refused: (reason: string, isRoutine: boolean) => void;
 }
 
-const NOT_SERVING: Rejection = { code: "NOT_SERVING", reason: "the server is not serving at the moment" };
+const NOT_SERVING: Rejection = { code: "NOT_SERVING", reason: "the server is not currently serving" };
 const TOO_MANY = "TOO_MANY";
 
 /** Does the handshake of one client within the port's limits, and counts it. */

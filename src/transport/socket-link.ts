@@ -105,7 +105,7 @@ const KINDS: Readonly<Record<string, readonly [LinkFailureKind, string]>> = {
   EAI_AGAIN: ["unresolved", "cannot be resolved for now: the name service does not answer"],
   EHOSTUNREACH: ["unreachable", "is unreachable: check address, routes and firewall"],
   ENETUNREACH: ["unreachable", "is unreachable: check address, routes and firewall"],
-  EADDRNOTAVAIL: ["unreachable", "is not an address one can connect to"],
+  EADDRNOTAVAIL: ["unreachable", "is not a valid address to connect to"],
   ETIMEDOUT: ["timeout", "did not accept the connection in time"],
 };
 

@@ -56,7 +56,7 @@ test("a server that was ended at once starts again without a wait, and keeps oth
   const logs = join(checkout.root, "logs");
   const texts = readdirSync(logs).map((name) => readFileSync(join(logs, name), "utf8"));
   expect(texts.join()).toContain("serving clients");
-  expect([second.text, ...texts].join()).not.toContain("was claimed by");
+  expect([second.text, ...texts].join()).not.toContain("was locked by");
   expect(zkServer("stop")).toContain("STOPPED\n");
 });
 

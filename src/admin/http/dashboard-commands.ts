@@ -37,7 +37,7 @@ export async function dashboardCommand(
   const { tls } = options;
   if (target.protocol === "https:" && tls === undefined)
     throw new Error(
-      `${target.origin} cannot be asked: set admin.portUnification or admin.forceHttps here too`,
+      `${target.origin} cannot be queried: set admin.portUnification or admin.forceHttps here too`,
     );
   return (await fetchCommand(target, { timeoutMs: MEMBER_TIMEOUT_MS, tls, requiresOk: true })).text;
 }

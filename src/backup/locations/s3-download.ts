@@ -58,7 +58,7 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
     if (position >= end) return;
     fruitless = position > before ? 0 : fruitless + 1;
     if (fruitless < FRUITLESS_ATTEMPTS_MAX && !signal.aborted) continue;
-    const failure = `${where}: the download broke off at byte ${position} (${problem})`;
+    const failure = `${where}: the download was interrupted at byte ${position} (${problem})`;
     throw new BackupRejectedError("unreachable", `${failure}. Check the network, and try again`);
   }
 }
@@ -83,7 +83,7 @@ function requireContinuation(first: Extent, next: Extent, position: number, wher
   if (differs("etag") || differs("objectBytes")) throw objectReplaced(where);
   if (next.start <= position) return;
   const problem = `${where}: the store did not send the range from byte ${position}`;
-  throw new BackupRejectedError("unreachable", `${problem}. Check the endpoint and any proxy before it`);
+  throw new BackupRejectedError("unreachable", `${problem}. Check the endpoint and any proxy in front of it`);
 }
 
 /** The client's own timeout ends with the headers, and a download that hangs would stop a schedule for good. */

@@ -122,7 +122,7 @@ export class RemoteServer implements Source {
       yield* answer;
     } catch (error) {
       throw this.#rejected(
-        `broke off its answer (${(error as Error).message}): check its log, and try again`,
+        `ended its response early (${(error as Error).message}): check its log, and try again`,
       );
     }
   }

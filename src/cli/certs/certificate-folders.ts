@@ -104,7 +104,7 @@ export class CertificateFolders {
    */
   revoke(names: readonly string[]): string {
     if (names.includes(CA_FOLDER))
-      throw new CertsError("the authority cannot revoke itself: make a new one in another --dir");
+      throw new CertsError("the CA cannot revoke itself: make a new one in another --dir");
     const issuer = this.find(CA_FOLDER);
     const replaced = (this.#readIfThere(REPLACED_FILE) ?? "").split(/\r?\n/).map((line) => line.split(" "));
     const serialNumbers = new Set([
@@ -141,7 +141,7 @@ export class CertificateFolders {
     if (!existsSync(join(this.directory, name, certificateFile))) {
       throw new CertsError(
         isCa
-          ? `there is no authority in ${this.directory}: make one with \`menagerie certs init\`, or name its directory with --dir`
+          ? `there is no CA in ${this.directory}: make one with \`menagerie certs init\`, or name its directory with --dir`
           : `there is no certificate for ${name} in ${this.directory}: \`menagerie certs list\` lists the names`,
       );
     }

@@ -69,7 +69,7 @@ function init({ folders, options: { name = "ZooKeeper authority", days }, print 
   if (name === "" || name.length > NAME_CHARACTERS_MAX)
     throw new CertsError(`--name must have 1 to ${NAME_CHARACTERS_MAX} characters`);
   const ca = folders.makeCa(name, daysIn(days) ?? 3650);
-  print(`${folders.directory}/${CA_FOLDER}: an authority, valid until ${endOf(ca)}.`);
+  print(`${folders.directory}/${CA_FOLDER}: a CA, valid until ${endOf(ca)}.`);
   print("Anyone with its key.pem can make certificates that your servers trust. Keep it off the servers.");
 }
 

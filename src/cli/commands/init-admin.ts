@@ -54,7 +54,7 @@ export async function initAdmin(
     if (isCode(error, "NOAUTH")) throw new CliError(HAS_ADMINISTRATOR, 1, "NOAUTH");
     if (!isCode(error, "BADVERSION")) throw error;
     throw new CliError(
-      "Somebody else changed the ACL of / meanwhile. Run the command again.",
+      "Another client changed the ACL of / concurrently. Run the command again.",
       1,
       "BADVERSION",
     );

@@ -56,7 +56,7 @@ async function explain(
 ): Promise<string> {
   if (answer?.startsWith(NOT_SERVING)) {
     const quorum = "more than half of the servers that may vote";
-    return `It is running, but does not serve: it waits for a quorum. Start more of the other servers; ${quorum} must reach each other, and their logs say what keeps them from it.`;
+    return `It is running, but does not serve: it waits for a quorum. Start more of the other servers; ${quorum} must reach each other, and their logs show why they cannot.`;
   }
   if (answer !== undefined && answer !== "")
     return `${host}:${port} is in use, but not by a ZooKeeper server: stop it, or choose another clientPort.`;

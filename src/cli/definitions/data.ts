@@ -10,7 +10,10 @@ const ROOT: ArgumentDefinition = {
   description: "the znode (default: /)",
   complete: "znode",
 };
-const AT_FLAG: FlagDefinition = { syntax: "--at <time>", description: `read the past, at ${POINT_IN_TIME}` };
+const AT_FLAG: FlagDefinition = {
+  syntax: "--at <time>",
+  description: `read the historical state at ${POINT_IN_TIME}`,
+};
 const STAT_FLAG: FlagDefinition = { syntax: "-s, --stat", description: "also print the Stat" };
 const LINEARIZABLE_FLAG: FlagDefinition = {
   syntax: "--linearizable",

@@ -122,7 +122,7 @@ function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): G
     ({ path, after }) => parents.has(path) && !counters.has(path) && after!.mode !== "container",
   );
   if (unknown !== undefined)
-    yield `The server is too old to tell the sequence counter of ${unknown.path}, so new sequential children may collide with restored ones. Add --data-dir to plan from its files`;
+    yield `The server is too old to report the sequence counter of ${unknown.path}, so new sequential children may collide with restored ones. Add --data-dir to plan from its files`;
 }
 
 /** Without a fixed range, a second run would also take back what others have written in the meantime. */
@@ -134,7 +134,7 @@ function resumeAdvice({ zxid }: HistoryQuery, { range }: UndoPlan): string {
 
 async function confirm(count: number, { prompt }: HistoricalContext): Promise<void> {
   if (prompt === undefined)
-    throw new CommandError(`${UNCHANGED}, because there is no terminal to ask at. Add --yes to confirm.`);
+    throw new CommandError(`${UNCHANGED}, because there is no terminal for a prompt. Add --yes to confirm.`);
   const reply = await prompt(`Make ${counted(count, "change")}? [y/N] `);
   if (!/^y(es)?$/i.test(reply.trim())) throw new CommandError(`${UNCHANGED}.`);
 }

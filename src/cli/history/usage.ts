@@ -1,17 +1,14 @@
 /** The commands that can look at the past: what follows the name, and what each does. */
 export const HISTORY_COMMANDS = {
-  history: [
-    "path [-R] [--from moment] [--to moment] [--last count]",
-    "list who changed a znode, when and how",
-  ],
-  get: ["[-s] [-b] [-x] path [--at moment]", "print the data of a znode, now or in the past"],
-  ls: ["[-s] [-R] path [--at moment]", "list the children of a znode, now or in the past"],
-  tree: ["[-L levels] [-s] [path] [--at moment]", "draw a subtree, now or in the past"],
-  export: ["path [file] [--at moment]", "write a subtree as JSON, now or in the past"],
-  diff: ["--from moment [--to moment] [path]", "show how a subtree differs between two moments"],
+  history: ["path [-R] [--from time] [--to time] [--last count]", "list who changed a znode, when and how"],
+  get: ["[-s] [-b] [-x] path [--at time]", "print the data of a znode, now or in the past"],
+  ls: ["[-s] [-R] path [--at time]", "list the children of a znode, now or in the past"],
+  tree: ["[-L levels] [-s] [path] [--at time]", "draw a subtree, now or in the past"],
+  export: ["path [file] [--at time]", "write a subtree as JSON, now or in the past"],
+  diff: ["--from time [--to time] [path]", "show how a subtree differs between two points in time"],
   undo: [
-    "zxid [path] | --from moment [--to moment] path [--yes] [--partial] [--dry-run]",
-    "take back one txn, or the changes of a period",
+    "zxid [path] | --from time [--to time] path [--yes] [--partial] [--dry-run]",
+    "revert one txn, or the changes of a period",
   ],
 } as const;
 

@@ -40,11 +40,14 @@ export async function* sendHistoryQuery(
     stopListening();
   }
   signal?.throwIfAborted();
-  throw new HistoryError("UNAVAILABLE", "The connection was lost before the answer was complete. Ask again");
+  throw new HistoryError(
+    "UNAVAILABLE",
+    "The connection was lost before the result was complete. Retry the query",
+  );
 }
 
 const NO_HISTORY =
-  "This server is Apache ZooKeeper or an older Menagerie, and answers no questions about the past. Read its files instead: menagerie history PATH --data-dir DIR";
+  "This server is Apache ZooKeeper or an older Menagerie, and does not support history queries. Read its files instead: menagerie history PATH --data-dir DIR";
 
 async function* linesOf(pages: AsyncIterable<Uint8Array>): AsyncGenerator<HistoryLine | ClosingLine> {
   const decoder = new TextDecoder();

@@ -144,7 +144,7 @@ export class ConnectionLife {
     }
     const silentMs = this.#liveness.tooSilentMs(nowMs);
     if (silentMs !== undefined) {
-      this.#drop({ kind: "lost", message: `said nothing for ${silentMs} ms` }, nowMs);
+      this.#drop({ kind: "lost", message: `sent nothing for ${silentMs} ms` }, nowMs);
       return;
     }
     if (nowMs >= this.#liveness.pingAtMs(this.#flow.lastSentMs)) this.#flow.ping(nowMs);

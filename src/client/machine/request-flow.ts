@@ -266,7 +266,7 @@ export class RequestFlow {
   /** Converts a reply's error code into an error. `hint` replaces the code's standard hint. */
   errorOf(call: Call, err: number, zxid: Zxid, hint?: string): ZooKeeperError {
     if (err === ErrorCode.SESSIONEXPIRED)
-      return new SessionExpiredError("the server says that the session has expired", outcomeOf(call));
+      return new SessionExpiredError("the server reports that the session has expired", outcomeOf(call));
     if (isAuthRequired(err)) return new AuthFailedError(authRequiredMessage(err));
     const code = errorName(err) ?? (`CODE${err}` as const);
     return new KeeperError({

@@ -223,8 +223,7 @@ export const authFamilies = [
     key: `${AUTH_PROVIDER_PREFIX}<any>`,
     importance: "must",
     since: "3.0",
-    meaning:
-      "Another authentication scheme, by the class name of Apache's provider; the suffix says nothing.",
+    meaning: "Another authentication scheme, by the class name of Apache's provider; the suffix is ignored.",
     effect: NOW,
   },
   {

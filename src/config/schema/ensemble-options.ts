@@ -208,7 +208,7 @@ export const ensembleOptions = {
     default: 1000,
     importance: "rarely",
     since: "3.6",
-    effect: { kind: "none", reason: "metrics tell how late acks are" },
+    effect: { kind: "none", reason: "metrics report the ack latency" },
   }),
   /** A learner waits this long before it connects again. */
   connectRetryDelayMs: quorumPassThrough({

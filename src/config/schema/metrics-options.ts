@@ -3,7 +3,7 @@ import { type Effect, named, type Option, type OptionSection, passThrough } from
 import { className, list, orNull, ratio, secret, text } from "../text-type.ts";
 import { bool, integer, optionalPort, type ValueType } from "../value-type.ts";
 
-const BY_CONTENTS: Effect = { kind: "none", reason: "the contents of a store tell its format" };
+const BY_CONTENTS: Effect = { kind: "none", reason: "the format of a store is detected from its contents" };
 
 const metricsPath = (key: string): Option<string | null> =>
   named({

@@ -29,7 +29,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
       default: null,
       defaultText: "by its contents",
       ...STORE_META,
-      effect: { kind: "none", reason: "the contents of a store tell its format" },
+      effect: { kind: "none", reason: "the format of a store is detected from its contents" },
     });
   const flag = (key: string, value: boolean, since: string, importance: "must" | "should" | "rarely") =>
     row({ key, type: bool(), default: value, since, importance });

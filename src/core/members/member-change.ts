@@ -107,7 +107,7 @@ function draftReplace(memberStates: MemberStates, id: number, by: number): Membe
   if (id === by) return { rejection: `server ${id} cannot replace itself` };
   if (successor === undefined) return notListed(by);
   if (old === undefined && successor.peerType === "participant")
-    return { edits: [], summary: `server ${id} is no member, and server ${by} is a voter` };
+    return { edits: [], summary: `server ${id} is not a member, and server ${by} is a voter` };
   if (old === undefined) return notListed(id);
   if (!isInSync(memberStates, by)) return notInSync(memberStates, by);
   const isPromoted = old.peerType === "participant" && successor.peerType === "observer";

@@ -22,6 +22,6 @@ export function connectStages(
 
 const END: Stage = {
   take(request) {
-    throw new InvariantViolation(`nobody has answered a request of type ${request.operation.type}`);
+    throw new InvariantViolation(`no stage has handled a request of type ${request.operation.type}`);
   },
 };

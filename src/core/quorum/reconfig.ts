@@ -54,7 +54,7 @@ export function decideReconfig(
     const { voters, containsQuorum } = quorumSystemOf(proposed);
     const votersMin = rules.allowsStandalone ? 2 : 1;
     if (voters.size < votersMin) {
-      throw new MembershipError(`${voters.size} participants would remain, the least is ${votersMin}`);
+      throw new MembershipError(`${voters.size} participants would remain, the minimum is ${votersMin}`);
     }
     if (containsQuorum(connected)) return { proposed };
     const reason = "no quorum of the new configuration is connected and in sync";

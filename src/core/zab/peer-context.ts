@@ -206,7 +206,7 @@ export class PeerContext {
 
   /** One Ready's epochs and memberships are durable. */
   stored(): void {
-    invariant(this.#storesPending > 0, "epochs stored that nobody asked for");
+    invariant(this.#storesPending > 0, "epochs were stored without a request");
     this.#storesPending--;
   }
 
@@ -217,7 +217,7 @@ export class PeerContext {
 
   /** A job has been done; `zxid` is where the log ends now. */
   jobDone(zxid: Zxid | undefined): void {
-    invariant(this.#jobsPending > 0, "a storage job was done that nobody asked for");
+    invariant(this.#jobsPending > 0, "a storage job finished without a request");
     this.#jobsPending--;
     if (zxid !== undefined) this.#appended = this.#durable = zxid;
   }

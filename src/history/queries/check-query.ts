@@ -20,9 +20,7 @@ const NUMBERS: Readonly<Record<string, readonly [number, number]>> = {
 export function checkQuery(given: object): HistoryQuery {
   const { ask, ...parameters } = given as HistoryQuery;
   if (typeof ask !== "string" || !Object.hasOwn(PARAMETERS, ask)) {
-    throw new InvalidQueryError(
-      `There is no such question. Ask for one of: ${Object.keys(PARAMETERS).join(", ")}`,
-    );
+    throw new InvalidQueryError(`Unknown query. Use one of: ${Object.keys(PARAMETERS).join(", ")}`);
   }
   const entries = Object.entries(parameters).filter(([, value]) => value !== undefined);
   const query: HistoryQuery = {

@@ -181,7 +181,7 @@ export class PartialTree {
     if (this.#tree.approximateDataBytes + this.#tree.nodeCount * ZNODE_BYTES <= this.#bytesMax) return;
     throw new HistoryError(
       "BADARGUMENTS",
-      `The subtree needs more than ${this.#bytesMax} bytes of memory, which is a server's limit for this question. Ask about a smaller subtree, or read the files with --data-dir`,
+      `The subtree needs more than ${this.#bytesMax} bytes of memory, which is a server's limit for this query. Query a smaller subtree, or read the files with --data-dir`,
     );
   }
 

@@ -114,7 +114,7 @@ export async function zxidAtTime(archive: Archive, timeMs: number, acceptsGap = 
   const { end } = await archive.span({ zxid: previous ?? ZXID_ZERO }, archive.present);
   if (acceptsGap || end === archive.present) return end;
   throw new HistoryUnavailableError(
-    `No log tells when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
+    `No log records when ${zxidText(archive.present)} happened. Give that zxid instead of a time`,
   );
 }
 

@@ -24,9 +24,7 @@ export async function openAdminTls(
     throw new Error(`${key} needs a key: set ssl.quorum.keyStore.location to a PEM, PKCS#12 or JKS file`);
   }
   if (admin.needsClientAuth && tls.quorum.trustStoreLocation === null) {
-    throw new Error(
-      "admin.needClientAuth needs the authorities to trust: set ssl.quorum.trustStore.location",
-    );
+    throw new Error("admin.needClientAuth needs trusted CAs: set ssl.quorum.trustStore.location");
   }
   const { openTlsEndpoint } = await import("../../transport/tls/tls-endpoint.ts");
   const endpoint = await openTlsEndpoint({

@@ -86,7 +86,7 @@ export class ClientPort {
     this.#listener = undefined;
     try {
       await this.open(to);
-      log.info({ address: to.host, port: to.port }, "the client port has moved, as the configuration says");
+      log.info({ address: to.host, port: to.port }, "the client port has moved to the configured address");
     } catch (error) {
       const where = `${to.host ?? "*"}:${to.port}`;
       log.error(

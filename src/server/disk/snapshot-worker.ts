@@ -67,7 +67,8 @@ export class SnapshotWorker {
   /** Starts a snapshot. It is skipped if the previous one is still being written. */
   start(): void {
     if (this.#running === undefined) this.#tryStart();
-    else this.#options.log.warn({}, "a snapshot is due, but the one before is still being written: skipped");
+    else
+      this.#options.log.warn({}, "a snapshot is due, but the previous one is still being written: skipped");
   }
 
   #tryStart(): boolean {

@@ -129,7 +129,7 @@ export class StorageFactory {
       recovered.recordsReplayed,
     );
     for (const { file, reason } of recovered.skippedSnapshots) {
-      log.warn({ file }, `snapshot not usable, an older one is taken: ${reason}`);
+      log.warn({ file }, `snapshot not usable, falling back to an older one: ${reason}`);
     }
     for (const notice of recovered.notices) log.warn({}, notice);
     return recovered;

@@ -112,7 +112,7 @@ export class StorageManager {
       return await inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });
     } catch (error) {
       // The file may have been purged meanwhile. A learner that cannot have the log gets a snapshot.
-      log.warn({}, `the log on disk cannot be looked through for a learner: ${(error as Error).message}`);
+      log.warn({}, `the log on disk cannot be scanned for a learner: ${(error as Error).message}`);
       return NOTHING;
     }
   }

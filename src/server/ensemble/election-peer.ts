@@ -259,7 +259,7 @@ export class ElectionPeer {
   #reportSilence(): void {
     this.#report(
       `server ${this.sid} accepts election connections but does not answer. If it refuses this server, its log ` +
-        "says why: compare myid, server.N, sslQuorum and quorum.auth.* on both",
+        "has the reason: compare myid, server.N, sslQuorum and quorum.auth.* on both",
     );
   }
 

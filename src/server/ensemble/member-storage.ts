@@ -94,6 +94,6 @@ function createDurableQueue(
     },
     perform: (job) => storageManager.perform(job),
     step,
-    failed: (error) => failed(ExitCode.unexpected, "the data of this server cannot be kept", error),
+    failed: (error) => failed(ExitCode.unexpected, "the data of this server cannot be persisted", error),
   });
 }

@@ -46,7 +46,7 @@ export class MembershipKeeper {
       this.#isRejectionReported = true;
       this.#log.warn(
         { file: this.#configFile, code: error.code },
-        `reconfigs cannot be kept in ${this.#configFile}: ${error.message}. The server goes on; after a restart it will use ` +
+        `reconfigs cannot be saved in ${this.#configFile}: ${error.message}. The server goes on; after a restart it will use ` +
           "the servers that this file lists. To keep reconfigs, make the file and its directory writable",
       );
     }

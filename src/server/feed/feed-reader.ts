@@ -51,7 +51,7 @@ export class FeedReader {
   readonly #options: ReaderOptions;
   readonly #openedAtMs: number;
   #position: FeedPosition | "state";
-  #resetReason = "The reader has asked for the state.";
+  #resetReason = "The reader has requested the state.";
   #walk: StateWalk | undefined;
   #hasBegun = false;
   #hasCaughtUp = false;

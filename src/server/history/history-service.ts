@@ -71,7 +71,7 @@ export class HistoryService {
     if (this.#running >= QUERIES_MAX) {
       throw new HistoryError(
         "BUSY",
-        `The server is answering ${this.#running} questions about the past, which is its limit. Try again in a moment`,
+        `The server is running ${this.#running} history queries, which is its limit. Try again later`,
       );
     }
     this.#running++;
@@ -118,6 +118,6 @@ function createReader(context: HistoryContext): HistoryReader {
 function committedZxid({ view, machine }: HistoryContext): Zxid {
   if (view.isServing() && view.serverState() !== "read-only") return machine().database.lastProcessedZxid;
   throw new HistoryUnavailableError(
-    "This server has no quorum, so it cannot tell which txns are committed. Ask another server",
+    "This server has no quorum, so it cannot determine which txns are committed. Use another server",
   );
 }

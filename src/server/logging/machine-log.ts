@@ -56,7 +56,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
     case "unknownRequest":
       log.warn(
         { connection: event.connection, session: String(event.session), type: event.type },
-        "closing the connection: request of a type that clients cannot ask for",
+        "closing the connection: request of a type that clients may not send",
       );
       return;
     case "authenticated":

@@ -18,7 +18,7 @@ export function portConflict(config: Config): string | undefined {
   for (const [at, first] of ports.entries()) {
     const second = ports.slice(at + 1).find((other) => collide(first, other));
     if (second === undefined) continue;
-    return `${first.key} and ${second.key} want the same port ${first.port}: give one of them another port`;
+    return `${first.key} and ${second.key} use the same port ${first.port}: give one of them another port`;
   }
   return undefined;
 }

@@ -41,7 +41,7 @@ export function rejectNonMember({ ensemble, files, joining }: Config): void {
   if (!isDistributed || membership === null || memberOf(membership, sid) !== undefined) return;
   throw new ServerFailure(
     ExitCode.unexpected,
-    `My id ${sid} not in the peer list: ${dataDir}/myid says ${sid}, and ` +
+    `My id ${sid} not in the peer list: ${dataDir}/myid contains ${sid}, and ` +
       `${dynamicConfigFile ?? configFile ?? "the configuration"} lists ` +
       `${membership.servers.map(({ id }) => `server.${id}`).join(", ")}. Correct myid, or add a line server.${sid}`,
   );

@@ -152,7 +152,7 @@ async function rejectMisplacedFiles(disk: Disk, snapDir: string, logDir: string)
 function misplaced(kind: string, file: string, directory: string, key: string): StartRejectedError {
   return new StartRejectedError(
     `misplaced-${kind}`,
-    `the ${kind} file ${file} is not in ${directory}, where ${key} wants it. Move all ${kind} files there, or set ${key} ` +
+    `the ${kind} file ${file} is not in ${directory}, where ${key} expects it. Move all ${kind} files there, or set ${key} ` +
       "back to what it was.",
     { file },
   );

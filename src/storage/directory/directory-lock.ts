@@ -131,7 +131,7 @@ class Rivals {
       const mayStepBack = this.#own < living.name && living.holder?.isHeld !== true;
       if (!mayStepBack || waitedMs >= STEP_BACK_MS) throw this.#inUse(living);
       if (waitedMs === 0)
-        this.#report(living, `waiting up to ${STEP_BACK_MS / 1000} s for it to withdraw its claim`);
+        this.#report(living, `waiting up to ${STEP_BACK_MS / 1000} s for it to release its lock`);
       await this.#system.sleep(POLL_MS);
     }
   }
@@ -221,7 +221,7 @@ class Rivals {
   #report(lockFile: LockFile, what: string): void {
     this.#log.info(
       { file: this.#path(lockFile.name) },
-      `${this.#directory} was claimed by ${describeHolder(lockFile)}, ${what}`,
+      `${this.#directory} was locked by ${describeHolder(lockFile)}, ${what}`,
     );
   }
 
@@ -230,7 +230,7 @@ class Rivals {
       "EBUSY",
       "lock",
       this.#directory,
-      `${this.#directory} is in use by ${describeHolder(lockFile)} (its claim is the file ${lockFile.name})`,
+      `${this.#directory} is in use by ${describeHolder(lockFile)} (its lock file is ${lockFile.name})`,
     );
   }
 }

@@ -112,7 +112,7 @@ export class LogScanner {
       this.#end = {
         kind: "newer",
         offset: 4,
-        detail: `format version ${version}, we know ${LOG_VERSION}`,
+        detail: `format version ${version}, but this server supports ${LOG_VERSION}`,
         recordsBehind: 0,
       };
     } else {

@@ -48,7 +48,7 @@ function goOnWithout({ skipped }: RejectionContext, { file, offset, lastZxid }: 
   ];
   const outcome =
     lastZxid > ZXID_ZERO
-      ? `has every txn up to ${zxidText(lastZxid)}, and all later ones are lost for good`
+      ? `has every txn up to ${zxidText(lastZxid)}, and all later ones are lost permanently`
       : "begins empty: everything is lost for good";
   return (
     "A single server without a backup: run menagerie recover with --keep. Or by hand: " +
@@ -71,7 +71,7 @@ export function rejectDamage(
       `ones may have been acknowledged.${showSkipped(context)} ` +
       waysOut(
         FROM_THE_LEADER,
-        "A single server: put this file back from a backup that has it whole.",
+        "A single server: put this file back from a backup that has it intact.",
         goOnWithout(context, place),
       ),
     { file, offset },
@@ -163,8 +163,8 @@ function fromLogAlone(beginning: LogBeginning | undefined): string {
       return `A single server without a backup: the log begins with the first txn, so nothing is missing if it is replayed on an empty tree: ${TRUST_ONCE}.`;
     case "unknown":
       return (
-        "A single server without a backup: the log begins with the first txn of an epoch, and does not tell whether there was anything before. If this " +
-        `ensemble began with it, and never had a snapshot, ${TRUST_ONCE}. If not, everything older would be lost for good.`
+        "A single server without a backup: the log begins with the first txn of an epoch, and does not show whether there were earlier txns. If this " +
+        `ensemble began with it, and never had a snapshot, ${TRUST_ONCE}. If not, everything older would be lost permanently.`
       );
     case "late":
     case undefined:

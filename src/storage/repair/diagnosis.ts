@@ -77,11 +77,11 @@ function zeroedSectors({ zeroed, lastZxid, logTail }: Recovered<unknown>): Damag
   const log = { path: zeroed.path, isGapBefore: false };
   const finding =
     `the transaction log ${zeroed.path} has zeroed sectors in the record at offset ${zeroed.offset}, and intact ` +
-    `records behind them. Txns up to ${zxidText(zeroed.after)} are readable.`;
+    `records after them. Txns up to ${zxidText(zeroed.after)} are readable.`;
   // A torn write is cut off before the next append, so zeros that a later file follows are certainly damage.
   if (zeroed.after !== lastZxid) return { finding, log };
   const doubt =
     "A power failure can cause this, but so can a bad disk, so the later txns are not dropped before the other " +
-    "servers have been asked.";
+    "servers have been queried.";
   return { finding: `${finding} ${doubt}`, log, tornTail: logTail };
 }

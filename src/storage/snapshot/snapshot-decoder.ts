@@ -204,7 +204,9 @@ export class SnapshotDecoder {
     if (magic !== SNAPSHOT_MAGIC)
       throw new JuteError(`it starts with 0x${(magic >>> 0).toString(16)}, not with ZKSN`);
     if (version > SNAPSHOT_VERSION && version <= NEWER_VERSION_MAX) {
-      throw new NewerSnapshotError(`it has format version ${version}; this server knows ${SNAPSHOT_VERSION}`);
+      throw new NewerSnapshotError(
+        `it has format version ${version}; this server supports ${SNAPSHOT_VERSION}`,
+      );
     }
     if (version !== SNAPSHOT_VERSION) throw new JuteError(`format version ${version} is not supported`);
     return true;

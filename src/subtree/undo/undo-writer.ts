@@ -15,7 +15,7 @@ export class StalePlanError extends Error {
   override readonly name = "ChangedSincePlan";
 
   constructor(path: string | undefined) {
-    super(`somebody has changed ${path} since the plan was made`);
+    super(`another client has changed ${path} since the plan was made`);
   }
 }
 

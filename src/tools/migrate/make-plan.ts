@@ -66,7 +66,7 @@ export function makePlan({ states, observed, files, templates, accepted }: PlanS
 function* sourceNotes(apache: readonly ServerFacts[], files: readonly Setup[]): Iterable<string> {
   if (apache.length === 0) return;
   if (files.length === 0)
-    yield "Servers do not tell all settings, nor their Java agents, JAAS files and certificates. Name a copy of zoo.cfg with --config to have it read.";
+    yield "Servers do not report all settings, nor their Java agents, JAAS files and certificates. Name a copy of zoo.cfg with --config to have it read.";
   const unread = apache.filter(({ environment }) => !environment.has("command")).map(({ name }) => name);
   if (unread.length > 0) yield `The -D flags of ${unread.join(", ")} were not read. That needs --admin.`;
   yield "Menagerie has no JMX, and starts its AdminServer only with admin.enableServer=true. Check your monitoring.";

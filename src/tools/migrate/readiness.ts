@@ -44,7 +44,7 @@ export function readinessProblems(plan: Plan, all: readonly ServerReport[], abse
   const expected = voterCount(membership!) - (isVoterAbsent ? 2 : 1);
   // Apache's count includes the followers that have no vote.
   if ((numbers.synced_non_voting_followers ?? 0) > 0)
-    problems.push(`The leader ${name} has a follower that is no member. Add it, or stop it.`);
+    problems.push(`The leader ${name} has a follower that is not a member. Add it, or stop it.`);
   else if (numbers.synced_followers !== expected)
     problems.push(
       `The leader ${name} counts ${numbers.synced_followers} followers in sync instead of ${expected}.`,

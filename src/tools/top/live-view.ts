@@ -70,7 +70,7 @@ export class LiveView {
     this.#skipped = Math.max(0, Math.min(this.#skipped, (this.#sample?.clients.length ?? 0) - 1));
     const view = { order: this.#order, skipped: this.#skipped, rows, columns };
     const lines =
-      this.#sample === undefined ? [{ text: "Asking the servers..." }] : screenOf(this.#sample, view);
+      this.#sample === undefined ? [{ text: "Querying the servers..." }] : screenOf(this.#sample, view);
     const keys = `q quit  s sort (${this.#order})  p ${this.#isPaused ? "resume (PAUSED)" : "pause"}  arrows scroll`;
     const texts = [
       ...Array.from({ length: rows }, (_, at) => painted(lines[at], columns)),

@@ -48,7 +48,7 @@ const CAUSES: readonly Cause[] = [
   {
     pattern: /cannot contact any KDC|temporarily unavailable/i,
     isTemporary: true,
-    text: "the KDC cannot be reached. Check that it runs where krb5.conf says",
+    text: "the KDC cannot be reached. Check that it runs at the address in krb5.conf",
   },
   { pattern: /helper process was restarted/, isTemporary: true, text: "the exchange was interrupted" },
   {
@@ -83,5 +83,5 @@ export function describeFailure(
 /** Describes the error code in a server's refusal. Apache's servers send none. */
 export function describeErrorCode(code: number | undefined): string {
   const cause = code === undefined ? undefined : CAUSES.find((known) => known.code === code);
-  return cause?.text ?? "its log says why. Check that it uses Kerberos, and its realm, keytab and clock";
+  return cause?.text ?? "see its log. Check that it uses Kerberos, and its realm, keytab and clock";
 }

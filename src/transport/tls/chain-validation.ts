@@ -104,7 +104,7 @@ function pathRejection(
 ): Rejection | undefined {
   for (const [at, certificate] of path.entries()) {
     const issuer = path[at + 1];
-    const what = at === 0 ? "its certificate" : "an authority of its certificate";
+    const what = at === 0 ? "its certificate" : "a CA of its certificate";
     const code =
       (at === 0 ? leafCode(certificate, use) : caCode(path, at, use)) ??
       (issuer === undefined ? anchorCode(certificate, trust) : statusCode(certificate, issuer, trust, use));
@@ -184,7 +184,7 @@ function unknownCa(chain: readonly X509Certificate[], trust: Trust, use: Certifi
   return {
     code: "CERT_SIGNATURE_FAILURE",
     reason:
-      `${named("its certificate", leaf)} comes from an unknown authority: the trust store has ` +
+      `${named("its certificate", leaf)} comes from an unknown CA: the trust store has ` +
       `${named("a certificate of that name", namesake)}, but with another key`,
   };
 }

@@ -36,7 +36,7 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
     // getPeerX509Certificate() must not be used: in Node 20 it leaks every further certificate that the peer has sent.
     const shown = socket.getPeerCertificate();
     if (shown.raw === undefined) {
-      if (rules.needsCertificate) return { code: "NO_CERTIFICATE", reason: "it showed no certificate" };
+      if (rules.needsCertificate) return { code: "NO_CERTIFICATE", reason: "it presented no certificate" };
       return { ...agreed, certificate: undefined };
     }
     // Even where a certificate is optional, one that is shown must be good.

@@ -8,7 +8,7 @@ export interface Rejection {
   readonly reason: string;
 }
 
-const UNKNOWN_CA = "comes from an unknown authority";
+const UNKNOWN_CA = "comes from an unknown CA";
 
 /** What is wrong with a certificate, by the code of OpenSSL's verification. */
 const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
@@ -18,14 +18,13 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
     CERT_REVOKED: "has been revoked",
     WRONG_HOST: "was issued for another host",
     INVALID_PURPOSE: "was not issued for this use (see its extended key usage and key usage)",
-    INVALID_CA:
-      "was used to issue certificates, but is not an authority (see its basic constraints and key usage)",
-    PATH_LENGTH_EXCEEDED: "has more intermediate authorities in its chain than a path length allows",
+    INVALID_CA: "was used to issue certificates, but is not a CA (see its basic constraints and key usage)",
+    PATH_LENGTH_EXCEEDED: "has more intermediate CAs in its chain than a path length allows",
     TOO_WEAK: "has a signature or a key that is too weak",
-    UNABLE_TO_GET_CRL: "comes from an unknown authority, or from one whose revocation list is missing",
+    UNABLE_TO_GET_CRL: "comes from an unknown CA, or from one whose revocation list is missing",
     CRL_HAS_EXPIRED: "cannot be checked, because the revocation list has expired",
     CRL_NOT_YET_VALID: "cannot be checked, because the revocation list is not valid yet",
-    CRL_SIGNATURE_FAILURE: "cannot be checked, because its authority did not sign the revocation list",
+    CRL_SIGNATURE_FAILURE: "cannot be checked, because its CA did not sign the revocation list",
     CERT_SIGNATURE_FAILURE: UNKNOWN_CA,
     DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_CA,
     SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
@@ -37,12 +36,12 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
 
 /** Failures of the handshake itself, by OpenSSL's words. An alert is a refusal by the other side. */
 const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
-  [/did not return a certificate/, "it showed no certificate, and one is required (clientAuth=need)"],
-  [/alert certificate required/, "it requires a certificate, and we showed none"],
+  [/did not return a certificate/, "it presented no certificate, and one is required (clientAuth=need)"],
+  [/alert certificate required/, "it requires a certificate, and we presented none"],
   [/alert certificate expired/, rejectedByPeer("CERT_HAS_EXPIRED")],
   [/alert certificate revoked/, rejectedByPeer("CERT_REVOKED")],
   [/alert unknown ca/, rejectedByPeer("UNABLE_TO_GET_ISSUER_CERT")],
-  [/alert (bad |unsupported )?certificate/, "it refused our certificate; its log says why"],
+  [/alert (bad |unsupported )?certificate/, "it refused our certificate; see its log"],
   [/unsupported protocol|protocol version/, "there is no TLS version in common; compare enabledProtocols"],
   [/no shared cipher/, "there is no cipher suite in common that fits our key; compare ciphersuites"],
   [/alert handshake failure/, "it has no cipher suite in common with us, or it requires a certificate"],
@@ -65,7 +64,7 @@ export const CLOSED: Rejection = {
 /** The line for a certificate of ours that the other side refused with `code`. */
 export function rejectedByPeer(code: string): string {
   const problem = CERTIFICATE_PROBLEMS.get(code);
-  return `it refused our certificate${problem === undefined ? "; its log says why" : `, which ${problem}`}`;
+  return `it refused our certificate${problem === undefined ? "; see its log" : `, which ${problem}`}`;
 }
 
 /** Explains an error of a socket during its handshake. */
@@ -91,9 +90,9 @@ export function certificateRejection(
 function detailOf(code: string, certificate: X509Certificate, nowMs: number): string {
   const { validFrom, validTo, issuer = "", serialNumber } = certificate;
   if (code === "CERT_HAS_EXPIRED" || code === "CERT_NOT_YET_VALID") {
-    const clock = `the clock here says ${new Date(nowMs).toUTCString()}`;
+    const clock = `the local time is ${new Date(nowMs).toUTCString()}`;
     return Date.parse(validFrom) <= nowMs && nowMs < Date.parse(validTo)
-      ? `the dates of its authority (${oneLine(issuer)}) are the cause, and ${clock}`
+      ? `the dates of its CA (${oneLine(issuer)}) are the cause, and ${clock}`
       : `it is valid from ${validFrom} to ${validTo}, and ${clock}`;
   }
   return CERTIFICATE_PROBLEMS.get(code) === UNKNOWN_CA

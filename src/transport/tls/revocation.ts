@@ -16,7 +16,7 @@ export function revocationLists(
   prefix: string,
   { crlFile, trustStore }: { readonly crlFile?: Store | undefined; readonly trustStore?: Store | undefined },
 ): string[] {
-  const advice = `save the authority's revocation list in a file and name it in ${prefix}crl.location`;
+  const advice = `save the CA's revocation list in a file and name it in ${prefix}crl.location`;
   if (checksOcsp)
     throw new Error(
       `${prefix}ocsp=true is not supported, Node cannot verify OCSP answers: remove it, ${advice}`,

@@ -34,10 +34,7 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
   const endpoint = new TlsEndpoint(await TlsContext.load(options), options);
   const { settings, prefix, log } = options;
   if (settings.trustStoreLocation === null && settings.clientAuth !== "none")
-    log.warn(
-      {},
-      `${prefix}trustStore.location is not set, so certificates of every public authority are accepted`,
-    );
+    log.warn({}, `${prefix}trustStore.location is not set, so certificates of every public CA are accepted`);
   if (options.reloads) endpoint.watchFiles();
   return endpoint;
 }

@@ -124,7 +124,9 @@ export async function tlsMaterialOf(
       ? `; issue a certificate that is signed with SHA-256 and has an EC key or an RSA key of 2048 bits, or set ${weakKey} until then`
       : "";
     const name = (files.keyStore ?? files.trustStore)?.name;
-    throw new StoreError(`${name} cannot be used: OpenSSL says "${reason ?? message}"${advice}`, { cause });
+    throw new StoreError(`${name} cannot be used: OpenSSL reports "${reason ?? message}"${advice}`, {
+      cause,
+    });
   }
 }
 

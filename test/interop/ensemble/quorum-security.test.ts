@@ -91,7 +91,7 @@ describe("a mixed ensemble", () => {
     await workload.acknowledged(100);
     await ensemble.kill(2);
     const leader = await ensemble.leaderOtherThan(2);
-    expect(leader.log()).not.toContain("JVM flags mean nothing");
+    expect(leader.log()).not.toContain("JVM flags do not apply");
     await workload.acknowledged(50);
     await ensemble.startMembers(2);
     // Without our follower, every write needs the acknowledgement of Apache's.

@@ -36,7 +36,7 @@ it("a server that was killed in a container starts again without a wait", async 
   await second.kill("SIGTERM");
   expect(readdirSync(dataDir)).toEqual(["version-2"]);
   expect(second.output).toContain("serving clients");
-  expect(second.output).not.toContain("was claimed by");
+  expect(second.output).not.toContain("was locked by");
 });
 
 it("a server in a container keeps others off its directory, even when it stands still", async () => {

@@ -148,7 +148,7 @@ it.each(["EACCES", "EROFS", "EBUSY"])(
     const { log } = ensemble.member(fixed);
     const reported = log.messages("warn").filter((message) => message.includes("zoo.cfg"));
     expect(reported).toHaveLength(1);
-    expect(reported[0]).toMatch(/^reconfigs cannot be kept in .*zoo\.cfg: .*\. The server goes on/);
+    expect(reported[0]).toMatch(/^reconfigs cannot be saved in .*zoo\.cfg: .*\. The server goes on/);
     expect(file(fixed, "zoo.cfg")).toBe(kept);
     await ensemble.stop(fixed);
     await ensemble.start(fixed);

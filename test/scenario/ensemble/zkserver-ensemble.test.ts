@@ -156,7 +156,7 @@ describe("what cannot be right is refused, with the reason and the way out", () 
     );
     checkout.write("zk1/myid", "7\n");
     expect(await rejection()).toContain(
-      `My id 7 not in the peer list: ${checkout.path("zk1/myid")} says 7, and ${checkout.path("conf/zk1.cfg")} lists server.1, server.2, server.3. Correct myid, or add a line server.7`,
+      `My id 7 not in the peer list: ${checkout.path("zk1/myid")} contains 7, and ${checkout.path("conf/zk1.cfg")} lists server.1, server.2, server.3. Correct myid, or add a line server.7`,
     );
   });
 

@@ -169,7 +169,7 @@ describe("each side says in one line why there is no connection", () => {
   it("no certificate, no TLS, and TLS at the plain port", async () => {
     const { secure, plain, expectLine } = await secureServer();
     expect(await firstFailure(secure, tlsAs())).toContain("it requires a certificate");
-    await expectLine(/it showed no certificate/);
+    await expectLine(/it presented no certificate/);
     expect(await firstFailure(secure)).toContain("speaks TLS on this port");
     await expectLine(/this port accepts only TLS/);
     expect(await firstFailure(plain, alice)).toContain("Is it the secure port?");

@@ -280,7 +280,7 @@ describe("environment", () => {
     checkout.write("conf/java.env", 'SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist=ruok -Xmx512m"\n');
     expect((await zkServer("start")).code).toBe(0);
     expect(await askFourLetterWord("127.0.0.1", port, "ruok", 5000)).toBe("imok");
-    const reported = "these JVM flags mean nothing to this server and are ignored: -Xmx512m";
+    const reported = "these JVM flags do not apply to this server and are ignored: -Xmx512m";
     await untilLogged("log2", reported);
   });
 

@@ -56,7 +56,7 @@ export function badKeyStores(ca: TestCa) {
   return {
     expired: { pem: ca.issue("old", validDays(-3, -1)), words: "has expired" },
     "clock off": { pem: ca.issue("early", validDays(1, 3)), words: "is not valid yet" },
-    "unknown authority": { pem: new TestCa("Other").issue("stranger"), words: "unknown authority" },
+    "unknown authority": { pem: new TestCa("Other").issue("stranger"), words: "unknown CA" },
     "wrong host": {
       pem: ca.issue("elsewhere", { hosts: ["192.0.2.1"] }),
       words: "issued for another host",

@@ -155,7 +155,9 @@ describe("Object Lock", () => {
     bucket.locked.add(names[3]!);
     expect(await take({ keepCount: 1 })).toMatchObject({
       removed: [names[1], names[0]],
-      warnings: [expect.stringContaining(`stay for now: 2. s3://bucket/${names[3]} may not be removed`)],
+      warnings: [
+        expect.stringContaining(`could not be removed yet: 2. s3://bucket/${names[3]} may not be removed`),
+      ],
     });
     expect((await archive.catalog()).filter(isReadable)).toHaveLength(4);
     bucket.locked.clear();
@@ -204,7 +206,7 @@ describe("an interrupted download", () => {
   test("fails after three attempts without a new byte", async () => {
     const { store } = bucketWith({ cuts: [100, 0, 0, 0] });
     await expect(buffer(store.read("part"))).rejects.toThrow(
-      "s3://bucket/part: the download broke off at byte 100",
+      "s3://bucket/part: the download was interrupted at byte 100",
     );
   });
 });

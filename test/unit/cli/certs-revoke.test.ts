@@ -21,7 +21,7 @@ it("menagerie certs revoke shuts out every certificate of a key, for good, and n
   run("renew", "alice");
   expect(run("revoke", "alice")).toMatch(/^0 alice: revoked/);
   expect(run("renew", "alice")).toMatch(/^2 alice is revoked/);
-  expect(run("revoke", "authority")).toMatch(/^2 the authority cannot revoke itself/);
+  expect(run("revoke", "authority")).toMatch(/^2 the CA cannot revoke itself/);
   expect(run("renew", "authority")).toMatch(/^0 authority: .*\nCopy/);
   expect(run("list")).toMatch(/alice .* revoked/);
   run("client", "bob");

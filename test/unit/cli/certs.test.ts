@@ -197,8 +197,8 @@ it("one damaged file keeps nobody from the other certificates", () => {
 
 describe("menagerie certs refuses with a reason", () => {
   it.each([
-    ["server", ["zk1"], {}, /there is no authority in DIR\/certs: make one with `menagerie certs init`/],
-    ["list", [], {}, /there is no authority/],
+    ["server", ["zk1"], {}, /there is no CA in DIR\/certs: make one with `menagerie certs init`/],
+    ["list", [], {}, /there is no CA/],
     ["init", [], { days: "0" }, /--days is "0": it must be 1 to 36500/],
     ["init", [], { name: "" }, /--name must have 1 to 64 characters/],
     ["init", [], { dir: "" }, /--dir is empty/],

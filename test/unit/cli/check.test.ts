@@ -26,7 +26,7 @@ test("reports how a server would interpret a configuration, and creates nothing"
   expect(await checked(text, flags)).toEqual({
     out:
       "info: line 3: foo is not an option of this server; it has no effect\n" +
-      "info: these JVM flags mean nothing to this server and are ignored: -Xmx1g\n" +
+      "info: these JVM flags do not apply to this server and are ignored: -Xmx1g\n" +
       "info: -Xmx1g. This differs: JVM options (-Xmx, GC, Java agents, logback). Apache: applied. Menagerie: listed in the log and ignored; ZK_SERVER_HEAP limits the heap. [jvm-options]\n" +
       "DIR/zoo.cfg can be used: one server, clients on port 2181, data in DIR/data\n",
     err: "",
@@ -67,13 +67,13 @@ describe("rejects what a server rejects at startup", () => {
       "one port for two purposes",
       () => `dataDir=${directory}/d\nclientPort=8080\nadmin.enableServer=true`,
       1,
-      "clientPort and admin.serverPort want the same port 8080: give one of them another port\n",
+      "clientPort and admin.serverPort use the same port 8080: give one of them another port\n",
     ],
     [
       "a client port that the others use",
       () => `${member(1)}clientPort=3888`,
       1,
-      "clientPort and the second port of server.1 want the same port 3888",
+      "clientPort and the second port of server.1 use the same port 3888",
     ],
     [
       "a key store that is missing",

@@ -55,9 +55,9 @@ describe("LogOutput", () => {
     const { pipe, output } = create();
     const line = `${"x".repeat(WAITING_BYTES_MAX / 4 - 1)}\n`;
     for (let count = 0; count < 4; count++) output.write(line);
-    expect(() => output.write("lost")).toThrow("nobody reads");
+    expect(() => output.write("lost")).toThrow("has closed it");
     pipe.room = line.length;
-    expect(() => output.write("lost")).toThrow("nobody reads");
+    expect(() => output.write("lost")).toThrow("has closed it");
     pipe.room = line.length;
     output.write("kept");
     pipe.room = Number.POSITIVE_INFINITY;

@@ -49,14 +49,14 @@ describe("a JAAS file", () => {
   });
 
   it.each([
-    ["Client {\n x required\n username=bob\n};", 4, 'expected ";" behind the options of x, found "}"'],
-    ["Client {\n x required;\n}", 3, 'expected ";" behind the "}" of Client, found the end of the file'],
+    ["Client {\n x required\n username=bob\n};", 4, 'expected ";" after the options of x, found "}"'],
+    ["Client {\n x required;\n}", 3, 'expected ";" after the "}" of Client, found the end of the file'],
     [
       "Client {\n x must;\n};",
       2,
-      'expected required, requisite, sufficient or optional behind x, found "must"',
+      'expected required, requisite, sufficient or optional after x, found "must"',
     ],
-    ["Client\n x required;", 2, 'expected "{" behind Client, found "x"'],
+    ["Client\n x required;", 2, 'expected "{" after Client, found "x"'],
     ['Client { x required a="b\n";};', 1, "a quote is not closed in its line"],
     ["Client { x required a b; };", 1, 'an option of x has no "=". Write each option as name="value"'],
     ["Client { x required; };\nClient { x required; };", 2, "there are two sections Client"],

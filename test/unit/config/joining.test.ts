@@ -54,7 +54,7 @@ it("prefers the stored members to the lines of zoo.cfg", () => {
 });
 
 it("rejects the disk of another server", () => {
-  expect(() => load({}, { "/data/myid": "3" })).toThrow(/myid in dataDir says 3/);
+  expect(() => load({}, { "/data/myid": "3" })).toThrow(/myid in dataDir contains 3/);
 });
 
 it.each([

@@ -65,7 +65,7 @@ describe("who may log in by SASL", () => {
     const reported = (config: Config): string[] => config.notices.map(({ message }) => message);
     const foreign = resolve({ ...AT, ...provider }, { "/jaas.conf": "Client { a.B required; };" });
     expect(foreign.auth.saslLogin).toBeNull();
-    expect(reported(foreign).join()).toMatch(/nobody can log in by SASL: \/jaas.conf has no section Server/);
+    expect(reported(foreign).join()).toMatch(/no user can log in by SASL: \/jaas.conf has no section Server/);
     expect(reported(resolve(provider, {})).join()).toMatch(/there is no JAAS file/);
   });
 
@@ -76,7 +76,7 @@ describe("who may log in by SASL", () => {
       level: "warn",
       key: "java.security.auth.login.config",
       message:
-        "/jaas.conf, section Server: nobody can log in by com.example.Mine: this server knows DIGEST-MD5 and Kerberos only",
+        "/jaas.conf, section Server: no user can log in by com.example.Mine: this server knows DIGEST-MD5 and Kerberos only",
     });
   });
 

@@ -40,7 +40,7 @@ const REJECTED: readonly (readonly [
     "dataDir in other letters",
     "clientPort=2181\ndatadir=/data\n",
     {},
-    "/etc/zk/zoo.cfg line 2: dataDir: dataDir is not set. This line says datadir: write dataDir",
+    "/etc/zk/zoo.cfg line 2: dataDir: dataDir is not set. This line has datadir: write dataDir",
   ],
   ["dataDir empty", "dataDir=\nclientPort=2181\n", {}, "dataDir is not set"],
   [
@@ -163,7 +163,7 @@ const REJECTED: readonly (readonly [
     "initLimit misspelt",
     `${STANDALONE}initLimt=5\nsyncLimit=5\n${THREE}`,
     MYID,
-    "initLimit is not set. This line says initLimt: write initLimit",
+    "initLimit is not set. This line has initLimt: write initLimit",
   ],
   ["syncLimit 0", `${STANDALONE}initLimit=5\nsyncLimit=0\n${THREE}`, MYID, "syncLimit is not set"],
   [
@@ -418,7 +418,7 @@ const REPORTED: readonly (readonly [
     `${STANDALONE}authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n`,
     {},
     "warn",
-    "nobody can log in by SASL: there is no JAAS file, and sasl.passwordFile is not set",
+    "no user can log in by SASL: there is no JAAS file, and sasl.passwordFile is not set",
   ],
   [
     `${STANDALONE}messageTracker.Enabled=true\nmessageTracker.BufferSize=3\n`,
@@ -470,7 +470,7 @@ describe("configurations that are taken with a word", () => {
         level: "info",
         key: undefined,
         message:
-          "these JVM flags mean nothing to this server and are ignored: -Xmx1g -server -Djava.net.preferIPv4Stack",
+          "these JVM flags do not apply to this server and are ignored: -Xmx1g -server -Djava.net.preferIPv4Stack",
       },
     ]);
   });

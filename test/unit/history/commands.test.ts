@@ -123,7 +123,9 @@ describe("undo", () => {
 
   test("notices a znode that was replaced, with the same version, while it asked", async () => {
     const replace = () => zk.multi([op.delete("/x"), op.create("/x", { data: "theirs" })]).then(() => "y");
-    expect((await online(`undo ${await created("/x")}`, replace)).err).toContain("somebody has changed /x");
+    expect((await online(`undo ${await created("/x")}`, replace)).err).toContain(
+      "another client has changed /x",
+    );
     expect(await text("/x")).toBe("theirs");
   });
 

@@ -191,7 +191,7 @@ describe("ACLs", () => {
     await zk.setAcl(path, acls.ann);
     const zxid = zk.lastZxid;
     const writeWhileAsked = () => write(path).then(() => "y");
-    expect((await undo(`${zxid}`, writeWhileAsked)).err).toContain(`somebody has changed ${path}`);
+    expect((await undo(`${zxid}`, writeWhileAsked)).err).toContain(`another client has changed ${path}`);
     for (const words of [`${zxid}`, `--from ${zxid - 1} --to ${zxid} ${path}`])
       expect(await undo(`${words} --yes --partial`)).toMatchObject({
         code: 1,
@@ -213,7 +213,7 @@ describe("ACLs", () => {
     await zk.multi([op.create(path, { acl: acls.ann }), op.create(`${path}/OLD`)]);
     await zk.delete(`${path}/OLD`);
     const { err } = await undo(`${zk.lastZxid}`, () => zk.setAcl(path, OPEN).then(() => "y"));
-    expect([err, await names(path)]).toEqual([expect.stringContaining("somebody has changed"), []]);
+    expect([err, await names(path)]).toEqual([expect.stringContaining("another client has changed"), []]);
   });
 });
 

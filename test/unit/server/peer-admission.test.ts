@@ -241,7 +241,7 @@ it("a learner whose first packet is no introduction is refused", async () => {
   const { send, state, log } = await guardedPort("admitLearner");
   await send(login("zk/s2@R"), hex("00000003 0000000000000000 00000008 0000000000000002 ffffffff"));
   expect(state).toMatchObject({ passed: [], closed: 1 });
-  expect(log.messages("warn")).toEqual([expect.stringContaining("does not say which server it is")]);
+  expect(log.messages("warn")).toEqual([expect.stringContaining("has no server id")]);
 });
 
 it("a login that takes too long is logged", async () => {

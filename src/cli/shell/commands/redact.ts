@@ -77,5 +77,5 @@ function explained(error: unknown, path: string): unknown {
     );
   }
   const isRace = ["BADVERSION", "NODEEXISTS", "NONODE"].includes(error.code);
-  return isRace ? failure("Somebody else wrote at the same time. Run the command again") : error;
+  return isRace ? failure("Another client wrote at the same time. Run the command again") : error;
 }

@@ -2,7 +2,7 @@ import { usageLines } from "./usage.ts";
 
 /** Returns the text of `zkCli.sh --help`. */
 export function helpText(): string {
-  return `Usage: zkCli.sh [options] [command [words...]]
+  return `Usage: zkCli.sh [options] [command [args...]]
 
 Without a command, the shell reads commands from the prompt or from standard input.
 

@@ -40,7 +40,7 @@ export function saslFromJaas(
   const modules = read(file, given).get(name);
   if (modules === undefined) {
     if (section === undefined) return undefined;
-    throw new MissingLoginError(`${file} has no section ${name}, which zookeeper.sasl.clientconfig asks for`);
+    throw new MissingLoginError(`${file} has no section ${name}, which zookeeper.sasl.clientconfig names`);
   }
   const { own, kerberos, foreignModules } = readLoginSection(modules);
   if (own !== undefined)

@@ -58,7 +58,7 @@ function storeOf(
   if (!/^(pem|crt|cer|key|p12|pfx|pkcs12|jks)$/i.test(given.get(`${name}.type`) ?? file.replace(/.*\./s, "")))
     throw given.wrong(
       `${name}.location`,
-      "a store of type PEM, PKCS12 or JKS; say which with .type, or convert it",
+      "a store of type PEM, PKCS12 or JKS; specify which with .type, or convert it",
     );
   const bytes = fileOf(given, `${name}.location`)!;
   const passwordFile = fileOf(given, `${name}.passwordPath`);

@@ -24,7 +24,7 @@ export function rejectionOf(
   if (protocolVersion < PROTOCOL_VERSION)
     return `its protocol version 0x${protocolVersion.toString(16)} is before Zab 1.0`;
   if (sid === own)
-    return `it says that it is server ${sid}, which is this one: two servers have the same myid`;
+    return `it identifies itself as server ${sid}, which is this one: two servers have the same myid`;
   if (acceptedEpoch < 0 || acceptedEpoch >= EPOCH_MAX)
     return `acceptedEpoch ${acceptedEpoch} is out of range`;
   if (acceptedEpoch - ownEpoch > EPOCH_LEAP_MAX) {

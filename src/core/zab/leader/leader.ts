@@ -232,7 +232,7 @@ export class Leader implements Role {
       case "electing":
       case "surveying":
       case "waiting":
-        this.#learners.close(learner, `packet of type ${packet.type} before it was asked for anything`);
+        this.#learners.close(learner, `packet of type ${packet.type} before the leader sent it a request`);
         break;
       case "syncing":
       case "synced":
@@ -274,7 +274,7 @@ export class Leader implements Role {
         break;
       case PacketType.ACKEPOCH:
         if (this.#roll.epochAcknowledged(learner, zxid)) break;
-        this.#learners.close(learner, "an ACKEPOCH that it was not asked for");
+        this.#learners.close(learner, "an unexpected ACKEPOCH");
         break;
       default:
         this.#learners.close(learner, `packet of type ${type}, which no learner sends`);

@@ -80,7 +80,7 @@ export class CatchUp {
     }
     if ((type === PacketType.TRUNC || type === PacketType.SNAP) && this.#hasCountedAckAbove(zxid)) {
       this.#end.ended(
-        `leader ${this.#link.leaderSid} asks this server to go back to ${zxidText(zxid)}, but may still count its ` +
+        `leader ${this.#link.leaderSid} requests that this server truncate to ${zxidText(zxid)}, but may still count its ` +
           `acknowledgement of ${zxidText(lastZxid)}. This server keeps that txn, and joins when it is committed`,
       );
       return;
@@ -206,14 +206,14 @@ export class CatchUp {
         // all the txns, for example on an observer that kept no log.
         context.notice(
           "warn",
-          `the log was cut to ${zxidText(this.#proposals.last)}, but ends at ${zxidText(done.lastZxid)}; asking leader ${this.#link.leaderSid} for everything`,
+          `the log was cut to ${zxidText(this.#proposals.last)}, but ends at ${zxidText(done.lastZxid)}; asking leader ${this.#link.leaderSid} for a snapshot`,
         );
         this.#requestsSnapshot = true;
         return false;
       case "truncateRefused":
         context.notice(
           "warn",
-          `${done.reason}; asking leader ${this.#link.leaderSid} for everything instead`,
+          `${done.reason}; asking leader ${this.#link.leaderSid} for a snapshot instead`,
         );
         this.#requestsSnapshot = true;
         return false;

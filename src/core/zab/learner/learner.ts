@@ -140,7 +140,9 @@ export class Learner implements Role {
       this.#dial.failed(link, reason);
       this.#checkDial();
     } else if (link === this.#link.id) {
-      const joining = this.isServing ? "" : " before this server has joined (the leader's log may say more)";
+      const joining = this.isServing
+        ? ""
+        : " before this server has joined (the leader's log may have details)";
       this.#end.ended(`the connection to leader ${this.leaderSid} is gone${joining}: ${reason}`);
     }
   }

@@ -255,7 +255,7 @@ export class ObserverMaster {
   }
 
   #epochAccepted(learner: ServedLearner): void {
-    if (this.#changing.get(learner) !== "asked") throw new JuteError("an ACKEPOCH that nobody asked for");
+    if (this.#changing.get(learner) !== "asked") throw new JuteError("an unexpected ACKEPOCH");
     this.#changing.set(learner, "accepted");
     if (!this.#isChangingEpoch) this.#sendNewLeader(learner);
   }

@@ -21,7 +21,7 @@ import { RecordFetcher } from "./record-fetcher.ts";
 import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import type { SuspectedLoss } from "./resume-rule.ts";
 
-const REPAIRED = "mended the log with txns from other servers";
+const REPAIRED = "repaired the log with txns from other servers";
 const MANUAL = "See docs/recovery.md";
 /** If at most so many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
@@ -151,7 +151,7 @@ export class DataRepair {
     if (damage !== undefined && !isTolerated) return await this.begin(damage);
     const { current } = await openEpochs(this.#epochs, directory.snapDir, recovered!.lastZxid);
     if (isTolerated) await this.#goOnUnrepaired();
-    else await this.#finish(`its log is whole up to ${zxidText(recovered!.lastZxid)}`);
+    else await this.#finish(`its log is intact up to ${zxidText(recovered!.lastZxid)}`);
     return { ...recovered!, repairedEpoch: current };
   }
 

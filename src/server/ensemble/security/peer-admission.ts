@@ -147,6 +147,6 @@ function learnerSid(bytes: Buffer): number | undefined {
   const type = bytes.readInt32BE(0);
   const isIntroduction = type === PacketType.FOLLOWERINFO || type === PacketType.OBSERVERINFO;
   if (!isIntroduction || bytes.readInt32BE(DATA_LENGTH_AT) < SID_BYTES)
-    throw new Error(foreignHello(type) ?? "its first packet does not say which server it is");
+    throw new Error(foreignHello(type) ?? "its first packet has no server id");
   return bytes.length < SID_AT + SID_BYTES ? undefined : Number(bytes.readBigInt64BE(SID_AT));
 }

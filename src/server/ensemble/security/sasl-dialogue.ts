@@ -26,9 +26,7 @@ export async function logIn(
     const answer = await readAnswer(held);
     if (answer.status === AuthStatus.success) return verifySuccess(initiator, answer.token);
     if (answer.status !== AuthStatus.inProgress)
-      throw new Error(
-        `it refused our SASL login (its log says why): ${initiator.explainRejection(answer.token)}`,
-      );
+      throw new Error(`it refused our SASL login (see its log): ${initiator.explainRejection(answer.token)}`);
     token = orThrow(await initiator.respond(answer.token ?? NO_TOKEN)) ?? NO_TOKEN;
   }
   throw new Error(TOO_LONG);

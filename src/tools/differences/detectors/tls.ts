@@ -23,7 +23,7 @@ export const weakCertificate: Detector = {
 /** The server starts with such an authority, but rejects its peers. */
 export const constrainedAuthority = detector("constrained-authority", "breaks", ({ stores }) =>
   stores.flatMap((each) =>
-    constrainedCas(each).map((text) => `${each.name}: ${text} Renew the authority and its certificates.`),
+    constrainedCas(each).map((text) => `${each.name}: ${text} Renew the CA and its certificates.`),
   ),
 );
 

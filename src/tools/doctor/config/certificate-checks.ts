@@ -24,7 +24,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     id: "certificate-expiring",
     level: "warning",
     when: "A certificate in a key store expires within 21 days.",
-    meaning: "New connections will fail from that moment.",
+    meaning: "New connections will fail once it expires.",
     remedy: "Renew it, for example with menagerie certs renew.",
     find: ({ chain, nowMs }) =>
       chain.map((each) => endOf(each) >= nowMs && endOf(each) < nowMs + NOTICE_MS && endText(each)),
@@ -45,9 +45,9 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
   {
     id: "authority-expiring",
     level: "warning",
-    when: "The trusted authority that issued the certificate expires within 21 days, or has expired.",
+    when: "The trusted CA that issued the certificate expires within 21 days, or has expired.",
     meaning: "Menagerie and Java go on trusting it, but other clients reject all its certificates.",
-    remedy: "Add a new authority to all trust stores first, then issue new certificates from it.",
+    remedy: "Add a new CA to all trust stores first, then issue new certificates from it.",
     find: (facts) => {
       const issuers = trustedIssuers(facts);
       return issuers.every((each) => endOf(each) < facts.nowMs + NOTICE_MS) && issuers.map(endText);
@@ -58,13 +58,12 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     level: "warning",
     when: "The quorum trust store does not trust the server's own quorum certificate.",
     meaning: "Members with the same trust store refuse this server.",
-    remedy:
-      "Add the authority to the trust stores, or the missing intermediate certificate to the key store.",
+    remedy: "Add the CA to the trust stores, or the missing intermediate certificate to the key store.",
     find: (facts) =>
       facts.isForQuorum &&
       facts.authorities.length > 0 &&
       trustedIssuers(facts).length === 0 &&
-      "No authority in the trust store has signed it.",
+      "No CA in the trust store has signed it.",
   },
   {
     id: "certificate-wrong-host",
@@ -105,9 +104,9 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
   {
     id: "authority-constrained",
     level: "error",
-    when: "A trusted authority with constraints has expired, or is used with allowWeakCertificates.",
+    when: "A trusted CA with constraints has expired, or is used with allowWeakCertificates.",
     meaning: "Its certificates are rejected, although Java accepts them.",
-    remedy: "Renew the authority, or replace the weak certificates and remove the option.",
+    remedy: "Renew the CA, or replace the weak certificates and remove the option.",
     find: constrainedCas,
   },
 ];

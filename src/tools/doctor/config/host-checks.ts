@@ -140,7 +140,8 @@ export const HOST_CHECKS: readonly Check<HostFacts>[] = [
     id: "quorum-unauthenticated",
     level: "advice",
     when: "The members use neither TLS nor SASL with each other.",
-    meaning: "Whoever reaches the quorum port can join as a server and read all data, regardless of ACLs.",
+    meaning:
+      "Anyone who can reach the quorum port can join as a server and read all data, regardless of ACLs.",
     remedy: "Restrict the quorum and election ports with a firewall, or enable sslQuorum.",
     find: ({ config: { ensemble } }) =>
       ensemble.isDistributed &&

@@ -37,7 +37,7 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "port-conflict",
     level: "error",
-    pattern: /want the same port/,
+    pattern: /use the same port/,
     when: "Two settings of one server name the same port.",
     meaning: "The second listener cannot open, so the server does not start.",
     remedy: "Use different ports for clients, the quorum, elections, metrics and the AdminServer.",
@@ -53,7 +53,7 @@ const REJECTIONS: readonly Explanation[] = [
   {
     id: "files-misplaced",
     level: "error",
-    pattern: /, where data(Log)?Dir wants it/,
+    pattern: /, where data(Log)?Dir expects it/,
     when: "Logs lie in the snapshot directory, or snapshots in the log directory.",
     meaning:
       "A directory was changed without moving its files. The server refuses to start without their data.",
@@ -170,7 +170,7 @@ const NOTICES: readonly Explanation[] = [
   {
     id: "sasl-without-users",
     level: "warning",
-    pattern: /(nobody|no server) can log in/,
+    pattern: /no (user|server) can log in/,
     when: "SASL is enabled without a usable source of logins.",
     meaning: "Every SASL login fails.",
     remedy: "Name the JAAS file in SERVER_JVMFLAGS, for the doctor too, or set sasl.passwordFile.",

@@ -67,7 +67,7 @@ export const SECURITY_CHECKS: readonly Check<OptionValues>[] = [
     id: "quorum-peers-unverified",
     level: "warning",
     when: "Quorum TLS does not verify host names, or does not require a certificate.",
-    meaning: "The traffic is encrypted, but somebody who is not a member can pose as one.",
+    meaning: "The traffic is encrypted, but a host that is not a member can impersonate one.",
     remedy: "Give each member a certificate for its host, and remove the setting.",
     find: ({ ensemble, tls: { quorum } }) =>
       ensemble.hasTls && [

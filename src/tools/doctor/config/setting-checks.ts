@@ -16,7 +16,7 @@ export const SETTING_CHECKS: readonly Check<OptionValues>[] = [
     id: "digest-off",
     level: "warning",
     when: "digest.enabled is false.",
-    meaning: "Nobody notices when the data of this server starts to differ from that of the others.",
+    meaning: "If the data of this server diverges from that of the others, this is not detected.",
     remedy: "Remove the setting from all servers.",
     find: ({ tree }) => !tree.hasDigest && "The tree digest is off.",
   },

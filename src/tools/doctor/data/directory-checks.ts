@@ -164,7 +164,7 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
     id: "damaged-files-kept",
     level: "warning",
     when: "A member has repaired itself and kept the damaged files.",
-    meaning: "The data is whole again, but the disk has damaged it once. These files are never purged.",
+    meaning: "The data is intact again, but the disk has damaged it once. These files are never purged.",
     remedy: "Check the disk and the kernel log. Then delete the files.",
     find: ({ entries }) =>
       entries.map(({ name, path }) => name.startsWith("damaged.") && `${path} was set aside.`),

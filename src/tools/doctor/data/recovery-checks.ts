@@ -71,7 +71,8 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     id: "snapshot-missing",
     level: "error",
     when: "There are logs but no snapshot.",
-    meaning: "The snapshots are on another disk or were deleted, or the data is from a young 3.4 server.",
+    meaning:
+      "The snapshots are on another disk or were deleted, or the data is from a 3.4 server that has not taken a snapshot yet.",
     remedy:
       "If you named a dataLogDir, name the server's zoo.cfg instead. " +
       `Otherwise check dataDir and its mount. After 3.4, start once with snapshot.trust.empty=true. ${REPAIR}`,
@@ -112,7 +113,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     level: "warning",
     when: "A log that the next start does not read has a damaged record.",
     meaning:
-      "The server can start, but it cannot fall back to an older snapshot or tell that part of the history.",
+      "The server can start, but it cannot fall back to an older snapshot or answer history queries for that range.",
     remedy: "Check the disk, and take a new backup. menagerie recover shows which transactions are readable.",
     find: ({ logs, recovered }) =>
       recovered !== undefined &&

@@ -94,7 +94,7 @@ function secret(password: string): Buffer {
 function openedKey(info: Buffer, alias: string, password: string): Buffer {
   const [algorithm, value] = partsOf(readAsn1(info));
   if (oidOf(partsOf(algorithm)[0]) !== KEY_CIPHER)
-    throw new Error(`the key "${alias}" is encrypted in a way that is not known here`);
+    throw new Error(`the key "${alias}" is encrypted with an unsupported algorithm`);
   const sealed = bytesOf(value);
   const salt = sealed.subarray(0, HASH_BYTES);
   const key = underStream(sealed.subarray(HASH_BYTES, -HASH_BYTES), salt, password);

@@ -15,7 +15,7 @@ export function openOldKey(pem: string, password: string): Buffer {
   }
   const [, cipher, iv = ""] = /^DEK-Info: *([\w-]+),([\dA-F]+)/im.exec(head) ?? [];
   if (cipher !== "DES-CBC")
-    throw new Error(`its private key is encrypted with ${cipher}, which is not known here`);
+    throw new Error(`its private key is encrypted with ${cipher}, which is not supported`);
   const salt = Buffer.from(iv, "hex");
   const key = createHash("md5").update(password).update(salt).digest().subarray(0, 8);
   const der = decipher("des-ede3-cbc", tripleDesKey(key), salt, data);

@@ -72,7 +72,7 @@ function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: string):
     for (let round = 0; round < stretching.iterations; round++) derived = digestOf(pbes1, derived, "buffer");
     return decipher("des-ede3-cbc", tripleDesKey(derived.subarray(0, 8)), derived.subarray(8, 16), data);
   }
-  throw new Error(`it is encrypted in a way that is not known here (${oid})`);
+  throw new Error(`it is encrypted with an unsupported algorithm (${oid})`);
 }
 
 function decryptPbes2([derivation, encryption]: readonly Asn1[], data: Buffer, password: string): Buffer {
@@ -81,13 +81,13 @@ function decryptPbes2([derivation, encryption]: readonly Asn1[], data: Buffer, p
   const cipher = PBES2_CIPHERS[oidOf(cipherName)];
   if (oidOf(derivationName) !== "1.2.840.113549.1.5.12" || cipher === undefined) {
     const names = `${oidOf(derivationName)}, ${oidOf(cipherName)}`;
-    throw new Error(`it is encrypted in a way that is not known here (${names})`);
+    throw new Error(`it is encrypted with an unsupported algorithm (${names})`);
   }
   const [salt, iterations, ...optional] = partsOf(parameters);
   const prf = optional.find((value) => !isInteger(value));
   const hash =
     prf === undefined ? "sha1" : PBKDF2_HASHES[oidOf(partsOf(prf)[0]).replace("1.2.840.113549.2.", "")];
-  if (hash === undefined) throw new Error("its password is stretched in a way that is not known here");
+  if (hash === undefined) throw new Error("it uses an unsupported key derivation function");
   const [name, keyBytes] = cipher;
   const key = pbkdf2Sync(password, bytesOf(salt), checkedIterations(numberOf(iterations)), keyBytes, hash);
   return decipher(name, key, bytesOf(iv), data);
@@ -139,7 +139,7 @@ function addWithOne(target: Buffer, addend: Buffer): void {
 
 function checkedIterations(iterations: number): number {
   if (iterations <= ITERATIONS_MAX) return iterations;
-  throw new Error(`its password is stretched ${iterations} times; ${ITERATIONS_MAX} are the most`);
+  throw new Error(`its key derivation has ${iterations} iterations; the limit is ${ITERATIONS_MAX}`);
 }
 
 /** DES is triple DES with the same key three times; with two keys the first one comes again. */

@@ -73,7 +73,7 @@ function checkSeal([info, salt, iterations]: readonly Asn1[], contents: Buffer, 
   const [algorithm, expected] = partsOf(info);
   const oid = oidOf(partsOf(algorithm)[0]);
   const hash = SEAL_HASHES[oid];
-  if (hash === undefined) throw new Error(`it is sealed in a way that is not known here (${oid})`);
+  if (hash === undefined) throw new Error(`it uses an unsupported integrity check (${oid})`);
   const wanted = bytesOf(expected);
   const key = pkcs12Key({
     hash,
@@ -93,7 +93,7 @@ function safeOf(info: Asn1, password: string): Buffer {
   const oid = oidOf(type);
   const [value] = partsOf(content);
   if (oid === DATA && isOctetString(value!)) return bytesOf(value);
-  if (oid !== ENCRYPTED_DATA) throw new Error(`a part of it is of a kind that is not known here (${oid})`);
+  if (oid !== ENCRYPTED_DATA) throw new Error(`a part of it has an unsupported type (${oid})`);
   return opened(partsOf(partsOf(value)[1]).slice(1), password);
 }
 

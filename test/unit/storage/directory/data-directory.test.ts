@@ -87,7 +87,7 @@ describe("openDataDirectory", () => {
     disk.put(path, Buffer.of(1));
     const refused = await rejection(openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/log" }));
     expect(refused).toMatchObject({ reason, file: path });
-    expect(refused.message).toContain(`where ${key} wants it`);
+    expect(refused.message).toContain(`where ${key} expects it`);
     const same = await openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/data" });
     await same.release();
   });

@@ -98,7 +98,7 @@ describe("claimDirectory", () => {
     await world.claim(world.boot({ pid: 10 }));
     await expect(world.claim(world.boot({ pid: 20 }))).rejects.toMatchObject({
       code: "EBUSY",
-      message: "/data is in use by process 10 on host alpha (its claim is the file menagerie.lock.10.0)",
+      message: "/data is in use by process 10 on host alpha (its lock file is menagerie.lock.10.0)",
     });
     await expect(world.claim(world.boot({ pid: 0 }))).rejects.toThrow("in use by process 10");
     expect(world.nowMs).toBe(0);
@@ -187,7 +187,7 @@ describe.each<[string, Holder]>([
     await world.claim(world.boot({ pid: 9 }));
     expect(world.nowMs - before).toBe(6500);
     expect(world.log.messages("info")).toEqual([
-      "/data was claimed by process 1 on host beta, which cannot be checked from here: waiting up to 6.5 s for its heartbeat",
+      "/data was locked by process 1 on host beta, which cannot be checked from here: waiting up to 6.5 s for its heartbeat",
     ]);
     expect(namesIn(world)).toEqual(ofClaim("9.3"));
   });
@@ -218,6 +218,6 @@ it("the first of two that start together waits for the other to step back, and s
   await expect(world.claim(second)).rejects.toThrow("in use by process 20");
   await claim;
   expect(world.log.messages("info")).toEqual([
-    "/data was claimed by process 30 on host alpha, waiting up to 1 s for it to withdraw its claim",
+    "/data was locked by process 30 on host alpha, waiting up to 1 s for it to release its lock",
   ]);
 });

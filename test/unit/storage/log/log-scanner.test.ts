@@ -54,7 +54,10 @@ describe("a whole file", () => {
   it("is refused as newer, not as damaged, when its version or an epoch is beyond ours", () => {
     const newer = logBytes([1]);
     newer.writeUInt32BE(3, 4);
-    expect(scanLog(newer).end).toMatchObject({ kind: "newer", detail: "format version 3, we know 2" });
+    expect(scanLog(newer).end).toMatchObject({
+      kind: "newer",
+      detail: "format version 3, but this server supports 2",
+    });
     const far = Buffer.from(payloadOf(1));
     far.writeUInt32BE(0x0020_0000, 12);
     const bytes = Buffer.alloc(LOG_HEADER_BYTES + far.length + 13);

@@ -141,7 +141,7 @@ describe("a log without a snapshot", () => {
 
   it.each([
     ["agrees", "the log begins with the first txn, so nothing is missing", true],
-    ["unknown", "does not tell whether there was anything before", true],
+    ["unknown", "does not show whether there were earlier txns", true],
     ["differs", "The log does not begin with the first txn", false],
   ] as const)(
     "that begins with an epoch is judged by its first digest: it %s",

@@ -44,7 +44,7 @@ it("snapshot and log of different days: each way out is told with what it loses,
   expect(message).toContain(
     "(3) A single server without a backup: run menagerie recover with --keep. Or by hand: " +
       "copy version-2, move /data/version-2/log.29 and all later log files out of it, and start. " +
-      "Then the server has every txn up to 0x1e, and all later ones are lost for good.",
+      "Then the server has every txn up to 0x1e, and all later ones are lost permanently.",
   );
 
   await disk.remove(`${DIR}/log.29`);
@@ -80,7 +80,7 @@ it("the way out of a gap also moves the damaged snapshots behind it", async () =
 
 it.each([
   [0, "nothing is missing if it is replayed on an empty tree"],
-  [1, "does not tell whether there was anything before"],
+  [1, "does not show whether there were earlier txns"],
 ])("without a snapshot and digests, a log from the start of epoch %i: %s", async (epoch, advice) => {
   const disk = newDisk();
   const first = makeZxid(epoch, 1);

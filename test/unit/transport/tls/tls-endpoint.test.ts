@@ -113,9 +113,7 @@ describe("certificates", () => {
   it("trusts a peer's own certificate in the trust store, as Java does, but not its siblings", async () => {
     const server = await side({}, { trust: good });
     expect((await meet(server, await side())).atServer).toMatch(/^ok/);
-    expect((await meet(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain(
-      "unknown authority",
-    );
+    expect((await meet(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain("unknown CA");
   });
 
   it("reads revocation lists from DER and from the trust store, and refuses everybody by an expired one", async () => {
@@ -197,14 +195,14 @@ describe("Java's rules of trust", () => {
       under(buildCa("Middle", { issuer: old, days: EXPIRED })),
       /\(CN=Middle\) has expired/,
     ],
-    ["a third authority of the name", under(buildCa("Twin")), /unknown authority.*another key/],
-    ["a copy of a trusted name", build("pinned", { days: EXPIRED }), /unknown authority/],
-    ["an issuer that is a leaf", under(build("Leaf", { issuer: old })), /is not an authority/],
-    ["an issuer that is a trusted leaf", under(trusted.expired), /is not an authority/],
+    ["a third authority of the name", under(buildCa("Twin")), /unknown CA.*another key/],
+    ["a copy of a trusted name", build("pinned", { days: EXPIRED }), /unknown CA/],
+    ["an issuer that is a leaf", under(build("Leaf", { issuer: old })), /is not a CA/],
+    ["an issuer that is a trusted leaf", under(trusted.expired), /is not a CA/],
     [
       "an issuer that may not sign",
       under(buildCa("Middle", { issuer: old, extensions: [onlyCrlSign] })),
-      /authority/,
+      /\bCA\b/,
     ],
     ["a path that is too long", under(buildCa("Middle", { issuer: short })), /path length/],
     ["another usage", under(old, { extensions: [codeSigning] }), /not issued for this use/],

@@ -22,7 +22,7 @@ it("accepts and refuses peers without the call that leaks their certificate chai
 
   expect(await alice.whoAmI()).toContainEqual({ scheme: "x509", user: "CN=alice" });
   expect(await nobody.whoAmI()).toEqual([{ scheme: "ip", user: "127.0.0.1" }]);
-  expect(rejection).toContain("unknown authority");
+  expect(rejection).toContain("unknown CA");
   expect(leakingCall).toHaveBeenCalledTimes(0);
 });
 
