@@ -10,6 +10,7 @@ import { LogOutput, standardStream } from "./log-output.ts";
 import type { Output } from "./output.ts";
 import { watchParent } from "./parent-watch.ts";
 import { announceReady } from "./readiness.ts";
+import { SystemdNotifier } from "./systemd-notifier.ts";
 import { tuneV8 } from "./v8-flags.ts";
 
 const USAGE = "Usage: ZooKeeperServerMain configfile | port datadir [ticktime] [maxcnxns]";
@@ -78,6 +79,7 @@ export async function serve(
   process.on("uncaughtException", lastResort);
   process.on("unhandledRejection", lastResort);
   let server: RunningServer | undefined;
+  const systemd = new SystemdNotifier(process.env, log, () => server?.view.isServing() === true);
   endOnSignal(
     () => server,
     (signal) => log.info({ signal }, "the server is shutting down"),
@@ -87,8 +89,10 @@ export async function serve(
     log.info({ configFile: config.files.configFile ?? undefined }, "Reading configuration");
     let isAnnounced = false;
     const announce = (): void => {
-      if (!isAnnounced) announceReady(process.env);
+      if (isAnnounced) return;
       isAnnounced = true;
+      announceReady(process.env);
+      systemd.start();
     };
     // A script that starts the servers one by one must not wait for the first to be admitted.
     const started = await startServer(config, { log, waiting: announce });

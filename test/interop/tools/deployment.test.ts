@@ -1,10 +1,11 @@
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
-import { Image, REPOSITORY, stopProcess, type Variables } from "./deployment.ts";
+import { Image, REPOSITORY, stopProcess, type Variables, validate } from "./deployment.ts";
 
 const TIMEOUT_MS = 60_000;
 const read = (name: string): string => readFileSync(join(REPOSITORY, name), "utf8");
@@ -15,19 +16,6 @@ beforeAll(() => {
   image = new Image();
 });
 afterAll(() => image.remove());
-
-/** Checks YAML against the strict schemas of some versions of Kubernetes, and prints its objects as JSON. */
-function validate(input: string, ...versions: string[]) {
-  const program = `
-import json, sys, yaml, kubernetes_validate
-objects = list(yaml.safe_load_all(sys.stdin))
-for version in sys.argv[1:]:
-    for each in objects:
-        assert kubernetes_validate.validate(each, version, strict=True) == version
-print(json.dumps(objects))`;
-  const env = { ...process.env, PYTHONPATH: join(REPOSITORY, ".cache/interop/kubernetes") };
-  return spawnSync("python3", ["-c", program, ...versions], { input, env, encoding: "utf8" });
-}
 
 const FILES = 'cat "$ZOO_DATA_DIR/myid" "$ZOO_CONF_DIR/zoo.cfg"';
 
@@ -151,6 +139,41 @@ test("the pods of the StatefulSet form an ensemble, and their probes tell alive 
   await stopProcess(server);
   expect(first.passes("livenessProbe")).toBe(false);
   expect(first.run("menagerie", "log", logs, "--path", "/greeting").stdout).toContain("/greeting data=hello");
+});
+
+/** Binds a notify socket, which Node.js cannot do, and prints its messages. */
+const NOTIFY_LISTENER = `
+import socket, sys
+listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+listener.bind("\\0" + sys.argv[1])
+print("bound", flush=True)
+while True: print(listener.recv(4096).decode(), flush=True)`;
+
+test("a member without a quorum reports readiness to systemd, and its status follows the quorum", async () => {
+  const name = `menagerie-test-${randomUUID()}`;
+  const listener = spawn("python3", ["-c", NOTIFY_LISTENER, name], { stdio: ["ignore", "pipe", "inherit"] });
+  onTestFinished(() => stopProcess(listener));
+  let messages = "";
+  listener.stdout.on("data", (text) => {
+    messages += text;
+  });
+  const hasStatus = (status: string) => () =>
+    messages
+      .match(/^STATUS=.*/gm)
+      ?.at(-1)
+      ?.startsWith(`STATUS=${status}`);
+  await until("the socket is bound", () => messages.includes("bound"), TIMEOUT_MS);
+  const line = async (id: number) =>
+    `server.${id}=127.0.0.1:${await freePort()}:${await freePort()};127.0.0.1:${await freePort()}`;
+  const shared = { ZOO_SERVERS: `${await line(1)} ${await line(2)}`, ZOO_ADMINSERVER_ENABLED: "false" };
+
+  image.start("notify-1", { ...shared, ZOO_MY_ID: "1", NOTIFY_SOCKET: `@${name}` });
+  await until("it reports that it has no quorum", hasStatus("Not serving"), TIMEOUT_MS);
+  expect(messages).toContain("READY=1\n");
+  const second = image.start("notify-2", { ...shared, ZOO_MY_ID: "2" });
+  await until("it reports that it serves", hasStatus("Serving"), TIMEOUT_MS);
+  await stopProcess(second);
+  await until("it reports the loss of the quorum", hasStatus("Not serving"), TIMEOUT_MS);
 });
 
 test("the systemd unit is that of the manual and passes systemd-analyze, and a misspelled one does not", () => {

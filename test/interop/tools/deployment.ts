@@ -13,6 +13,24 @@ function instructions(kind: string): string[] {
   return lines.filter((line) => line.startsWith(`${kind} `)).map((line) => line.slice(kind.length + 1));
 }
 
+/** The variables that the Dockerfile sets. */
+export function imageVariables(): Variables {
+  return Object.fromEntries(instructions("ENV").map((line) => line.split("=")));
+}
+
+/** Checks YAML against the strict schemas of some versions of Kubernetes, and prints its objects as JSON. */
+export function validate(input: string, ...versions: string[]) {
+  const program = `
+import json, sys, yaml, kubernetes_validate
+objects = list(yaml.safe_load_all(sys.stdin))
+for version in sys.argv[1:]:
+    for each in objects:
+        assert kubernetes_validate.validate(each, version, strict=True) == version
+print(json.dumps(objects))`;
+  const env = { ...process.env, PYTHONPATH: join(REPOSITORY, ".cache/interop/kubernetes") };
+  return spawnSync("python3", ["-c", program, ...versions], { input, env, encoding: "utf8" });
+}
+
 /** Ends a process with SIGTERM, if it still runs, and waits for its end. */
 export async function stopProcess(child: ChildProcess): Promise<void> {
   if (child.kill()) await once(child, "exit");
@@ -62,15 +80,12 @@ export class Image {
   }
 
   #options(name: string, variables: Variables) {
-    const ofImage = instructions("ENV").map((line) => {
-      const [key, value = ""] = line.split("=");
-      return [
-        key,
-        key === "PATH"
-          ? this.root + value.replace("$PATH", `${this.root}:/usr/bin:/bin`)
-          : join(this.root, name, value),
-      ];
-    });
+    const ofImage = Object.entries(imageVariables()).map(([key, value]) => [
+      key,
+      key === "PATH"
+        ? this.root + value.replace("$PATH", `${this.root}:/usr/bin:/bin`)
+        : join(this.root, name, value),
+    ]);
     return { cwd: this.home, env: { ...Object.fromEntries(ofImage), ...variables } };
   }
 }
