@@ -11,6 +11,7 @@ export interface Exception {
 
 const APACHE = "installs Apache ZooKeeper with apt-get, and takes minutes";
 const DOCKER = "needs Docker";
+const CLUSTER = "needs a cluster; test/kubernetes runs such commands";
 const CHANGES_THE_MACHINE = "changes the machine for all its users";
 const FOR_HOURS = "takes minutes to hours";
 
@@ -27,6 +28,32 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "runs until Ctrl-C and needs those servers; test/interop/dashboard runs it",
     instead: "menagerie dashboard --help",
   },
+  {
+    page: "docs/kubernetes.md",
+    command:
+      'docker build --file deploy/Dockerfile --build-arg WITH_S3=true --build-arg WITH_KERBEROS=true --tag "$IMAGE:0.2.0" .',
+    why: DOCKER,
+  },
+  { page: "docs/kubernetes.md", command: 'docker push "$IMAGE:0.2.0"', why: DOCKER },
+  {
+    page: "docs/kubernetes.md",
+    command: 'helm install zk deploy/helm/menagerie --set image.repository="$IMAGE" --wait',
+    why: CLUSTER,
+  },
+  { page: "docs/kubernetes.md", command: "helm test zk", why: CLUSTER },
+  {
+    page: "docs/kubernetes.md",
+    command: "kubectl get secret zk-users --output 'go-template={{.data.app | base64decode}}'",
+    why: CLUSTER,
+  },
+  { page: "docs/kubernetes.md", command: "kubectl exec zk-0 -- menagerie member list", why: CLUSTER },
+  {
+    page: "docs/kubernetes.md",
+    command: "helm upgrade zk deploy/helm/menagerie --reuse-values --set replicas=5 --wait",
+    why: CLUSTER,
+  },
+  { page: "docs/kubernetes.md", command: "kubectl exec zk-1 -- touch /data/force-new-cluster", why: CLUSTER },
+  { page: "docs/kubernetes.md", command: "kubectl delete pod zk-1", why: CLUSTER },
   {
     page: "docs/membership.md",
     command: "menagerie member list --server zk1:2181",

@@ -1,0 +1,120 @@
+# Alert rules for Menagerie. They expect the scrape job "zookeeper": see docs/prometheus.md.
+groups:
+  - name: menagerie
+    rules:
+      - alert: MenagerieServerDown
+        expr: up{job="zookeeper"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: Start the server. If it has ended by itself, the last line of its log says why.
+
+      - alert: MenagerieNoQuorum
+        expr: menagerie_writable == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no quorum and accepts no writes"
+          description: Check that a majority of the servers runs, and that they can reach each other.
+
+      - alert: MenagerieFollowerMissing
+        expr: synced_followers < quorum_size - 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader {{ $labels.instance }} has only {{ $value }} followers"
+          description: The ensemble now survives one failure less. Bring the missing server back.
+
+      - alert: MenagerieFrequentElections
+        expr: increase(election_time_count[15m]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} took part in 3 or more elections in 15 minutes"
+          description: The dashboard and the log give the reason for each. Look for pauses and network faults.
+
+      - alert: MenagerieDigestMismatch
+        expr: digest_mismatches_count > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The data of {{ $labels.instance }} differs from what its transactions should have made"
+          description: Stop this server and copy its data directory. Then see docs/troubleshooting.md.
+
+      - alert: MenagerieSlowDisk
+        expr: >-
+          increase((menagerie_fsync_seconds_count
+          - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "An fsync on {{ $labels.instance }} took more than half a second"
+          description: Every write waits for this disk. Give dataLogDir a disk that nothing else uses.
+
+      - alert: MenageriePaused
+        expr: >-
+          increase((menagerie_event_loop_lag_seconds_count
+          - ignoring (le) menagerie_event_loop_lag_seconds_bucket{le="0.5"})[5m:]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} did not run for more than half a second"
+          description: Look for swapping, a CPU limit of its container, or a paused virtual machine.
+
+      - alert: MenagerieRequestsPilingUp
+        expr: outstanding_requests > 500
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} requests are waiting on {{ $labels.instance }}"
+          description: Check the disks. If they are fast, use the cons command to find the busiest client.
+
+      - alert: MenagerieFewFileDescriptors
+        expr: open_file_descriptor_count / max_file_descriptor_count > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80 % of its file descriptors"
+          description: Raise the limit (LimitNOFILE in systemd), or find the client that leaks connections.
+
+      - alert: MenagerieConnectionsRejected
+        expr: increase(connection_rejected[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejects connections"
+          description: The log names the client. Fix the client, or raise maxClientCnxns.
+
+      - alert: MenagerieSessionsExpiring
+        expr: increase(stale_sessions_expired[10m]) >= 10
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} expired 10 or more sessions in 10 minutes"
+          description: These clients lost their locks. Look for pauses of the clients and network faults.
+
+      - alert: MenagerieQuotaAlmostUsed
+        expr: >-
+          quota_count_usage_per_namespace / quota_count_limit_per_namespace > 0.9
+          or quota_bytes_usage_per_namespace / quota_bytes_limit_per_namespace > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "/{{ $labels.key }} uses more than 90 % of its quota"
+          description: Delete znodes that are no longer needed, or raise the quota with setquota.
+
+      - alert: MenagerieTreeMemoryLow
+        expr: tree_memory_bytes / (tree_memory_limit_bytes > 0) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: "The tree on {{ $labels.instance }} takes more than 80 % of its memory limit"
+          description: At the limit, writes that grow the tree fail. Delete znodes, or give all members more memory.
+
+      - alert: MenagerieTreeFull
+        expr: increase(tree_memory_rejected_writes[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} rejects writes because the tree has reached its memory limit"
+          description: Creates fail with APIERROR. Delete znodes, or give all members more memory.
+
+      - alert: MenagerieSequenceCounterNearEnd
+        expr: menagerie_high_sequence_counter > 2000000000
+        labels: { severity: warning }
+        annotations:
+          summary: "A sequence counter on {{ $labels.instance }} is close to its end, 2147483647"
+          description: Locks and queues below that znode fail at the end. Find it with menagerie doctor, and recreate it.

@@ -1,0 +1,64 @@
+# Functions for the scripts of the chart. They write to /conf, which is in memory.
+set -o errexit -o nounset -o pipefail
+umask 077
+
+fail() {
+  echo "$1" >&2
+  exit 2
+}
+
+# Prints the password in a file as a string of a JAAS file.
+quoted_password() {
+  local text
+  text=$(<"$1") || fail "Cannot read the password $1."
+  # JAAS would replace ${name} by a system property.
+  [[ -n $text && $text != *[[:cntrl:]]* && $text != *'${'* ]] ||
+    fail "The password $1 is empty, or contains a control character or \${."
+  sed 's/[\\"]/\\&/g; s/.*/"&"/' <<<"$text"
+}
+
+# Prints a section of a JAAS file. Arguments: its name, its options.
+jaas_section() {
+  printf '%s {\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n  %s;\n};\n' "$1" "$2"
+}
+
+# Writes the login of the super user, for the command `menagerie`.
+write_client_login() {
+  local admin
+  admin=$(quoted_password /secrets/auth/admin-password)
+  jaas_section Client "username=\"admin\" password=$admin" >/conf/client.jaas
+  echo java.security.auth.login.config=/conf/client.jaas >/conf/client.properties
+}
+
+write_server_logins() {
+  local admin quorum users file password
+  admin=$(quoted_password /secrets/auth/admin-password)
+  quorum=$(quoted_password /secrets/auth/quorum-password)
+  users="user_admin=$admin"
+  for file in /secrets/users/*; do
+    [ -f "$file" ] || continue
+    [ "${file##*/}" != admin ] || fail "The name admin is reserved. Remove it from the Secret of the users."
+    password=$(quoted_password "$file")
+    users+=" user_${file##*/}=$password"
+  done
+  {
+    jaas_section Server "$users"
+    jaas_section QuorumServer "user_quorum=$quorum"
+    jaas_section QuorumLearner "username=\"quorum\" password=$quorum"
+  } >/conf/server.jaas
+  echo "admin:$(</secrets/auth/admin-password)" >/conf/member-login
+}
+
+# Joins the key and the certificate into one store. Both come from one version of the Secret, behind the link ..data.
+write_key_store() (
+  cd -P /secrets/tls/..data &&
+    { cat tls.key && echo && cat tls.crt; } >/conf/keystore.new &&
+    { cmp -s /conf/keystore.new /conf/keystore.pem || mv /conf/keystore.new /conf/keystore.pem; }
+)
+
+write_server_files() {
+  write_client_login
+  write_server_logins
+  [ ! -d /secrets/tls ] || write_key_store
+  { cat /chart/zoo.cfg && echo "member.address=$MEMBER_ADDRESS"; } >/conf/zoo.cfg
+}

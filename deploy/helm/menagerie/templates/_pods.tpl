@@ -1,0 +1,108 @@
+{{/* The fields that all pods share. */}}
+{{- define "menagerie.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- end -}}
+
+{{/* The fields that all containers share. It ends in `env`, so that the caller can add variables. */}}
+{{- define "menagerie.container" -}}
+{{- with .Values.image -}}
+image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag }}{{ end }}"
+imagePullPolicy: {{ .pullPolicy }}
+{{- end }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
+env:
+  - { name: MENAGERIE_SERVER, value: {{ include "menagerie.seeds" . | quote }} }
+  - { name: MENAGERIE_CLIENT_CONFIGURATION, value: /conf/client.properties }
+  {{- if .Values.tls.enabled }}
+  - { name: MENAGERIE_CA, value: /secrets/tls/ca.crt }
+  - { name: MENAGERIE_CERT, value: /secrets/tls/tls.crt }
+  - { name: MENAGERIE_KEY, value: /secrets/tls/tls.key }
+  {{- end }}
+{{- end -}}
+
+{{- define "menagerie.serverEnv" -}}
+- name: POD_NAME
+  valueFrom: { fieldRef: { fieldPath: metadata.name } }
+- { name: MEMBER_ADDRESS, value: "$(POD_NAME).{{ include "menagerie.addressSuffix" . }}" }
+- { name: CLIENT_PORT, value: {{ include "menagerie.clientPort" . | quote }} }
+- { name: ZOO_LOG_DIR, value: /tmp }
+- name: BOOTSTRAP_UNTIL
+  valueFrom: { configMapKeyRef: { name: {{ include "menagerie.name" . }}-install, key: bootstrapUntil } }
+{{- with .Values.restore }}
+{{- if .from }}
+- { name: RESTORE_FROM, value: {{ quote .from }} }
+- { name: RESTORE_AT, value: {{ quote .at }} }
+- { name: RESTORE_ENDPOINT, value: {{ quote .endpoint }} }
+{{- end }}
+{{- end }}
+{{- with .Values.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}
+
+{{- define "menagerie.mounts" -}}
+- { name: chart, mountPath: /chart, readOnly: true }
+- { name: conf, mountPath: /conf }
+- { name: tmp, mountPath: /tmp }
+- { name: auth, mountPath: /secrets/auth, readOnly: true }
+{{- if .Values.tls.enabled }}
+- { name: tls, mountPath: /secrets/tls, readOnly: true }
+{{- end }}
+{{- end -}}
+
+{{- define "menagerie.serverMounts" -}}
+{{ include "menagerie.mounts" . }}
+- { name: data, mountPath: /data }
+- { name: users, mountPath: /secrets/users, readOnly: true }
+{{- if and .Values.backup.to .Values.backup.passwordSecret }}
+- { name: backup, mountPath: /secrets/backup, readOnly: true }
+{{- end }}
+{{- with .Values.extraVolumeMounts }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}
+
+{{/* Arguments: the name of the volume, the name of the Secret. 288 is the mode 0440. */}}
+{{- define "menagerie.secretVolume" -}}
+- { name: {{ first . }}, secret: { secretName: {{ last . | quote }}, defaultMode: 288 } }
+{{- end -}}
+
+{{- define "menagerie.volumes" -}}
+- { name: chart, configMap: { name: {{ include "menagerie.name" . }}-config } }
+- { name: conf, emptyDir: { medium: Memory, sizeLimit: 8Mi } }
+- { name: tmp, emptyDir: {} }
+{{ include "menagerie.secretVolume" (list "auth" (include "menagerie.authSecret" .)) }}
+{{- if .Values.tls.enabled }}
+{{ include "menagerie.secretVolume" (list "tls" (include "menagerie.tlsSecret" .)) }}
+{{- end }}
+{{- end -}}
+
+{{/* The spec of a pod that runs one command as the super user. Arguments: the root, the command. */}}
+{{- define "menagerie.toolPod" -}}
+{{- $root := first . -}}
+{{ include "menagerie.pod" $root }}
+restartPolicy: Never
+containers:
+  - name: menagerie
+    command: {{ last . | toJson }}
+    {{- include "menagerie.container" $root | nindent 4 }}
+      - { name: SERVICE, value: "{{ include "menagerie.serviceHost" $root }}:{{ include "menagerie.clientPort" $root }}" }
+    resources: {{- toYaml $root.Values.toolResources | nindent 6 }}
+    volumeMounts: {{- include "menagerie.mounts" $root | nindent 6 }}
+volumes: {{- include "menagerie.volumes" $root | nindent 2 }}
+{{- end -}}

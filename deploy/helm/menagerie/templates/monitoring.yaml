@@ -1,0 +1,51 @@
+{{- $job := printf "%s/%s" .Release.Namespace (include "menagerie.name" .) -}}
+{{- with .Values.metrics.serviceMonitor }}
+{{- if .enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+{{ include "menagerie.metadata" (list $ "") }}
+    {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "menagerie.releaseLabels" $ | nindent 6 }}
+      app.kubernetes.io/component: members
+  endpoints:
+    - port: metrics
+      interval: {{ .interval }}
+      relabelings:
+        - { action: replace, targetLabel: job, replacement: {{ quote $job }} }
+        # A pod's name outlives its address.
+        - { action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name] }
+{{- end }}
+{{- end }}
+{{- with .Values.metrics.prometheusRule }}
+{{- if .enabled }}
+{{- /* Each rule is limited to this release, so that two releases do not raise each other's alerts. */}}
+{{- $selector := printf "job=%q" $job }}
+{{- $rules := $.Files.Get "files/alerts.yml" | replace "job=\"zookeeper\"" $selector | fromYaml }}
+{{- range $rules.groups }}
+{{- range .rules }}
+{{- $_ := set . "expr" (printf "(%s) and on (job) up{%s}" .expr $selector) }}
+{{- end }}
+{{- end }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+{{ include "menagerie.metadata" (list $ "") }}
+    {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec: {{- toYaml $rules | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- with .Values.metrics.grafanaDashboard }}
+{{- if .enabled }}
+---
+apiVersion: v1
+kind: ConfigMap
+{{ include "menagerie.metadata" (list $ "-dashboard") }}
+    {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
+data:
+  menagerie.json: {{ $.Files.Get "files/grafana.json" | toJson }}
+{{- end }}
+{{- end }}

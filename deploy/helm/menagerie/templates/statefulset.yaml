@@ -1,0 +1,113 @@
+{{- $name := include "menagerie.name" . -}}
+apiVersion: apps/v1
+kind: StatefulSet
+{{ include "menagerie.metadata" (list . "") }}
+spec:
+  serviceName: {{ $name }}-members
+  replicas: {{ .Values.replicas }}
+  # The first server creates the ensemble only when all seeds answer.
+  podManagementPolicy: Parallel
+  minReadySeconds: {{ .Values.minReadySeconds }}
+  updateStrategy: { type: RollingUpdate }
+  selector:
+    matchLabels: {{- include "menagerie.serverLabels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- merge (include "menagerie.serverLabels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations:
+        checksum/config: {{ list (include "menagerie.zooCfg" .) (.Files.Glob "scripts/*").AsConfig .Values.auth.users | toJson | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "menagerie.pod" . | nindent 6 }}
+      serviceAccountName: {{ quote $name }}
+      # On SIGTERM a server answers what it has accepted, and a leader hands over.
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      {{- $servers := dict "matchLabels" (include "menagerie.serverLabels" . | fromYaml) }}
+      {{- $sameNode := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $servers }}
+      affinity:
+        {{- with .Values.nodeAffinity }}
+        nodeAffinity: {{- toYaml . | nindent 10 }}
+        {{- end }}
+        podAntiAffinity:
+          {{- if eq .Values.nodeAntiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution: {{- list $sameNode | toYaml | nindent 12 }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution: {{- list (dict "weight" 100 "podAffinityTerm" $sameNode) | toYaml | nindent 12 }}
+          {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ .Values.zoneSpread }}
+          labelSelector: {{- toYaml $servers | nindent 12 }}
+      {{- if .Values.restore.from }}
+      initContainers:
+        - name: restore
+          command: [bash, /chart/restore.sh]
+          {{- include "menagerie.container" . | nindent 10 }}
+            {{- include "menagerie.serverEnv" . | nindent 12 }}
+          {{- with .Values.restore.credentialsSecret }}
+          envFrom: [{ secretRef: { name: {{ quote . }} } }]
+          {{- end }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            {{- include "menagerie.serverMounts" . | nindent 12 }}
+            {{- if .Values.restore.passwordSecret }}
+            - { name: restore, mountPath: /secrets/restore, readOnly: true }
+            {{- end }}
+      {{- end }}
+      containers:
+        - name: menagerie
+          command: [bash, /chart/start.sh]
+          {{- include "menagerie.container" . | nindent 10 }}
+            {{- include "menagerie.serverEnv" . | nindent 12 }}
+          {{- if and .Values.backup.to .Values.backup.credentialsSecret }}
+          envFrom: [{ secretRef: { name: {{ quote .Values.backup.credentialsSecret }} } }]
+          {{- end }}
+          ports:
+            - { name: client, containerPort: {{ include "menagerie.clientPort" . }} }
+            - { name: quorum, containerPort: 2888 }
+            - { name: election, containerPort: 3888 }
+            {{- if .Values.metrics.enabled }}
+            - { name: metrics, containerPort: 7000 }
+            {{- end }}
+          startupProbe:
+            tcpSocket: { port: client }
+            periodSeconds: 2
+            failureThreshold: {{ div .Values.startupSeconds 2 }}
+          # This also succeeds without a quorum, because a restart would only delay the quorum.
+          livenessProbe:
+            exec: { command: [bash, /chart/probe.sh, live] }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            exec: { command: [bash, /chart/probe.sh, ready] }
+            periodSeconds: 3
+            timeoutSeconds: 5
+          {{- with .Values.lifecycle }}
+          lifecycle: {{- toYaml . | nindent 12 }}
+          {{- end }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts: {{- include "menagerie.serverMounts" . | nindent 12 }}
+      volumes:
+        {{- include "menagerie.volumes" . | nindent 8 }}
+        {{- include "menagerie.secretVolume" (list "users" (include "menagerie.usersSecret" .)) | nindent 8 }}
+        {{- if and .Values.backup.to .Values.backup.passwordSecret }}
+        {{- include "menagerie.secretVolume" (list "backup" .Values.backup.passwordSecret) | nindent 8 }}
+        {{- end }}
+        {{- if and .Values.restore.from .Values.restore.passwordSecret }}
+        {{- include "menagerie.secretVolume" (list "restore" .Values.restore.passwordSecret) | nindent 8 }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ quote .Values.persistence.size }} }

@@ -1,0 +1,147 @@
+# See docs/kubernetes.md.
+
+# The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`.
+replicas: 3
+
+image:
+  # The image that you built from deploy/Dockerfile.
+  repository: menagerie
+  # The default is the chart's appVersion.
+  tag: ""
+  # If set, it replaces the tag.
+  digest: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The name of the objects. The default is the name of the release.
+fullnameOverride: ""
+clusterDomain: cluster.local
+
+# For this long after the installation, empty servers may create or restore an ensemble. With 0 they never do.
+bootstrapMinutes: 15
+
+# Further lines of zoo.cfg.
+config:
+  tickTime: 2000
+  initLimit: 10
+  syncLimit: 5
+  autopurge.snapRetainCount: 3
+  autopurge.purgeInterval: 1
+  answerOversizeRequests: true
+  4lw.commands.whitelist: srvr,ruok
+
+auth:
+  # Whether clients must log in with SASL. Servers always do.
+  requireClientLogin: true
+  # The users that get a generated password.
+  users: [app]
+  # Instead of `users`: a Secret whose keys are user names, and whose values are passwords.
+  existingUsersSecret: ""
+  # Instead of generated passwords: a Secret with the keys admin-password and quorum-password.
+  existingSecret: ""
+
+# TLS for clients and between servers. It cannot be turned on or off after the installation.
+tls:
+  enabled: false
+  # A Secret with the keys tls.crt, tls.key and ca.crt.
+  existingSecret: ""
+  # Instead of existingSecret: the issuer of a cert-manager Certificate. It must provide ca.crt.
+  certManager:
+    issuerRef: {}
+    duration: 2160h
+    renewBefore: 720h
+  # Further names for that Certificate.
+  extraDnsNames: []
+  # Whether clients need a certificate: none, want or need.
+  clientAuth: none
+
+persistence:
+  size: 10Gi
+  # The default is the cluster's default class.
+  storageClass: ""
+
+# The tree's memory limit follows limits.memory.
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 1Gi }
+
+# For the pods of the hooks and of `helm test`.
+toolResources:
+  requests: { cpu: 100m, memory: 128Mi }
+  limits: { memory: 256Mi }
+
+backup:
+  # A location such as s3://bucket/prefix turns scheduled backups on. The image needs the S3 package.
+  to: ""
+  interval: 1h
+  fullInterval: 1d
+  keep: 7
+  # The URL of a store other than Amazon's.
+  endpoint: ""
+  # A Secret with variables such as AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  credentialsSecret: ""
+  # A Secret whose key `password` encrypts the backups.
+  passwordSecret: ""
+
+restore:
+  # A new release starts with the data of these backups. The last three values are like those of `backup`.
+  from: ""
+  # A zxid or a time. The default is the newest backup.
+  at: ""
+  endpoint: ""
+  credentialsSecret: ""
+  passwordSecret: ""
+
+metrics:
+  # Serves /metrics on port 7000, without a login.
+  enabled: false
+  serviceMonitor: { enabled: false, interval: 30s, labels: {} }
+  prometheusRule: { enabled: false, labels: {} }
+  # A ConfigMap with the board, for Grafana's sidecar.
+  grafanaDashboard: { enabled: false, labels: { grafana_dashboard: "1" } }
+
+networkPolicy:
+  enabled: true
+  # The NetworkPolicy peers that may reach the client port and the metrics port. An empty list allows all.
+  clients: []
+  scrapers: []
+
+podDisruptionBudget:
+  enabled: true
+
+# With `required`, a pod stays pending rather than share a node with another server.
+nodeAntiAffinity: preferred
+# With DoNotSchedule, a pod stays pending rather than unbalance the zones.
+zoneSpread: ScheduleAnyway
+nodeAffinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+minReadySeconds: 10
+terminationGracePeriodSeconds: 30
+# How long a server may take to load its data.
+startupSeconds: 600
+
+service:
+  annotations: {}
+serviceAccount:
+  annotations: {}
+podAnnotations: {}
+podLabels: {}
+lifecycle: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
