@@ -9,8 +9,8 @@ type SuiteName = keyof typeof SUITES;
 
 const ROOT = join(import.meta.dirname, "../..");
 const NAMES = Object.keys(SUITES) as SuiteName[];
-/** These need Maven builds of other products, or Wine. */
-const OUTSIDE_CI: readonly SuiteName[] = ["applications", "windows"];
+/** These need Maven builds of other products, namespaces and a control plane, or Wine. */
+const OUTSIDE_CI: readonly SuiteName[] = ["applications", "kubernetes", "windows"];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
@@ -48,7 +48,7 @@ describe("the suites", () => {
     expect(read("test/README.md")).toContain(`\`${name}\``);
   });
 
-  test("CI runs every suite but the two that are documented as outside it", () => {
+  test("CI runs every suite but those that are documented as outside it", () => {
     const steps = Object.values<{ command: string[]; report?: unknown }>(STEPS);
     const isInCi = (name: SuiteName): boolean =>
       steps.some(({ command, report }) => report !== undefined && command.includes(SUITES[name].script));

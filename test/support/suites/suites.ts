@@ -28,6 +28,7 @@ export const SUITES = {
   releases: { folders: ["releases"], script: "test:releases" },
   interop: { folders: ["interop"], script: "test:interop" },
   applications: { folders: ["applications"], script: "test:applications" },
+  kubernetes: { folders: ["kubernetes"], script: "test:kubernetes" },
   windows: { folders: ["windows"], script: "test:windows" },
 } as const satisfies Record<string, Suite>;
 

@@ -1,0 +1,166 @@
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { connect as connectTls } from "node:tls";
+import { type ConnectOptions, connect } from "menagerie";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { stopProcess } from "../interop/tools/deployment.ts";
+import { eventually, hostOf, KubeCluster, s3Peers } from "./support/cluster.ts";
+import { NODE_ADDRESS } from "./support/pod-network.ts";
+import { LoadWriter } from "./support/writer.ts";
+
+const S3 = `${NODE_ADDRESS}:9000`;
+const PASSWORD = 's3cr3t "with" \\ and $pecial; characters';
+const SHARED = [
+  "--set=tls.enabled=true,tls.existingSecret=certificate,auth.existingUsersSecret=users",
+  ...["backup", "restore"].map(
+    (part) => `--set=${part}.endpoint=http://${S3},${part}.credentialsSecret=s3,${part}.passwordSecret=key`,
+  ),
+];
+
+let cluster: KubeCluster;
+let s3: ChildProcess;
+let login: ConnectOptions;
+let writer: LoadWriter;
+let backedUp: string[];
+
+const file = (name: string) => join(cluster.directory, name);
+const serversOf = (release: string) => [0, 1, 2].map((ordinal) => `${hostOf(release, ordinal)}:2281`);
+const createSecret = (name: string, stringData: object) =>
+  cluster.api.call("POST", "secrets", { metadata: { name }, stringData });
+
+function makeCertificate(name: string, ...args: string[]): void {
+  const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", `${name}.key`];
+  const request = ["req", "-x509", ...key, "-out", `${name}.crt`, "-subj", `/CN=${name}`, ...args];
+  execFileSync("openssl", request, { cwd: cluster.directory, stdio: "pipe" });
+}
+
+/** Returns a new key and certificate for both releases, as the entries of a Secret. */
+function issue(): Record<string, string> {
+  const names = ["zk", "copy"].flatMap((release) => [
+    hostOf(release),
+    hostOf(release, 0).replace(/^[^.]+/, "*"),
+  ]);
+  const extensions = ["basicConstraints=CA:FALSE", `subjectAltName=${names.map((name) => `DNS:${name}`)}`];
+  makeCertificate(
+    "tls",
+    "-CA",
+    "ca.crt",
+    "-CAkey",
+    "ca.key",
+    ...extensions.flatMap((each) => ["-addext", each]),
+  );
+  return Object.fromEntries(
+    ["tls.crt", "tls.key", "ca.crt"].map((name) => [name, readFileSync(file(name), "utf8")]),
+  );
+}
+
+async function serialOf(host: string, port: number): Promise<string> {
+  const [ca, cert, key] = ["ca.crt", "tls.crt", "tls.key"].map((name) => readFileSync(file(name)));
+  const socket = connectTls({ host, port, ca, cert, key });
+  await once(socket, "secureConnect");
+  const { serialNumber } = socket.getPeerX509Certificate()!;
+  socket.destroy();
+  return serialNumber;
+}
+
+async function childrenAt(server: string, path: string): Promise<string[]> {
+  const client = await connect(server, login);
+  await client.sync(path);
+  return (await client.children(path).finally(() => client.close())).children;
+}
+
+beforeAll(async () => {
+  cluster = new KubeCluster("tls-and-backup");
+  await cluster.start();
+  mkdirSync(file("s3/backups"), { recursive: true });
+  writeFileSync(file("rclone.conf"), "");
+  const options = ["--addr", S3, "--auth-key", "test-id,test-key", "--config", file("rclone.conf")];
+  s3 = spawn(s3Peers().rclone, ["serve", "s3", file("s3"), ...options], { stdio: "ignore" });
+  makeCertificate("ca");
+  await createSecret("certificate", issue());
+  await createSecret("users", { "billing.app": PASSWORD });
+  await createSecret("key", { password: "another s3cr3t" });
+  await createSecret("s3", {
+    AWS_REGION: "us-east-1",
+    AWS_ACCESS_KEY_ID: "test-id",
+    AWS_SECRET_ACCESS_KEY: "test-key",
+    AWS_EC2_METADATA_DISABLED: "true",
+  });
+  login = {
+    tls: { ca: readFileSync(file("ca.crt")) },
+    sasl: { mechanism: "DIGEST-MD5", username: "billing.app", password: PASSWORD },
+  };
+});
+afterAll(async () => {
+  await writer?.stop();
+  if (s3 !== undefined) await stopProcess(s3);
+  await cluster.stop();
+});
+
+test("a release takes its certificate and its users from Secrets, and serves metrics", async () => {
+  await cluster.install(
+    "zk",
+    ...SHARED,
+    "--set=backup.to=s3://backups/zk,backup.interval=10s,metrics.enabled=true",
+  );
+  writer = await LoadWriter.start(`${hostOf("zk")}:2281`, login);
+  await cluster.expectVoters("zk", 3);
+  await writer.verify(serversOf("zk"));
+  await cluster.api.run("helm", "test", "zk");
+  expect(await (await fetch(`http://${hostOf("zk", 1)}:7000/metrics`)).text()).toMatch(
+    /^menagerie_writable 1/m,
+  );
+  await expect(cluster.upgrade("zk", "--set=tls.enabled=false,tls.existingSecret=")).rejects.toThrow(
+    "cannot change",
+  );
+});
+
+test("a renewed certificate reaches the client and election ports without a restart", async () => {
+  const stringData = issue();
+  const { serialNumber } = new X509Certificate(stringData["tls.crt"]!);
+  await cluster.api.call("PATCH", "secrets/certificate", { stringData });
+  for (const ordinal of [0, 1, 2]) {
+    for (const port of [2281, 3888])
+      await eventually(
+        "it is renewed",
+        async () => (await serialOf(hostOf("zk", ordinal), port)) === serialNumber,
+      );
+    expect(cluster.kubelet.pod(`zk-${ordinal}`).runner.restarts).toBe(0);
+  }
+  await writer.verify(serversOf("zk"));
+});
+
+test("a new release restores the scheduled backups", async () => {
+  backedUp = [...writer.acknowledged];
+  const scrape = async (ordinal: number) =>
+    (await fetch(`http://${hostOf("zk", ordinal)}:7000/metrics`)).text();
+  const lastBackup = async () =>
+    Math.max(
+      ...(await Promise.all([0, 1, 2].map(scrape))).map((text) =>
+        Number(/^backup_last_success_time (\S+)/m.exec(text)?.[1] ?? 0),
+      ),
+    );
+  // The first of two backups may have begun before the last write.
+  for (let count = 0; count < 2; count++) {
+    const previous = await lastBackup();
+    await eventually("a backup succeeds", async () => (await lastBackup()) > previous);
+  }
+  await writer.stop();
+  await cluster.api.run("helm", "uninstall", "zk", "--wait");
+  await cluster.install("copy", ...SHARED, "--set=restore.from=s3://backups/zk");
+  await cluster.expectVoters("copy", 3);
+  for (const server of serversOf("copy"))
+    expect(await childrenAt(server, "/load")).toEqual(expect.arrayContaining(backedUp));
+});
+
+test("a lost volume of the restored release is filled by the leader, not by the backup", async () => {
+  await cluster.exec("copy-1", "menagerie", "create", "/after-restore");
+  await cluster.api.run("kubectl", "delete", "pvc", "data-copy-0", "--wait=false");
+  await cluster.api.run("kubectl", "delete", "pod", "copy-0");
+  await cluster.expectVoters("copy", 3);
+  expect(cluster.logOf("copy-0")).toContain("the other servers know an ensemble");
+  expect(await childrenAt(serversOf("copy")[0]!, "/")).toContain("after-restore");
+});

@@ -1,0 +1,19 @@
+import { defineConfig } from "vitest/config";
+import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { filesOf } from "../support/suites/suites.ts";
+
+/** The chart on a real control plane. One file at a time, because each uses the same addresses. */
+export default defineConfig({
+  resolve: { alias: PACKAGE_NAMES },
+  test: {
+    root: new URL("../..", import.meta.url).pathname,
+    ...filesOf("kubernetes"),
+    setupFiles: ["test/support/secret-watch.ts"],
+    fileParallelism: false,
+    // Each test continues with the release that the previous one has left.
+    bail: 1,
+    reporters: ["verbose"],
+    testTimeout: 900_000,
+    hookTimeout: 600_000,
+  },
+});
