@@ -175,7 +175,7 @@ export class World implements Facts, NetworkTap {
     this.see({ kind: "durable", server });
   }
 
-  /** Called when files are damaged that a stopped server needs for its next start. */
+  /** Called after damage to files that a stopped server needs for its next start. */
   damaged(server: number): void {
     this.durable(server).freeze();
     this.see({ kind: "damaged", server });
@@ -191,7 +191,7 @@ export class World implements Facts, NetworkTap {
   restoreProposed(leader: number, zxid: Zxid, database: Database): void {
     database.tree.lastProcessedZxid = zxid;
     this.#restores.set(zxid, database);
-    // A leader that is a quorum by itself has not shown anybody where its epoch began.
+    // A leader that is a quorum by itself has sent no packet that shows where its epoch began.
     const previous = counterOf(zxid) === 1 ? this.durable(leader).lastZxid : undefined;
     const contradiction = this.history.addRestore(zxid, previous);
     if (contradiction !== undefined) this.fail("log-agreement", contradiction);

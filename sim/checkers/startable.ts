@@ -1,7 +1,7 @@
 import type { Checker, Observation } from "../observe/observation.ts";
 
 /**
- * S26: a server can start from its own data after a power failure at any moment. A repair must not hide a violation, so
+ * S26: a server can start from its own data after a power failure at any point. A repair must not hide a violation, so
  * only a server whose files the simulator has damaged may report damage. Any server may be in doubt about a torn write.
  */
 export class Startable implements Checker {

@@ -7,7 +7,7 @@ const { COMMIT, COMMITANDACTIVATE, INFORM, INFORMANDACTIVATE, LEADERINFO, TRUNC 
 const COMMITS: ReadonlySet<number> = new Set([COMMIT, COMMITANDACTIVATE, INFORM, INFORMANDACTIVATE]);
 
 /**
- * S19: no learner is told to truncate a committed txn.
+ * S19: no learner receives a TRUNC that removes a committed txn.
  *
  * There is one exception. A stale leader may have a learner truncate, and then receive again, one of its own proposals
  * that only a later epoch has committed. That is safe because such a learner has not accepted the later epoch, so it
@@ -16,7 +16,7 @@ const COMMITS: ReadonlySet<number> = new Set([COMMIT, COMMITANDACTIVATE, INFORM,
 export class Truncation implements Checker {
   readonly name = "truncation";
   readonly kinds = ["sent"] as const;
-  /** By link, the epoch of its leader. */
+  /** The leader's epoch, by link. */
   readonly #epochs = new Map<number, number>();
   /** For each epoch, the last txn that its leader announced as committed. */
   readonly #reported = new Map<number, Zxid>();

@@ -7,7 +7,7 @@ import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { damageRecord, flipBit, recordsOf } from "./record-damage.ts";
 
 const SECTOR_BYTES = 512;
-/** How long the servers have after the last fault, before an operator helps those that no leader can repair. */
+/** How long after the last fault an operator steps in for the servers that no leader can repair. */
 const TIMEOUT_MS = 8_000;
 
 /** Damages the logs and snapshots of any number of servers, each while its power is off. */
@@ -41,7 +41,9 @@ export class DiskDamage implements Feature {
     if (!this.#isQuorumLeft()) for (const member of damaged()) this.#putBack(member);
   }
 
-  /** Whether the undamaged servers can surely elect a leader. During a reconfig, they may need more than this rule. */
+  /**
+   * Whether the undamaged servers are certain to elect a leader. During a reconfig, this rule may not be sufficient.
+   */
   #isQuorumLeft(without?: number): boolean {
     const { world, shape } = this.#stage;
     const sound = world.rule.voters.filter((sid) => sid !== without && !world.durable(sid).isDamaged);
@@ -53,7 +55,7 @@ export class DiskDamage implements Feature {
     const { rng, world } = this.#stage;
     const names = dataFileNames(member.disk.paths());
     const snapshots = snapshotNames(names);
-    // Older log files are not read at a start, so damage in them would have no effect.
+    // Older log files are not read at startup, so damage in them would have no effect.
     const log = pick(filesFrom(logNames(names), nextZxid(snapshots[0]!.zxid)), rng);
     const kind = rng.below(8);
     const logDirectory = this.#stage.shape.hasLogDirectory ? LOG_DIRECTORY : DATA_DIRECTORY;
@@ -88,7 +90,7 @@ export class DiskDamage implements Feature {
       what = "damage to the header of a log";
       flipBit(bytes.subarray(0, 4), rng);
     } else if (kind <= 4 && sectors > 0 && !isLast && this.#isQuorumLeft(member.sid)) {
-      // In the last log, zeros can pass for a torn write (decision 44). The recovery matrix has those cases.
+      // In the last log, zeros can look like a torn write (decision 44). The recovery matrix covers those cases.
       what = "a zeroed sector";
       const from = rng.below(sectors) * SECTOR_BYTES;
       bytes.fill(0, from, from + SECTOR_BYTES);

@@ -22,20 +22,20 @@ export interface ScriptedClusterOptions {
   readonly checkers?: readonly Checker[];
   /** Whether a member that fails or loses power at a write is restarted. The default is true. */
   readonly restartsMembers?: boolean;
-  /** Where a readable trace goes. */
+  /** Receives a human-readable trace. */
   readonly write?: Write | undefined;
 }
 
-/** Three voters under all checkers, without a nemesis: a script decides what happens to them. */
+/** Three voters with all checkers and no nemesis: a script controls the faults. */
 export class ScriptedCluster {
   readonly clock = new VirtualClock();
   readonly world: World;
   readonly network: VirtualNetwork;
-  /** They are stopped at first. */
+  /** The servers are initially stopped. */
   readonly members: readonly VirtualMember[];
   #clients = 0;
 
-  /** Runs a script on a new trio. */
+  /** Runs a script on a new three-server cluster. */
   static async run<T>(
     options: ScriptedClusterOptions,
     script: (cluster: ScriptedCluster) => Promise<T>,
@@ -94,7 +94,7 @@ export class ScriptedCluster {
     return this.world.violation === undefined && isDone();
   }
 
-  /** Waits until these servers serve all committed txns, and has their trees checked. */
+  /** Waits until these servers serve all committed txns, and passes their trees to the checkers. */
   async settle(ms: number, members = this.members): Promise<boolean> {
     const { world } = this;
     const isUpToDate = ({ database }: VirtualMember): boolean =>

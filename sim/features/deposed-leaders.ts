@@ -1,9 +1,9 @@
 import type { WorkloadClient } from "../run/ensemble-workload.ts";
 import { type Feature, pick, type SplitActs, type Stage } from "./feature.ts";
 
-/** The time for the two clients to get their sessions, before the cut. */
+/** The time for the two clients to get their sessions, before the partition. */
 const CONNECT_MS = 100;
-/** Times after the cut. The others usually have a leader by then, and the old one has not given up. */
+/** Delays after the partition. By then the others usually have a leader, and the old one has not stepped down. */
 const WRITE_MS = 300;
 const READS_MS = [600, 750, 900];
 const CUT_MS = 1500;
@@ -15,8 +15,8 @@ export const SPLIT_ACTS: SplitActs = {
 };
 
 /**
- * Replaces a leader before it notices. Its links fail for the other servers at once, as after a reset by a firewall,
- * while the leader only hears silence. For up to syncLimit two servers then believe that they lead.
+ * Replaces a leader before it notices. The other servers see its links fail at once, as after a reset by a firewall,
+ * while the leader just stops receiving. For up to syncLimit, two servers then believe that they lead.
  */
 export class DeposedLeaders implements Feature {
   readonly weight = 3;

@@ -7,13 +7,15 @@ import type { VirtualMember } from "../virtual/virtual-member.ts";
 import type { VirtualNetwork } from "../virtual/virtual-network.ts";
 import type { World } from "../world.ts";
 
-/** What two clients do while there may be two leaders: one writes through the new, one reads from the old. */
+/**
+ * What two clients do while there may be two leaders: one writes through the new leader, one reads from the old one.
+ */
 export interface SplitActs {
   readonly write: Act;
   readonly read: Act;
 }
 
-/** The parts of a run on which a feature acts. */
+/** The components of a run on which a feature acts. */
 export interface Stage {
   readonly rng: Rng;
   readonly clock: VirtualClock;
@@ -43,7 +45,7 @@ export interface Feature {
   inject(): void;
   /** Cancels what it has scheduled. It runs when the faults end. */
   stop?(): void;
-  /** Undoes what the servers cannot undo themselves. It runs after the last fault. */
+  /** Reverts what the servers cannot recover from by themselves. It runs after the last fault. */
   finish(): Promise<void>;
   /** Returns a hook for the state machine of a server that has just started. */
   mutate?(sid: number): PeerMutation;

@@ -6,14 +6,15 @@ import { type Feature, pick, type Stage } from "./feature.ts";
 export const ORACLE_FILE = "/conf/oracle";
 
 /**
- * The oracle of two servers. It knows nothing about failures and allows any server at any time, but it keeps the rule
- * of docs/two-servers.md: it changes sides only after a write has succeeded while neither server was allowed.
+ * The oracle of a two-server ensemble. It knows nothing about failures and authorizes any server at any time, but it
+ * follows the rule of docs/two-servers.md: it switches servers only after a write has succeeded while neither was
+ * authorized.
  */
 export class OracleOperator implements Feature {
   readonly weight = 14;
   readonly #stage: Stage;
   readonly #ruleOfBoth: QuorumRule;
-  /** The server that was allowed last, as long as the other one may lack writes. */
+  /** The server that was authorized last, as long as the other one may lack writes. */
   #favoured: VirtualMember | undefined;
   #isAllowed = false;
   #grants = 0;

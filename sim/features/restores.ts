@@ -18,7 +18,7 @@ export class Restores implements Feature {
   readonly weight = 10;
   readonly #stage: Stage;
   readonly #backups: Backup[] = [];
-  /** The backup that the next serving leader is given. */
+  /** The backup to restore through the next serving leader. */
   #due: Backup | undefined;
 
   constructor(stage: Stage) {

@@ -19,7 +19,7 @@ export const CLIENT_LOGIN = { mechanism: "DIGEST-MD5", username: "app", password
 /** The name of the client that has a wrong password. */
 export const CLIENT_WITH_WRONG_PASSWORD = "w1";
 
-/** Gives every server its JAAS file, and now and then restarts one with a wrong password for a while. */
+/** Gives every server its JAAS file, and occasionally restarts one with a wrong password for a while. */
 export class WrongPasswords implements Feature {
   readonly weight = 3;
   readonly #stage: Stage;

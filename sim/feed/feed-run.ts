@@ -27,9 +27,9 @@ export interface FeedRun {
   readonly log: readonly Uint8Array[];
 }
 
-/** The time within which every reader must have everything once the faults have ended. */
+/** The time after the last fault within which every reader must have received all events. */
 const RECOVERY_MS = 60_000;
-/** The least of that time, in which the ensemble commits or discards the txns that are still open. */
+/** The minimum wait, during which the ensemble commits or discards the outstanding txns. */
 const SETTLE_MS = 6_000;
 
 const ACTS: readonly Act[] = [
@@ -45,7 +45,7 @@ const ACTS: readonly Act[] = [
 ];
 
 function feedLimitsOf(seed: number): FeedLimits {
-  // Small limits make readers fall back on the logs, and cut pages in the middle of txns and states.
+  // Small limits make readers fall back to the logs, and split pages in the middle of txns and states.
   const small = {
     recentBytesMax: 8_000,
     historicalReadBytesMax: 30_000,

@@ -10,9 +10,9 @@ export class VirtualReader implements ReadStream {
   readonly events: ChangeEvent[] = [];
   /** Restarts in the middle of a txn. */
   cuts = 0;
-  /** Resets that the reader has not asked for. */
+  /** Resets that the reader did not request. */
   forcedResets = 0;
-  /** Set this to end the stalls and restarts. */
+  /** Set this to stop the stalls and restarts. */
   isFaultFree = false;
 
   constructor(path: string, isRecursive: boolean) {
@@ -20,7 +20,7 @@ export class VirtualReader implements ReadStream {
     this.isRecursive = isRecursive;
   }
 
-  /** Reads for ever. */
+  /** Reads the feed forever. */
   async run(client: Client, rng: Rng, timer: Timer): Promise<never> {
     const rest = () => new Promise<void>((resolve) => timer.after(rng.below(1500), resolve));
     const chance = (oneIn: number): boolean => !this.isFaultFree && rng.below(oneIn) === 0;

@@ -21,7 +21,7 @@ import { virtualSeeds } from "./virtual-seeds.ts";
 const STEP_MS = 50;
 const FAULTS_MS = 30_000;
 const RECOVERY_MS = 60_000;
-/** How long servers that must not form a quorum are watched. */
+/** How long to observe servers that must not form a quorum. */
 const WATCH_MS = 6_000;
 const CALL_MS = 2_000;
 const SEEDS = [1, 2, 3];
@@ -29,13 +29,14 @@ const SEED_ADDRESSES = SEEDS.map((sid) => `${hostOf(sid)}:${CLIENT_PORT}`);
 
 export interface JoinResult {
   readonly failure: string | undefined;
-  /** How often each thing has happened. */
+  /** The number of events, by kind. */
   readonly counts: ReadonlyMap<string, number>;
 }
 
 /**
  * Five empty servers with `member.seeds` create an ensemble, grow, shrink and lose disks, under the usual faults. All
- * that are wanted must then be voters with every acknowledged write. At last a majority loses its disks, and must wait.
+ * intended members must then be voters with every acknowledged write. Finally a majority loses its disks, and must
+ * wait.
  */
 export async function runJoining(seed: number, write?: Write): Promise<JoinResult> {
   const run = new JoinRun(seed, write);
@@ -67,7 +68,9 @@ class JoinRun {
   readonly #operator: VirtualProcess;
   readonly #access: SeedAccess;
   readonly #counts = new Map<string, number>();
-  /** Whether the permission to create an ensemble never ends, so that only the seeds' answers prevent a second one. */
+  /**
+   * Whether the permission to create an ensemble never expires, so that only the seeds' replies prevent a second one.
+   */
   readonly #isAlwaysPermitted: boolean;
   #isOperating = false;
 
@@ -185,7 +188,7 @@ class JoinRun {
     return outcome !== undefined && outcome.rejection === undefined;
   }
 
-  /** A disk is lost only if the other voters have their data, and all know that they are at least three. */
+  /** A disk is lost only if the other voters have their data, and every server knows of at least three voters. */
   #loseOneDisk(): void {
     const { voters } = this.#world.rule;
     const isSettled = (sid: number): boolean => {
@@ -232,7 +235,8 @@ class JoinRun {
 
   /** Three of five lose their disks, and the two with data are unreachable at first. */
   async #loseMajority(): Promise<void> {
-    // While the permission lasts, only a seed that has its data stands between empty seeds and a second ensemble.
+    // While the permission is valid, only a seed that has its data prevents empty seeds from creating a second
+    // ensemble.
     const victims = this.#isAlwaysPermitted ? [1, 2, 4] : SEEDS;
     const emptied = this.members.filter(({ sid }) => victims.includes(sid));
     for (const member of emptied) {

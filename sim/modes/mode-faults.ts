@@ -25,7 +25,7 @@ const CLIENT_RESET_PAUSE_MS = 4_000;
 export class ModeFaults {
   readonly #options: ModeFaultsOptions;
   readonly counts = new Map<string, number>();
-  /** The server that is cut off from the others. */
+  /** The server that is isolated from the others. */
   aside: string | undefined;
   #isOver = false;
 

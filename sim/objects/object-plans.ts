@@ -8,7 +8,7 @@ export interface Turn {
   readonly rng: Rng;
   /** A value that nobody has written before. */
   readonly value: string;
-  /** Names the session. */
+  /** Identifies the session. */
   readonly owner: string;
   send(call: Call): Promise<CallResult>;
   /** Reads a state that is no older than the start of the operation. */
@@ -21,7 +21,7 @@ export type Plan = { readonly name: string; readonly args: readonly string[] } &
   | { readonly write: Call }
 );
 
-/** Does the reads of a random operation. Returns nothing if one of them was not answered. */
+/** Performs the reads of a random operation. Returns undefined if one of them got no reply. */
 type Planner = (turn: Turn) => Promise<Plan | undefined>;
 
 const SET_ELEMENTS = 5;
@@ -80,7 +80,7 @@ const lock: Planner = async (turn) => {
 
 const queue: Planner = async (turn) => {
   const { path, rng, value } = turn;
-  // Few clients add, because many of those who take lose a race, and a long queue is slow to check.
+  // Few clients enqueue, because many dequeues lose a race, and a long queue is slow to check.
   if (rng.below(5) === 0) {
     const write = { type: "create", path: `${path}/${value}`, mode: "persistent-sequential" } as const;
     return { name: "enqueue", args: [value], write };
@@ -95,5 +95,7 @@ const queue: Planner = async (turn) => {
   return { name: "dequeue", args: [items[0]!], write: { type: "delete", path: `${path}/${names[0]}` } };
 };
 
-/** How each object is made of znodes. reliability/linearizability/porcupine/models.go says how each must behave. */
+/**
+ * How each object is built from znodes. reliability/linearizability/porcupine/models.go specifies how each must behave.
+ */
 export const PLANNERS: Readonly<Record<Model, Planner>> = { register, set, counter, lock, queue };

@@ -11,10 +11,10 @@ export interface Call {
   readonly mode?: "ephemeral" | "persistent-sequential";
 }
 
-/** The errors that tell something about the state of an object. */
+/** The errors that carry information about the state of an object. */
 const REJECTIONS = ["NONODE", "NODEEXISTS", "BADVERSION"] as const;
 
-/** The answer to a {@link Call}. Any other failure is reduced to whether the request may have taken effect. */
+/** The result of a {@link Call}. Any other failure is reduced to whether the request may have taken effect. */
 export interface CallResult {
   readonly code: "OK" | (typeof REJECTIONS)[number] | "unknown" | "not-applied";
   readonly data?: string;
@@ -22,7 +22,7 @@ export interface CallResult {
   readonly children?: readonly string[];
 }
 
-/** Sends a request. A failure that faults can cause is an answer too. */
+/** Sends a request. A failure that faults can cause is returned as a result, not thrown. */
 export function send(client: Client, call: Call): Promise<CallResult> {
   return perform(client, call).catch(failure);
 }

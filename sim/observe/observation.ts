@@ -49,13 +49,13 @@ export type Observation =
   | { readonly kind: "configured"; readonly server: number }
   /** Files of a stopped server have been damaged, or an operator has put them back from a backup. */
   | { readonly kind: "damaged" | "putBack"; readonly server: number }
-  /** The newest snapshot of a stopped server has been damaged. An older one may make up for it. */
+  /** The newest snapshot of a stopped server has been damaged. The server may recover from an older one. */
   | { readonly kind: "snapshotDamaged"; readonly server: number }
   /** An operator has changed the password with which a stopped server logs in to the others. */
   | { readonly kind: "password"; readonly server: number; readonly isRight: boolean }
   /** A server's metrics by name, after the faults. */
   | { readonly kind: "measured"; readonly server: number; readonly values: ReadonlyMap<string, number> }
-  /** A server has refused to start from its data. */
+  /** A server has failed to start from its data. */
   | {
       readonly kind: "refused";
       readonly server: number;
@@ -90,7 +90,7 @@ export type Observation =
       readonly path: string;
       readonly data: string | null;
     }
-  /** A client got an answer of any kind on a session; `zxid` is what the server had applied by then. */
+  /** A client got a reply of any kind on a session; `zxid` is what the server had applied by then. */
   | { readonly kind: "answered"; readonly client: string; readonly session: string; readonly zxid: Zxid }
   /** A client reports a state change. */
   | { readonly kind: "state"; readonly client: string; readonly state: ClientState }
@@ -129,7 +129,7 @@ export interface Facts {
 export interface Checker {
   /** The checker's name, which matches its file name. */
   readonly name: string;
-  /** The kinds of observation that it looks at; all by default. Skipping the others makes runs faster. */
+  /** The kinds of observation that it receives; all by default. Skipping the others makes runs faster. */
   readonly kinds?: readonly Observation["kind"][];
   /** Returns a description of the violation, or undefined if the property holds. */
   see(seen: Observation, facts: Facts): string | undefined;

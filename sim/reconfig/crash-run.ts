@@ -52,7 +52,7 @@ export async function crashDuringReconfig(change: Change, crash: Crash): Promise
   }
 }
 
-/** The world tells the protocols apart by their ports, so it is shown a moved port as the usual one. */
+/** The world distinguishes the protocols by port, so a moved port is reported to it as the usual one. */
 function tapWithUsualPorts(world: NetworkTap): NetworkTap {
   const usual = (info: ConnectionInfo): ConnectionInfo => ({ ...info, port: info.port % PORT_SHIFT });
   return {

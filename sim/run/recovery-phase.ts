@@ -51,7 +51,7 @@ export interface HealedRun extends Stage {
   probeOf(sid: number): WorkloadClient;
 }
 
-/** The part of a run after the faults, in which the ensemble must recover and come to rest. */
+/** The part of a run after the faults, in which the ensemble must recover and become idle. */
 export class RecoveryPhase {
   readonly #run: HealedRun;
 
@@ -84,7 +84,7 @@ export class RecoveryPhase {
     const gone = this.#run.clients.at(-1)!;
     gone.kill();
     for (const feature of this.#run.features) {
-      // A process that is killed in the instant of its start would still go on to lock its directory.
+      // A process that is killed just as it starts would still lock its directory afterwards.
       await this.#advance(1);
       await feature.finish();
     }

@@ -50,7 +50,7 @@ export class MemberOperator {
     return this.#isDone;
   }
 
-  /** Sids of the present configuration. */
+  /** Sids of the current configuration. */
   get present(): readonly number[] {
     return [...(this.#seen?.lines.keys() ?? this.#options.shape.voters)];
   }
@@ -78,8 +78,8 @@ export class MemberOperator {
   }
 
   /**
-   * Configures the voters that refuse to start because their stored configuration omits them, but only if the others
-   * are no majority of the current or of the requested voters. {@link step} cannot help then, because it needs a quorum
+   * Configures the voters that fail to start because their stored configuration omits them, but only if the others are
+   * not a majority of the current or of the requested voters. {@link step} cannot help then, because it needs a quorum
    * to read the membership. Returns whether a server was configured.
    */
   restoreQuorum(): boolean {
@@ -156,7 +156,7 @@ export class MemberOperator {
   }
 
   /**
-   * Whether a server cannot rejoin without help. Either its stored configuration omits it, so that it refuses to start,
+   * Whether a server cannot rejoin without help. Either its stored configuration omits it, so that it fails to start,
    * or all the peers that it knows have left the ensemble.
    */
   #isLost(member: VirtualMember): boolean {

@@ -85,7 +85,7 @@ export class VirtualClock implements Clock, Timer {
   async advance(ms: number): Promise<void> {
     const target = this.#elapsedMs + ms;
     await new Promise<void>((resolve, reject) => {
-      // Microtasks cannot be run from within a microtask, so the loop gets a turn of its own.
+      // Microtasks cannot be run from within a microtask, so the loop runs in its own event loop turn.
       setImmediate(() => {
         try {
           while (this.nextDeadlineMs <= target) {

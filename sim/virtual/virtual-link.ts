@@ -220,7 +220,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     if (this.#state === "closing") this.#leave(false);
   }
 
-  /** Ends this side. If `isHeardOf` is true, the peer receives an end of stream after the pending data. */
+  /** Closes this side. If `isHeardOf` is true, the peer receives an end of stream after the pending data. */
   #leave(isHeardOf: boolean): void {
     this.#state = "gone";
     if (isHeardOf) this.#out.end();

@@ -26,7 +26,7 @@ export interface VirtualMemberOptions {
   readonly sid: number;
   /** The initial zoo.cfg, or undefined if the machine has no server yet (see {@link VirtualMember.configure}). */
   readonly config: string | undefined;
-  /** Whether the server may be removed from the ensemble, in which case it is allowed to refuse to start. */
+  /** Whether the server may be removed from the ensemble, in which case it is allowed to fail at startup. */
   readonly mayBeNonMember: boolean;
   readonly feedLimits?: FeedLimits;
   /** The `-D` flags for the server process. */
@@ -120,7 +120,7 @@ export class VirtualMember {
     return [...this.#storedRule.lines.keys()];
   }
 
-  /** Whether the server may refuse to start, because it has nobody to repair damaged data from. */
+  /** Whether the server may fail at startup, because it has no peer to repair damaged data from. */
   get #isDamagedAndAlone(): boolean {
     const isAlone = this.#storedRule.voters.every((voter) => voter === this.sid);
     return isAlone && this.#options.world.durable(this.sid).isDamaged;
@@ -138,7 +138,7 @@ export class VirtualMember {
     return quorumRuleOf(dynamic === undefined ? config : text(dynamic));
   }
 
-  /** Whether the stored configuration lists this server. If not, the server refuses to start. */
+  /** Whether the stored configuration lists this server. If not, the server fails to start. */
   get listsItself(): boolean {
     return this.storedMembers.includes(this.sid);
   }
@@ -163,7 +163,7 @@ export class VirtualMember {
     return this.peer?.server?.sessions.get(id) !== undefined;
   }
 
-  /** Starts the server after the previous process has ended. */
+  /** Starts the server after the previous process has exited. */
   start(): void {
     const { clock, network, world, walks, sid } = this.#options;
     const process = new VirtualProcess(clock, this.clocks);
@@ -213,7 +213,7 @@ export class VirtualMember {
     })();
   }
 
-  /** Stops the server as SIGTERM does. It then ends by itself. */
+  /** Stops the server as SIGTERM does. It then exits by itself. */
   stop(): void {
     this.#isStopping = true;
     this.#process?.enter(() => void this.#server?.close());
@@ -261,7 +261,7 @@ export class VirtualMember {
     this.#process?.resume();
   }
 
-  /** Allows this server to fail or refuse to start, because a disk fault has been injected. */
+  /** Allows this server to fail, also at startup, because a disk fault has been injected. */
   excuse(): void {
     this.#isExpected = true;
   }

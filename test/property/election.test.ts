@@ -19,12 +19,12 @@ const holdings = fc.record({
   currentEpoch: fc.integer({ min: 0, max: 2 }),
 });
 
-/** Epoch, zxid, id: what the order of votes compares. */
+/** Epoch, zxid and id: the fields by which votes are ordered. */
 function rank(sid: number, { currentEpoch = 0, lastZxid = 0 }: StoredHistory): number {
   return (currentEpoch * 100 + lastZxid) * 100 + sid;
 }
 
-test("on a calm network everybody elects the server with the most, in one wait", () => {
+test("without faults, all servers elect the most up-to-date one within one wait", () => {
   fc.assert(
     fc.property(
       fc.integer(),
@@ -43,7 +43,7 @@ test("on a calm network everybody elects the server with the most, in one wait",
   );
 });
 
-test("after any faults an ensemble settles on one leader; it has at least what some quorum has", () => {
+test("after any faults an ensemble settles on one leader, which is at least as up to date as some quorum", () => {
   fc.assert(
     fc.property(fc.integer(), fc.array(holdings, { minLength: 5, maxLength: 5 }), (seed, all) => {
       const world = new ElectionWorld(membershipOf([1, 2, 3, 4, 5, -6]), { seed });
@@ -103,7 +103,7 @@ test("a notification survives encoding and decoding", () => {
   );
 });
 
-test("no bytes make the machine throw, nor send more than an answer each", () => {
+test("arbitrary bytes never make the machine throw, or send more than one reply per input", () => {
   const payload = fc.oneof(
     fc.uint8Array({ maxLength: 80 }),
     fc
@@ -142,7 +142,7 @@ test("no bytes make the machine throw, nor send more than an answer each", () =>
   );
 });
 
-test("any bytes on an election connection, in any portions, are read or refused", () => {
+test("arbitrary bytes on an election connection, in any chunks, are parsed or rejected", () => {
   const start = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
     fc

@@ -20,7 +20,7 @@ import {
 } from "../support/data/storage.ts";
 
 describe("the log", () => {
-  it("is read as it was written, in any portions and batches, with any preallocation", async () => {
+  it("is read back as written, with any chunks, batches and preallocation", async () => {
     const batch = fc.record({
       lengths: fc.array(fc.integer({ min: 0, max: 3000 }), { minLength: 1, maxLength: 12 }),
       rolls: fc.boolean(),
@@ -69,7 +69,7 @@ describe("the log", () => {
     );
   });
 
-  it("with any damage is refused or gives a prefix, never anything else", () => {
+  it("with any damage is either rejected or yields a prefix", () => {
     const whole = logBytes(range(1, 30), (zxid) =>
       payloadOf(zxid, createPrng(zxid).bytes((zxid * 37) % 700)),
     );
@@ -88,7 +88,7 @@ describe("the log", () => {
             bytes.set(patch.subarray(0, Math.max(0, bytes.length - at)), Math.min(at, bytes.length));
           const { records } = scanLog(bytes, 4000);
           const seen = records.map((record) => record.bytes.toString("hex"));
-          // An edit may, by chance, hit nothing but bytes that were the same.
+          // A random edit may happen to change no byte.
           expect(sound.slice(0, seen.length)).toEqual(seen);
         },
       ),
@@ -96,7 +96,7 @@ describe("the log", () => {
     );
   });
 
-  it("of arbitrary bytes ends without an exception", () => {
+  it("of arbitrary bytes is read without an exception", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.boolean(), (bytes, hasHeader) => {
         const file = hasHeader ? Buffer.concat([logBytes([]), bytes]) : Buffer.from(bytes);
@@ -125,7 +125,7 @@ describe("a snapshot", () => {
     return target;
   };
 
-  it("comes back whole, whatever the slices and portions", () => {
+  it("survives a round trip with any slice and chunk sizes", () => {
     fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 6000 }), { maxLength: 40 }),
@@ -144,7 +144,7 @@ describe("a snapshot", () => {
     );
   });
 
-  it("of arbitrary or edited bytes is refused in order", () => {
+  it("of arbitrary or edited bytes is rejected cleanly", () => {
     const database = new ZxidDatabase();
     for (const zxid of range(1, 20)) database.replay(payloadOf(zxid));
     const sound = encode(database, 500);
@@ -176,7 +176,7 @@ describe("a snapshot", () => {
 });
 
 describe("recovery", () => {
-  it("of any cut of any of the files is refused or gives a prefix that reaches the snapshot", async () => {
+  it("with any file truncated anywhere fails or yields a prefix that reaches the snapshot", async () => {
     const snapshot = async () => {
       const disk = newDisk();
       const { target } = await recoverZxids(disk);

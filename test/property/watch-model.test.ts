@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { WatchManager } from "../../src/core/watch/watch-manager.ts";
 import { WatchEventCode, WatcherType } from "../../src/core/watch/watch-types.ts";
 
-/** Against two tables of (path, connection) → modes and nothing clever, as client-protocol 5 describes them. */
+/** The model is two plain tables of (path, connection) → modes, as client-protocol 5 describes them. */
 
 type Mode = "standard" | "persistent" | "recursive";
 type Table = Map<string, Set<Mode>>;
@@ -157,7 +157,7 @@ function perform(kind: string, id: number, at: string, watches: WatchManager, mo
 }
 
 describe("WatchManager and the naive model", () => {
-  it("agree on every event, in order of triggers, and on what is left", () => {
+  it("agree on every event, in trigger order, and on the remaining watches", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         let heard: string[] = [];
@@ -189,7 +189,7 @@ describe("WatchManager and the naive model", () => {
   });
 });
 
-/** The order among the connections of one trigger is nobody's business; data before child is. */
+/** The order of connections within one trigger is unspecified, but data watches fire before child watches. */
 function inOrderOfTriggers(events: readonly string[]): string[] {
   return [...events].sort((a, b) =>
     a.slice(a.indexOf(" ")) === b.slice(b.indexOf(" ")) ? (a < b ? -1 : 1) : 0,

@@ -75,7 +75,7 @@ describe(".ci/run", () => {
     return events;
   }
 
-  test("runs independent steps side by side, and continues after a failure", async () => {
+  test("runs independent steps in parallel, and continues after a failure", async () => {
     const events = await eventsOf(["a", "b", "c", "d"]);
 
     expect(events.slice(0, 4)).toEqual(["start a", "end a", "start b", "start d without a"]);

@@ -108,7 +108,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     });
   });
 
-  it("notices that the log of an earlier epoch was cut off inside a record", async () => {
+  it("detects that the log of an earlier epoch was truncated inside a record", async () => {
     const trace = await scenario(async (cluster, member) => {
       await write(cluster);
       for (const each of cluster.members) each.kill();
@@ -143,7 +143,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
       await clock.advance(2_000);
       await write(cluster);
       intact.kill();
-      // Neither records nor a vote of its own can help this member. The lagging server is in its second round.
+      // This member can neither be repaired from records nor vote. The lagging server is in its second round.
       damage(cluster, damaged, LOG, flipIn(-1));
       damage(cluster, damaged, SNAPSHOT, scramble);
       for (const member of [damaged, intact]) member.start();
@@ -158,7 +158,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
       await write(cluster, [10]);
       for (const member of members) member.kill();
       for (const member of members) {
-        // The first sector of a later write is missing, and a record behind it has reached the disk.
+        // The first sector of a later write is missing, and a record after it has reached the disk.
         const log = Buffer.from(member.disk.get(LOG)!);
         log.set(Buffer.from(recordsOf(log)[1]!), 512);
         member.disk.put(LOG, log);
@@ -169,7 +169,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     expect(trace).toContain("the log is cut there");
   });
 
-  it("says what it waits for, and accepts the file from a backup", async () => {
+  it("logs what it waits for, and accepts the file from a backup", async () => {
     const trace = await scenario(async (cluster, member, ...others) => {
       await write(cluster);
       for (const other of others) other.kill();
@@ -190,7 +190,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
     );
   });
 
-  it("refuses to start if it has lost its epochs too", async () => {
+  it("fails to start if it has lost its epochs too", async () => {
     const violation = await ScriptedCluster.run({ seed: 1 }, async (cluster) => {
       const member = cluster.members[0]!;
       member.disk.put(`${DATA_DIRECTORY}snapshot.5`, Buffer.from("no snapshot"));

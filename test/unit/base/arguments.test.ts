@@ -19,7 +19,7 @@ import { MisuseError } from "../../../src/base/misuse-error.ts";
 import { MisuseError as PublicMisuseError } from "../../../src/client/index.ts";
 import { aclEntries, sequentialPath, znodeData, znodePath } from "../../../src/protocol/argument-schemas.ts";
 
-/** What is said about a wrong value; "" about a right one. */
+/** Returns the error message for an invalid value, or "" for a valid one. */
 function output(kind: Schema<unknown, "optional">, value: unknown): string {
   try {
     kind.check(value, "call", "name");
@@ -39,7 +39,7 @@ const OPTIONS = options({
   tls: TLS,
 });
 
-describe("a wrong argument is named, with what was expected and what came", () => {
+describe("an invalid argument is reported with its name, the expected value and the actual value", () => {
   it.each<[Schema<unknown, "optional">, unknown, string]>([
     [znodeData, 42, "call: name must be a Buffer, a Uint8Array or a string, not a number (42)"],
     [znodeData, { a: 1 }, "call: name must be a Buffer, a Uint8Array or a string, not an object"],
@@ -104,7 +104,7 @@ describe("a wrong argument is named, with what was expected and what came", () =
     [duration, 0.5],
     [aclEntries, [{ perms: 31, id: { scheme: "world", id: "anyone" }, comment: "others may have more" }]],
     [parts({ id: string }), { id: "a", more: 1 }],
-  ])("%#: a right one passes", (kind, value) => {
+  ])("%#: a valid one passes", (kind, value) => {
     expect(output(kind, value)).toBe("");
   });
 });
@@ -145,7 +145,7 @@ describe("options", () => {
     expect(TLS.given(null, "call")).toEqual({});
   });
 
-  it("make the rows of the manual", () => {
+  it("generate the rows of the manual", () => {
     expect(OPTIONS.rows().slice(0, 3)).toEqual([
       { name: "size", expected: "a whole number of bytes, 1 … 9", fallback: "required" },
       { name: "mode", expected: '"slow" or "fast"', fallback: '"fast"' },
@@ -154,12 +154,12 @@ describe("options", () => {
   });
 });
 
-it("the error is the class that users catch", () => {
+it("the error has the class that users catch", () => {
   expect(PublicMisuseError).toBe(MisuseError);
 });
 
-describe("messages quote what can be read", () => {
-  it("a path of two million letters keeps its ends, and the reason behind it", () => {
+describe("messages abbreviate long input", () => {
+  it("a path of two million characters keeps its start and end, and the reason after it", () => {
     const path = `/${"a".repeat(2_000_000)}\0`;
     const message = output(znodePath, path);
     expect(message.length).toBeLessThan(1000);
@@ -167,13 +167,13 @@ describe("messages quote what can be read", () => {
     expect(message).toMatch(/: NUL character at offset 2000001$/);
   });
 
-  it("so do many words", () => {
+  it("a long text of many words keeps its start and end", () => {
     const { message } = new MisuseError(`begin ${"word ".repeat(1_000_000)}end`);
     expect(message.length).toBeLessThan(10_100);
     expect(message).toMatch(/^begin word .* word end$/);
   });
 
-  it("what is shorter stays as it is", () => {
+  it("shorter text is unchanged", () => {
     const text = `the path ${"/name".repeat(60)} and ${"more words ".repeat(300)}`;
     expect(new MisuseError(text).message).toBe(text);
   });

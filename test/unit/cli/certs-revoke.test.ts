@@ -6,7 +6,7 @@ import { type CertsVerb, certs } from "../../../src/cli/commands/certs.ts";
 import { connect } from "../../../src/client/index.ts";
 import { firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
 
-it("menagerie certs revoke shuts out every certificate of a key, for good, and nobody else", async () => {
+it("menagerie certs revoke permanently revokes every certificate of a key, and no others", async () => {
   const dir = mkdtempSync(join(tmpdir(), "certs-revoke-"));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const read = (path: string) => readFileSync(join(dir, path), "utf8");

@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** What the command prints; it must succeed. */
+/** Runs the command, which must succeed, and returns its output. */
 function run(
   verb: CertsVerb,
   args: readonly string[] = [],
@@ -47,7 +47,7 @@ function everything(): Record<string, string> {
 }
 
 describe("menagerie certs", () => {
-  it("makes stores in three formats, which hold the same and which openssl trusts", async () => {
+  it("creates stores in three formats with the same contents, which openssl trusts", async () => {
     run("init", [], { name: "Zoo" });
     run("server", ["zk1.example.com", "*.zk.example.com", "10.0.0.1", "2001:db8::1"]);
     run("client", ["alice"]);
@@ -66,7 +66,7 @@ describe("menagerie certs", () => {
       expect(contents[1]).toEqual(contents[0]);
       expect(contents[2]).toEqual(contents[0]);
       expect(contents[0]!.ca).toEqual([read("authority", "certificate.pem")]);
-      // openssl knows no time but today's.
+      // openssl verifies against the real clock.
       const args = ["verify", "-x509_strict", "-attime", String(NOW / 1000), "-purpose"];
       const purposes = name === "alice" ? ["sslclient"] : ["sslserver", "sslclient"];
       for (const purpose of purposes)
@@ -85,7 +85,7 @@ describe("menagerie certs", () => {
     expect(server.checkHost("zk2.example.com")).toBeUndefined();
   });
 
-  it.skipIf(process.platform === "win32")("lets nobody but the owner read a key", () => {
+  it.skipIf(process.platform === "win32")("makes a key readable only by its owner", () => {
     run("init");
     run("client", ["alice"]);
     run("renew", ["alice"]);
@@ -95,7 +95,7 @@ describe("menagerie certs", () => {
     }
   });
 
-  it("overwrites nothing, and leaves nothing half done", () => {
+  it("overwrites nothing, and leaves no partial results", () => {
     run("init");
     run("server", ["zk1"]);
     const before = everything();
@@ -109,7 +109,7 @@ describe("menagerie certs", () => {
     expect(everything()).toEqual(before);
   });
 
-  it("tells what to configure, also later and for another place", () => {
+  it("prints the configuration lines, also later and for another location", () => {
     run("init");
     const messages = run("server", ["zk1"]);
     expect(messages).toContain("ssl.keyStore.location=DIR/certs/zk1/keystore.pem\n");
@@ -121,7 +121,7 @@ describe("menagerie certs", () => {
     expect(run("client", ["alice"])).toContain('connect("[2001:DB8:0:0:0:0:0:1]:2281,zk1:2281", { tls })');
   });
 
-  it("lists who has a certificate until when", () => {
+  it("lists the certificates with their expiry dates", () => {
     run("init");
     run("server", ["zk1", "10.0.0.1"]);
     run("client", ["alice"], { days: "10" });
@@ -142,7 +142,7 @@ describe("menagerie certs", () => {
 describe("menagerie certs renew", () => {
   const certificateOf = (name: string) => new X509Certificate(read(name, "keystore.pem"));
 
-  it("renews what is due, for the same hosts and as long as before; keys and passwords stay", () => {
+  it("renews certificates that are due with the same hosts, lifetime, keys and passwords", () => {
     run("init");
     run("server", ["zk1", "10.0.0.1"], { days: "90" });
     run("client", ["alice"]);
@@ -163,11 +163,11 @@ describe("menagerie certs renew", () => {
     expect(read("alice", "keystore.pem")).toBe(alice);
   });
 
-  it("with the authority renews everybody, and old and new files go together", () => {
+  it("renews all certificates with the CA, and old and new files stay compatible", () => {
     run("init", [], { days: "30" });
     run("client", ["alice"]);
     const [old, oldCa] = [certificateOf("alice"), new X509Certificate(read("alice", "truststore.pem"))];
-    // Nobody's certificate is valid longer than the authority's.
+    // No certificate is valid for longer than the CA's.
     expect(old.validTo).toBe(oldCa.validTo);
     run("renew", ["authority"], { days: "300" });
     const authority = new X509Certificate(read("alice", "truststore.pem"));
@@ -181,7 +181,7 @@ describe("menagerie certs renew", () => {
   });
 });
 
-it("one damaged file keeps nobody from the other certificates", () => {
+it("one damaged file does not block the other certificates", () => {
   run("init");
   for (const name of ["alice", "bob", "carol"]) run("client", [name]);
   writeFileSync(path("bob", "keystore.pem"), "nonsense");
@@ -195,14 +195,14 @@ it("one damaged file keeps nobody from the other certificates", () => {
   }
 });
 
-describe("menagerie certs refuses with a reason", () => {
+describe("menagerie certs rejects with a reason", () => {
   it.each([
     ["server", ["zk1"], {}, /there is no CA in DIR\/certs: make one with `menagerie certs init`/],
     ["list", [], {}, /there is no CA/],
     ["init", [], { days: "0" }, /--days is "0": it must be 1 to 36500/],
     ["init", [], { name: "" }, /--name must have 1 to 64 characters/],
     ["init", [], { dir: "" }, /--dir is empty/],
-  ] as const)("without an authority: %s %j %j", (verb, args, options, message) => {
+  ] as const)("without a CA: %s %j %j", (verb, args, options, message) => {
     const { err, code } = attempt(verb, args, options);
     expect(err).toMatch(message);
     expect(code).toBe(2);

@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { expect, it } from "vitest";
 import { endOnSignal, type SignalledProcess } from "../../../src/cli/end-on-signal.ts";
 
-/** A process that notes how it was ended. */
+/** A fake process that records how it was terminated. */
 function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends: string[] } {
   const ends: string[] = [];
   const self = Object.assign(new EventEmitter(), {
@@ -16,7 +16,7 @@ function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends
   return { self: self as unknown as SignalledProcess & EventEmitter, ends };
 }
 
-it("a signal closes a server that has started, and is told", () => {
+it("a signal closes a server that has started, and is reported", () => {
   const { self, ends } = processWith(4711);
   const reported: string[] = [];
   endOnSignal(
@@ -29,14 +29,14 @@ it("a signal closes a server that has started, and is told", () => {
   expect(reported).toEqual(["SIGTERM"]);
 });
 
-it("a signal ends a process that is still starting", () => {
+it("a signal terminates a process that is still starting", () => {
   const { self, ends } = processWith(4711);
   endOnSignal(() => undefined, expect.unreachable, self);
   self.emit("SIGTERM");
   expect(ends).toEqual(["kill 4711 SIGTERM"]);
 });
 
-it("a signal ends process 1 of a container that is still starting", () => {
+it("a signal terminates process 1 of a container that is still starting", () => {
   const { self, ends } = processWith(1);
   endOnSignal(() => undefined, expect.unreachable, self);
   expect(() => self.emit("SIGTERM")).toThrow("the process has ended");

@@ -35,7 +35,7 @@ async function run(name: string, user: string, password?: string, options: Passw
 }
 
 describe("menagerie passwd", () => {
-  test("makes a file that only its owner reads, adds users, changes passwords, and deletes", async () => {
+  test("creates a file that only its owner can read, adds users, changes passwords, and deletes users", async () => {
     expect(await run("a", "bob", "one")).toEqual({ out: "bob is in DIR/a now\n", err: "", exitCode: 0 });
     if (process.platform !== "win32") expect(statSync(path("a")).mode & 0o777).toBe(0o600);
     await run("a", "ann", "two");
@@ -48,7 +48,7 @@ describe("menagerie passwd", () => {
     expect(readdirSync(directory)).toEqual(["a"]);
   });
 
-  test.runIf(process.platform !== "win32")("keeps comments, rights and links", async () => {
+  test.runIf(process.platform !== "win32")("preserves comments, permissions and links", async () => {
     writeFileSync(path("real"), "# people");
     chmodSync(path("real"), 0o640);
     symlinkSync(path("real"), path("link"));
@@ -63,12 +63,12 @@ describe("menagerie passwd", () => {
     ["#a", /it begins with #/],
     ["a\n", /control character/],
     ["a@b@c", /an ACL could not name it/],
-  ])("refuses the user %j", async (user, message) => {
+  ])("rejects the user %j", async (user, message) => {
     expect(await run("none", user, "x")).toMatchObject({ err: expect.stringMatching(message), exitCode: 2 });
     expect(readdirSync(directory)).not.toContain("none");
   });
 
-  test("leaves a file alone that is none of its kind, or when no password comes", async () => {
+  test("does not change the file if it is not a password file, or if no password is given", async () => {
     writeFileSync(path("zoo.cfg"), "# ours\ndataDir=/data\n");
     expect(await run("zoo.cfg", "bob", "x")).toMatchObject({
       err: "DIR/zoo.cfg line 2: is not user:realm:hash, as the command passwd writes it\n",
@@ -111,7 +111,7 @@ describe("a new password", () => {
     ["an empty one", ["\r"], /^Password: \n$/],
     ["Ctrl-C", ["sec\u0003"], /^Password: $/],
     ["Ctrl-D", ["\u0004"], /^Password: $/],
-  ])("is none after %s", async (_what, keys, shown) => {
+  ])("is not returned after %s", async (_what, keys, shown) => {
     expect(await ask(terminal(), keys)).toEqual({ password: undefined, shown: expect.stringMatching(shown) });
   });
 });

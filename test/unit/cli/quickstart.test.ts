@@ -4,7 +4,7 @@ import { server } from "../../../src/cli/commands/server.ts";
 test.each([
   [{ port: "abc" }, /^argument: --port=abc: For input string: "abc" .*\n$/],
   [{ adminPort: "70000" }, /^argument: --admin-port=70000: is out of range .*\n$/],
-])("names the option that is wrong: %j", async (options, message) => {
+])("names the invalid option: %j", async (options, message) => {
   let reported = "";
   const output = { out: () => undefined, err: (text: string) => void (reported += text) };
   const given = {

@@ -18,14 +18,14 @@ import {
 import { resolveOptions } from "../../../src/client/options.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
-/** Bytes whose memory another thread has now. */
+/** A buffer that has been transferred to another thread. */
 function detached(): Uint8Array {
   const bytes = new Uint8Array([1, 2, 3]);
   structuredClone(bytes, { transfer: [bytes.buffer] });
   return bytes;
 }
 
-/** One of every type that JavaScript has, and of some that programs mix up. */
+/** A sample of every JavaScript type, and of some that programs confuse. */
 const VALUES = {
   undefined: undefined,
   null: null,
@@ -50,12 +50,12 @@ const VALUES = {
 } as const;
 type Sample = keyof typeof VALUES;
 
-/** Values that an argument takes, and one that makes the rest of the call right. */
+/** The values that an argument accepts, and a valid one to use while the other arguments are tested. */
 interface Argument {
   readonly name: string;
   readonly right: unknown;
   readonly takes: readonly Sample[];
-  /** Of options: what each one takes. */
+  /** For an options object: the values that each option accepts. */
   readonly fields?: Readonly<Record<string, readonly Sample[]>>;
 }
 
@@ -161,7 +161,7 @@ beforeEach(() => {
   ports.turn();
 });
 
-/** What the call says, whether it throws or rejects. */
+/** Returns the call's error message, whether it throws or rejects. */
 async function rejection(name: string, args: readonly unknown[]): Promise<string> {
   const { sentBytes } = ports;
   let error: unknown;
@@ -179,8 +179,8 @@ async function rejection(name: string, args: readonly unknown[]): Promise<string
   return (error as Error).message;
 }
 
-describe("a wrong argument is refused by name, and nothing is sent", () => {
-  it("in every call that a client has", () => {
+describe("an invalid argument is rejected by name, and nothing is sent", () => {
+  it("in every method of the client", () => {
     const methods = Object.entries(Object.getOwnPropertyDescriptors(Client.prototype))
       .filter(([name, { value }]) => typeof value === "function" && name !== "constructor")
       .map(([name]) => name);
@@ -210,7 +210,7 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
     }
   });
 
-  it.each(Object.entries(CALLS))("null as options is as good as none: %s", async (name, args) => {
+  it.each(Object.entries(CALLS))("null options are treated as no options: %s", async (name, args) => {
     const at = args.findIndex((arg) => arg.name === "options" && arg.takes.includes("null"));
     if (at < 0) return;
     // The first of these on a connection also queries the server's operations.
@@ -308,7 +308,7 @@ describe("a wrong argument is refused by name, and nothing is sent", () => {
     await expect((async () => call())()).rejects.toThrow(new MisuseError(message));
   });
 
-  it("in the functions beside the client", () => {
+  it("in the standalone functions", () => {
     for (const value of [undefined, 42, "", "0x", "xyz", "1".repeat(17)])
       expect(() => Int64.fromHex(value as string), String(value)).toThrow(MisuseError);
     for (const value of [undefined, null, true, [], "1", 1n, 0.5, Number.NaN])

@@ -36,13 +36,13 @@ describe("loadConfig", () => {
     ).toThrow(TypeError);
   });
 
-  test("takes bytes as ISO-8859-1", () => {
+  test("decodes bytes as ISO-8859-1", () => {
     const file = write("latin.cfg", Buffer.from("dataDir=/d\u00e9p\u00f4t\n", "latin1"));
     expect(loadConfig(file).files.dataDir).toBe("/dépôt");
     expect(loadConfig(write("escaped.cfg", "dataDir=/\\u4e2d\n")).files.dataDir).toBe("/中");
   });
 
-  test("refuses a missing file, a directory, and security between servers without its files", () => {
+  test("rejects a missing file, a directory, and quorum security without its files", () => {
     expect(() => loadConfig(join(directory, "none"))).toThrow(
       `Error processing ${directory}/none: ${directory}/none file is missing`,
     );
@@ -63,7 +63,7 @@ describe("loadConfig", () => {
     }
   });
 
-  test("refuses a file it may not read", () => {
+  test("rejects an unreadable file", () => {
     const file = write("secret.cfg", "dataDir=/data\n");
     chmodSync(file, 0);
     // Root may read everything.
@@ -71,7 +71,7 @@ describe("loadConfig", () => {
     else expect(loadConfig(file).files.dataDir).toBe("/data");
   });
 
-  test("warns of relative paths, unless they say so", () => {
+  test("warns about relative paths, unless they start with ./", () => {
     const relative = loadConfig(write("relative.cfg", "dataDir=data\ndataLogDir=./log\n"));
     expect(relative.notices.map(({ message }) => message)).toEqual([
       "data is relative. Prepend ./ to indicate that you're sure!",
@@ -81,7 +81,7 @@ describe("loadConfig", () => {
   });
 });
 
-test("arguments: port datadir [ticktime] [maxcnxns], with no limit of connections", () => {
+test("arguments: port datadir [ticktime] [maxcnxns], with no connection limit", () => {
   const short = configFromArguments({ port: "0", dataDir: "/data" });
   expect([short.clients.port, short.clients.cnxnsPerAddressMax, short.sessions.tickTimeMs]).toEqual([
     0, 0, 3000,

@@ -27,8 +27,8 @@ const users = (entries: Record<string, string>, files: Record<string, string | B
 
 const AT = { "java.security.auth.login.config": "/jaas.conf" };
 
-describe("who may log in by SASL", () => {
-  test("stands in the section Server of the JAAS file; no password is kept in plain", () => {
+describe("SASL users", () => {
+  test("come from the JAAS section Server, and no password is kept in plain text", () => {
     const found = users(AT, { "/jaas.conf": JAAS });
     // printf 'bob:zk-sasl-md5:bobsecret' | md5sum
     expect(found).toEqual({
@@ -38,7 +38,7 @@ describe("who may log in by SASL", () => {
     expect(JSON.stringify(found)).not.toContain("secret");
   });
 
-  test("or in the section that sasl.serverconfig names", () => {
+  test("can come from the section that sasl.serverconfig names", () => {
     const file = JAAS.replace("Server", "Zoo");
     expect(users({ ...AT, "sasl.serverconfig": "Zoo" }, { "/jaas.conf": file })).toHaveProperty("bob");
   });
@@ -50,7 +50,7 @@ describe("who may log in by SASL", () => {
     expect(users(entries, { "/jaas.conf": without })).not.toHaveProperty("super");
   });
 
-  test("or in a password file, which wins; saved by any editor", () => {
+  test("can come from a password file, which takes precedence and may be saved by any editor", () => {
     const entries = { ...AT, "sasl.passwordFile": "/passwords" };
     const text = `\ufeff# people\r\nann:zk-sasl-md5:${hashed("ann", "a")}\r\n\r\nbob:zk-sasl-md5:${hashed("bob", "new")}\r\nzoe:other:${hashed("zoe", "z")}`;
     for (const file of [text, Buffer.from(text, "utf16le")]) {
@@ -60,7 +60,7 @@ describe("who may log in by SASL", () => {
     }
   });
 
-  test("is nobody where the files do not say it, and the log says so", () => {
+  test("are absent if no file defines them, and that is logged", () => {
     const provider = { "authProvider.1": SASL };
     const reported = (config: Config): string[] => config.notices.map(({ message }) => message);
     const foreign = resolve({ ...AT, ...provider }, { "/jaas.conf": "Client { a.B required; };" });
@@ -69,7 +69,7 @@ describe("who may log in by SASL", () => {
     expect(reported(resolve(provider, {})).join()).toMatch(/there is no JAAS file/);
   });
 
-  test("is told of modules that nobody can log in with", () => {
+  test("login modules that no user can log in with are reported", () => {
     const kerberos = 'com.sun.security.auth.module.Krb5LoginModule required principal="zookeeper/a";';
     const file = `Server { ${kerberos} com.example.Mine required; };`;
     expect(resolve(AT, { "/jaas.conf": file }).notices).toContainEqual({
@@ -116,7 +116,7 @@ describe("a Kerberos login", () => {
     );
   });
 
-  test("falls back to the server's own realm, but refuses a krb5.conf that is missing", () => {
+  test("falls back to the server's own realm, but rejects a missing krb5.conf", () => {
     expect(loginWith({ "/krb5.conf": "include /krb5.conf" })?.defaultRealm).toBe("OWN");
     expect(() => loginWith({})).toThrow("java.security.krb5.conf=/krb5.conf: there is no such file");
   });

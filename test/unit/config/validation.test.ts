@@ -27,7 +27,7 @@ const MYID = { "/data/myid": "1\n" };
 const DYNAMIC = "dynamicConfigFile=/etc/zk/zoo.cfg.dynamic\n";
 
 /**
- * The circumstances of configuration 1.5 that files and flags can make: lines of zoo.cfg, other files, what is told.
+ * The cases of configuration 1.5 that files and flags can cause: zoo.cfg lines, other files, and the expected message.
  */
 const REJECTED: readonly (readonly [
   circumstance: string,
@@ -296,15 +296,15 @@ const REJECTED: readonly (readonly [
   ],
 ];
 
-/** Reasons that say themselves what to do. */
+/** Matches reasons that already contain advice. */
 const DOING = /: (name|write|remove|where)|Choose|Give |Please update|there is no line/;
 
-describe("configurations that are refused", () => {
+describe("rejected configurations", () => {
   test.each(REJECTED)("%s", (_circumstance, lines, files, told) => {
     expect(() => resolve(lines, files)).toThrow(told);
   });
 
-  test.each(REJECTED)("%s: the message says where, and what to do", (_circumstance, lines, files) => {
+  test.each(REJECTED)("%s: the message gives the location and advice", (_circumstance, lines, files) => {
     expect(() => resolve(lines, files)).toThrow(
       expect.objectContaining({
         message: expect.stringMatching(/^(\/etc\/zk\/zoo\.cfg|\/data\/myid)/),
@@ -316,7 +316,7 @@ describe("configurations that are refused", () => {
   });
 });
 
-/** What is only told. */
+/** Cases that only produce a notice. */
 const REPORTED: readonly (readonly [
   lines: string,
   files: Readonly<Record<string, string>>,
@@ -434,19 +434,19 @@ const REPORTED: readonly (readonly [
   ],
 ];
 
-describe("configurations that are taken with a word", () => {
+describe("configurations that are accepted with a notice", () => {
   test.each(REPORTED)("%j", (lines, files, level, told) => {
     const notices = resolve(lines, files).notices.map((notice) => [notice.level, notice.message]);
     expect(notices).toEqual([[level, told]]);
   });
 
-  test("a blank line and a comment need none, also behind letters that cannot be seen", () => {
+  test("a blank line and a comment produce no notice, even after invisible characters", () => {
     const nothing = "\u00a0\n\u200b# tickTime=1\n\u00a0!x\n";
     const files = { ...MYID, "/etc/zk/zoo.cfg.dynamic": `${nothing}${THREE}` };
     expect(resolve(`${nothing}${ENSEMBLE}${DYNAMIC}`, files).notices).toEqual([]);
   });
 
-  test("keys without effect share one", () => {
+  test("keys without effect share one notice", () => {
     expect(
       resolve(`${ENSEMBLE}tickTime=2000\nserverCnxnFactory=x\nnio.numWorkerThreads=4\n`).notices,
     ).toEqual([
@@ -458,7 +458,7 @@ describe("configurations that are taken with a word", () => {
     ]);
   });
 
-  test("JVM flags are named together", () => {
+  test("JVM flags are listed in one notice", () => {
     const config = resolve(STANDALONE, {}, [
       "-Xmx1g",
       "-Dzookeeper.snapCount=9",
@@ -477,7 +477,7 @@ describe("configurations that are taken with a word", () => {
 });
 
 describe("the ensemble's lines", () => {
-  test("make a member of this process", () => {
+  test("make this process a member", () => {
     const { ensemble, files } = resolve(`${ENSEMBLE}${THREE}`, { "/data/myid": "2" });
     expect(ensemble.isDistributed).toBe(true);
     expect(files.serverId).toBe(2);
@@ -497,14 +497,14 @@ describe("the ensemble's lines", () => {
     expect(ensemble.waitForEpochMaxMs).toBe(30_000);
   });
 
-  test("one of them leaves the server standalone, unless that is forbidden", () => {
+  test("a single one leaves the server standalone, unless that is disabled", () => {
     expect(resolve(`${ENSEMBLE}server.1=a:1:2\n`, MYID).ensemble.isDistributed).toBe(false);
     expect(resolve(`${ENSEMBLE}server.1=a:1:2\nstandaloneEnabled=false\n`, MYID).ensemble.isDistributed).toBe(
       true,
     );
   });
 
-  test("give the own client port", () => {
+  test("provide this server's client port", () => {
     const lines =
       "dataDir=/data\nssl.keyStore.location=/k.pem\ninitLimit=1\nsyncLimit=1\nserver.1=a:1:2;10.0.0.9:2190;[::1]:2290\nserver.2=b:1:2;2181\n";
     const first = resolve(lines, MYID).clients;
@@ -518,7 +518,7 @@ describe("the ensemble's lines", () => {
     expect([second.port, second.address, second.securePort]).toEqual([2181, null, null]);
   });
 
-  test("know roles, groups and weights", () => {
+  test("support roles, groups and weights", () => {
     const lines = `${ENSEMBLE}${THREE}server.9=z:1:2:OBSERVER\ngroup.2=3\ngroup.1=1:2\nweight.3=0\n`;
     const { membership, peerType } = resolve(lines, { "/data/myid": "9" }).ensemble;
     expect(peerType).toBe("observer");
@@ -531,14 +531,14 @@ describe("the ensemble's lines", () => {
     });
   });
 
-  test("may list several addresses when the key says so", () => {
+  test("may list several addresses if the option is enabled", () => {
     const { membership } = resolve(
       `${STANDALONE}multiAddress.enabled=true\nserver.1=a:1:2|[::1]:3:4;2181\n`,
     ).ensemble;
     expect(membership?.servers[0]?.addresses.map(({ host }) => host)).toEqual(["a", "::1"]);
   });
 
-  test("come from the dynamic file, whose name tells the version", () => {
+  test("come from the dynamic file, whose name gives the version", () => {
     const lines = `${ENSEMBLE}dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.10000000A\n`;
     const files = {
       ...MYID,
@@ -566,13 +566,13 @@ describe("schemes", () => {
     expect(schemesOf("DigestAuthenticationProvider.enabled=false\n").schemes).toEqual(["world", "ip"]);
   });
 
-  test("more come by the class names of Apache's providers, from file and flags", () => {
+  test("more are enabled by the class names of Apache's providers, from the file and from flags", () => {
     const sasl = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n";
     const x509 = "-Dzookeeper.authProvider.x=org.apache.zookeeper.server.auth.X509AuthenticationProvider";
     expect(schemesOf(sasl, [x509]).schemes).toEqual(["world", "ip", "digest", "x509", "sasl"]);
   });
 
-  test("x509 comes with a secure port", () => {
+  test("x509 is enabled by a secure port", () => {
     expect(schemesOf("secureClientPort=2281\nssl.keyStore.location=/k.pem\n").schemes).toContain("x509");
   });
 
@@ -584,12 +584,12 @@ describe("schemes", () => {
     expect(schemesOf("enforce.auth.schemes=digest\n").requiredSchemes).toEqual([]);
   });
 
-  test("SASL super users add up", () => {
+  test("SASL super users accumulate", () => {
     expect(schemesOf("superUser=a\nsuperUser.2=b\nsuperUser.x=c\n").saslSuperUsers).toEqual(["a", "b", "c"]);
   });
 });
 
-test("system properties are shown as Apache has them, secrets hidden", () => {
+test("system properties are shown as in Apache, with secrets hidden", () => {
   const lines = `${STANDALONE}snapCount=5\nserver.1=a:1:2\nmetricsProvider.httpPort=7000\nssl.keyStore.password=pw\nDigestAuthenticationProvider.superDigest=super:x\nssl.keyStore.passwordPath=/p\n`;
   const { systemProperties } = resolve(lines, {}, [
     "-Dzookeeper.snapCount=9",
@@ -640,14 +640,17 @@ test.each([
   ["snapshot.restTime=1\nsnapshot.minInterval=2", [], 2],
   ["snapCount=500", ["-Dzookeeper.snapshot.minInterval=4"], 4],
   ["snapCount=500", ["-Dzookeeper.snapshot.restTime=5"], 5],
-])("snapshots rest by default only if nobody has said how often to take them: %j %j", (lines, flags, ms) => {
-  expect(resolve(`dataDir=/data\nclientPort=1\n${lines}\n`, {}, flags).storage).toMatchObject({
-    snapshotMinIntervalMs: ms,
-    snapshotRestMs: ms,
-  });
-});
+])(
+  "snapshots have a minimum interval by default only if their frequency is not configured: %j %j",
+  (lines, flags, ms) => {
+    expect(resolve(`dataDir=/data\nclientPort=1\n${lines}\n`, {}, flags).storage).toMatchObject({
+      snapshotMinIntervalMs: ms,
+      snapshotRestMs: ms,
+    });
+  },
+);
 
-/** A wrong value is no missing one, and what the default in its place would lead to is no fault of the operator's. */
+/** An invalid value is not reported as missing too, and errors that follow from its default are not reported. */
 test.each([
   ["dataDir=/data\nclientPort=x\nclientPortAddress=127.0.0.1\n"],
   ["dataDir=/data\nsecureClientPort=x\nsecureClientPortAddress=127.0.0.1\n"],
@@ -658,7 +661,7 @@ test.each([
   [`${STANDALONE}initLimit=5\nsyncLimit=x\n${THREE}`],
   [`${ENSEMBLE}standaloneEnabled=false\nserver.1=a\n`],
   [`${ENSEMBLE}standaloneEnabled=false\ndynamicConfigFile=/none\n`],
-])("%j has one mistake, and one is told", (lines) => {
+])("%j has one mistake, and exactly one is reported", (lines) => {
   const one = expect.objectContaining({ problems: [expect.anything()] });
   expect(() => resolve(lines, MYID)).toThrow(one);
 });

@@ -46,8 +46,8 @@ const created = async (path: string, data = "") => (await zk.create(path, { data
 describe.each([
   ["a server", online],
   ["its files", offline],
-])("asking %s", (_name, run) => {
-  test("history says who changed what", async () => {
+])("querying %s", (_name, run) => {
+  test("history reports who changed what", async () => {
     const { out, err } = await run("history /config -R");
     expect(out).toContain(
       `0x3  setData /config\n  by session ${zk.session!.id}, user alice, from 127.0.0.1\n    a=1\n  - b=2\n  + b=3\n`,
@@ -81,7 +81,7 @@ test.each([
   ["history /config --audit-log no-such-file", "Check the path"],
   ["undo /config", "Say what to undo"],
   ["undo 0x4 --yes", "only read"],
-])("%s is refused", async (line, err) => {
+])("%s is rejected", async (line, err) => {
   expect(await offline(line)).toMatchObject({ code: 1, err: expect.stringContaining(err) });
 });
 
@@ -99,7 +99,7 @@ test("an audit log may be text or JSON, in any encoding", async () => {
 });
 
 describe("undo", () => {
-  test("asks first, and makes one txn", async () => {
+  test("asks for confirmation, and writes one txn", async () => {
     const from = await created("/u", "old");
     await zk.multi([op.set("/u", "new"), op.create("/u/a"), op.create("/u/a/b")]);
     expect((await online(`undo --from ${from} /u`, async () => "n")).code).toBe(1);
@@ -110,7 +110,7 @@ describe("undo", () => {
     expect((await online(`undo --from ${from} /u`)).out).toContain("nothing to undo");
   });
 
-  test("names what others have changed, and leaves it alone", async () => {
+  test("reports what others have changed, and leaves it unchanged", async () => {
     await zk.multi([op.create("/v"), op.create("/w")]);
     const { czxid, mzxid } = await zk.set("/w", "theirs");
     expect((await online(`undo ${czxid} --yes`)).out).toContain(
@@ -121,7 +121,7 @@ describe("undo", () => {
     expect([await zk.exists("/v"), await text("/w")]).toEqual([null, "theirs"]);
   });
 
-  test("notices a znode that was replaced, with the same version, while it asked", async () => {
+  test("detects a znode that was replaced, with the same version, during the prompt", async () => {
     const replace = () => zk.multi([op.delete("/x"), op.create("/x", { data: "theirs" })]).then(() => "y");
     expect((await online(`undo ${await created("/x")}`, replace)).err).toContain(
       "another client has changed /x",
@@ -143,7 +143,7 @@ describe("undo", () => {
   });
 });
 
-test("who may not read a znode cannot read what it was", async () => {
+test("a user who may not read a znode cannot read its history", async () => {
   const start = await created("/s");
   for (const path of ["/s/locked", "/s/locked/hush", "/s/gone"]) await created(path, "hush");
   const at = (await zk.create("/s/opened", { data: "hush", acl: ONLY_ALICE })).stat.czxid;
@@ -164,7 +164,7 @@ test("who may not read a znode cannot read what it was", async () => {
   }
 });
 
-test("the shell asks with its own identity, below its chroot", async () => {
+test("the shell queries with its own identity, below its chroot", async () => {
   await created("/root");
   const { stat } = await zk.create("/root/k", { data: "before", acl: ONLY_ALICE });
   const { mzxid } = await zk.set("/root/k", "after");
@@ -187,7 +187,7 @@ test("the shell asks with its own identity, below its chroot", async () => {
   expect(await text("/root/k")).toBe("before");
 });
 
-test("the admin server answers with JSON lines", async () => {
+test("the admin server responds with JSON lines", async () => {
   await zk.create("/h", { data: "mine", acl: ONLY_ALICE });
   const ask = (query: string, headers = {}) =>
     fetch(`http://127.0.0.1:${server.server.adminPort}/v1/history/${query}`, { headers });
@@ -209,7 +209,7 @@ test("the admin server answers with JSON lines", async () => {
     expect((await ask(query)).status, query).toBe(status);
 }, 60_000);
 
-test("long answers arrive whole, and only four are open at once", async () => {
+test("long results arrive complete, and only four are open at once", async () => {
   const data = "ü".repeat(70_000);
   await created("/big", data);
   await zk.set("/big", data);

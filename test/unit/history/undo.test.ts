@@ -208,7 +208,7 @@ describe("ACLs", () => {
     expect((await zk.getAcl(path)).acl).toEqual(acls.ann);
   });
 
-  test("a name does not return below a parent that is opened while the user is asked", async () => {
+  test("a name does not return below a parent that is opened during the prompt", async () => {
     const path = newPath();
     await zk.multi([op.create(path, { acl: acls.ann }), op.create(`${path}/OLD`)]);
     await zk.delete(`${path}/OLD`);
@@ -218,7 +218,7 @@ describe("ACLs", () => {
 });
 
 describe("sequence counters", () => {
-  test("a restored queue takes new items, after the old ones", async () => {
+  test("a restored queue accepts new items, after the old ones", async () => {
     const path = newPath();
     const queue = new Queue(zk, path);
     for (let item = 1; item <= 8; item++) await queue.put(`${item}`);
@@ -267,7 +267,7 @@ describe("sequence counters", () => {
   });
 
   test.each(["the parent", "the item"])(
-    "a parent that was created again is raised by an undo of %s",
+    "the counter of a recreated parent is raised by an undo of %s",
     async (scope) => {
       const path = newPath();
       await zk.create(path);
@@ -385,7 +385,7 @@ describe("a deleted tree with a parent that denies CREATE", () => {
   });
 });
 
-test("a large undo is summarized, runs in batches beside a producer, and continues after an interruption", async () => {
+test("a large undo is summarized, runs in batches alongside a producer, and continues after an interruption", async () => {
   const path = newPath();
   await zk.create(path, { mode: "container" });
   const item = op.create(`${path}/n-`, { data: "x".repeat(500), mode: "persistent-sequential" });

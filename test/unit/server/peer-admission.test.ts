@@ -31,7 +31,7 @@ const followerInfo = (sid: number) =>
   hex(`0000000b 0000000000000000 00000008 000000000000000${sid} ffffffff`);
 const initialMessage = (sid: number) => encodeInitialMessage(sid, [AT], 1);
 
-/** Stands in for Kerberos: a token is the principal that it proves, and an empty one gets another challenge. */
+/** A fake Kerberos: a token is the principal that it proves, and an empty one gets another challenge. */
 const acceptors: SaslAcceptors = {
   mechanism: "GSSAPI",
   begin: () => ({
@@ -98,7 +98,7 @@ describe.each([
     order: (claim: Uint8Array, sasl: Uint8Array) => [sasl, claim],
   },
 ] as const)("$admit", ({ admit, claim, order }) => {
-  it("passes on everything but the login", async () => {
+  it("forwards everything except the login", async () => {
     const { send, state } = await guardedPort(admit, SASL_REQUIRED, "s2");
     await send(...order(claim(2), login("zk/s2@R")), Uint8Array.of(7));
     expect(state).toMatchObject({ passed: [...claim(2), 7], closed: 0 });
@@ -111,7 +111,7 @@ describe.each([
     ['its principal "zk/s9@R" names a host that is in no server.N line', 9, login("zk/s9@R")],
     ["the limit is 65536 bytes", 2, hex("5f2435013501edcc 00000000 00010001")],
     ["did not end after 5 challenges", 2, Buffer.concat(Array(6).fill(login("")))],
-  ])("passes on nothing, and logs once: %s", async (line, sid, sasl) => {
+  ])("forwards nothing, and logs once: %s", async (line, sid, sasl) => {
     const { send, state, log } = await guardedPort(admit, SASL_REQUIRED, "s2");
     for (const _ of [1, 2]) await send(...order(claim(sid), sasl));
     expect(state).toMatchObject({ passed: [], closed: 2 });
@@ -163,7 +163,7 @@ describe.each([
   });
 });
 
-describe("a peer that falls silent", () => {
+describe("a peer that stops sending", () => {
   it.each([
     ["is admitted if the login is optional", SASL_STEPS[2]!, { passed: [...initialMessage(2)], closed: 0 }],
     ["is closed if the login is required", SASL_REQUIRED, { passed: [], closed: 1 }],
@@ -237,7 +237,7 @@ it("an observer is admitted as a follower is", async () => {
   expect(state).toMatchObject({ passed: [...observerInfo], closed: 0 });
 });
 
-it("a learner whose first packet is no introduction is refused", async () => {
+it("a learner whose first packet does not identify it is rejected", async () => {
   const { send, state, log } = await guardedPort("admitLearner");
   await send(login("zk/s2@R"), hex("00000003 0000000000000000 00000008 0000000000000002 ffffffff"));
   expect(state).toMatchObject({ passed: [], closed: 1 });

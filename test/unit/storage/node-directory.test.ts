@@ -14,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 describe("makeDirectory", () => {
-  it("makes what is missing above it, with the same mode, and leaves what is there", () => {
+  it("creates missing parents with the same mode, and leaves existing ones unchanged", () => {
     makeDirectory(join(dir, "a/b/c"), 0o700);
     makeDirectory(join(dir, "a/b/c"));
     makeDirectory(`${dir}/a/b/d/`);
@@ -22,7 +22,7 @@ describe("makeDirectory", () => {
     expect(existsSync(join(dir, "a/b/d"))).toBe(true);
   });
 
-  it("makes them behind a link", () => {
+  it("creates them through a symbolic link", () => {
     mkdirSync(join(dir, "disk"));
     symlinkSync(join(dir, "disk"), join(dir, "link"));
     makeDirectory(join(dir, "link/a/b"));
@@ -32,7 +32,7 @@ describe("makeDirectory", () => {
   it.each([
     ["file", "EEXIST"],
     ["file/a/b", "ENOTDIR"],
-  ])("refuses %s", (path, code) => {
+  ])("rejects %s", (path, code) => {
     writeFileSync(join(dir, "file"), "");
     expect(() => makeDirectory(join(dir, path))).toThrow(expect.objectContaining({ code }));
   });
@@ -49,7 +49,7 @@ describe("makeDirectory", () => {
 describe("a server", () => {
   const start = (dataDir: string) => startTestServer({ storage: "disk", dataDir });
 
-  it.runIf(existsSync("/proc/self"))("ends where no directory can be made", async () => {
+  it.runIf(existsSync("/proc/self"))("exits if its directory cannot be created", async () => {
     await expect(start("/proc/foo")).rejects.toMatchObject({
       exitCode: ExitCode.dataDirInaccessible,
       message:
@@ -58,7 +58,7 @@ describe("a server", () => {
     });
   });
 
-  it("says that the disk behind a link is not mounted", async () => {
+  it("reports that the disk that a link points to is not mounted", async () => {
     symlinkSync(join(dir, "disk"), join(dir, "data"));
     const reason = `${dir}/data is a link to ${dir}/disk, which is not there. Mount the disk that belongs there, or correct dataDir`;
     await expect(start(join(dir, "data"))).rejects.toMatchObject({

@@ -33,36 +33,39 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }));
 const disk = createNodeDisk();
 
 describe("files", () => {
-  it.each(["create", "createDurable"] as const)("%s: written, read, cut and removed", async (create) => {
-    const path = join(dir, "a");
-    writeFileSync(path, "old content");
-    const file = await disk[create](path);
-    await file.write(Buffer.from("hello world"), 0);
-    await file.write(Buffer.from("W"), 6);
-    await file.truncate(20);
-    await file.sync();
-    await file.close();
-    expect(await disk.size(path)).toBe(20);
-    expect(Buffer.from(await disk.readFile(path)).toString("latin1")).toBe(`hello World${"\0".repeat(9)}`);
-    const reader = await disk.openRead(path);
-    expect(reader.size).toBe(20);
-    const into = Buffer.alloc(30);
-    expect(await reader.read(into, 6)).toBe(14);
-    expect(into.toString("latin1", 0, 5)).toBe("World");
-    expect(await reader.read(into, 20)).toBe(0);
-    await reader.close();
-    const again = await disk.openWrite(path);
-    await again.write(Buffer.from("J"), 0);
-    await again.close();
-    await disk.rename(path, join(dir, "b"));
-    await disk.syncDirectory(dir);
-    expect(readFileSync(join(dir, "b"), "latin1").slice(0, 5)).toBe("Jello");
-    await disk.remove(join(dir, "b"));
-    expect(await disk.list(dir)).toEqual([]);
-    expect(await disk.size(join(dir, "b"))).toBeUndefined();
-  });
+  it.each(["create", "createDurable"] as const)(
+    "%s: written, read, truncated and removed",
+    async (create) => {
+      const path = join(dir, "a");
+      writeFileSync(path, "old content");
+      const file = await disk[create](path);
+      await file.write(Buffer.from("hello world"), 0);
+      await file.write(Buffer.from("W"), 6);
+      await file.truncate(20);
+      await file.sync();
+      await file.close();
+      expect(await disk.size(path)).toBe(20);
+      expect(Buffer.from(await disk.readFile(path)).toString("latin1")).toBe(`hello World${"\0".repeat(9)}`);
+      const reader = await disk.openRead(path);
+      expect(reader.size).toBe(20);
+      const into = Buffer.alloc(30);
+      expect(await reader.read(into, 6)).toBe(14);
+      expect(into.toString("latin1", 0, 5)).toBe("World");
+      expect(await reader.read(into, 20)).toBe(0);
+      await reader.close();
+      const again = await disk.openWrite(path);
+      await again.write(Buffer.from("J"), 0);
+      await again.close();
+      await disk.rename(path, join(dir, "b"));
+      await disk.syncDirectory(dir);
+      expect(readFileSync(join(dir, "b"), "latin1").slice(0, 5)).toBe("Jello");
+      await disk.remove(join(dir, "b"));
+      expect(await disk.list(dir)).toEqual([]);
+      expect(await disk.size(join(dir, "b"))).toBeUndefined();
+    },
+  );
 
-  it("writes large buffers whole", async () => {
+  it("writes large buffers completely", async () => {
     const path = join(dir, "large");
     const bytes = Buffer.alloc(9_000_000, 7);
     const file = await disk.create(path);
@@ -71,13 +74,13 @@ describe("files", () => {
     expect(readFileSync(path).subarray(5).equals(bytes)).toBe(true);
   });
 
-  it("makes directories with their parents", async () => {
+  it("creates directories with their parents", async () => {
     await disk.makeDirectory(join(dir, "x/y/version-2"));
     await disk.makeDirectory(join(dir, "x/y/version-2"));
     expect(readdirSync(join(dir, "x/y"))).toEqual(["version-2"]);
   });
 
-  it("knows a quota that is used up, for which Node has no words", () => {
+  it("recognises EDQUOT, which Node reports as an unknown error", () => {
     const error = Object.assign(new Error("Unknown system error -122: Unknown system error -122, write"), {
       errno: -constants.errno.EDQUOT,
       code: "Unknown system error -122",
@@ -88,7 +91,7 @@ describe("files", () => {
     });
   });
 
-  it("tells what failed, where and why", async () => {
+  it("reports the failed operation, its path and the cause", async () => {
     const missing = join(dir, "no/such");
     const attempts: [string, () => Promise<unknown>, string][] = [
       ["ENOENT", () => disk.list(missing), "list"],
@@ -121,10 +124,10 @@ describe("files", () => {
 });
 
 describe("a directory that cannot be synced", () => {
-  // Like some network file systems, /proc takes no fsync.
+  // Like some network file systems, /proc does not support fsync.
   const REFUSING = "/proc/self";
 
-  it("is told once, and nothing fails", async () => {
+  it("is reported once, and nothing fails", async () => {
     const log = new RecordedLog();
     const disk = createNodeDisk(log);
     await disk.syncDirectory(dir);
@@ -148,7 +151,7 @@ describe("the lock", () => {
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  it("of a process that was killed is gone, of one that lives is not", async () => {
+  it("is free after its process was killed, and held while it lives", async () => {
     const child = spawn(process.execPath, ["-e", "process.stdin.resume()"], {
       stdio: ["pipe", "ignore", "ignore"],
     });
@@ -166,7 +169,7 @@ describe("the lock", () => {
   });
 });
 
-/** The claim that this child would make. */
+/** The lock that this child would create. */
 function claimOf(child: ChildProcess): string {
   const stat = readFileSync(`/proc/${child.pid}/stat`, "latin1");
   const startTicks = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
@@ -178,7 +181,7 @@ function pidNamespace(): string {
   return readlinkSync("/proc/self/ns/pid");
 }
 
-it("a life on a real disk: log, snapshot and recovery", async () => {
+it("a full cycle on a real disk: log, snapshot and recovery", async () => {
   const first = await recoverZxids(disk, { directory: await openDirectory(disk, dir) });
   expect(first.origin).toBe("new");
   const log = new TxnLog({
@@ -233,7 +236,7 @@ function targetOf(fd: string): string | undefined {
   }
 }
 
-it("the holder of a directory is the process that answers, and not the one that left a claim", async () => {
+it("the holder of a directory is the process that responds, and not the one that left a lock file", async () => {
   const system = createNodeLockSystem();
   const lock = await disk.lock(dir);
   const holder = await holderOf(system, dir);
@@ -242,7 +245,7 @@ it("the holder of a directory is the process that answers, and not the one that 
   expect([holder?.pid, silent]).toEqual([process.pid, undefined]);
 });
 
-it("a socket that refuses proves that its process is gone, and a missing one proves nothing", async () => {
+it("a socket that refuses connections proves that its process is gone, and a missing one proves nothing", async () => {
   const system = createNodeLockSystem();
   writeFileSync(join(dir, "left"), "");
   expect(await system.isAnswered(dir, "left")).toBe(false);

@@ -55,12 +55,12 @@ describe("purge", () => {
     ]);
   });
 
-  it.each([0, 1, 3])("never keeps fewer than three (asked for %d)", async (count) => {
+  it.each([0, 1, 3])("never keeps fewer than three (requested: %d)", async (count) => {
     const disk = await diskWith([2, 6, 11, 16, 21], []);
     expect(await namesAfter(disk, count)).toEqual(["snapshot.10", "snapshot.15", "snapshot.b"]);
   });
 
-  it("keeps more when more are asked for, and everything when there are fewer", async () => {
+  it("keeps more if more are requested, and all if there are fewer", async () => {
     const disk = await diskWith([2, 6, 11, 16], LOGS);
     expect((await namesAfter(disk, 4)).filter((name) => name.startsWith("snapshot"))).toHaveLength(4);
     const few = await diskWith([6, 11], LOGS);
@@ -77,7 +77,7 @@ describe("purge", () => {
     expect(await namesAfter(none)).toHaveLength(LOGS.length);
   });
 
-  it("does not count a damaged snapshot, which Apache's quick test takes for good", async () => {
+  it("does not count a damaged snapshot that passes Apache's quick check", async () => {
     const disk = await diskWith([2, 6, 11, 16, 21], LOGS);
     for (const name of ["snapshot.15", "snapshot.b"]) {
       const bytes = Buffer.from(disk.get(`/data/version-2/${name}`)!);
@@ -87,18 +87,18 @@ describe("purge", () => {
     const directory = await openDirectory(disk);
     const { removed, damaged } = await purge({ disk, directory, snapRetainCount: 3 });
     expect(damaged).toEqual(["/data/version-2/snapshot.15", "/data/version-2/snapshot.b"]);
-    // Good are 10, 6 and 2, so all three stay, and log.1 with them.
+    // Snapshots 10, 6 and 2 are intact, so all three stay, and log.1 with them.
     expect(removed).toEqual([]);
     expect(disk.paths()).toHaveLength(5 + LOGS.length);
   });
 
-  it("removes nothing while damaged ones leave too few", async () => {
+  it("removes nothing while too few snapshots are intact", async () => {
     const disk = await diskWith([2, 6, 11], LOGS);
     disk.put("/data/version-2/snapshot.b", Buffer.alloc(0));
     expect(await namesAfter(disk)).toHaveLength(3 + LOGS.length);
   });
 
-  it("leaves names alone that it does not know", async () => {
+  it("ignores unknown file names", async () => {
     const disk = await diskWith(
       [2, 6, 11, 16],
       ["log.1", "log.bak", "snapshot.old", "currentEpoch", "log.1.gz"],

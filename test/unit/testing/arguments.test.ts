@@ -15,7 +15,7 @@ const DURATION = one("duration", "1s", "zero", "number");
 const ID = one("id", 1n, "bigint");
 const SID = one("server", 1);
 const DIRECTION = one("direction", "both", "undefined", "null");
-/** What the client checks, which is another test's. */
+/** Arguments that the client validates, which another test covers. */
 const CLIENT: readonly Argument[] = [];
 
 const TEST_SERVER = {
@@ -41,11 +41,11 @@ it.each<[string, Call, Argument]>([
     startFaultProxy as Call,
     { ...given({ target: [], port: ["zero", "number"] }, { target: "127.0.0.1:1" }), takes: [] },
   ],
-])("%s refuses a wrong option", async (_, start, options) => {
+])("%s rejects an invalid option", async (_, start, options) => {
   await refuses([options], start, []);
 });
 
-it("null is no options, as for other calls", async () => {
+it("null means no options, as in other calls", async () => {
   await using server = await startTestServer(null as never);
   await using ensemble = await startTestEnsemble(null as never);
   await using one = await server.connect(null as never);
@@ -54,7 +54,7 @@ it("null is no options, as for other calls", async () => {
   await expect(startFaultProxy(null as never)).rejects.toThrow("startFaultProxy: target must be");
 });
 
-describe("a wrong argument is refused", () => {
+describe("an invalid argument is rejected", () => {
   const METHODS: Readonly<Record<string, Readonly<Record<string, readonly Argument[]>>>> = {
     TestServer: {
       connect: CLIENT,
@@ -106,7 +106,7 @@ describe("a wrong argument is refused", () => {
     for (const name of ["FaultProxy", "TestEnsemble", "TestServer"]) await subjects[name]!.close!();
   });
 
-  it("the lists name all that there is", () => {
+  it("the lists are complete", () => {
     expect(Object.keys(testing).sort()).toEqual(
       [...Object.keys(METHODS), "startFaultProxy", "startTestEnsemble", "startTestServer"].sort(),
     );

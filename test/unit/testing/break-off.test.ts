@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, it } from "vitest";
 import { breakOff } from "../../../src/testing/fault-way.ts";
 
-it("closes a socket whose end is still under way", async () => {
+it("closes a socket whose end() is still pending", async () => {
   await using server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => {});

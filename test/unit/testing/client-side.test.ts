@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ClientSide } from "../../../src/testing/client-side.ts";
 import type { ClientConnection, ClientHandler } from "../../../src/transport/client-connection.ts";
 
-it("what clients say to a deaf server is heard afterwards, in order, unless they are gone", () => {
+it("frames sent while the server is not listening are delivered afterwards in order, unless the client is gone", () => {
   const side = new ClientSide();
   const heard: string[] = [];
   const ignore = (): void => undefined;
@@ -27,7 +27,7 @@ it("what clients say to a deaf server is heard afterwards, in order, unless they
   expect(heard).toEqual(["a", "b", "c"]);
 });
 
-it("connections are broken when all of them are, though clients are back before", async () => {
+it("breaking connections completes when all of them have closed, even if clients reconnect earlier", async () => {
   const side = new ClientSide();
   const destroyed: number[] = [];
   const ignore = (): void => undefined;

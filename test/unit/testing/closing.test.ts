@@ -7,7 +7,7 @@ import {
   type TestServerOptions,
 } from "../../../src/testing/index.ts";
 
-/** Whether nobody listens there any more. */
+/** Whether nothing listens there any more. */
 async function isFree(port: number): Promise<boolean> {
   await using proxy = await startFaultProxy({ target: "127.0.0.1:1", port });
   return proxy.port === port;
@@ -28,16 +28,16 @@ async function refusesAll(what: string, calls: Readonly<Record<string, () => unk
 }
 
 describe.each<TestServerOptions>([{ storage: "memory" }, { storage: "disk" }])(
-  "a test server is started and ended in the order of the calls: $storage",
+  "a test server starts and stops in the order of the calls: $storage",
   (options) => {
-    it("close during a restart ends it", async () => {
+    it("close during a restart stops it", async () => {
       const zk = await startTestServer(options);
       const restarted = zk.restart();
       await Promise.all([zk.close(), restarted]);
       expect(await isFree(zk.port)).toBe(true);
     });
 
-    it("calls that are not awaited do not meet", async () => {
+    it("calls that are not awaited do not overlap", async () => {
       await using zk = await startTestServer(options);
       const client = await zk.connect();
       await client.create("/kept");
@@ -84,7 +84,7 @@ describe("a test server", () => {
     },
   );
 
-  it("ends clients that are still connecting when it is closed", async () => {
+  it("closes clients that are still connecting when it is closed", async () => {
     const zk = await startTestServer();
     await zk.stop();
     const refused = expect(zk.connect()).rejects.toThrow("connect: this test server is closed");
@@ -94,14 +94,14 @@ describe("a test server", () => {
 });
 
 describe("a test ensemble", () => {
-  it.each(["memory", "disk"] as const)("close during a restart ends all servers: %s", async (storage) => {
+  it.each(["memory", "disk"] as const)("close during a restart stops all servers: %s", async (storage) => {
     const zk = await startTestEnsemble({ storage });
     const restarted = zk.restart(1);
     await Promise.all([zk.close(), restarted]);
     for (const sid of zk.sids) expect(await isFree(zk.server(sid).port)).toBe(true);
   });
 
-  it("a kill ends a server that is starting", async () => {
+  it("a kill stops a server that is starting", async () => {
     await using zk = await startTestEnsemble();
     await zk.kill(1);
     const restarted = zk.restart(1);
@@ -110,7 +110,7 @@ describe("a test ensemble", () => {
     expect(await isFree(zk.server(1).port)).toBe(true);
   });
 
-  it("starts and ends a server in the order of the calls", async () => {
+  it("starts and stops a server in the order of the calls", async () => {
     await using zk = await startTestEnsemble();
     await Promise.all([zk.restart(3), zk.restart(3), zk.stop(3), zk.restart(3), zk.kill(2), zk.restart(2)]);
     await zk.ready();
@@ -142,7 +142,7 @@ describe("a test ensemble", () => {
     for (const sid of zk.sids) expect(await isFree(zk.server(sid).port)).toBe(true);
   });
 
-  it("ends what waits for it when it is closed", async () => {
+  it("ends pending waits when it is closed", async () => {
     const zk = await startTestEnsemble();
     await Promise.all([zk.kill(1), zk.kill(2)]);
     const waiting = {
@@ -174,7 +174,7 @@ describe("a fault proxy", () => {
     expect(proxy.connectString).toBe(connectString);
   });
 
-  it("says what to do about a port that is taken", async () => {
+  it("gives advice about a port that is in use", async () => {
     await using zk = await startTestServer();
     await expect(startFaultProxy({ target: zk.connectString, port: zk.port })).rejects.toMatchObject({
       message: `startFaultProxy: cannot listen on ${zk.connectString}: the port is in use; choose another port, or none: then the system finds a free one`,

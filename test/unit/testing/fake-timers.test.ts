@@ -14,6 +14,6 @@ describe("under Vitest's fake timers", () => {
   for (const [name, play] of Object.entries(all)) it(name, play);
 });
 
-it("under those of node:test", async () => {
+it("under the mock timers of node:test", async () => {
   expect(await runNodeTest(new URL("node-test.mjs", SUPPORT).pathname)).toBe(7);
 });

@@ -18,7 +18,7 @@ const scene = async (
 };
 
 describe("a fault proxy", () => {
-  it("cuts: the session goes on over a new connection", () =>
+  it("cuts connections: the session resumes on a new one", () =>
     scene(async (_zk, proxy, client) => {
       const id = client.session!.id;
       const suspended = client.when("suspended");
@@ -30,7 +30,7 @@ describe("a fault proxy", () => {
       expect(proxy.acceptedCount).toBe(2);
     }));
 
-  it("drops replies: the effect is there, the outcome unknown", () =>
+  it("drops replies: the request takes effect, but its outcome is unknown", () =>
     scene(async (zk, proxy, client) => {
       const direct = await zk.connect();
       const created = new Promise<void>((resolve) => {
@@ -57,15 +57,14 @@ describe("a fault proxy", () => {
       expect((await call).path).toBe("/a");
     }));
 
-  it("delays, in order", () =>
+  it("delays data without reordering it", () =>
     scene(async (_zk, proxy, client) => {
       const sequential = (): Promise<string> =>
         client.create("/n-", { mode: "persistent-sequential" }).then(({ path }) => path);
       proxy.delay("30ms", "toServer");
       const beganMs = performance.now();
       const first = sequential();
-      // Of the pause between the two only a bound is known; whenever the first has come to the proxy, it stays the
-      // first.
+      // The pause between the two is not exact, but whenever the first reaches the proxy, it must stay first.
       await new Promise(setImmediate);
       proxy.delay("10ms", "toServer");
       const paths = await Promise.all([first, sequential()]);
@@ -73,7 +72,7 @@ describe("a fault proxy", () => {
       expect(paths).toEqual(["/n-0000000000", "/n-0000000001"]);
     }));
 
-  it("refuses until it heals", () =>
+  it("refuses connections until it heals", () =>
     scene(async (_zk, proxy, client) => {
       const suspended = client.when("suspended");
       proxy.refuse();
@@ -85,7 +84,7 @@ describe("a fault proxy", () => {
       expect(await client.exists("/")).not.toBeNull();
     }));
 
-  it("wants a target that it can find", async () => {
+  it("rejects an invalid target", async () => {
     await expect(startFaultProxy({ target: "nowhere" })).rejects.toThrow(/^startFaultProxy: target must be/);
   });
 });

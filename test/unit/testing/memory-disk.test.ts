@@ -28,7 +28,7 @@ const DISKS: readonly [string, () => { disk: Disk; root: string }][] = [
   ],
 ];
 
-/** What storage relies on: the same on a real disk, which proves that the expectations are right. */
+/** The behaviour that storage relies on. Running it on a real disk too proves that the expectations are right. */
 describe.each(DISKS)("a disk: %s", (_name, create) => {
   const open = async (): Promise<{ disk: Disk; root: string }> => {
     const { disk, root } = create();
@@ -36,7 +36,7 @@ describe.each(DISKS)("a disk: %s", (_name, create) => {
     return { disk, root: `${root}/a/b` };
   };
 
-  it("writes at positions, reads, and fills what was skipped with zeros", async () => {
+  it("writes at positions, reads, and fills holes with zeros", async () => {
     const { disk, root } = await open();
     const file = await disk.create(`${root}/x`);
     await file.write(bytes("end"), 5);
@@ -54,7 +54,7 @@ describe.each(DISKS)("a disk: %s", (_name, create) => {
     await reader.close();
   });
 
-  it("truncates: what was cut off does not come back", async () => {
+  it("truncates, and the removed bytes do not reappear", async () => {
     const { disk, root } = await open();
     const file = await disk.createDurable(`${root}/x`);
     await file.write(bytes("0123456789"), 0);
@@ -93,7 +93,7 @@ describe.each(DISKS)("a disk: %s", (_name, create) => {
     expect(await disk.size(`${root}/y`)).toBeUndefined();
   });
 
-  it("keeps an open file that another name has replaced", async () => {
+  it("keeps an open file that a rename has replaced", async () => {
     const { disk, root } = await open();
     const file = await disk.create(`${root}/x`);
     await file.write(bytes("old"), 0);
@@ -115,12 +115,12 @@ describe.each(DISKS)("a disk: %s", (_name, create) => {
     ["rename", (disk, path) => disk.rename(path, `${path}2`)],
     ["remove", (disk, path) => disk.remove(path)],
     ["syncDirectory", (disk, path) => disk.syncDirectory(path)],
-  ])("%s of what does not exist is ENOENT", async (_operation, attempt) => {
+  ])("%s of a missing path fails with ENOENT", async (_operation, attempt) => {
     const { disk, root } = await open();
     await expect(attempt(disk, `${root}/none`)).rejects.toMatchObject({ name: "DiskError", code: "ENOENT" });
   });
 
-  it("is claimed by one at a time", async () => {
+  it("can be locked by only one holder at a time", async () => {
     const { disk, root } = await open();
     const lock = await disk.lock(root);
     await expect(disk.lock(root)).rejects.toMatchObject({ name: "DiskError", code: "EBUSY" });
@@ -129,7 +129,7 @@ describe.each(DISKS)("a disk: %s", (_name, create) => {
   });
 });
 
-it("an observed disk is idle when everything is answered", async () => {
+it("an observed disk is idle when all operations have completed", async () => {
   const disk = new ObservedDisk(new MemoryDisk());
   expect(disk.isIdle).toBe(true);
   const making = disk.makeDirectory("/a");

@@ -63,7 +63,7 @@ async function connected() {
 }
 
 describe("the network of a test ensemble", () => {
-  it("carries bytes in order both ways, and the close behind them", async () => {
+  it("carries bytes in order both ways, and the close after them", async () => {
     const { world, near, far } = await connected();
     near.link!.write(bytes("one "));
     near.link!.write(bytes("two"));
@@ -74,7 +74,7 @@ describe("the network of a test ensemble", () => {
     expect([near.reason, far.reason]).toEqual(["closed here", "the other side has closed it"]);
   });
 
-  it("refuses where nobody listens, and twice the same port", async () => {
+  it("refuses a dial without a listener, and rejects binding a port twice", async () => {
     const world = new World();
     world.dial();
     await world.settle();
@@ -83,7 +83,7 @@ describe("the network of a test ensemble", () => {
     await expect(world.listen()).rejects.toThrow("cannot listen on b:1: the port is in use");
   });
 
-  it("a cut holds bytes and closes back, and heals as if nothing had been", async () => {
+  it("a partition delays bytes and closes, and healing delivers them", async () => {
     const { world, near, far } = await connected();
     world.network.split((host) => host);
     near.link!.write(bytes("late"));
@@ -98,7 +98,7 @@ describe("the network of a test ensemble", () => {
     expect(dialed.link).toBeDefined();
   });
 
-  it("a dial over a cut ends with its time", async () => {
+  it("a dial across a partition times out", async () => {
     const { world } = await connected();
     world.network.split((host) => host);
     world.dial(1000);
@@ -117,7 +117,7 @@ describe("the network of a test ensemble", () => {
     expect(world.failures).toEqual(["b:1 refuses connections"]);
   });
 
-  it("a reader that pauses holds its writer back", async () => {
+  it("a paused reader applies backpressure to its writer", async () => {
     const { world, near, far } = await connected();
     far.link!.pause();
     near.link!.write(bytes("x".repeat(100_000)));

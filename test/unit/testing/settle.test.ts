@@ -4,7 +4,7 @@ import { ObservedDisk } from "../../../src/testing/observed-disk.ts";
 import { settle } from "../../../src/testing/settle.ts";
 import { TestTime } from "../../../src/testing/test-time.ts";
 
-it("settling runs a timer that holds a write back, but not a later one", async () => {
+it("settling runs a timer that delays a write, but not a later one", async () => {
   const time = new TestTime({ now: () => ({ elapsedMs: 0, wallMs: 0 }) });
   const syncDirectory = async (): Promise<void> => {
     for (let turn = 0; turn < 3; turn++) await time.turn();

@@ -26,7 +26,7 @@ describe.each<TestEnsembleOptions>([{ storage: "memory" }, { storage: "disk" }])
 );
 
 describe("a test ensemble", () => {
-  it("a leader that is cut off from the others serves nobody; when the network heals it follows", async () => {
+  it("an isolated leader stops serving, and follows when the network heals", async () => {
     await using zk = await startTestEnsemble();
     const before = await zk.leader();
     const others = zk.sids.filter((sid) => sid !== before);
@@ -47,7 +47,7 @@ describe("a test ensemble", () => {
     expect((await client.children("/")).children.sort()).toEqual(["a", "b", "zookeeper"]);
   });
 
-  it("what was written to a leader without a quorum is not there afterwards, and was not acknowledged", async () => {
+  it("a write to a leader without a quorum is neither acknowledged nor kept", async () => {
     await using zk = await startTestEnsemble();
     const before = await zk.leader();
     const client = await zk.server(before).connect();
@@ -59,7 +59,7 @@ describe("a test ensemble", () => {
     expect(await (await zk.connect()).exists("/lost")).toBeNull();
   });
 
-  it("observers serve, and do not count", async () => {
+  it("observers serve, and do not count towards the quorum", async () => {
     await using zk = await startTestEnsemble({ size: 3, observers: 1 });
     expect(zk.server(4).role).toBe("observer");
     const client = await zk.server(4).connect();
@@ -69,7 +69,7 @@ describe("a test ensemble", () => {
     expect(zk.server(4).role).toBeNull();
   });
 
-  it("sessions move between servers, and end when the clock is advanced", async () => {
+  it("sessions move between servers, and expire when the clock is advanced", async () => {
     await using zk = await startTestEnsemble();
     const observer = await zk.connect({ sessionTimeoutMs: 60_000 });
     const client = await zk.connect({ sessionTimeoutMs: 10_000 });
@@ -95,7 +95,7 @@ describe("a test ensemble", () => {
     ["50", "2"],
     ["100", "1"],
   ])(
-    "sessions end, and servers stay together, with a tick of %s ms and a syncLimit of %s",
+    "sessions expire and servers stay connected, with a tick of %s ms and a syncLimit of %s",
     async (tickTime, syncLimit) => {
       const lost: string[] = [];
       const ignore = (): void => undefined;
@@ -114,7 +114,7 @@ describe("a test ensemble", () => {
     },
   );
 
-  it("nothing is heard of clients while time passes, however long that takes", async () => {
+  it("no client input is processed while the clock is advanced, however long that takes", async () => {
     await using zk = await startTestEnsemble({ size: 1 });
     const client = await zk.connect({ sessionTimeoutMs: 1_000, backoff: { initialMs: 1, maxMs: 1 } });
     const sessions: string[] = [];
@@ -147,7 +147,7 @@ describe("a test ensemble", () => {
     expect(zk.server(1).role).toBe("read-only");
   });
 
-  it("says what the servers do when there can be no leader, and refuses what it does not know", async () => {
+  it("reports the servers' states when there can be no leader, and rejects invalid arguments", async () => {
     await using zk = await startTestEnsemble({ size: 2 });
     expect(() => zk.server(3)).toThrow("there is no server 3; there are 1, 2");
     expect(() => zk.partition([1], [3])).toThrow("there is no server 3");

@@ -35,7 +35,7 @@ describe.each<TestServerOptions>([{ storage: "memory" }, { storage: "disk" }])(
       expect((await client.exists("/mine"))!.ephemeralOwner.equals(id)).toBe(true);
     });
 
-    it("lets sessions, TTL znodes and containers end when the clock is advanced", async () => {
+    it("expires sessions, TTL znodes and containers when the clock is advanced", async () => {
       await using zk = await startTestServer(options);
       const [watcher, client] = await Promise.all([
         zk.connect({ sessionTimeoutMs: 60_000 }),
@@ -55,7 +55,7 @@ describe.each<TestServerOptions>([{ storage: "memory" }, { storage: "disk" }])(
   },
 );
 
-/** A disk of which each fsync takes so many turns of the event loop. */
+/** A disk on which each fsync takes this many event loop turns. */
 function slowDisk(turns: number): Disk {
   const disk = new MemoryDisk();
   const slowed = async (opening: Promise<DiskFile>): Promise<DiskFile> => {
@@ -81,7 +81,7 @@ function slowDisk(turns: number): Disk {
 }
 
 describe("a test server", () => {
-  it("has let all TTL znodes end when the clock was advanced, also those that others are deleted before", async () => {
+  it("has deleted all expired TTL znodes after the clock was advanced, including those queued after others", async () => {
     await using zk = await startTestServer();
     const client = await zk.connect({ sessionTimeoutMs: 60_000 });
     for (let round = 0; round < 20; round++) {
@@ -95,7 +95,7 @@ describe("a test server", () => {
     }
   });
 
-  it("has let everything end when the clock was advanced, however slow its disk is", async () => {
+  it("has expired everything after the clock was advanced, however slow its disk is", async () => {
     const storage = { disk: new ObservedDisk(slowDisk(50_000)), dataDir: "/data", remove: async () => {} };
     await using zk = new TestServer({}, storage);
     await zk.start();
@@ -121,7 +121,7 @@ describe("a test server", () => {
     await expect(zk.expireSession(id)).rejects.toThrow(`the server has no session ${id}`);
   });
 
-  it("takes session ids of other clients as numbers and bytes", async () => {
+  it("accepts session ids of other clients as numbers and bytes", async () => {
     await using zk = await startTestServer();
     const [one, other] = await Promise.all([
       zk.connect({ afterExpiry: "end" }),
@@ -137,7 +137,7 @@ describe("a test server", () => {
     await expect(zk.expireSession(new Uint8Array(4))).rejects.toThrow("a bigint or 8 bytes, not 4 bytes");
   });
 
-  it("drops connections, and sessions go on", async () => {
+  it("drops connections, and sessions survive", async () => {
     await using zk = await startTestServer();
     const client = await zk.connect();
     const id = client.session!.id;
@@ -148,7 +148,7 @@ describe("a test server", () => {
     expect(client.session!.id.equals(id)).toBe(true);
   });
 
-  it("answers nothing while it is paused, and everything afterwards", async () => {
+  it("sends no reply while it is paused, and all replies afterwards", async () => {
     await using zk = await startTestServer();
     const client = await zk.connect();
     await client.create("/before");
@@ -169,7 +169,7 @@ describe("a test server", () => {
   });
 
   it.each([1_000, 4_321])(
-    "a session of %d ms ends within a tick of 500 ms after it",
+    "a session of %d ms expires within one 500 ms tick of its timeout",
     async (sessionTimeoutMs) => {
       await using zk = await startTestServer();
       const client = await zk.connect({ sessionTimeoutMs });
@@ -180,7 +180,7 @@ describe("a test server", () => {
     },
   );
 
-  it("expires sessions that ran out during a pause", async () => {
+  it("expires sessions that timed out during a pause", async () => {
     await using zk = await startTestServer();
     const client = await zk.connect({ sessionTimeoutMs: 5_000 });
     await client.create("/mine", { mode: "ephemeral" });
@@ -193,7 +193,7 @@ describe("a test server", () => {
     expect(await client.exists("/mine")).toBeNull();
   });
 
-  it("goes on when a test fakes the timers", async () => {
+  it("keeps working when a test fakes the timers", async () => {
     vi.useFakeTimers();
     try {
       await using zk = await startTestServer();
@@ -210,7 +210,7 @@ describe("a test server", () => {
     }
   });
 
-  it("refuses what it does not know", async () => {
+  it("rejects invalid arguments", async () => {
     await expect(startTestServer({ storge: "memory" } as TestServerOptions)).rejects.toThrow(
       'startTestServer has no option "storge": did you mean "storage"?',
     );

@@ -4,19 +4,19 @@ import { TestTime } from "../../../src/testing/test-time.ts";
 
 const NEVER_MS = 1e9;
 
-/** A time whose base stands still: only `advance` moves it. */
+/** A clock whose base is frozen, so that only `advance` moves it. */
 function standing(): TestTime {
   return new TestTime({ now: () => ({ elapsedMs: 1000, wallMs: 5000 }) });
 }
 
-describe("the time of a test server", () => {
+describe("the clock of a test server", () => {
   it("advances both clocks", () => {
     const time = standing();
     time.advance(250);
     expect(time.now()).toEqual({ elapsedMs: 1250, wallMs: 5250 });
   });
 
-  it("calls what has become due, in the order in which it was due, and nothing twice", () => {
+  it("runs due callbacks once each, in the order in which they were due", () => {
     const time = standing();
     const calls: string[] = [];
     const cancels = [
@@ -32,7 +32,7 @@ describe("the time of a test server", () => {
     for (const cancel of cancels) cancel();
   });
 
-  it("does not call what was cancelled, also by another call at the same moment", () => {
+  it("does not run a cancelled callback, even one that another callback cancelled at the same instant", () => {
     const time = standing();
     const calls: string[] = [];
     let cancelSecond = (): void => {};
@@ -45,7 +45,7 @@ describe("the time of a test server", () => {
     expect(calls).toEqual(["first"]);
   });
 
-  it("is not idle before a millisecond is over in which something is due; the rest of it passes when that is asked for", () => {
+  it("is not idle while a callback is due within the current millisecond, which it completes on request", () => {
     const time = standing();
     const calls: string[] = [];
     time.after(0.25, () => calls.push("part"));
@@ -61,13 +61,13 @@ describe("the time of a test server", () => {
     expect(time.now().elapsedMs).toBe(before + 1);
   });
 
-  it("lets real timers come at their time, too", async () => {
+  it("also fires timers as real time passes", async () => {
     const time = new TestTime({ now: () => ({ elapsedMs: performance.now(), wallMs: Date.now() }) });
     await new Promise<void>((resolve) => time.after(1, resolve));
     expect(time.isIdle).toBe(true);
   });
 
-  it("does not go on while this process does not run", () => {
+  it("does not advance while this process is suspended", () => {
     let realMs = 1000;
     const time = new TestTime({ now: () => ({ elapsedMs: realMs, wallMs: 4000 + realMs }) });
     const calls: number[] = [];
@@ -75,7 +75,7 @@ describe("the time of a test server", () => {
     time.after(100, () => calls.push(time.now().elapsedMs));
     realMs += 60;
     expect(time.now().elapsedMs).toBe(1060);
-    // What is due after 40 ms is not called for a minute.
+    // The callback that is due in 40 ms does not get to run for a minute.
     realMs += 60_000;
     expect(time.now()).toEqual({ elapsedMs: 1150, wallMs: 5150 });
     realMs += 60_000;
@@ -90,7 +90,7 @@ describe("the time of a test server", () => {
     cancel();
   });
 
-  it("passes by less behind what is due where that is asked for", () => {
+  it("limits how far it advances past a due callback, if configured to", () => {
     let realMs = 1000;
     const time = new TestTime({ now: () => ({ elapsedMs: realMs, wallMs: realMs }) }, 5);
     const cancel = time.after(100, () => {});
@@ -99,7 +99,7 @@ describe("the time of a test server", () => {
     cancel();
   });
 
-  it("goes on while it is stopped, however much is due", () => {
+  it("keeps advancing while it is stopped, however much is due", () => {
     let realMs = 1000;
     const time = new TestTime({ now: () => ({ elapsedMs: realMs, wallMs: realMs }) });
     const calls: number[] = [];
@@ -110,14 +110,14 @@ describe("the time of a test server", () => {
     expect(calls).toEqual([61_000]);
   });
 
-  it("calls nothing before its time, when the clock has not gone on as the system's timers have", async () => {
+  it("runs no callback early when the clock lags behind the system's timers", async () => {
     const time = new TestTime({ now: () => ({ elapsedMs: performance.now() / 10, wallMs: 0 }) });
     const began = time.now().elapsedMs;
     await new Promise<void>((resolve) => time.after(4, resolve));
     expect(time.now().elapsedMs - began).toBeGreaterThanOrEqual(3);
   });
 
-  it("holds everything back while it is stopped, and then does it in order", async () => {
+  it("defers all callbacks while it is stopped, and then runs them in order", async () => {
     const time = standing();
     const calls: string[] = [];
     time.stop();
@@ -133,7 +133,7 @@ describe("the time of a test server", () => {
     expect(calls).toEqual(["soon", "later"]);
   });
 
-  it("is idle when nothing is left to be called by now", async () => {
+  it("is idle when no callback is due", async () => {
     const time = standing();
     const cancel = time.after(NEVER_MS, () => {});
     expect(time.isIdle).toBe(true);
@@ -158,7 +158,7 @@ describe("durations", () => {
   });
 
   it.each(["30", "s", "-1s", "1 s 2", "", "1y", -1, Number.NaN, Number.POSITIVE_INFINITY])(
-    "%s is none",
+    "%s is not a duration",
     (duration) => {
       expect(() => durationMs(duration as "1s", "advanceClock")).toThrow(
         /^advanceClock: duration must be milliseconds, or a number with ms/,

@@ -43,7 +43,7 @@ async function rows(list: typeof log, options: SnapshotListingOptions, place?: s
     .map((line) => JSON.parse(line));
 }
 
-test("--path finds parts of a multi and the end of a session, but no sibling with a longer name", async () => {
+test("--path finds operations of a multi and a closeSession, but no sibling with a longer name", async () => {
   expect(await rows(log, { path: "/app/" })).toMatchObject([
     { zxid: "0x2", path: "/app", acl: ["world:anyone:cdrwa"] },
     { zxid: "0x3", path: "/app/raw", part: 1, dataBase64: "/w==" },
@@ -52,7 +52,7 @@ test("--path finds parts of a multi and the end of a session, but no sibling wit
   ]);
 });
 
-test("every operation of a refused multi is marked", async () => {
+test("every operation of a failed multi is marked", async () => {
   expect(await rows(log, { from: "0x4", to: "4" })).toMatchObject([
     { failed: true },
     { failed: true, error: "NONODE" },
@@ -98,7 +98,7 @@ test.each([
   [{ session: "me" }, '--session: "me" is not a session id'],
   [{ to: "soon" }, '--to: "soon" is neither a zxid nor a time'],
   [{ from: "9", to: "2" }, "--from 9 is later than --to 2"],
-])("%j is refused", async (options, message) => {
+])("%j is rejected", async (options, message) => {
   expect(await log(options)).toEqual({ code: 2, stdout: "", stderr: expect.stringContaining(message) });
 });
 
@@ -115,7 +115,7 @@ test("damage to any byte of a record is reported, and nothing is invented", asyn
   }
 });
 
-test("a snapshot that is cut off is printed as far as it goes", async () => {
+test("a truncated snapshot is printed up to the truncation", async () => {
   expect(await snapshot({}, join(VECTORS, "apache-3.8.0/corrupt/snap-truncated.snapshot.2b"))).toEqual({
     code: 1,
     stdout: expect.stringContaining(" /app dataLength=2"),

@@ -70,7 +70,7 @@ function liveNames(site: DataSite): string[] {
     .sort();
 }
 
-describe("keeping a damaged member gives clean files with all that was readable", () => {
+describe("keeping a damaged member produces clean files with all readable data", () => {
   it.each<[string, (site: DataSite) => unknown, number, string]>([
     [
       "a damaged record",
@@ -124,7 +124,7 @@ describe("keeping a damaged member gives clean files with all that was readable"
   });
 });
 
-describe("the report says what each choice loses", () => {
+describe("the report states what each choice loses", () => {
   it("for a lagging member, also from another machine's report", async () => {
     const { stdout } = await recover([
       member(1),

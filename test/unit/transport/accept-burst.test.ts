@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { AcceptBurst, BURST_CONNECTIONS_MAX } from "../../../src/transport/accept-burst.ts";
 
-/** `arrive` lets that many connections come, one in each turn. */
+/** `arrive` delivers that many connections, one per turn. */
 function setUp() {
   const clock = new VirtualClock();
   const started: number[] = [];

@@ -32,7 +32,7 @@ it.each<[string, (socket: Socket) => void]>([
   queued.mockRestore();
   onTestFinished(close);
   client.write("late");
-  // Making another connection has the event loop poll its sockets.
+  // Opening another connection makes the event loop poll its sockets.
   await connection();
   expect(accepted.bytesRead).toBe(0);
 });

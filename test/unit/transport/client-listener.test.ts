@@ -15,7 +15,7 @@ interface Line {
   readonly message: string;
 }
 
-/** A listener with a handler that only writes down what it is told, and answers what the test tells it to. */
+/** A listener whose handler records its events, and replies as the test specifies. */
 class Recorder implements ClientHandler {
   readonly connections: ClientConnection[] = [];
   readonly frames: string[] = [];
@@ -107,7 +107,7 @@ afterEach(async () => {
 });
 
 describe("frames", () => {
-  it("hands over the frames of one segment in order, and each of those that come byte by byte", async () => {
+  it("delivers frames in order, whether they share a segment or arrive byte by byte", async () => {
     const { recorder, port } = await listen();
     const client = await WireClient.open(port);
     client.send(
@@ -122,7 +122,7 @@ describe("frames", () => {
     expect(recorder.frames).toEqual(["one", "", "three", "piecemeal"]);
   });
 
-  it("gives a frame that came in pieces memory of its own", async () => {
+  it("copies a fragmented frame into its own buffer", async () => {
     const { recorder, port } = await listen({ frameBytesMax: 100_000 });
     const [a, b] = [await WireClient.open(port), await WireClient.open(port)];
     const [framesOfA, framesOfB] = [frame(Buffer.alloc(90_000, "a")), frame(Buffer.alloc(90_000, "b"))];
@@ -138,7 +138,7 @@ describe("frames", () => {
   it.each([
     ["too large", 1001],
     ["negative", -1],
-  ])("closes on a length that is %s, with one line that names the limit", async (_, length) => {
+  ])("closes on a length that is %s, with one log line that names the limit", async (_, length) => {
     const { recorder, port } = await listen();
     const client = await WireClient.open(port);
     const bad = Buffer.alloc(4);
@@ -165,7 +165,7 @@ describe("frames", () => {
     expect(recorder.frames[0]).toHaveLength(1000);
   });
 
-  it("lets other connections have their turn while one sends without end", async () => {
+  it("serves other connections while one sends continuously", async () => {
     const { recorder, port } = await listen({ frameBytesMax: 10 });
     const turns: number[] = [];
     let turn = 0;
@@ -182,7 +182,7 @@ describe("frames", () => {
 });
 
 describe("four-letter words", () => {
-  it("answers a word and closes, in one segment or in four, with anything behind it", async () => {
+  it("responds and closes, whether the four-letter word arrives in one segment or four, with any bytes after it", async () => {
     const { recorder, port } = await listen();
     expect(await WireClient.command(port, "ruok")).toBe("answer to ruok");
     expect(await WireClient.command(port, "ruok\n and more")).toBe("answer to ruok");
@@ -207,14 +207,14 @@ describe("four-letter words", () => {
     expect(recorder.commands).toEqual(["stmk0000000000000132"]);
   });
 
-  it("answers a client that has already closed its side", async () => {
+  it("responds to a client that has already closed its side", async () => {
     const { port } = await listen();
     const client = await WireClient.open(port);
     client.socket.end("ruok");
     expect(await client.closed).toBe("end");
   });
 
-  it("takes an unknown word, and a known one after the first frame, for a length", async () => {
+  it("treats an unknown four-letter word, and a known one after the first frame, as a length", async () => {
     const { recorder, port } = await listen();
     expect(await WireClient.command(port, "RUOK")).toBe("");
     const client = await WireClient.open(port);
@@ -227,7 +227,7 @@ describe("four-letter words", () => {
 });
 
 describe("limits", () => {
-  it("resets the connection that is one too many, before it can say anything", async () => {
+  it("resets a connection above the limit before reading from it", async () => {
     const { recorder, port } = await listen({ perAddressMax: 2 });
     const [first] = [await WireClient.open(port), await WireClient.open(port)];
     await recorder.until(() => recorder.connections.length === 2);
@@ -244,7 +244,7 @@ describe("limits", () => {
     await recorder.until(() => recorder.frames.length === 1);
   });
 
-  it("says whether the memory of what was sent may be used again, and never sends anything else", async () => {
+  it("reports whether a sent buffer may be reused, and never sends corrupted bytes", async () => {
     const { recorder, port } = await listen();
     const client = await WireClient.open(port);
     await recorder.until(() => recorder.connections.length === 1);
@@ -263,7 +263,7 @@ describe("limits", () => {
       if (isFree) memory.fill(0xff);
       else memory = Buffer.alloc(pieceBytes);
     }
-    // The system takes some, and one in part: that one must be left alone. Behind it copies wait.
+    // The kernel accepts some buffers fully and one partly, which must not be reused. Later ones are queued as copies.
     expect(answers[0]).toBe(true);
     expect(answers.filter((isFree) => !isFree)).toHaveLength(1);
     expect(answers.at(-1)).toBe(true);
@@ -277,7 +277,7 @@ describe("limits", () => {
     }
   });
 
-  it("stops reading from a client that does not read, and gives it up at the limit", async () => {
+  it("stops reading from a client that does not read, and disconnects it at the limit", async () => {
     const outputBytesMax = 8 * 1024 * 1024;
     const { recorder, port } = await listen({ outputBytesMax });
     const reply = Buffer.alloc(1024 * 1024);
@@ -303,7 +303,7 @@ describe("limits", () => {
     await client.closed;
   });
 
-  it("closes the client whose backlog is oldest when the sum is too large, and serves the others", async () => {
+  it("closes the client with the oldest backlog when the total is too large, and serves the others", async () => {
     const MIB = 1024 * 1024;
     const backlogs = new BacklogBudget(4 * MIB);
     const { recorder, port } = await listen({ backlogs, frameBytesMax: 4 * MIB });
@@ -342,7 +342,7 @@ describe("limits", () => {
     deaf.destroy();
   });
 
-  it("reads on once the client has caught up", async () => {
+  it("resumes reading once the client has caught up", async () => {
     const { recorder, port } = await listen();
     const client = await WireClient.open(port);
     client.socket.pause();
@@ -355,7 +355,7 @@ describe("limits", () => {
     expect(connection.isReading).toBe(true);
   });
 
-  it("keeps frames in hand while the machine has paused the connection", async () => {
+  it("buffers frames while the machine has paused the connection", async () => {
     const { recorder, port } = await listen();
     recorder.onFrame = (connection, bytes) => {
       if (bytes.toString() === "one") connection.pauseReading();
@@ -390,7 +390,7 @@ describe("closing", () => {
     expect(recorder.frames).toEqual(["bye"]);
   });
 
-  it("notices a client that goes, and one that breaks", async () => {
+  it("detects a client that closes, and one whose connection breaks", async () => {
     const { recorder, port } = await listen();
     const [polite, rude] = [await WireClient.open(port), await WireClient.open(port)];
     await recorder.until(() => recorder.connections.length === 2);
@@ -400,7 +400,7 @@ describe("closing", () => {
     expect(recorder.warnings()).toEqual([]);
   });
 
-  it("frees the port while connections go on", async () => {
+  it("releases the port while connections stay open", async () => {
     const { recorder, port, listener } = await listen();
     const client = await WireClient.open(port);
     await recorder.until(() => recorder.connections.length === 1);
@@ -415,7 +415,7 @@ describe("closing", () => {
   });
 });
 
-it("refuses a port in use with the system's code", async () => {
+it("rejects a port in use with the system's error code", async () => {
   const { port } = await listen();
   await expect(listen({ port })).rejects.toMatchObject({ code: "EADDRINUSE" });
 });
@@ -459,7 +459,7 @@ it("never writes to the descriptor of an adopted socket that is closed", async (
   next.socket.destroy();
 });
 
-it("leaves no listeners behind while a long answer waits for its reader again and again", async () => {
+it("leaks no listeners while a long response repeatedly waits for its reader", async () => {
   const warn = vi.spyOn(process, "emitWarning");
   onTestFinished(() => warn.mockRestore());
   const { recorder, port } = await listen();
@@ -510,7 +510,7 @@ describe.runIf(process.platform !== "win32")("a connection that waits for the en
     expect(recorder.connections.map(({ isReading }) => isReading)).toEqual([false]);
   });
 
-  it("counts against the limits at once, and is read afterwards", async () => {
+  it("counts against the limits immediately, and is read afterwards", async () => {
     const { recorder, listener, port, client, endBurst } = await waiting({ totalMax: 1 });
     expect(listener.connectionCount).toBe(1);
     client.send(frame(Buffer.from("early")));

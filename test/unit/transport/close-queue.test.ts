@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { CLOSES_PER_TURN_MAX, CloseQueue } from "../../../src/transport/close-queue.ts";
 
-it("closes one share in each turn, in order, and at once again when the queue is empty", async () => {
+it("closes one batch per turn in order, and immediately again once the queue is empty", async () => {
   const queue = new CloseQueue();
   const all = [...new Array(2 * CLOSES_PER_TURN_MAX + 1).keys()];
   const closed: number[] = [];

@@ -30,7 +30,7 @@ async function replyRecords(pieces: readonly Buffer[]): Promise<number[]> {
   return sizes;
 }
 
-it("answers a client that writes as Apache's C client does with one record for each frame", async () => {
+it("replies with one record per frame to a client that writes as Apache's C client does", async () => {
   const pieces = Array.from({ length: PINGS }, () => [PING.subarray(0, 4), PING.subarray(4)]).flat();
   expect(await replyRecords(pieces)).toEqual(Array(PINGS).fill(REPLY_BYTES));
 });

@@ -35,7 +35,7 @@ const TRUST_STORE = Buffer.from(
 );
 
 describe("Java's stores", () => {
-  it("become what node:tls takes, beside the other options", async () => {
+  it("are converted to node:tls options, alongside the other options", async () => {
     const tls = { minVersion: "TLSv1.3", ca: "PEM", passphrase: "secret" } as const;
     const options = await withJavaStores({
       ...tls,
@@ -67,7 +67,7 @@ describe("Java's stores", () => {
     [{ trustStore: KEY_STORE, trustStorePassphrase: "secret" }, /no certificate in it to trust/],
     [{ keyStore: Buffer.from("garbage"), passphrase: "x" }, /neither PEM nor PKCS#12 nor JKS/],
     [{ trustStore: Buffer.alloc(0) }, /it is empty/],
-  ])("refuse what does not fit: %#", async (options, message) => {
+  ])("are rejected if invalid: %#", async (options, message) => {
     await expect(withJavaStores(options)).rejects.toThrow(message);
   });
 });

@@ -36,14 +36,14 @@ describe("a keytab", () => {
       await expect(readKeys(keyTab, name)).rejects.toThrow("It has keys for zk/h@R");
   });
 
-  it("that is cut off or is text is refused", async () => {
+  it("that is truncated or is text is rejected", async () => {
     for (const bytes of [BYTES.subarray(0, -1), BYTES.toString("base64"), ""]) {
       writeFileSync(keyTab, bytes);
       await expect(readKeys(keyTab, "*")).rejects.toThrow("is not a keytab, or it is damaged");
     }
   });
 
-  it("without an AES key is refused for a server", async () => {
+  it("without an AES key is rejected for a server", async () => {
     writeFileSync(keyTab, BYTES);
     const service = new KerberosService({ principal: "zk/h", keyTab, configFile: undefined });
     await expect(service.checkSetup()).rejects.toThrow("has no AES key for zk/h");

@@ -31,16 +31,16 @@ async function connection() {
   return { socket, handle, client, seen, closed };
 }
 
-/** Making another connection has the event loop poll its sockets. */
+/** Opening another connection makes the event loop poll its sockets. */
 const poll = connection;
 
 describe.runIf(process.platform !== "win32")("a lean socket", () => {
-  it("knows its peer", async () => {
+  it("reports its peer's address", async () => {
     const { socket, client } = await connection();
     expect([socket.remoteAddress, socket.remotePort]).toEqual(["127.0.0.1", client.localPort]);
   });
 
-  it("does not take the empty read after a full buffer for the end", async () => {
+  it("does not mistake the empty read after a full buffer for the end of the stream", async () => {
     const { socket, client, seen } = await connection();
     client.write("full");
     await once(socket, "bytes");
@@ -52,7 +52,7 @@ describe.runIf(process.platform !== "win32")("a lean socket", () => {
 
   it("reaches the end although Node has stopped reading before the last bytes", async () => {
     const { socket, handle, client, seen } = await connection();
-    // Node does this when urgent data cuts a read short and a reset follows. A client in Node cannot send such data.
+    // Node does this when urgent data shortens a read and a reset follows. A Node client cannot send such data.
     handle.readStop();
     client.end("last bytes");
     while (seen.length === 0) {

@@ -10,7 +10,7 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((port) => port.close()));
 });
 
-/** Servers that answer with the address at which they were reached. */
+/** Servers that respond with the address at which they were reached. */
 const create = (): Server => createServer((socket: Socket) => socket.end(socket.localAddress ?? ""));
 
 async function listen(options: Partial<ListenOptions>): Promise<BoundPort> {
@@ -39,7 +39,7 @@ it("listens at every address of a name, on the same port", async () => {
   expect(await answerAt("127.0.0.2", port)).toBe("127.0.0.2");
 });
 
-it("names the addresses where the port is taken, and listens at the others", async () => {
+it("reports the addresses where the port is in use, and listens at the others", async () => {
   const taken = await listen({ host: "127.0.0.2" });
   const { port, unbound } = await listen({ ...BOTH, port: taken.port });
   expect(unbound).toEqual([`cannot listen on 127.0.0.2:${port}: the port is in use`]);
@@ -51,7 +51,7 @@ it("fails when no address can be bound", async () => {
   await expect(listen({ ...BOTH, port })).rejects.toMatchObject({ code: "EADDRINUSE", syscall: "listen" });
 });
 
-it("takes 0.0.0.0 for all addresses, IPv6 included, as Java does", async () => {
+it("treats 0.0.0.0 as all addresses, including IPv6, as Java does", async () => {
   const { host } = await listen({ host: null });
   expect((await listen({ host: "0.0.0.0" })).host).toBe(host);
   expect((await listen({ host: "::" })).host).toBe(host);

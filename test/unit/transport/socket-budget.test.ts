@@ -13,7 +13,7 @@ describe("SocketBudget", () => {
     expect(rejections.filter((rejection) => rejection === undefined)).toHaveLength(admitted);
   });
 
-  it("is shared by the listeners, and is not used up by refused connections", () => {
+  it("is shared by the listeners, and is not consumed by rejected connections", () => {
     const limits = { perAddressMax: 1, totalMax: 0, sockets: new SocketBudget(4) };
     const [plain, secure] = [new ConnectionCounts(limits), new ConnectionCounts(limits)];
     expect(plain.admit("a")).toBeUndefined();

@@ -26,7 +26,7 @@ it("links read into one buffer, and each gets its own bytes", async () => {
   expect(buffers.size).toBe(1);
 });
 
-it("a link keeps the order of its writes while the kernel takes only a part of them", async () => {
+it("a link keeps its writes in order when the kernel accepts them only partly", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

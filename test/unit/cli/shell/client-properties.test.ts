@@ -23,8 +23,8 @@ function tlsOf(...flags: string[]) {
   return clientProperties(undefined, given.join(" ")).tls;
 }
 
-describe("stores of the client properties", () => {
-  it("are known by their suffix, or by their type", () => {
+describe("key and trust stores in the client properties", () => {
+  it("are recognised by their suffix or their type", () => {
     const [pem, p12, jks, odd] = ["a.pem", "a.p12", "a.jks", "a.store"].map((name) => file(name, name));
     const bytes = (text: string) => Buffer.from(text);
     expect(tlsOf(`trustStore.location=${pem}`)).toMatchObject({
@@ -55,7 +55,7 @@ describe("stores of the client properties", () => {
   });
 });
 
-it("names what narrows TLS in Java and not here", () => {
+it("names the properties that restrict TLS in Java but not here", () => {
   const ignored: string[] = [];
   const flags = [
     "client.secure=true",
@@ -96,7 +96,7 @@ describe("a JAAS file", () => {
     expect(saslOf(text, "client=false")).toBeUndefined();
   });
 
-  it("means nothing without that section: servers have such files too", () => {
+  it("is ignored without that section, because servers have such files too", () => {
     expect(saslOf(`Server { ${DIGEST} user_bob="x"; };`)).toBeUndefined();
   });
 
@@ -109,12 +109,12 @@ describe("a JAAS file", () => {
       "the shell cannot log in with com.example.OwnLoginModule",
       [],
     ],
-  ])("%s is refused", (text, reported, flags) => {
+  ])("%s is rejected", (text, reported, flags) => {
     expect(() => saslOf(text, ...flags)).toThrow(reported);
     expect(() => saslOf(text, ...flags)).toThrow("-Dzookeeper.sasl.client=false");
   });
 
-  it("that is not there is refused", () => {
+  it("that does not exist is rejected", () => {
     const flags = "-Djava.security.auth.login.config=/none/jaas.conf";
     expect(() => clientProperties(undefined, flags)).toThrow(
       "/none/jaas.conf, cannot be read (ENOENT). To go on without SASL: CLIENT_JVMFLAGS=-Dzookeeper.sasl.client=false",
@@ -131,7 +131,7 @@ zookeeper.ssl.keyStore.passwordPath=${file("saved", save("déjà vu\n"))}
   expect(tls?.passphrase).toBe("déjà vu");
 });
 
-it("a path of Windows in the file that is no escape is refused, by its line", () => {
+it("a Windows path that forms an invalid escape is rejected with its line number", () => {
   const text = "zookeeper.client.secure=true\nzookeeper.ssl.keyStore.location=C:\\users\\me\\client.p12\n";
   expect(() => clientProperties({ name: "client.cfg", bytes: Buffer.from(text) }, "")).toThrow(
     new CommandError(
@@ -141,7 +141,7 @@ it("a path of Windows in the file that is no escape is refused, by its line", ()
   );
 });
 
-describe("a slip in the properties is told, with its place", () => {
+describe("a mistake in the properties is reported with its location", () => {
   const read = (...lines: string[]) => {
     const ignored: string[] = [];
     const file = { name: "client.cfg", bytes: Buffer.from(lines.join("\n")) };
@@ -188,11 +188,11 @@ describe("a slip in the properties is told, with its place", () => {
     );
   });
 
-  it("all of them at once", () => {
+  it("several mistakes are reported together", () => {
     expect(() => read("zookeeper.client.secure=ja", "jute.maxbuffr=1")).toThrow(/line 1: .*\n.*line 2: /);
   });
 
-  it("what belongs to others is named and ignored; stores without TLS are, too", () => {
+  it("properties of other programs, and stores without TLS, are reported and ignored", () => {
     expect(read("my.own=1", "zookeeper.client.secure=FALSE").ignored).toEqual(["my.own (client.cfg line 1)"]);
     expect(read("zookeeper.ssl.trustStore.location=a.pem")).toEqual({
       options: {},
@@ -202,7 +202,7 @@ describe("a slip in the properties is told, with its place", () => {
     });
   });
 
-  it("in the flags, too, where no server's property is taken for a slip", () => {
+  it("also in the flags, where a server property does not count as a mistake", () => {
     expect(() => clientProperties(undefined, "-Dzookeeper.client.secur=true")).toThrow(
       "system property: there is no zookeeper.client.secur: did you mean zookeeper.client.secure?",
     );

@@ -16,7 +16,7 @@ import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-describe("paths, in the words of Apache's client", () => {
+describe("path validation, with the messages of Apache's client", () => {
   it.each([
     ["", "Path length must be > 0"],
     ["a", "Path must start with / character"],
@@ -28,11 +28,11 @@ describe("paths, in the words of Apache's client", () => {
     ["/a\0b", 'Invalid path string "/a\0b" caused by null character not allowed @2'],
     ["/a\u0001", 'Invalid path string "/a\u0001" caused by invalid character @2'],
     ["/a\ud800", 'Invalid path string "/a\ud800" caused by invalid character @2'],
-  ])("refuses %j", (path, text) => {
+  ])("rejects %j", (path, text) => {
     expect(() => checkPath(path)).toThrow(new RegExp(`^${text.replace(/[.\\/*+?^${}()|[\]]/g, "\\$&")}$`));
   });
 
-  it.each(["/", "/a", "/a/b.c", "/.a", "/a./b", "/...", "/čšž"])("takes %s", (path) => {
+  it.each(["/", "/a", "/a/b.c", "/.a", "/a./b", "/...", "/čšž"])("accepts %s", (path) => {
     expect(checkPath(path)).toBe(path);
   });
 
@@ -42,7 +42,7 @@ describe("paths, in the words of Apache's client", () => {
 });
 
 describe("ACLs", () => {
-  it("reads entries, complains about others", () => {
+  it("parses valid entries, and reports invalid ones", () => {
     const problems: string[] = [];
     const acl = readAcl("digest:bob:hash=:cdrwa,foo,world:anyone:rz,ip:::1:w,", (line) =>
       problems.push(line),
@@ -88,7 +88,7 @@ describe("stat", () => {
     ]);
   });
 
-  it("is JSON without numbers that JSON cannot hold", () => {
+  it("is JSON without numbers that JSON cannot represent", () => {
     expect(statJson(stat)).toMatchObject({
       czxid: "0x100000002",
       ctime: "1970-01-01T00:00:00.000Z",
@@ -117,7 +117,7 @@ describe("events", () => {
     expect(eventLine(stateEvent(state)!)).toBe(`WatchedEvent state:${name} type:None path:null`);
   });
 
-  it("say nothing of a search for a server", () => {
+  it("print nothing for the connecting state", () => {
     expect(stateEvent("connecting")).toBeUndefined();
   });
 });
@@ -137,7 +137,7 @@ describe("errors of the client", () => {
     expect(commandError(error, path)).toMatchObject({ message: text, exitCode: 1 });
   });
 
-  it("are not what a bug throws", () => {
+  it("do not include exceptions from bugs", () => {
     expect(commandError(new TypeError("x"))).toBeUndefined();
   });
 
@@ -150,7 +150,7 @@ describe("errors of the client", () => {
 });
 
 describe("data", () => {
-  it("keeps what is not UTF-8", () => {
+  it("preserves bytes that are not UTF-8", () => {
     const odd = Uint8Array.of(0xff, 0x00);
     expect(dataJson(odd)).toEqual({ dataBase64: "/wA=" });
     for (const data of [odd, null, bytes(""), bytes("čšž"), bytes("\ufeffx")])
@@ -174,7 +174,7 @@ describe("data", () => {
   });
 });
 
-describe("the nearest command", () => {
+describe("the closest command suggestion", () => {
   it.each([
     ["LS", "ls"],
     ["sl", "ls"],
@@ -186,7 +186,7 @@ describe("the nearest command", () => {
     expect(nearest(typed, COMMAND_NAMES)).toBe(meant);
   });
 
-  it("is none when nothing is near", () => {
+  it("is absent when no command is similar", () => {
     expect(nearest("bogus", COMMAND_NAMES)).toBeUndefined();
   });
 });
@@ -208,7 +208,7 @@ describe("colours", () => {
 });
 
 describe("config -c", () => {
-  it("is version and client addresses", () => {
+  it("prints the version and the client addresses", () => {
     const text = "server.1=h1:1:2:participant;127.0.0.1:2181\nserver.2=h2:1:2\nversion=10000000a";
     expect(clientLine(text)).toBe("10000000a 127.0.0.1:2181");
     expect(clientLine("")).toBe(" ");

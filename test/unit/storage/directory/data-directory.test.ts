@@ -24,7 +24,7 @@ describe("openDataDirectory", () => {
     expect(await disk.list("/b/log")).toEqual(["version-2"]);
   });
 
-  it("has one directory for both when dataLogDir is not set", async () => {
+  it("uses one directory for data and logs when dataLogDir is not set", async () => {
     const directory = await openDataDirectory({ disk: newDisk(), dataDir: "/data" });
     expect(directory.logDir).toBe(directory.snapDir);
     expect(directory.dataLogDir).toBe("/data");
@@ -58,7 +58,7 @@ describe("openDataDirectory", () => {
     }
   });
 
-  it("refuses a directory that another server has, until that gives it back", async () => {
+  it("rejects a directory that another server has locked, until it is released", async () => {
     const disk = newDisk();
     const first = await openDataDirectory({ disk, dataDir: "/data" });
     const refused = await rejection(openDataDirectory({ disk, dataDir: "/data" }));
@@ -69,7 +69,7 @@ describe("openDataDirectory", () => {
     await (await openDataDirectory({ disk, dataDir: "/data" })).release();
   });
 
-  it("refuses a log directory that another server has, and gives back what it had claimed", async () => {
+  it("rejects a log directory that another server has locked, and releases its own locks", async () => {
     const disk = newDisk();
     const first = await openDataDirectory({ disk, dataDir: "/one", dataLogDir: "/log" });
     expect((await rejection(openDataDirectory({ disk, dataDir: "/two", dataLogDir: "/log" }))).reason).toBe(
@@ -82,7 +82,7 @@ describe("openDataDirectory", () => {
   it.each([
     ["/data/version-2/log.1", "misplaced-log", "dataLogDir"],
     ["/log/version-2/snapshot.0", "misplaced-snapshot", "dataDir"],
-  ])("refuses %s in the wrong directory", async (path, reason, key) => {
+  ])("rejects %s in the wrong directory", async (path, reason, key) => {
     const disk = newDisk();
     disk.put(path, Buffer.of(1));
     const refused = await rejection(openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/log" }));

@@ -10,11 +10,11 @@ type Holder = Partial<LockHolder> & {
   pid: number;
   /** The mounted file system through which it sees the directory. */
   device?: string;
-  /** As the version before sockets, or on a file system without them. */
+  /** As in the version before sockets, or on a file system without them. */
   hasSockets?: boolean;
 };
 
-/** Several machines on one volume, with a clock that only moves when someone sleeps. */
+/** Several machines that share one volume, with a clock that advances only during sleeps. */
 class World {
   readonly files = new Map<string, { text: string; modifiedAt: number }>();
   readonly alive = new Set<string>();
@@ -22,7 +22,7 @@ class World {
   nowMs = 0;
   #suffix = 0;
   readonly #beats = new Map<string, string>();
-  /** Who listens, and from where it can be reached. */
+  /** The listening sockets, and from where each can be reached. */
   readonly #sockets = new Map<string, { owner: string; reach: string }>();
 
   claim(system: LockSystem) {
@@ -85,7 +85,7 @@ const namesIn = (world: World) => [...world.files.keys()].map((path) => path.sli
 const ofClaim = (id: string) => [`menagerie.alive.${id}`, `menagerie.lock.${id}`];
 
 describe("claimDirectory", () => {
-  it("is a file and a socket, which go on release", async () => {
+  it("creates a file and a socket, which are removed on release", async () => {
     const world = new World();
     const lock = await world.claim(world.boot({ pid: 10 }));
     expect(namesIn(world)).toEqual(ofClaim("10.0"));
@@ -93,7 +93,7 @@ describe("claimDirectory", () => {
     expect(namesIn(world)).toEqual([]);
   });
 
-  it("names the living holder", async () => {
+  it("names the live holder", async () => {
     const world = new World();
     await world.claim(world.boot({ pid: 10 }));
     await expect(world.claim(world.boot({ pid: 20 }))).rejects.toMatchObject({
@@ -105,14 +105,14 @@ describe("claimDirectory", () => {
     expect(namesIn(world)).toEqual(ofClaim("10.0"));
   });
 
-  it("is not held twice by one process either", async () => {
+  it("cannot be held twice by one process either", async () => {
     const world = new World();
     const system = world.boot({ pid: 10 });
     await world.claim(system);
     await expect(world.claim(system)).rejects.toMatchObject({ code: "EBUSY" });
   });
 
-  it("is not taken for that of another process with the same pid", async () => {
+  it("is not confused with the lock of another process with the same pid", async () => {
     const world = new World();
     const dead = world.boot({ pid: 10, startTicks: "100", hasSockets: false });
     await world.claim(dead);
@@ -129,7 +129,7 @@ describe("claimDirectory", () => {
     expect(namesIn(world)).toEqual(["myid"]);
   });
 
-  it("is got by at most one of several that start together", async () => {
+  it("is acquired by at most one of several processes that start together", async () => {
     for (let round = 0; round < 20; round++) {
       const world = new World();
       const starts = [30, 10, 20, 40].map((pid) => world.claim(world.boot({ pid })));
@@ -146,8 +146,8 @@ const CONTAINER = { pid: 1, scope: "boot-1 pid:[2]", host: "beta" };
 describe.each([
   ["the same container", { pid: 10 }],
   ["another container of this machine", CONTAINER],
-])("a claim of %s", (_, where) => {
-  it("does not outlive a killed process, at once", async () => {
+])("a lock of %s", (_, where) => {
+  it("is free as soon as its process is killed", async () => {
     const world = new World();
     const dead = world.boot(where);
     await world.claim(dead);
@@ -157,7 +157,7 @@ describe.each([
     expect(namesIn(world)).toEqual(ofClaim("20.1"));
   });
 
-  it("is respected for as long as the process lives, even one that stands still", async () => {
+  it("is respected as long as its process lives, even if that is paused", async () => {
     const world = new World();
     const other = world.boot(where);
     await world.claim({ ...other, beat: () => () => undefined });
@@ -170,15 +170,15 @@ describe.each<[string, Holder]>([
   ["another machine", { pid: 1, scope: "boot-2 pid:[1]", kernel: "boot-2", host: "beta" }],
   ["another mount of the same network file system", { ...CONTAINER, device: "0:44" }],
   ["a container with a version that knows no sockets", { ...CONTAINER, kernel: "", hasSockets: false }],
-])("a claim of %s", (_, where) => {
-  it("is watched, which is told: whether it lives cannot be asked", async () => {
+])("a lock of %s", (_, where) => {
+  it("is watched for heartbeats, with a log message, because its holder cannot be queried", async () => {
     const world = new World();
     const other = world.boot(where);
     await world.claim(other);
     for (const pid of [9, 0]) {
       await expect(world.claim(world.boot({ pid }))).rejects.toThrow("process 1 on host beta");
     }
-    // A heartbeat each, and once the second in which the first of two waits.
+    // One heartbeat each, plus the one second for which the first of two contenders waits.
     expect(world.nowMs).toBeLessThan(6000);
     expect(namesIn(world)).toContain("menagerie.lock.1.0");
     world.kill(other);
@@ -193,14 +193,14 @@ describe.each<[string, Holder]>([
   });
 });
 
-it("a claim of an unreadable kind is judged by its heartbeat", async () => {
+it("a lock in an unreadable format is judged by its heartbeat", async () => {
   const world = new World();
   world.files.set("/data/menagerie.lock.77.x", { text: "not json", modifiedAt: 0 });
   await world.claim(world.boot({ pid: 10 }));
   expect(namesIn(world)).toEqual(ofClaim("10.0"));
 });
 
-it("a socket whose claim was deleted goes with the next start", async () => {
+it("a socket whose lock file was deleted is removed at the next start", async () => {
   const world = new World();
   const dead = world.boot({ pid: 10 });
   await world.claim(dead);
@@ -210,7 +210,7 @@ it("a socket whose claim was deleted goes with the next start", async () => {
   expect(namesIn(world)).toEqual(ofClaim("20.1"));
 });
 
-it("the first of two that start together waits for the other to step back, and says so", async () => {
+it("the first of two that start together waits for the other to back off, and logs that", async () => {
   const world = new World();
   const first = world.boot({ pid: 20 });
   const second = world.boot({ pid: 30 });

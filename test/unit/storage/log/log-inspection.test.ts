@@ -30,7 +30,7 @@ function sizes(...names: string[]): number {
   return names.reduce((sum, name) => sum + disk.get(`/data/version-2/${name}`)!.length, 0);
 }
 
-describe("surveyLog", () => {
+describe("inspectLog", () => {
   it.each([
     ["in the middle of a file", 7, 7, 8],
     ["at the end of a file", 9, 9, 10],

@@ -4,7 +4,7 @@ import { adlerOf } from "../../../../src/storage/checksum.ts";
 import { LOG_HEADER_BYTES, writeRecord } from "../../../../src/storage/log/log-format.ts";
 import { logBytes, payloadOf, range, scanLog } from "../../../support/data/storage.ts";
 
-/** A log with preallocated zeros behind its records. */
+/** A log with preallocated zeros after its records. */
 function padded(
   zxids: readonly number[],
   padding = 5000,
@@ -15,15 +15,15 @@ function padded(
   return { bytes: Buffer.concat([records, Buffer.alloc(padding)]), recordsEnd: records.length, starts };
 }
 
-/** The second record has so many bytes of data. */
+/** The number of data bytes in the second record. */
 const fill = (length: number) => (zxid: number) =>
   payloadOf(zxid, Buffer.alloc(zxid === 2 ? length : 300, 0xee));
 
 const zxidsOf = (scanned: ReturnType<typeof scanLog>) =>
   scanned.records.map((record) => record.zxid as number);
 
-describe("a whole file", () => {
-  it.each([1, 7, 16, 100, 100_000])("is read the same in portions of %d bytes", (chunk) => {
+describe("an intact file", () => {
+  it.each([1, 7, 16, 100, 100_000])("is read the same in chunks of %d bytes", (chunk) => {
     const { bytes, recordsEnd } = padded(range(1, 40));
     const scanned = scanLog(bytes, chunk);
     expect(zxidsOf(scanned)).toEqual(range(1, 40));
@@ -51,7 +51,7 @@ describe("a whole file", () => {
     expect(scanLog(logBytes([1])).end.kind).toBe("clean");
   });
 
-  it("is refused as newer, not as damaged, when its version or an epoch is beyond ours", () => {
+  it("is rejected as newer, not as damaged, when its version or an epoch is beyond ours", () => {
     const newer = logBytes([1]);
     newer.writeUInt32BE(3, 4);
     expect(scanLog(newer).end).toMatchObject({
@@ -66,7 +66,7 @@ describe("a whole file", () => {
     expect(scanLog(bytes).end).toMatchObject({ kind: "newer", offset: 16 });
   });
 
-  it("of something else is foreign", () => {
+  it("of another format is reported as foreign", () => {
     const snapshot = logBytes([1]);
     snapshot.write("ZKSN", 0);
     expect(scanLog(snapshot).end).toMatchObject({ kind: "foreign", offset: 0 });
@@ -74,19 +74,19 @@ describe("a whole file", () => {
   });
 });
 
-describe("a file cut at any byte", () => {
-  it.each(["cut", "zeros behind the cut"])("gives exactly the records before it (%s)", (how) => {
+describe("a file truncated at any byte", () => {
+  it.each(["cut", "zeros behind the cut"])("yields exactly the records before that byte (%s)", (how) => {
     const whole = logBytes(range(1, 12));
     const ends = scanLog(whole).records.map((record) => record.offset + record.bytes.length + 13);
     for (let cut = 0; cut <= whole.length; cut++) {
       const bytes = whole.subarray(0, cut);
       const scanned = scanLog(how === "cut" ? bytes : Buffer.concat([bytes, Buffer.alloc(6000)]), 1000);
-      // A record that lacks nothing but its end byte is complete by its checksum.
+      // A record that lacks only its end byte is complete, as its checksum proves.
       const complete = ends.filter((end) => end - 1 <= cut).length;
       expect(scanned.records.length).toBe(complete);
       const isBoundary = cut === LOG_HEADER_BYTES || ends.includes(cut);
       const isUnterminated = ends.includes(cut + 1);
-      // Of a cut inside the leading zeros of a checksum, or inside the zeros of the header, nothing is to be seen.
+      // A truncation inside the leading zeros of a checksum, or inside the zeros of the header, is invisible.
       const isInvisible =
         ends.concat(LOG_HEADER_BYTES).some((end) => cut >= end && cut <= end + 4) ||
         (how !== "cut" && cut >= 8 && cut < LOG_HEADER_BYTES);
@@ -133,7 +133,7 @@ describe("a changed byte", () => {
     }
   });
 
-  it("in the padding right behind the records is an incomplete head, elsewhere damage; no record is lost", () => {
+  it("in the padding is an incomplete record header directly after the records and damage elsewhere, and loses no record", () => {
     for (let at = recordsEnd; at < bytes.length; at++) {
       const damaged = Buffer.from(bytes);
       damaged[at] = 0x37;
@@ -145,7 +145,7 @@ describe("a changed byte", () => {
     }
   });
 
-  it("in records of zeros is not taken for a lost sector", () => {
+  it("in records of zeros is not mistaken for a lost sector", () => {
     const zeros = logBytes(range(1, 5), (zxid) => payloadOf(zxid, new Uint8Array(1900)));
     const rng = createPrng(3);
     for (let i = 0; i < 300; i++) {
@@ -156,7 +156,7 @@ describe("a changed byte", () => {
     }
   });
 
-  it("is none beside another one either, where those zeros do not keep to sectors", () => {
+  it("together with a second one is not mistaken for a lost sector if the zeros are not sector-aligned", () => {
     const payload = (length: number) => (zxid: number) =>
       zxid === 3 ? payloadOf(zxid, new Uint8Array(2000)) : fill(length)(zxid);
     const start = (length: number): number => scanLog(logBytes([1, 2, 3], fill(length))).records[2]!.offset;
@@ -171,7 +171,7 @@ describe("a changed byte", () => {
     }
   });
 
-  it("is none either beside another one, where a sector ends behind the zeros that every record begins with", () => {
+  it("together with a second one is not mistaken for a lost sector if a sector ends after a record's leading zeros", () => {
     const start = (length: number): number => scanLog(logBytes([1, 2, 3], fill(length))).records[2]!.offset;
     let length = 1;
     while ((start(length) + 4) % 512 !== 0) length++;
@@ -181,8 +181,8 @@ describe("a changed byte", () => {
   });
 });
 
-describe("a write of which sectors are missing", () => {
-  it("is dropped also when all that is missing of its first record is one byte", () => {
+describe("a write with missing sectors", () => {
+  it("is dropped even if its first record lacks only one byte", () => {
     // The third record starts five bytes before the end of a sector: four zeros, and the first byte of its checksum.
     const start = (length: number): number => scanLog(logBytes([1, 2, 3], fill(length))).records[2]!.offset;
     let length = 1;
@@ -197,7 +197,7 @@ describe("a write of which sectors are missing", () => {
   });
 
   it.each(range(1, 16))(
-    "is dropped when the sector ends %i bytes behind the start of a record, on either side",
+    "is dropped when the sector ends %i bytes after the start of a record, on either side",
     (head) => {
       const zxids = range(1, 12);
       const start = (length: number): number => scanLog(logBytes([1, 2, 3], fill(length))).records[2]!.offset;
@@ -212,7 +212,7 @@ describe("a write of which sectors are missing", () => {
       ] as const) {
         const lost = Buffer.from(bytes);
         lost.fill(0, from, to);
-        // Four zeros are there anyway.
+        // Every record starts with four zeros.
         if (lost.equals(bytes)) continue;
         const { records, end } = scanLog(lost);
         expect(end).toMatchObject({ kind: "torn", offset: third });
@@ -222,7 +222,7 @@ describe("a write of which sectors are missing", () => {
   );
 
   it.each(range(12, 31))(
-    "is dropped when the sector ends %i bytes behind the start of a txn that no client asked for",
+    "is dropped when the sector ends %i bytes after the start of a txn that no client requested",
     (head) => {
       const payload = (length: number) => (zxid: number) => Buffer.from(fill(length)(zxid)).fill(0, 0, 12);
       const start = (length: number): number =>
@@ -242,7 +242,7 @@ describe("a write of which sectors are missing", () => {
     },
   );
 
-  // Records before `durable` bytes had been acknowledged, those behind were one write.
+  // The records before byte `durable` were acknowledged, and those after it were one write.
   const whole = logBytes(range(1, 40), (zxid) => payloadOf(zxid, createPrng(zxid).bytes(150 + zxid * 9)));
   const records = scanLog(whole).records;
   const durable = records[14]!.offset;
@@ -269,7 +269,7 @@ describe("a write of which sectors are missing", () => {
     }
   });
 
-  it("tells how many whole records went with it", () => {
+  it("reports how many complete records were dropped with it", () => {
     const bytes = Buffer.from(whole);
     const sector = Math.ceil(records[20]!.offset / 512) * 512;
     bytes.fill(0, sector, sector + 512);
@@ -279,7 +279,7 @@ describe("a write of which sectors are missing", () => {
     expect(end.recordsBehind).toBeGreaterThan(10);
   });
 
-  it("is damage when more follows than one write can be", () => {
+  it("is damage when more data follows than one write can contain", () => {
     const many = logBytes(range(1, 5000), (zxid) => payloadOf(zxid, createPrng(zxid).bytes(1000)));
     expect(many.length).toBeGreaterThan(4 * 1024 * 1024 + 1024);
     many.fill(0, 1024, 1536);
@@ -296,7 +296,7 @@ describe("a write of which sectors are missing", () => {
     expect(scanLog(bytes, 65536, 2 * length).end).toMatchObject({ kind: "torn", recordsBehind: 0 });
   });
 
-  it("may have held a record's header among data that are zeros", () => {
+  it("may have lost a record's header among data that is all zeros", () => {
     for (const alignment of range(0, 511)) {
       const start = (length: number): number => scanLog(logBytes([1, 2, 3], fill(length))).records[2]!.offset;
       const length = 1 + ((alignment + 512 - (start(1) % 512)) % 512);
@@ -313,7 +313,7 @@ describe("a write of which sectors are missing", () => {
     }
   });
 
-  it("may have stopped behind a head whose last byte is zero", () => {
+  it("may have stopped after a record header whose last byte is zero", () => {
     const length = 0x100 - payloadOf(2, new Uint8Array(0)).length;
     const { bytes, starts } = padded([1, 2], 5000, (zxid) => payloadOf(zxid, new Uint8Array(length)));
     expect(bytes.readInt32BE(starts[1]! + 8)).toBe(0x100);
@@ -329,15 +329,18 @@ describe("a write of which sectors are missing", () => {
 });
 
 describe("lengths", () => {
-  it.each([-1, -2_000_000_000, 1, 31, 0x7fff_ffff])("of %d are refused without being allocated", (length) => {
-    const bytes = logBytes([1, 2, 3]);
-    const second = scanLog(bytes).records[1]!.offset;
-    bytes.writeInt32BE(length, second + 8);
-    expect(scanLog(bytes).end).toMatchObject({ kind: "corrupt", offset: second });
-  });
+  it.each([-1, -2_000_000_000, 1, 31, 0x7fff_ffff])(
+    "of %d are rejected without being allocated",
+    (length) => {
+      const bytes = logBytes([1, 2, 3]);
+      const second = scanLog(bytes).records[1]!.offset;
+      bytes.writeInt32BE(length, second + 8);
+      expect(scanLog(bytes).end).toMatchObject({ kind: "corrupt", offset: second });
+    },
+  );
 
   it.each([0, 7])(
-    "that were damaged, to %d, are no trace of the sector that a crash has lost behind them",
+    "that were corrupted to %d are not blamed on a later sector that a crash has lost",
     (length) => {
       const bytes = Buffer.concat([logBytes(range(1, 30)), Buffer.alloc(70_000)]);
       const second = scanLog(bytes).records[1]!;
@@ -347,7 +350,7 @@ describe("lengths", () => {
     },
   );
 
-  it("that were damaged, and not alone, do not swallow the records behind them", () => {
+  it("that were corrupted along with another byte do not swallow the following records", () => {
     for (const other of [4, 30, 60]) {
       const bytes = Buffer.concat([logBytes(range(1, 6)), Buffer.alloc(70_000)]);
       const second = scanLog(bytes).records[1]!;
@@ -360,14 +363,14 @@ describe("lengths", () => {
     }
   });
 
-  it("of a good record beyond the limit are named", () => {
+  it("of a valid record above the limit are reported", () => {
     const bytes = logBytes([1, 2], (zxid) => payloadOf(zxid, new Uint8Array(zxid === 2 ? 5000 : 10)));
     const { end } = scanLog(bytes, 1000, 4000);
     expect(end.kind).toBe("corrupt");
     expect(end.detail).toMatch(/Unreasonable length = 5\d\d\d of a record \(32 to 4000 bytes\)/);
   });
 
-  it("that were damaged are told from a write that stopped half-way", () => {
+  it("that were corrupted are distinguished from a partial write", () => {
     const bytes = Buffer.concat([logBytes([1, 2]), Buffer.alloc(70_000)]);
     const second = scanLog(bytes).records[1]!;
     bytes.writeInt32BE(second.bytes.length + 0x100, second.offset + 8);

@@ -37,8 +37,8 @@ async function logOf(disk: VirtualDisk, isSynced = true): Promise<TxnLog> {
   });
 }
 
-describe("what a start has read survives a power failure", () => {
-  it("although the process before left it in the cache", async () => {
+describe("data that was read at startup survives a power failure", () => {
+  it("although the previous process left it in the page cache", async () => {
     const disk = new VirtualDisk({ rng: createPrng(1) });
     const log = await logOf(disk, false);
     for (const counter of [1, 2]) log.append(makeZxid(1, counter), txn(makeZxid(1, counter)));
@@ -47,7 +47,7 @@ describe("what a start has read survives a power failure", () => {
     expect((await start(disk.reboot("lost"))).recovered.lastZxid).toBe(makeZxid(1, 2));
   });
 
-  it("although the disk has refused to write it", async () => {
+  it("although an earlier write of it failed", async () => {
     const disk = new VirtualDisk({ rng: createPrng(1) });
     const log = await logOf(disk);
     log.append(makeZxid(1, 1), txn(makeZxid(1, 1)));
@@ -60,7 +60,7 @@ describe("what a start has read survives a power failure", () => {
     expect(lastZxid).toBe(makeZxid(1, 2));
   });
 
-  it("names of epoch files included", async () => {
+  it("including the names of epoch files", async () => {
     const disk = new VirtualDisk({ rng: createPrng(1) });
     const { directory } = await start(disk);
     const epochs = (on: VirtualDisk): EpochFiles => new EpochFiles(on, directory.snapDir);

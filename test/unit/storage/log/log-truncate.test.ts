@@ -50,7 +50,7 @@ const zxidsIn = (disk: VirtualDisk) =>
   );
 
 describe("truncateLog", () => {
-  it("cuts behind the wanted record and leaves no padding", async () => {
+  it("truncates after the requested record and leaves no padding", async () => {
     const disk = diskWith({ "log.1": range(1, 10) });
     await truncate(disk, 6);
     expect(zxidsIn(disk)).toEqual({ "log.1": range(1, 6) });
@@ -66,19 +66,19 @@ describe("truncateLog", () => {
   });
 
   // Both cases were tried with the class of 3.8.0: it keeps the next higher record (storage-formats 2.4).
-  it("F64: drops a higher record also when the wanted one came with a snapshot and is not in the log", async () => {
+  it("F64: drops a higher record even if the requested one came with a snapshot and is not in the log", async () => {
     const disk = diskWith({ "log.100000021": [E1 + 0x21, E1 + 0x22] }, ["snapshot.100000020"]);
     await truncate(disk, E1 + 0x20);
     expect(zxidsIn(disk)).toEqual({});
   });
 
-  it("F65: drops a higher record also when the wanted one lies between two epochs", async () => {
+  it("F65: drops a higher record even if the requested one lies between two epochs", async () => {
     const disk = diskWith({ "log.100000001": [...range(E1 + 1, E1 + 9), E2 + 1, E2 + 2] });
     await truncate(disk, E1 + 0xf);
     expect(zxidsIn(disk)).toEqual({ "log.100000001": range(E1 + 1, E1 + 9) });
   });
 
-  it("gives the bytes of a real server's cut (s3), for a record that was really truncated", async () => {
+  it("produces the same bytes as a real server's truncation (s3)", async () => {
     const disk = vectorDisk("ensemble/s3");
     const before = contentsOf(disk);
     await truncate(disk, E1 + 0x22);
@@ -86,7 +86,7 @@ describe("truncateLog", () => {
     await truncateLogTo(disk, E1 + 0x22, E1 + 0x10);
   });
 
-  it("removes snapshots above the cut: they may hold what has to go", async () => {
+  it("removes snapshots above the truncation point, which may contain the dropped txns", async () => {
     const disk = diskWith({ "log.1": range(1, 30) }, [
       "snapshot.0",
       "snapshot.a",
@@ -97,7 +97,7 @@ describe("truncateLog", () => {
     expect(disk.paths()).toEqual([`${DIR}/log.1`, `${DIR}/snapshot.0`, `${DIR}/snapshot.a`]);
   });
 
-  it("does nothing when nothing is above the cut", async () => {
+  it("does nothing when nothing is above the truncation point", async () => {
     const disk = diskWith({ "log.1": range(1, 10) });
     const before = contentsOf(disk);
     await truncate(disk, 10);
@@ -105,7 +105,7 @@ describe("truncateLog", () => {
     expect(contentsOf(disk)).toEqual(before);
   });
 
-  it("cuts off a torn end and restores an end byte on the way", async () => {
+  it("also removes a torn tail and restores a missing end byte", async () => {
     const disk = diskWith({ "log.1": range(1, 10) });
     const bytes = logBytes(range(1, 10));
     disk.put(`${DIR}/log.1`, bytes.subarray(0, bytes.length - 5));
@@ -116,7 +116,7 @@ describe("truncateLog", () => {
     expect(Buffer.from(disk.get(`${DIR}/log.1`)!).equals(bytes)).toBe(true);
   });
 
-  it("refuses, and changes nothing, when no snapshot would be left or the log is damaged", async () => {
+  it("fails without changes if no snapshot would remain or the log is damaged", async () => {
     const noSnapshot = diskWith({ "log.1": range(1, 30) }, ["snapshot.14"]);
     const before = contentsOf(noSnapshot);
     await expect(truncate(noSnapshot, 12)).rejects.toThrow(TruncationError);
@@ -133,7 +133,7 @@ describe("truncateLog", () => {
   });
 });
 
-/** Cuts a recovered directory further and opens it again. */
+/** Truncates a recovered directory and reopens it. */
 async function truncateLogTo(disk: VirtualDisk, last: number, zxid: number): Promise<void> {
   const before = await recoverZxids(disk);
   expect(before.lastZxid).toBe(last);

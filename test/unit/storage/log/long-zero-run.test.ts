@@ -38,6 +38,6 @@ it.each([
   ["between records", 100, "corrupt"],
   ["inside a record", 40, "corrupt"],
   ["at the file header", 0, "foreign"],
-])("refuses a record after a long run of zeros that starts %s", (_where, start, kind) => {
+])("rejects a record after a long run of zeros that starts %s", (_where, start, kind) => {
   expect(endOf(logWithRecordsAt(LOG_HEADER_BYTES, FAR).fill(0, start, FAR))).toBe(kind);
 });

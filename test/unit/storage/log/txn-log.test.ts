@@ -41,7 +41,7 @@ function append(log: TxnLog, from: number, to = from): void {
 const zxidsIn = (disk: VirtualDisk, name: string) =>
   scanLog(disk.get(`${LOG}/${name}`)!).records.map((record) => record.zxid as number);
 
-/** A disk whose writes wait until they are let go. */
+/** A disk whose writes wait until the test releases them. */
 async function gatedDisk(): Promise<{ disk: VirtualDisk; release: () => void; waiting: () => number }> {
   const gates: (() => void)[] = [];
   const delay = (operation: string) =>
@@ -74,7 +74,7 @@ describe("files", () => {
     expect(preallocatedSize(100_000_000, 16, 0)).toBe(16);
   });
 
-  it("without preallocation hold nothing but their records", async () => {
+  it("without preallocation contain only their records", async () => {
     const disk = await diskWithDirectory();
     const log = open(disk, { preAllocBytes: 0 });
     append(log, 1, 3);
@@ -84,7 +84,7 @@ describe("files", () => {
     expect(Buffer.from(disk.get(`${LOG}/log.1`)!).equals(logBytes(range(1, 4)))).toBe(true);
   });
 
-  it("are read on beyond many steps and with records larger than a step", async () => {
+  it("can be read across many steps, and with records larger than a step", async () => {
     const disk = await diskWithDirectory();
     const log = open(disk, { preAllocBytes: 8192 });
     for (const zxid of range(1, 60)) {
@@ -97,7 +97,7 @@ describe("files", () => {
     expect(end.kind).toBe("clean");
   });
 
-  it("begin anew after roll, without a record lost or out of place", async () => {
+  it("roll over on roll, without losing or misplacing a record", async () => {
     const disk = await diskWithDirectory();
     const log = open(disk);
     append(log, 1, 3);
@@ -113,7 +113,7 @@ describe("files", () => {
     expect(zxidsIn(disk, "log.7")).toEqual([7]);
   });
 
-  it("begin anew when one is larger than txnLogSizeLimitInKb", async () => {
+  it("roll over when one is larger than txnLogSizeLimitInKb", async () => {
     const disk = await diskWithDirectory();
     const log = open(disk, { preAllocBytes: 0, fileBytesMax: 1000 });
     for (const zxid of range(1, 30)) {
@@ -126,7 +126,7 @@ describe("files", () => {
     expect(names.flatMap((name) => zxidsIn(disk, name)).sort((a, b) => a - b)).toEqual(range(1, 30));
   });
 
-  it("begin anew behind the limit also for records that wait already", async () => {
+  it("roll over at the limit even for records that are already queued", async () => {
     const { disk, release } = await gatedDisk();
     const log = open(disk, { preAllocBytes: 0, fileBytesMax: 100 });
     append(log, 1, 2);
@@ -147,7 +147,7 @@ describe("files", () => {
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 describe("a commit", () => {
-  it("is one write when the file is there", async () => {
+  it("is one write if the file exists", async () => {
     const { disk, calls } = traced(await diskWithDirectory());
     const log = open(disk);
     append(log, 1, 3);
@@ -166,7 +166,7 @@ describe("a commit", () => {
     expect(calls).toEqual([`write ${LOG}/log.1 @${size} +${batch}`]);
   });
 
-  it("takes everything that gathered while the disk was busy, in one write", async () => {
+  it("batches everything that accumulated while the disk was busy into one write", async () => {
     const { disk, release, waiting } = await gatedDisk();
     const log = open(disk);
     append(log, 1);
@@ -188,7 +188,7 @@ describe("a commit", () => {
     expect(log.lastDurableZxid).toBe(60);
   });
 
-  it("resolves at once when nothing was appended", async () => {
+  it("resolves immediately when nothing was appended", async () => {
     const { disk, calls } = traced(await diskWithDirectory());
     const log = open(disk, { after: cleanTail(7) });
     expect(await log.commit()).toBe(7);
@@ -196,7 +196,7 @@ describe("a commit", () => {
     expect(calls).toEqual([]);
   });
 
-  it("is split so that no write is larger than recovery counts on", async () => {
+  it("is split so that no write is larger than recovery assumes", async () => {
     const { disk, calls } = traced(await diskWithDirectory());
     const log = open(disk, { preAllocBytes: 0 });
     const payload = (zxid: number) => payloadOf(zxid, new Uint8Array(300_000));
@@ -207,7 +207,7 @@ describe("a commit", () => {
     for (const bytes of writes) expect(bytes).toBeLessThanOrEqual(BATCH_BYTES_MAX + 16);
   });
 
-  it("keeps what was appended, whatever the caller does with its memory", async () => {
+  it("copies appended records, so the caller may reuse its buffer", async () => {
     const disk = await diskWithDirectory();
     const log = open(disk);
     const bytes = Buffer.from(payloadOf(1));
@@ -227,7 +227,7 @@ describe("a commit", () => {
 });
 
 describe("misuse", () => {
-  it("a zxid that does not rise is refused", async () => {
+  it("a zxid that does not increase is rejected", async () => {
     const log = open(await diskWithDirectory(), { after: cleanTail(5) });
     expect(() => append(log, 5)).toThrow("txn 0x5 appended behind 0x5");
     append(log, 6);
@@ -238,8 +238,8 @@ describe("misuse", () => {
   });
 });
 
-describe("what is reported", () => {
-  it("each write with its time, slow ones apart", async () => {
+describe("reporting", () => {
+  it("reports each write with its duration, and slow ones separately", async () => {
     let elapsedMs = 0;
     const clock: Clock = { now: () => ({ elapsedMs: (elapsedMs += 600), wallMs: 0 }) };
     const onSync = vi.fn();

@@ -30,7 +30,7 @@ import { createBody, logged, newDatabase } from "../../../support/data/tree.ts";
 
 const DIR = "/data/version-2";
 
-/** Appends to what the disk has, `commit` by commit; the last of them may not come to its end. */
+/** Appends to the disk's log, one `commit` at a time. The last commit may not complete. */
 async function write(disk: VirtualDisk, ...batches: readonly (readonly number[])[]): Promise<void> {
   const { logTail, directory } = await recoverZxids(disk);
   const clock = new VirtualClock();
@@ -56,7 +56,7 @@ async function rejection(disk: VirtualDisk, recovering: () => Promise<unknown>):
   return error as StartRejectedError;
 }
 
-it("F40: the last txn of an epoch and the first of the next one stand in one file", async () => {
+it("F40: the last txn of an epoch and the first of the next one are in one file", async () => {
   const disk = newDisk();
   const last = makeZxid(1, 0xffff_fffe);
   const before = new ZxidDatabase();
@@ -83,36 +83,39 @@ it("F40: the last txn of an epoch and the first of the next one stand in one fil
 });
 
 describe("F57: a torn last record on k of three servers, after a power failure", () => {
-  it.each([1, 2, 3])("F57: k = %i: what a quorum had synced is on a quorum, and all start", async (k) => {
-    const after: VirtualDisk[] = [];
-    for (const server of [1, 2, 3]) {
-      const disk = newDisk(server);
-      await write(disk, range(1, 10), [11]);
-      // On k of them the power goes between the write of 11 and its sync; a part of the record has reached the disk.
-      if (server <= k) {
-        const path = `${DIR}/log.1`;
-        const last = scanLog(disk.get(path)!).records.at(-1)!;
-        disk.put(path, Buffer.from(disk.get(path)!).fill(0, last.offset + 40));
+  it.each([1, 2, 3])(
+    "F57: k = %i: txns that a quorum had synced are on a quorum, and all servers start",
+    async (k) => {
+      const after: VirtualDisk[] = [];
+      for (const server of [1, 2, 3]) {
+        const disk = newDisk(server);
+        await write(disk, range(1, 10), [11]);
+        // On k of them the power fails between the write of 11 and its sync. Part of the record has reached the disk.
+        if (server <= k) {
+          const path = `${DIR}/log.1`;
+          const last = scanLog(disk.get(path)!).records.at(-1)!;
+          disk.put(path, Buffer.from(disk.get(path)!).fill(0, last.offset + 40));
+        }
+        after.push(disk.reboot("lost"));
       }
-      after.push(disk.reboot("lost"));
-    }
-    const ends: number[] = [];
-    for (const disk of after) ends.push(await lastOf(disk));
-    expect(ends).toEqual([1, 2, 3].map((at) => (at <= k ? 10 : 11)));
-    // It was acknowledged if two had synced it, and then one of any two has it.
-    if (k === 1) for (const away of [0, 1, 2]) expect(ends.filter((_, at) => at !== away)).toContain(11);
-    // The tail goes at the first append, and the log goes on.
-    for (const [at, disk] of after.entries()) {
-      await write(disk, range(ends[at]! + 1, 14));
-      expect(await lastOf(disk.reboot("lost"))).toBe(14);
-    }
-  });
+      const ends: number[] = [];
+      for (const disk of after) ends.push(await lastOf(disk));
+      expect(ends).toEqual([1, 2, 3].map((at) => (at <= k ? 10 : 11)));
+      // It was acknowledged if two had synced it, and then any two servers include one that has it.
+      if (k === 1) for (const away of [0, 1, 2]) expect(ends.filter((_, at) => at !== away)).toContain(11);
+      // The first append removes the torn tail, and the log continues.
+      for (const [at, disk] of after.entries()) {
+        await write(disk, range(ends[at]! + 1, 14));
+        expect(await lastOf(disk.reboot("lost"))).toBe(14);
+      }
+    },
+  );
 
-  it("F57: whatever of the unsynced write has reached the disk, what was synced is there", async () => {
+  it("F57: synced txns survive, whichever parts of the unsynced write have reached the disk", async () => {
     for (let seed = 1; seed <= 40; seed++) {
       const disk = newDisk(seed);
       await write(disk, range(1, 10));
-      // One change further each time: in the write, behind it, in front of the sync.
+      // The failure comes one disk change later each time: during the write, after it, and before the sync.
       disk.cutPowerAt(disk.changes + (seed % 3));
       await write(disk, range(11, 30)).catch(() => undefined);
       expect(await lastOf(disk.reboot("torn", createPrng(seed)))).toBeGreaterThanOrEqual(10);
@@ -121,7 +124,7 @@ describe("F57: a torn last record on k of three servers, after a power failure",
 });
 
 describe("F58: a corrupt record in the middle of a log", () => {
-  it("F58: the start is refused, by file and offset, and not a byte is changed", async () => {
+  it("F58: the start fails with the file and offset, and no byte is changed", async () => {
     const disk = newDisk();
     await write(disk, range(1, 20));
     const path = `${DIR}/log.1`;
@@ -134,7 +137,7 @@ describe("F58: a corrupt record in the middle of a log", () => {
     expect(refused.message).toContain("Txns up to 0x9 are readable");
   });
 
-  it("F58: a wrong end byte, or a length of zero, is no end of the log (storage-formats 2.6)", async () => {
+  it("F58: a wrong end byte or a zero length is not treated as the end of the log (storage-formats 2.6)", async () => {
     for (const damage of ["end byte", "length"]) {
       const disk = newDisk();
       await write(disk, range(1, 20));
@@ -149,7 +152,7 @@ describe("F58: a corrupt record in the middle of a log", () => {
   });
 });
 
-describe("F59: the newest snapshot is corrupt, and an older one and logs are there", () => {
+describe("F59: the newest snapshot is corrupt, and an older one and logs exist", () => {
   const open = async (disk: VirtualDisk) => {
     const directory = await openDirectory(disk);
     try {
@@ -164,7 +167,7 @@ describe("F59: the newest snapshot is corrupt, and an older one and logs are the
     disk.put(`${DIR}/${name}`, bytes);
   };
 
-  it("F59: the log closes the gap behind the older one: the same tree (Apache's standalone-fuzzy)", async () => {
+  it("F59: the log after the older one yields the same tree (Apache's standalone-fuzzy)", async () => {
     const whole = await open(vectorDisk("standalone-fuzzy"));
     const disk = vectorDisk("standalone-fuzzy");
     damage(disk, "snapshot.4f2");
@@ -175,7 +178,7 @@ describe("F59: the newest snapshot is corrupt, and an older one and logs are the
     expect(target.tree.treeDigest()).toEqual(whole.target.tree.treeDigest());
   });
 
-  it("F59: there is a gap in the log behind the older one: the start is refused (Apache's ensemble/s1)", async () => {
+  it("F59: the start fails if the log after the older one has a gap (Apache's ensemble/s1)", async () => {
     expect((await open(vectorDisk("ensemble/s1"))).snapshotZxid).toBe(makeZxid(1, 0x20));
     const disk = vectorDisk("ensemble/s1");
     damage(disk, "snapshot.100000020");
@@ -183,16 +186,16 @@ describe("F59: the newest snapshot is corrupt, and an older one and logs are the
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain("0x0 is followed by 0x100000021");
     expect(refused.message).toContain("snapshot.100000020");
-    // The same when it is gone.
+    // The same applies if it is missing.
     await disk.remove(`${DIR}/snapshot.100000020`);
     expect((await rejection(disk, () => open(disk))).reason).toBe("log-gap");
   });
 });
 
-describe("F59: txns that only the newest snapshot holds, where an epoch begins behind them", () => {
+describe("F59: txns that only the newest snapshot holds, followed by a new epoch", () => {
   const EPOCH_2 = makeZxid(2, 0);
   const HISTORY = [...range(1, 50), EPOCH_2 + 1, EPOCH_2 + 2];
-  /** With its digest, as the leader that has everything proposes it. */
+  /** With its digest, as a leader with the complete history proposes it. */
   const txns = (isDigested: boolean): Map<number, Uint8Array> => {
     const leader = newDatabase();
     return new Map(
@@ -205,7 +208,10 @@ describe("F59: txns that only the newest snapshot holds, where an epoch begins b
     );
   };
 
-  /** A learner of Apache's that had `had` and got a snapshot of the leader's txns up to `snapshot`, damaged since. */
+  /**
+   * An Apache learner that had `had` and received a snapshot of the leader's txns up to `snapshot`, which is now
+   * damaged.
+   */
   async function damaged(had: number, snapshot: number, isDigested: boolean): Promise<VirtualDisk> {
     const disk = newDisk();
     await disk.makeDirectory(DIR);
@@ -241,7 +247,7 @@ describe("F59: txns that only the newest snapshot holds, where an epoch begins b
     ["without", 50, false],
     ["of the zxid at which the epoch begins", EPOCH_2, true],
     ["of the zxid at which the epoch begins, without digests", EPOCH_2, false],
-  ])("F59: the start is refused: %s", async (_, snapshot, isDigested) => {
+  ])("F59: the start fails: %s", async (_, snapshot, isDigested) => {
     const disk = await damaged(10, snapshot, isDigested);
     const refused = await rejection(disk, () => open(disk));
     expect(refused.reason).toBe("log-gap");
@@ -249,15 +255,15 @@ describe("F59: txns that only the newest snapshot holds, where an epoch begins b
     expect(refused.message).toContain(`snapshot.${snapshot.toString(16)}`);
   });
 
-  it("F59: nothing is missing if the digests say so", async () => {
+  it("F59: matching digests prove that nothing is missing", async () => {
     const disk = await damaged(50, EPOCH_2, true);
     const { lastZxid, target } = await open(disk);
     expect([lastZxid, target.mismatches]).toEqual([EPOCH_2 + 2, []]);
   });
 });
 
-describe("F66: the power fails while the log is cut", () => {
-  it("F66: the old tail is back as a whole, or the cut is there; another cut finishes it", async () => {
+describe("F66: the power fails during log truncation", () => {
+  it("F66: the log has either its whole old tail or the truncation, and a second truncation completes it", async () => {
     const ends = new Set<number>();
     for (let cutAt = 0; ; cutAt++) {
       const disk = newDisk();

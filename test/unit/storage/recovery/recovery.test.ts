@@ -56,8 +56,8 @@ async function rejection(disk: VirtualDisk, options: Options = {}): Promise<Star
   return error as StartRejectedError;
 }
 
-describe("nothing found", () => {
-  it("is a new database with a durable snapshot.0", async () => {
+describe("an empty directory", () => {
+  it("becomes a new database with a durable snapshot.0", async () => {
     const disk = newDisk();
     const recovered = await recoverZxids(disk);
     expect(recovered).toMatchObject({ origin: "new", lastZxid: 0, snapshotZxid: 0, recordsReplayed: 0 });
@@ -65,7 +65,7 @@ describe("nothing found", () => {
     expect(again).toMatchObject({ origin: "disk", lastZxid: 0, snapshotZxid: 0 });
   });
 
-  it("may not vote when db.autocreate is off, and is not turned into data", async () => {
+  it("may not vote when db.autocreate is off, and stays empty", async () => {
     const disk = newDisk();
     const recovered = await recoverZxids(disk, { isDbAutocreated: false });
     expect(recovered).toMatchObject({ origin: "untrusted-empty", lastZxid: -1 });
@@ -73,14 +73,14 @@ describe("nothing found", () => {
     expect(disk.paths()).toEqual([]);
   });
 
-  it("may vote when there is an initialize file, which is used up", async () => {
+  it("may vote when there is an initialize file, which is consumed", async () => {
     const disk = newDisk();
     disk.put("/data/initialize", Buffer.alloc(0));
     expect((await recoverZxids(disk, { isDbAutocreated: false })).origin).toBe("new");
     expect(disk.paths()).toEqual([`${DIR}/snapshot.0`]);
   });
 
-  it("and the initialize file goes also when there is data", async () => {
+  it("the initialize file is also removed when there is data", async () => {
     const disk = await diskWith({ "log.1": range(1, 3) });
     disk.put("/data/initialize", Buffer.alloc(0));
     expect((await recoverZxids(disk)).lastZxid).toBe(3);
@@ -92,7 +92,7 @@ describe("nothing found", () => {
     ["half a snapshot.0", "snapshot.0", 60],
     ["an empty log.1", "log.1", 0],
     ["a log.1 of 8 bytes", "log.1", 8],
-  ])("%s of a first start that was cut off does not count", async (_name, file, length) => {
+  ])("%s of an interrupted first start does not count", async (_name, file, length) => {
     const whole = await diskWith({ "log.1": range(1, 3) });
     const disk = newDisk();
     disk.put(`${DIR}/${file}`, whole.get(`${DIR}/${file}`)!.subarray(0, length));
@@ -104,7 +104,7 @@ describe("nothing found", () => {
   it.each([
     ["a snapshot with a name above 0", { "snapshot.500": Buffer.alloc(0) }, "snapshots-unreadable"],
     ["a log without records whose name is not the first", { "log.500": logBytes([]) }, "snapshot-missing"],
-  ])("but %s tells of lost data", async (_name, files, reason) => {
+  ])("%s indicates lost data", async (_name, files, reason) => {
     const disk = newDisk();
     for (const [name, bytes] of Object.entries(files)) disk.put(`${DIR}/${name}`, bytes);
     expect((await rejection(disk)).reason).toBe(reason);
@@ -112,7 +112,7 @@ describe("nothing found", () => {
 });
 
 describe("a log without a snapshot", () => {
-  it("is refused, with the way out if it is complete", async () => {
+  it("is rejected, with a remedy if it is complete", async () => {
     const refused = await rejection(await diskWith({ "log.1": range(1, 5) }, []));
     expect(refused.reason).toBe("snapshot-missing");
     expect(refused.message).toContain("No snapshot found, but there are log entries");
@@ -132,7 +132,7 @@ describe("a log without a snapshot", () => {
       recordsReplayed: 5,
     });
     expect(disk.get(`${DIR}/snapshot.5`)).toBeDefined();
-    // Once is enough.
+    // The option is needed only once.
     const again = await recoverZxids(disk.reboot("lost"));
     expect(again).toMatchObject({ lastZxid: 5, snapshotZxid: 5, recordsReplayed: 0 });
     const refused = await rejection(await diskWith({ "log.7": range(7, 9) }, []), { isEmptySnapshotTrusted });
@@ -221,7 +221,7 @@ describe("snapshot and log", () => {
     ]);
   });
 
-  it("F59: refuses when it does not, and names the snapshot that cannot be used", async () => {
+  it("F59: fails when the log does not reach that far, and names the unusable snapshot", async () => {
     const disk = await diskWith({ "log.15": range(21, 30) }, [0, 20]);
     disk.put(`${DIR}/snapshot.14`, Buffer.from(disk.get(`${DIR}/snapshot.14`)!.subarray(0, 90)));
     const refused = await rejection(disk);
@@ -236,7 +236,7 @@ describe("snapshot and log", () => {
     expect(await recoverZxids(disk)).toMatchObject({ lastZxid: 5, skippedSnapshots: [] });
   });
 
-  it("refuses formats newer than its own", async () => {
+  it("rejects formats newer than its own", async () => {
     const newer = logBytes(range(1, 3));
     newer.writeInt32BE(3, 4);
     expect((await rejection(await diskWith({ "log.1": newer }))).reason).toBe("newer-format");
@@ -249,7 +249,7 @@ describe("snapshot and log", () => {
     expect(refused.message).toContain(`${DIR}/snapshot.3 was written by a newer version`);
   });
 
-  it("refuses a txn of a type that it does not know (C14)", async () => {
+  it("rejects a txn of an unknown type (C14)", async () => {
     const payload = (zxid: number) => {
       const bytes = Buffer.from(payloadOf(zxid));
       if (zxid === 2) bytes.writeInt32BE(99, 28);
@@ -261,7 +261,7 @@ describe("snapshot and log", () => {
   });
 });
 
-describe("gaps and repetitions", () => {
+describe("gaps and duplicates", () => {
   it.each([
     ["inside a file", { "log.1": [1, 2, 4] }, [0], "0x2 is followed by 0x4"],
     ["between files", { "log.1": [1, 2], "log.4": [4] }, [0], "0x2 is followed by 0x4"],
@@ -272,14 +272,14 @@ describe("gaps and repetitions", () => {
       [0],
       "0x2 is followed by 0x100000005",
     ],
-  ])("a gap %s is refused", async (_name, logs, snapshots, text) => {
+  ])("a gap %s is rejected", async (_name, logs, snapshots, text) => {
     const refused = await rejection(await diskWith(logs, snapshots));
     expect(refused.reason).toBe("log-gap");
     expect(refused.message).toContain(text);
     expect(refused.offset).toBeGreaterThan(0);
   });
 
-  it("a new epoch that begins late is accepted if the record's digest is the tree's, but never behind a torn record", async () => {
+  it("a new epoch that starts late is accepted if the record's digest matches the tree, but never after a torn record", async () => {
     class Confirming extends ZxidDatabase {
       judgeLastTxn() {
         return "agrees" as const;
@@ -295,7 +295,7 @@ describe("gaps and repetitions", () => {
     expect((await rejection(await diskWith(inside), { createTarget })).reason).toBe("log-gap");
   });
 
-  it("a record that is there twice is taken once", async () => {
+  it("a duplicate record is applied once", async () => {
     const disk = await diskWith({ "log.1": [1, 2, 3, 2, 3, 4], "log.3": [3, 4, 5] });
     const { lastZxid, recordsReplayed, notices } = await recoverZxids(disk);
     expect([lastZxid, recordsReplayed]).toEqual([5, 5]);
@@ -303,7 +303,7 @@ describe("gaps and repetitions", () => {
     expect(notices[0]).toContain("holds txn 0x2 a second time");
   });
 
-  it("a zxid with two contents is refused", async () => {
+  it("a zxid with two different txns is rejected", async () => {
     let seen = 0;
     const payload = (zxid: number) => payloadOf(zxid, Buffer.from(zxid === 2 ? `${seen++}` : "x"));
     const refused = await rejection(await diskWith({ "log.1": logBytes([1, 2, 3, 2], payload) }));
@@ -312,8 +312,8 @@ describe("gaps and repetitions", () => {
   });
 });
 
-describe("a refusal says how to go on without the rest, and what is lost then", () => {
-  /** Does what the last way out says, with nothing but its words. */
+describe("a rejection explains how to continue without the rest, and what that loses", () => {
+  /** Performs the last suggested remedy, using only its text. */
   async function follow(disk: VirtualDisk, message: string): Promise<string> {
     const way = /Or by hand: copy version-2, (.*), and start\. Then the server (.*)\.$/.exec(message)!;
     const [, steps, outcome] = way;
@@ -379,7 +379,7 @@ describe("the end of the log", () => {
     return disk.reboot("lost");
   }
 
-  it("torn is cut off before the first append, which starts a file of its own", async () => {
+  it("is truncated if torn, before the first append, which starts a new file", async () => {
     const disk = await diskWith({ "log.1": Buffer.concat([half(range(1, 5), 20), Buffer.alloc(3000)]) });
     const next = await appendAfter(disk, 2);
     expect(Buffer.from(next.get(`${DIR}/log.1`)!).equals(logBytes(range(1, 4)))).toBe(true);
@@ -387,7 +387,7 @@ describe("the end of the log", () => {
     expect(await recoverZxids(next)).toMatchObject({ lastZxid: 6, notices: [] });
   });
 
-  it("without its end byte gets it back", async () => {
+  it("gets a missing end byte restored", async () => {
     const disk = await diskWith({ "log.1": half(range(1, 5), 1) });
     const { lastZxid, notices, directory } = await recoverZxids(disk);
     expect(lastZxid).toBe(5);
@@ -403,20 +403,20 @@ describe("the end of the log", () => {
     ["a header", logBytes([])],
     ["zeros", Buffer.alloc(65552)],
     ["a torn first record", half([6], 10)],
-  ])("with a newest file of %s: the file goes, and its name is used again", async (_name, bytes) => {
+  ])("with a newest file of %s: the file is removed, and its name is reused", async (_name, bytes) => {
     const disk = await diskWith({ "log.1": range(1, 5), "log.6": bytes });
     const next = await appendAfter(disk, 1);
     expect(Buffer.from(next.get(`${DIR}/log.6`)!).equals(logBytes([6]))).toBe(true);
     expect((await recoverZxids(next)).lastZxid).toBe(6);
   });
 
-  it("with an empty newest file of a name that is not used again: it is removed", async () => {
+  it("with an empty newest file whose name is not reused: the file is removed", async () => {
     const disk = await diskWith({ "log.1": range(1, 5), "log.100000001": Buffer.alloc(0) });
     const next = await appendAfter(disk, 1);
     expect(next.paths()).toEqual([`${DIR}/log.1`, `${DIR}/log.6`, `${DIR}/snapshot.0`]);
   });
 
-  it("torn in an older file is accepted when the next one goes on without a gap (Apache leaves it there)", async () => {
+  it("may be torn in an older file if the next one continues without a gap (Apache leaves such tails)", async () => {
     const disk = await diskWith({ "log.1": half(range(1, 5), 9), "log.5": range(5, 8) });
     const { lastZxid, notices, logTail } = await recoverZxids(disk);
     expect(lastZxid).toBe(8);
@@ -444,7 +444,7 @@ describe("the end of the log", () => {
   });
 });
 
-it("two servers in turn are the same server", async () => {
+it("each restart continues the log of the previous run", async () => {
   let disk = newDisk();
   for (let life = 0; life < 5; life++) {
     const { logTail, lastZxid, directory } = await recoverZxids(disk);

@@ -15,7 +15,7 @@ import {
 
 const DIR = "/data/version-2";
 
-/** What a backup gave back: a snapshot of the first 30 txns; and the log that the disk still has, from txn 41 on. */
+/** A snapshot of the first 30 txns from a backup, and the disk's remaining log from txn 41 on. */
 async function restored(): Promise<VirtualDisk> {
   const disk = newDisk();
   const directory = await openDirectory(disk);
@@ -27,7 +27,7 @@ async function restored(): Promise<VirtualDisk> {
   return disk;
 }
 
-it("snapshot and log of different days: each way out is told with what it loses, and the last one works", async () => {
+it("a snapshot and a log of different ages: each remedy is listed with what it loses, and the last one works", async () => {
   const disk = await restored();
   const refused = await recoverZxids(disk).catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(StartRejectedError);
@@ -51,7 +51,7 @@ it("snapshot and log of different days: each way out is told with what it loses,
   expect((await recoverZxids(disk.reboot("kept"))).lastZxid).toBe(30);
 });
 
-/** It ends as a snapshot does, but cannot be read. */
+/** It has a valid snapshot ending, but cannot be read. */
 const DAMAGED_SNAPSHOT = Buffer.from("eeeeeeeeeeeeeeee000000012f", "hex");
 
 async function rejectionOf(disk: VirtualDisk): Promise<string> {
@@ -72,7 +72,7 @@ it.each([
   expect((await rejectionOf(disk)).includes("Move the damaged snapshots out")).toBe(isOffered);
 });
 
-it("the way out of a gap also moves the damaged snapshots behind it", async () => {
+it("the remedy for a gap also moves the damaged snapshots after it", async () => {
   const disk = await restored();
   disk.put(`${DIR}/snapshot.2d`, DAMAGED_SNAPSHOT);
   expect(await rejectionOf(disk)).toContain(`all later log files and ${DIR}/snapshot.2d out of it`);

@@ -26,7 +26,7 @@ test("a damaged snapshot is a loss only if the log does not reach as far", async
   expect(await findingWith(4)).toMatch(/snapshot.5.gz cannot be used: .* reach only to 0x4/);
 });
 
-test("a snapshot that the disk fails to read is no case for a repair", async () => {
+test("a read error on a snapshot does not trigger a repair", async () => {
   const disk = await diskWith({ "snapshot.5.gz": BROKEN_GZIP });
   disk.inject({ operation: "read", path: /snapshot\.5/, code: "EIO" });
   await expect(diagnose(recoverZxids(disk))).rejects.toThrow("EIO");
@@ -60,7 +60,7 @@ test("zeroed sectors are a loss if the next file begins another epoch, and none 
   expect(await findingWith(lastZxid + 1)).toBeUndefined();
 });
 
-test("a txn that was logged twice is no damage, in whichever file", async () => {
+test("a txn that was logged twice is not damage, in any file", async () => {
   const disk = await diskWith({ "log.1": logBytes([1, 2]), "log.3": logBytes([3, 4, 4, 5]) });
   expect(await diagnose(recoverZxids(disk))).toMatchObject({ damage: undefined, recovered: { lastZxid: 5 } });
 });

@@ -4,7 +4,7 @@ import { GapFilling } from "../../../../src/storage/repair/gap-filling.ts";
 
 const zxidOf = (text: string): Zxid => makeZxid(...(text.split(":").map(Number) as [number, number]));
 
-/** Offers each log in one answer, and returns the txns that fill the gap. */
+/** Offers each log in one reply, and returns the txns that fill the gap. */
 function fill(gap: string, logs: string[], predecessors: [string, string][] = []): string | undefined {
   const [after, before] = gap.split(" ").map(zxidOf) as [Zxid, Zxid];
   const known = new Map(predecessors.map(([first, previous]) => [zxidOf(first), zxidOf(previous)]));
@@ -34,7 +34,7 @@ test("a log that ends in the gap is used only as far as the member's own lineage
   expect(fill("1:2 3:1", ["1:2 1:3 1:4"], [["3:1", "1:3"]])).toBe("1:3");
 });
 
-test("a lender with the same gap neither fills it nor misleads", () => {
+test("a source with the same gap neither fills it nor misleads the repair", () => {
   expect(fill("1:2 3:1", ["1:2 3:1"])).toBeUndefined();
   expect(fill("1:2 3:1", ["1:2 3:1", "1:2 2:1 3:1"])).toBe("2:1");
 });

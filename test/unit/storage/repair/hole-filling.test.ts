@@ -31,7 +31,7 @@ function fill(parts: Buffer[], copies: FramedRecord[], isInLastEpoch = false): B
 }
 
 describe("filling a hole in a log", () => {
-  it("takes the txns that lead up to the next intact record, once it has all of them", () => {
+  it("uses the txns up to the next intact record, once it has all of them", () => {
     const [sixth, seventh] = [record(1, 6), record(1, 7)];
     const parts = [GARBAGE, GARBAGE, record(1, 8).frame];
     expect(fill(parts, [sixth])).toBeUndefined();
@@ -45,7 +45,7 @@ describe("filling a hole in a log", () => {
     }
   });
 
-  it("knows a destroyed last record if the server has accepted no later epoch", () => {
+  it("identifies a destroyed last record if the server has accepted no later epoch", () => {
     expect(fill([GARBAGE], [record(1, 6)], true)).toEqual(record(1, 6).frame);
     expect(fill([GARBAGE], [record(2, 1)], true)).toBeUndefined();
   });
@@ -61,7 +61,7 @@ describe("filling a hole in a log", () => {
     }
   });
 
-  it("refuses copies that do not fit, or that would cover an intact record", () => {
+  it("rejects copies that do not fit, or that would overwrite an intact record", () => {
     expect(fill([GARBAGE], [record(1, 6, 48)], true)).toBeUndefined();
     expect(fill([GARBAGE], [record(1, 6, 72)], true)).toBeUndefined();
     expect(fill([GARBAGE, record(1, 9).frame], [record(1, 6)], true)).toBeUndefined();

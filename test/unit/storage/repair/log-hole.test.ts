@@ -36,7 +36,7 @@ test.each([
   });
 });
 
-test("a lender reads as many records as make the wanted bytes", async () => {
+test("a source reads enough records to cover the requested bytes", async () => {
   const bytes = await readFramedRecords(
     await filesWith(logBytes(ZXIDS)),
     ZXIDS[0]!,

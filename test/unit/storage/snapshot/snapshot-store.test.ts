@@ -39,7 +39,7 @@ async function load(disk: VirtualDisk, chunkBytes?: number): Promise<ZxidDatabas
 }
 
 describe("writing", () => {
-  it.each<SnapshotCompression>(["", "gz", "snappy"])("%j: comes back as it was", async (compression) => {
+  it.each<SnapshotCompression>(["", "gz", "snappy"])("%j: survives a round trip", async (compression) => {
     const disk = await diskWithDirectory();
     const written = await store(disk, { compression, sliceBytes: 5000 }).write(
       database(3000).snapshotSource(),
@@ -51,7 +51,7 @@ describe("writing", () => {
     for (const chunkBytes of [13, 1000]) expect((await load(disk, chunkBytes)).txns.size).toBe(3000);
   });
 
-  it("makes the file durable under a temporary name before it gets its own", async () => {
+  it("makes the file durable under a temporary name before renaming it", async () => {
     const plain = await diskWithDirectory();
     const { disk, calls } = traced(plain);
     await new SnapshotStore({ disk, timer: TURNS, directory: DIR }).write(database(3).snapshotSource());
@@ -65,7 +65,7 @@ describe("writing", () => {
     ]);
   });
 
-  it("does one slice per turn, so that others get theirs", async () => {
+  it("writes one slice per turn, so that other work can run", async () => {
     const disk = await diskWithDirectory();
     const slices: number[] = [];
     let turns = 0;
@@ -119,7 +119,7 @@ describe("writing", () => {
     expect(produced).toBeGreaterThan(4_000_000);
   });
 
-  it("syncs a large file in between", async () => {
+  it("syncs a large file periodically", async () => {
     const plain = await diskWithDirectory();
     const { disk, calls } = traced(plain);
     await new SnapshotStore({ disk, timer: TURNS, directory: DIR, sliceBytes: 500_000 }).write(
@@ -128,7 +128,7 @@ describe("writing", () => {
     expect(calls.filter((call) => call.startsWith("sync ")).length).toBe(3);
   });
 
-  it("refuses a second one at the same time", async () => {
+  it("rejects a second concurrent snapshot", async () => {
     const disk = await diskWithDirectory();
     const snapshots = store(disk);
     const first = snapshots.write(database(500).snapshotSource());
@@ -152,7 +152,7 @@ describe("writing", () => {
     ]);
   });
 
-  it("replaces a snapshot of the same zxid as a whole", async () => {
+  it("replaces a snapshot of the same zxid atomically", async () => {
     const disk = await diskWithDirectory();
     disk.put(`${DIR}/snapshot.5`, Buffer.from("a damaged one"));
     await store(disk).write(database(5).snapshotSource());
@@ -171,7 +171,7 @@ describe("reading", () => {
     return { disk, path, name: path.slice(DIR.length + 1) };
   }
 
-  it("finds every changed byte and every cut", async () => {
+  it("detects every changed byte and every truncation", async () => {
     const { disk, path, name } = await written();
     const bytes = Buffer.from(disk.get(path)!);
     const verify = () => verifySnapshot(fileOf(name), { disk, directory: DIR, chunkBytes: 700 });
@@ -182,12 +182,12 @@ describe("reading", () => {
       disk.put(path, damaged);
       expect(await verify()).toBeTypeOf("string");
       disk.put(path, bytes.subarray(0, at));
-      // Cut right behind the first seal it is what an older server writes.
+      // Truncated directly after the first seal, it is what an older server writes.
       if (at !== bytes.length - 21) expect(await verify()).toBeTypeOf("string");
     }
   });
 
-  it.each<SnapshotCompression>(["gz", "snappy"])("finds changed bytes under %s", async (compression) => {
+  it.each<SnapshotCompression>(["gz", "snappy"])("detects changed bytes with %s", async (compression) => {
     const { disk, path, name } = await written(compression);
     const bytes = Buffer.from(disk.get(path)!);
     for (let at = 0; at < bytes.length; at += 7) {
@@ -196,12 +196,12 @@ describe("reading", () => {
       damaged[at]! ^= 0x21;
       disk.put(path, damaged);
       const reason = await verifySnapshot(fileOf(name), { disk, directory: DIR });
-      // Some bits of a compressed stream carry nothing (the stored form of an offset, for one).
+      // Some bits of a compressed stream do not affect its contents, such as the stored form of an offset.
       if (reason === undefined) expect((await load(disk)).txns).toEqual(database(20).txns);
     }
   });
 
-  it("stops when a compressed file expands without end", async () => {
+  it("stops when a compressed file expands without bound", async () => {
     const { disk, name } = await written("gz");
     const read = readSnapshot(fileOf(name), new ZxidDatabase(), {
       disk,
@@ -211,7 +211,7 @@ describe("reading", () => {
     await expect(read).rejects.toThrow("expands to more than a snapshot can be");
   });
 
-  it("refuses lengths beyond the limit before it waits for them", async () => {
+  it("rejects lengths above the limit before waiting for their bytes", async () => {
     const { disk, path, name } = await written();
     const bytes = Buffer.from(disk.get(path)!);
     const at = bytes.indexOf("/t/1") - 4;
@@ -222,7 +222,7 @@ describe("reading", () => {
     );
   });
 
-  it("tells a newer format from a damaged version", async () => {
+  it("distinguishes a newer format from a damaged version", async () => {
     const { disk, path, name } = await written();
     const bytes = Buffer.from(disk.get(path)!);
     const read = () => verifySnapshot(fileOf(name), { disk, directory: DIR });
@@ -236,7 +236,7 @@ describe("reading", () => {
     }
   });
 
-  it("takes a digest in the old form, as text", () => {
+  it("accepts a digest in the old text form", () => {
     const out = new JuteWriter();
     const seal = () => {
       const sum = adlerOf(out.bytes());

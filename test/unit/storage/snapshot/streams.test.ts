@@ -8,7 +8,7 @@ import { SnappyDecoder, SnappyEncoder } from "../../../../src/storage/snapshot/s
 import { vectorBytes } from "../../../support/data/vectors.ts";
 
 const rng = createPrng(5);
-/** Text that compresses, in a length that is no multiple of anything. */
+/** Compressible text whose length is not a multiple of any block size. */
 const SAMPLE = Buffer.from(
   Array.from({ length: 20_000 }, (_, i) => `/node/${i} ${rng.below(50)}`).join("\n"),
 );
@@ -56,12 +56,12 @@ describe("snappy", () => {
     expect(lengths.reduce((a, b) => a + b)).toBe(SAMPLE.length);
   });
 
-  it.each([1, 100, 32768, 1_000_000])("comes back whole from portions of %d bytes", (size) => {
+  it.each([1, 100, 32768, 1_000_000])("survives a round trip in chunks of %d bytes", (size) => {
     expect(expandSnappy(encode(SAMPLE, 50_000), size).equals(SAMPLE)).toBe(true);
     expect(encode(SAMPLE, 70_001).equals(encode(SAMPLE, 50_000))).toBe(true);
   });
 
-  it("of nothing is the header", () => {
+  it("encodes empty input as just the header", () => {
     expect(encode(Buffer.alloc(0), 10).length).toBe(16);
     expect(expandSnappy(encode(Buffer.alloc(0), 10), 5).length).toBe(0);
   });
@@ -73,7 +73,7 @@ describe("snappy", () => {
     ).toBe(true);
   });
 
-  it("refuses streams that are cut, at every byte", () => {
+  it("rejects a stream that is truncated at any byte", () => {
     const stream = encode(SAMPLE.subarray(0, 2000), 5000);
     for (let cut = 0; cut < stream.length; cut++) {
       if (cut === 16) continue;
@@ -81,7 +81,7 @@ describe("snappy", () => {
     }
   });
 
-  it("ends, in bounded memory, whatever the bytes are", () => {
+  it("terminates in bounded memory on arbitrary bytes", () => {
     const stream = encode(SAMPLE.subarray(0, 3000), 5000);
     for (let round = 0; round < 3000; round++) {
       const damaged = Buffer.from(stream);
@@ -95,13 +95,13 @@ describe("snappy", () => {
     }
   });
 
-  it("refuses a literal whose length runs backwards, and a block that announces gigabytes", () => {
+  it("rejects a literal with a negative length, and a block that declares gigabytes", () => {
     const frame = (block: Buffer) => {
       const length = Buffer.alloc(4);
       length.writeUInt32BE(block.length);
       return Buffer.concat([encode(Buffer.alloc(0), 1), length, block]);
     };
-    // Literal with a 4-byte length of 0xfffffff0: taken as negative it would step back for ever.
+    // A literal with a 4-byte length of 0xfffffff0. Read as negative, it would make the decoder loop forever.
     expect(() => expandSnappy(frame(Buffer.from("10fcf0ffffff4141", "hex")), 99)).toThrow(JuteError);
     expect(() => expandSnappy(frame(Buffer.from("ffffffff0f00", "hex")), 99)).toThrow(JuteError);
     const huge = encode(Buffer.alloc(0), 1);
@@ -121,25 +121,22 @@ describe("gzip", () => {
     return Buffer.concat([...out, encoder.finish()]);
   };
 
-  it.each([1000, 65536, 1_000_000])(
-    "in slices of %d bytes is one member that anyone can read",
-    async (size) => {
-      const stream = await encode(SAMPLE, size);
-      expect(gunzipSync(stream).equals(SAMPLE)).toBe(true);
-      expect(stream.length).toBeLessThan(SAMPLE.length / 2);
-    },
-  );
+  it.each([1000, 65536, 1_000_000])("in slices of %d bytes is one standard gzip member", async (size) => {
+    const stream = await encode(SAMPLE, size);
+    expect(gunzipSync(stream).equals(SAMPLE)).toBe(true);
+    expect(stream.length).toBeLessThan(SAMPLE.length / 2);
+  });
 
-  it("of nothing is a member of nothing", async () => {
+  it("encodes empty input as an empty member", async () => {
     expect(gunzipSync(await encode(Buffer.alloc(0), 1)).length).toBe(0);
   });
 
-  it.each([7, 5000, 1_000_000])("comes back whole from portions of %d bytes", async (size) => {
+  it.each([7, 5000, 1_000_000])("survives a round trip in chunks of %d bytes", async (size) => {
     expect((await expandGzip(gzipSync(SAMPLE), size)).equals(SAMPLE)).toBe(true);
     expect((await expandGzip(await encode(SAMPLE, 60_000), size)).equals(SAMPLE)).toBe(true);
   });
 
-  it("may be given memory that is used again at once", async () => {
+  it("lets the caller reuse its buffer immediately", async () => {
     const shared = Buffer.alloc(100);
     async function* reused(): AsyncGenerator<Uint8Array> {
       for (const part of pieces(gzipSync(SAMPLE), 100)) {
@@ -152,7 +149,7 @@ describe("gzip", () => {
     expect(Buffer.concat(out).equals(SAMPLE)).toBe(true);
   });
 
-  it("refuses damaged and cut streams", async () => {
+  it("rejects damaged and truncated streams", async () => {
     const stream = gzipSync(SAMPLE.subarray(0, 5000));
     for (const cut of [0, 1, 5, 10, 50, stream.length - 9, stream.length - 1]) {
       if (cut === 0) continue;
@@ -163,7 +160,7 @@ describe("gzip", () => {
     await expect(expandGzip(damaged, 64)).rejects.toThrow("a broken gzip stream");
   });
 
-  it("hands on the reader's error, and can be left half-way", async () => {
+  it("propagates the reader's error, and can be abandoned early", async () => {
     async function* failing(): AsyncGenerator<Uint8Array> {
       yield gzipSync(SAMPLE).subarray(0, 1000);
       throw new Error("the disk says no");

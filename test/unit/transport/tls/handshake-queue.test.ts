@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { HANDSHAKES_RUNNING_MAX, HandshakeQueue } from "../../../../src/transport/tls/handshake-queue.ts";
 
-it("starts one handshake per turn, up to the limit, and goes on when one ends or is slow", () => {
+it("starts one handshake per turn, up to the limit, and continues when one ends or is slow", () => {
   const soon: (() => void)[] = [];
   const slots = new Set<() => void>();
   const queue = new HandshakeQueue({

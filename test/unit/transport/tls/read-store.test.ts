@@ -10,7 +10,7 @@ import {
 } from "../../../../src/transport/tls/stores/read-store.ts";
 import { SAVED } from "../../../support/repository/saved-text.ts";
 
-/** Stores that keytool and openssl made, all but one with this password. */
+/** Stores that keytool and openssl generated, all but one with this password. */
 const STORES = new URL("../../../golden/vectors/stores/", import.meta.url);
 const PASSWORD = "secret";
 
@@ -78,7 +78,7 @@ describe("a key store", () => {
   });
 
   it.each(["java-several.jks", "java-several.p12"])(
-    "of several keys gives one whose certificate is valid: %s",
+    "with several keys yields one whose certificate is valid: %s",
     async (name) => {
       const { cert } = await readStores({ keyStore: store(name) });
       expect(subjectsOf(cert!)[0]).not.toBe("expired");
@@ -103,14 +103,14 @@ describe("a trust store", () => {
     expect(() => createSecureContext({ ca })).not.toThrow();
   });
 
-  it("of Java needs no password, as there; nor does a PEM file that has an encrypted key in it, too", async () => {
+  it("needs no password in Java's format, as in Java, or as a PEM file that also has an encrypted key", async () => {
     const { ca } = await readStores({ trustStore: store("java-several.jks", "") });
     expect(ca!.flatMap(subjectsOf)).toEqual(["Root"]);
     expect((await readStores({ trustStore: store("pem-pkcs8-aes256.pem", "") })).ca).toHaveLength(1);
   });
 });
 
-describe("a store that cannot be used is refused by name", () => {
+describe("an unusable store is rejected by name", () => {
   it.each([
     ["openssl-ec.p12", "wrong", /the password is wrong, or the file is damaged/],
     ["openssl-unsealed.p12", "wrong", /the password is wrong/],
@@ -149,7 +149,7 @@ describe("a store that cannot be used is refused by name", () => {
     await expect(readStores({ trustStore: store(name) })).rejects.toThrow(message);
   });
 
-  it.each(["openssl-ec.p12", "java-ec.jks", "java-trust.jks"])("cut off anywhere: %s", async (name) => {
+  it.each(["openssl-ec.p12", "java-ec.jks", "java-trust.jks"])("truncated anywhere: %s", async (name) => {
     const { bytes } = store(name);
     for (let length = 0; length < bytes.length; length += 97) {
       for (const password of [PASSWORD, ""]) {
@@ -160,8 +160,8 @@ describe("a store that cannot be used is refused by name", () => {
   });
 });
 
-describe("a certificate out of its time", () => {
-  it("is told of, and no error", async () => {
+describe("a certificate outside its validity period", () => {
+  it("is reported, but is not an error", async () => {
     const contents = await readStores({ keyStore: store("expired.p12") });
     expect(expiryWarnings(contents, Date.now())).toEqual([
       expect.stringMatching(/^the certificate of CN=expired expired on .* GMT$/),

@@ -27,7 +27,7 @@ const bad = badKeyStores(authority);
 const crl = authority.revocationList([bad.revoked.pem]);
 const ADDRESSES: Record<string, string[]> = { "here.test": ["127.0.0.1"], "there.test": ["192.0.2.1"] };
 
-/** An endpoint whose files, name service and timeouts are in the hands of the test. */
+/** An endpoint whose files, name resolution and timeouts the test controls. */
 async function side(settings: Partial<TlsSettings> = {}, given: Record<string, string | Buffer> = {}) {
   const files: Record<string, string | Buffer> = { key: good, trust: authority.pem, crl, ...given };
   const lines: string[] = [];
@@ -90,21 +90,21 @@ async function meet(server: Side, client: Side, host = "localhost", knownHosts: 
 describe("certificates", () => {
   const strict = { crlLocation: "crl", verifiesClientName: true };
 
-  it("tells each side who the other is", async () => {
+  it("identify each side to the other", async () => {
     const met = await meet(await side(strict), await side(strict, { key: authority.issue("dialer") }));
     expect(met.atServer).toMatch(/^ok CN=dialer TLSv1.3/);
     expect(met.atClient).toMatch(/^ok CN=good TLSv1.3/);
   });
 
   describe.each(["TLSv1.2", "TLSv1.3"])("%s", (protocol) => {
-    it.each(Object.entries(bad))("refuses in both directions: %s", async (_, { pem, words }) => {
+    it.each(Object.entries(bad))("rejects in both directions: %s", async (_, { pem, words }) => {
       const [judge, culprit] = [await side({ ...strict, protocol }), await side({}, { key: pem })];
       expect((await meet(judge, culprit)).atServer).toContain(words);
       expect((await meet(culprit, judge)).atClient).toContain(words);
     });
   });
 
-  it("refuses a bad certificate where none is required, and asks for none with clientAuth=none", async () => {
+  it("rejects a bad certificate even if none is required, and requests none with clientAuth=none", async () => {
     const client = await side({}, { key: bad.expired.pem });
     expect((await meet(await side({ clientAuth: "want" }), client)).atServer).toContain("has expired");
     expect((await meet(await side({ clientAuth: "none" }), client)).atServer).toMatch(/^ok undefined/);
@@ -116,7 +116,7 @@ describe("certificates", () => {
     expect((await meet(server, await side({}, { key: bad.revoked.pem }))).atServer).toContain("unknown CA");
   });
 
-  it("reads revocation lists from DER and from the trust store, and refuses everybody by an expired one", async () => {
+  it("reads revocation lists from DER and from the trust store, and rejects all peers if a list has expired", async () => {
     const stolen = await side({}, { key: bad.revoked.pem });
     const der = Buffer.from(crl.replace(/-----.*-----/g, ""), "base64");
     expect((await meet(await side(strict, { crl: der }), stolen)).atServer).toContain("revoked");
@@ -131,7 +131,7 @@ describe("certificates", () => {
     ["there.test", ["here.test"], /it names there.test, not 127.0.0.1/],
     ["*.test", ["there.test", "here.test"], /^ok/],
     ["*.test", ["there.test"], /another host/],
-  ])("checks a connecting peer named %s by forward look-ups (known: %j)", async (host, known, expected) => {
+  ])("checks a connecting peer named %s by forward lookups (known: %j)", async (host, known, expected) => {
     const client = await side({}, { key: authority.issue("peer", { hosts: [host] }) });
     expect((await meet(await side(strict), client, "localhost", known)).atServer).toMatch(expected);
   });
@@ -143,7 +143,7 @@ describe("certificates", () => {
   });
 });
 
-describe("Java's rules of trust", () => {
+describe("Java's trust rules", () => {
   const { anyUsage, codeSigning, lastCa, onlyCrlSign, onlyExampleNames, serverAuth, unknownCritical } =
     EXTENSIONS;
   const root = buildCa("Root");
@@ -220,7 +220,7 @@ describe("Java's rules of trust", () => {
     expect(await verdicts(peer, weak)).toEqual(twice(words));
   });
 
-  it("refuses an expired client when trusted authorities have signed each other", async () => {
+  it("rejects an expired client when trusted CAs have signed each other", async () => {
     const [a, b] = [buildCa("A"), buildCa("B")];
     const crossed = [buildCa("A", { issuer: b, keyOf: a }), buildCa("B", { issuer: a, keyOf: b })];
     const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
@@ -263,7 +263,7 @@ describe("Java's rules of trust", () => {
   });
 
   it.each(rsaTwins)(
-    "accepts either authority of a name when the handshake arrives in pieces (%#)",
+    "accepts either CA of a name when the handshake arrives in pieces (%#)",
     async (issuer) => {
       const [server, outer, inner] = [await side({}, { trust }), await socketPair(), await socketPair()];
       inner.dialed.pipe(outer.accepted);
@@ -351,7 +351,7 @@ describe("settings", () => {
     ["TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA384", "TLSv1.2"],
     ["TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256", "TLSv1.2"],
     ["TLS_AES_128_GCM_SHA256", "TLSv1.3"],
-  ])("agrees on %s and nothing else", async (suite, protocol) => {
+  ])("negotiates %s and nothing else", async (suite, protocol) => {
     const server = await side({ cipherSuites: ["SSL_RSA_WITH_RC4_128_MD5", suite] });
     expect(
       (await meet(server, await side({ cipherSuites: ["TLS_AES_256_GCM_SHA384", suite] }))).atServer,
@@ -366,7 +366,7 @@ describe("settings", () => {
       { cipherSuites: ["TLS_AES_256_GCM_SHA384"] },
       "no cipher suite in common",
     ],
-  ])("tells both sides that %j and %j do not fit", async (server, client, words) => {
+  ])("reports to both sides that %j and %j are incompatible", async (server, client, words) => {
     const line = expect.stringContaining(words);
     expect(await meet(await side(server), await side(client))).toEqual({ atServer: line, atClient: line });
   });
@@ -379,11 +379,11 @@ describe("settings", () => {
     [{ protocol: "TLSv1" }, "ssl.protocol=TLSv1 is not supported"],
     [{ enabledProtocols: ["TLSv1.2", "TLS1.3"] }, "TLS1.3 is not supported"],
     [{ protocol: "TLSv1.2", cipherSuites: ["TLS_AES_128_GCM_SHA256"] }, "no usable suite for TLSv1.2"],
-  ])("refuses %j by name", async (settings, words) => {
+  ])("rejects %j by name", async (settings, words) => {
     await expect(side(settings)).rejects.toThrow(words);
   });
 
-  it("takes up changed files, and keeps the old ones while the new ones are missing or incomplete", async () => {
+  it("reloads changed files, and keeps the old ones while the new ones are missing or incomplete", async () => {
     const [server, client] = [await side(), await side()];
     const subjectAfter = async (key: string | undefined) => {
       Object.assign(server.files, { key });
@@ -429,13 +429,13 @@ describe("first bytes", () => {
     ["ruok", "does not speak TLS"],
     ["", "sent nothing"],
     ["\x16\x03", "closed the connection"],
-  ])("refuses a peer that sends %j and leaves", async (text, words) => {
+  ])("rejects a peer that sends %j and disconnects", async (text, words) => {
     const [server, { dialed, accepted }] = [await side(), await socketPair()];
     dialed.end(text);
     expect(await outcome((observer) => server.endpoint.accept(accepted, observer))).toContain(words);
   });
 
-  it("gives up on a server that never answers", async () => {
+  it("gives up on a server that never responds", async () => {
     const [client, { dialed }] = [await side(), await socketPair()];
     const result = outcome((observer) => client.endpoint.connect(dialed, "localhost", observer));
     await client.fire(HANDSHAKE_MS);

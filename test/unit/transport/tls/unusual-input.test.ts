@@ -11,7 +11,7 @@ import { authority, firstFailure, secureServer, tlsAs } from "../../../support/s
 import { TestCa, validDays } from "../../../support/security/test-ca.ts";
 
 // The leak is in native memory, which a test cannot measure reliably. So this watches the call that causes it.
-it("accepts and refuses peers without the call that leaks their certificate chains", async () => {
+it("accepts and rejects peers without the call that leaks their certificate chains", async () => {
   const leakingCall = vi.spyOn(TLSSocket.prototype, "getPeerX509Certificate");
   onTestFinished(() => leakingCall.mockRestore());
   const { secure } = await secureServer({ "ssl.clientAuth": "want" });
@@ -37,14 +37,14 @@ it("names an expired certificate without a subject by its alternative names", ()
   );
 });
 
-it.each([" ", ""])("reads a PEM file whose line ends have become %j", async (lineEnd) => {
+it.each([" ", ""])("reads a PEM file whose line endings have become %j", async (lineEnd) => {
   const read = (text: string) => readStores({ keyStore: { name: "a.pem", bytes: Buffer.from(text) } });
   const pem = authority.issue("server");
 
   expect(await read(pem.replaceAll("\n", lineEnd))).toEqual(await read(pem));
 });
 
-it("warns of a trust store whose last certificate is cut off", async () => {
+it("warns of a trust store whose last certificate is truncated", async () => {
   const cut = authority.pem + new TestCa("Next").pem.slice(0, 200);
   const { lines } = await secureServer({}, { "ssl.trustStore.location": cut });
 

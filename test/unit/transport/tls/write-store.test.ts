@@ -27,7 +27,7 @@ const pemOf = (certificates: readonly Buffer[]): string[] =>
 
 describe.each(Object.entries(FORMATS))("a new store as %s", (name, write) => {
   it.each(["pem-pkcs8-ec.pem", "pem-traditional-rsa.pem"])(
-    "holds a key with its certificates, and whom to trust: %s",
+    "holds a key with its certificates, and trusted certificates: %s",
     async (file) => {
       const { key, chain } = await sample(file);
       const issuer = chain.at(-1)!;
@@ -49,7 +49,7 @@ describe.each(Object.entries(FORMATS))("a new store as %s", (name, write) => {
     },
   );
 
-  it("may hold nothing but whom to trust", async () => {
+  it("may hold only trusted certificates", async () => {
     const { chain } = await sample("pem-pkcs8-ec.pem");
     const entries = chain.map((certificate, at) => ({ alias: `authority-${at}`, certificate }));
     const { ca } = await readStores({
