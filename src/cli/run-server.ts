@@ -16,7 +16,7 @@ import { tuneV8 } from "./v8-flags.ts";
 const USAGE = "Usage: ZooKeeperServerMain configfile | port datadir [ticktime] [maxcnxns]";
 
 /** What Apache's main class writes to standard error before it exits with the code. */
-const LAST_WORDS: Readonly<Record<number, string>> = {
+const EXIT_MESSAGES: Readonly<Record<number, string>> = {
   [ExitCode.invalidInvocation]: "Invalid config, exiting abnormally",
   [ExitCode.dataDirInaccessible]: "Unable to access datadir, exiting abnormally",
   [ExitCode.adminServer]: "Unable to start AdminServer, exiting abnormally",
@@ -40,7 +40,7 @@ export async function runServer(
     config = readConfig(flags, args);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    output.err(`${LAST_WORDS[ExitCode.invalidInvocation]}\n${error.message}\n`);
+    output.err(`${EXIT_MESSAGES[ExitCode.invalidInvocation]}\n${error.message}\n`);
     return ExitCode.invalidInvocation;
   }
   return serve(config);
@@ -116,13 +116,13 @@ export async function serve(
   processLog.flush();
   logOutput.flush();
   if (failure !== undefined) {
-    const lastWords = LAST_WORDS[failure.exitCode];
-    if (lastWords !== undefined) sayLast(`${lastWords}\n`);
+    const exitMessage = EXIT_MESSAGES[failure.exitCode];
+    if (exitMessage !== undefined) printExitMessage(`${exitMessage}\n`);
   }
   return failure?.exitCode ?? ExitCode.ok;
 }
 
-function sayLast(args: string): void {
+function printExitMessage(args: string): void {
   const errors = new LogOutput(standardStream(2));
   try {
     errors.write(args);

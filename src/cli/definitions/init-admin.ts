@@ -22,7 +22,7 @@ export const initAdminCommand = defineCommand<SessionFlags>({
         import("../commands/init-admin.ts"),
         import("../data/session.ts"),
         import("../frame/connection.ts"),
-        import("../ask-password.ts"),
+        import("../password-prompt.ts"),
         import("node:stream"),
       ]);
     const user = args[0]!;

@@ -103,7 +103,7 @@ const passwd = defineCommand<PasswdOptions>({
   async run({ args, flags, output }) {
     const [{ passwd }, { promptNewPassword }] = await Promise.all([
       import("../commands/passwd.ts"),
-      import("../ask-password.ts"),
+      import("../password-prompt.ts"),
     ]);
     return passwd(
       args[0]!,

@@ -1,5 +1,5 @@
-import type { CallArguments } from "../../protocol/operations/asked.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
+import type { CallArguments } from "../../protocol/operations/call-arguments.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { ZooKeeperError } from "../errors.ts";

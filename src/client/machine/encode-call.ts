@@ -1,7 +1,7 @@
 import { FRAME_HEADER_BYTES } from "../../protocol/frame.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
-import type { CallArguments } from "../../protocol/operations/asked.ts";
 import { byOpcode } from "../../protocol/operations/by-opcode.ts";
+import type { CallArguments } from "../../protocol/operations/call-arguments.ts";
 import type { Call } from "./call.ts";
 
 /** Offset of the xid in a frame. */

@@ -5,9 +5,9 @@ import type { MembershipRules } from "../quorum/build-membership.ts";
 import { type Membership, MembershipError, sameMembers } from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
 import { type QuorumView, votersOf } from "../quorum/quorum-view.ts";
-import { type ElectionReply, ReplyLimit } from "./answer-limit.ts";
 import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
+import { type ElectionReply, ReplyLimit } from "./reply-limit.ts";
 import { describeSearch } from "./search-report.ts";
 import { beats, type Candidate, type PeerState, type Vote } from "./vote.ts";
 

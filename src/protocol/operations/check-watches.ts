@@ -1,5 +1,5 @@
 import { int, record, ustring } from "../record.ts";
-import { writePathAndNumber } from "./asked.ts";
+import { writePathAndNumber } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const CheckWatchesRequest = record("CheckWatchesRequest", { path: ustring, type: int });

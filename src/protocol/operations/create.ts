@@ -5,7 +5,7 @@ import { boolean, buffer, int, long, record, ustring, type ValueOf, vector } fro
 import { ACL, Stat } from "../records/data.ts";
 import { readStat } from "../stat-reader.ts";
 import type { Zxid } from "../zxid.ts";
-import type { CallArguments } from "./asked.ts";
+import type { CallArguments } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 const acls = vector(ACL);

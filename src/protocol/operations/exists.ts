@@ -1,7 +1,7 @@
 import { boolean, record, ustring } from "../record.ts";
 import { Stat } from "../records/data.ts";
 import { readStat } from "../stat-reader.ts";
-import { writePathAndFlag } from "./asked.ts";
+import { writePathAndFlag } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const ExistsRequest = record("ExistsRequest", { path: ustring, watch: boolean });

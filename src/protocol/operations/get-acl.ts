@@ -1,7 +1,7 @@
 import { record, ustring, vector } from "../record.ts";
 import { ACL, Stat } from "../records/data.ts";
 import { readStat } from "../stat-reader.ts";
-import { writePath } from "./asked.ts";
+import { writePath } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const GetACLRequest = record("GetACLRequest", { path: ustring });

@@ -1,5 +1,5 @@
 import { int, record, ustring } from "../record.ts";
-import { writePath } from "./asked.ts";
+import { writePath } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const GetAllChildrenNumberRequest = record("GetAllChildrenNumberRequest", { path: ustring });

@@ -2,7 +2,7 @@ import type { JuteReader } from "../jute-reader.ts";
 import { boolean, record, ustring, vector } from "../record.ts";
 import { Stat } from "../records/data.ts";
 import { readStat } from "../stat-reader.ts";
-import { writePathAndFlag } from "./asked.ts";
+import { writePathAndFlag } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const GetChildrenRequest = record("GetChildrenRequest", { path: ustring, watch: boolean });

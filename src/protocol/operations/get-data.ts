@@ -3,7 +3,7 @@ import type { JuteReader } from "../jute-reader.ts";
 import { boolean, buffer, record, ustring } from "../record.ts";
 import { Stat } from "../records/data.ts";
 import { readStat } from "../stat-reader.ts";
-import { writePathAndFlag } from "./asked.ts";
+import { writePathAndFlag } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const GetDataRequest = record("GetDataRequest", { path: ustring, watch: boolean });

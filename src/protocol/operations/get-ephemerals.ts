@@ -1,6 +1,6 @@
 import { withoutChroot } from "../path.ts";
 import { record, ustring, vector } from "../record.ts";
-import { writePath } from "./asked.ts";
+import { writePath } from "./call-arguments.ts";
 import { readStrings } from "./get-children.ts";
 import type { Operation } from "./operation.ts";
 

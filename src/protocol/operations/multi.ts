@@ -12,7 +12,7 @@ import {
   writeMultiResponse,
 } from "../multi.ts";
 import type { Codec } from "../record.ts";
-import type { CallArguments } from "./asked.ts";
+import type { CallArguments } from "./call-arguments.ts";
 import { getData } from "./get-data.ts";
 import type { Operation } from "./operation.ts";
 

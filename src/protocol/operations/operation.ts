@@ -2,7 +2,7 @@ import type { JuteReader } from "../jute-reader.ts";
 import type { JuteWriter } from "../jute-writer.ts";
 import type { Codec } from "../record.ts";
 import type { Zxid } from "../zxid.ts";
-import type { CallArguments } from "./asked.ts";
+import type { CallArguments } from "./call-arguments.ts";
 
 /**
  * Describes an operation for the client, the server and monitoring. A field is `null` if it does not apply. The

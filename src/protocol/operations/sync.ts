@@ -1,5 +1,5 @@
 import { record, ustring } from "../record.ts";
-import { writePath } from "./asked.ts";
+import { writePath } from "./call-arguments.ts";
 import type { Operation } from "./operation.ts";
 
 export const SyncRequest = record("SyncRequest", { path: ustring });
