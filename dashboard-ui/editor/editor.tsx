@@ -7,7 +7,7 @@ import type { Language } from "../values/syntax.ts";
 import { formatted, issueOf } from "./languages.ts";
 import { BASICS, HIGHLIGHTERS, issueMarks } from "./setup.ts";
 
-export { issueOf };
+export { ALL_SCANNERS, issueOf } from "./languages.ts";
 
 /** The syntax is checked when typing has paused for this long. */
 const CHECK_DELAY_MS = 200;

@@ -1,9 +1,10 @@
+import { type Scanners, SMALL_SCANNERS } from "../values/field-changes.ts";
 import { indentJson } from "../values/indent.ts";
 import { scanJson } from "../values/json.ts";
 import { formatProperties, scanProperties } from "../values/properties.ts";
 import { type Language, SyntaxIssue } from "../values/syntax.ts";
-import { checkXml, formatXml } from "./xml.ts";
-import { checkYaml, formatYaml } from "./yaml.ts";
+import { checkXml, formatXml, scanXml } from "./xml.ts";
+import { checkYaml, formatYaml, scanYaml } from "./yaml.ts";
 
 const TOOLS: Record<Language, { check(text: string): void; format(text: string): string | undefined }> = {
   Text: { check() {}, format: (text) => text },
@@ -12,6 +13,8 @@ const TOOLS: Record<Language, { check(text: string): void; format(text: string):
   XML: { check: checkXml, format: formatXml },
   Properties: { check: scanProperties, format: formatProperties },
 };
+
+export const ALL_SCANNERS: Scanners = { ...SMALL_SCANNERS, YAML: scanYaml, XML: scanXml };
 
 /** The first syntax error. An empty text has none, because any znode may be empty. */
 export function issueOf(language: Language, text: string): SyntaxIssue | undefined {

@@ -24,6 +24,25 @@ export function checkXml(text: string): void {
   if (second !== undefined) throw new SyntaxIssue("A document has only one root element", second.from);
 }
 
+/** Reports each attribute, text and empty element, with its path. @throws SyntaxIssue */
+export function scanXml(text: string, onValue: (path: string, source: string) => void): void {
+  const source = ({ from, to }: XmlNode): string => text.slice(from, to);
+  const scan = (element: XmlNode, parent: string): void => {
+    const tag = element.firstChild!;
+    const path = `${parent}/${source(tag.getChild("TagName")!)}`;
+    const [attributes, children] = [tag.getChildren("Attribute"), element.getChildren("Element")];
+    for (const each of attributes) onValue(`${path}/@${source(each.firstChild!)}`, source(each.lastChild!));
+    let content = "";
+    for (let part = tag.nextSibling; part !== null; part = part.nextSibling)
+      if (!["Element", "Comment", "CloseTag"].includes(part.name)) content += source(part);
+    const isLayout = children.length > 0 ? content.trim() === "" : attributes.length > 0 && content === "";
+    if (!isLayout) onValue(path, content);
+    for (const child of children) scan(child, path);
+  };
+  checkXml(text);
+  for (const root of parser.parse(text).topNode.getChildren("Element")) scan(root, "");
+}
+
 /** Indents valid XML. Only white space between elements changes, and none in an element that holds text. */
 export function formatXml(text: string): string {
   const source = ({ from, to }: XmlNode): string => text.slice(from, to);

@@ -1,6 +1,6 @@
 import { scanJson } from "./json.ts";
 import { scanProperties } from "./properties.ts";
-import { languageOf, SyntaxIssue } from "./syntax.ts";
+import { type Language, languageOf, SyntaxIssue } from "./syntax.ts";
 
 /** A value of a document before and after a change, as it is written. Undefined where it is absent. */
 export interface FieldChange {
@@ -9,24 +9,30 @@ export interface FieldChange {
   readonly after: string | undefined;
 }
 
-/** The values that differ between two JSON or properties documents. Undefined for any other pair of texts. */
-export function fieldChanges(before: string, after: string): FieldChange[] | undefined {
+/** Reports each value of a document with its path. @throws SyntaxIssue */
+export type Scanner = (text: string, onValue: (path: string, source: string) => void) => void;
+export type Scanners = Partial<Record<Language, Scanner>>;
+
+/** The scanners that need no library. The editor's chunk has the others. */
+export const SMALL_SCANNERS: Scanners = { JSON: scanJson, Properties: scanProperties };
+
+/** The values that differ between two valid documents of one language. Undefined for any other pair of texts. */
+export function fieldChanges(before: string, after: string, scanners: Scanners): FieldChange[] | undefined {
   const language = languageOf("", before);
-  if (language !== languageOf("", after) || (language !== "JSON" && language !== "Properties"))
-    return undefined;
-  const scan = language === "JSON" ? scanJson : scanProperties;
+  const scan = scanners[language];
+  if (scan === undefined || language !== languageOf("", after)) return undefined;
   try {
     const [old, next] = [fieldsOf(before, scan), fieldsOf(after, scan)];
     return [...new Set([...old.keys(), ...next.keys()])]
       .map((path) => ({ path, before: old.get(path), after: next.get(path) }))
       .filter((change) => change.before !== change.after);
   } catch (error) {
-    if (error instanceof SyntaxIssue) return undefined;
+    if (error instanceof SyntaxIssue || error instanceof RangeError) return undefined;
     throw error;
   }
 }
 
-function fieldsOf(text: string, scan: typeof scanJson): Map<string, string> {
+function fieldsOf(text: string, scan: Scanner): Map<string, string> {
   const [fields, repeats] = [new Map<string, string>(), new Map<string, number>()];
   scan(text, (path, source) => {
     const occurrence = (repeats.get(path) ?? 0) + 1;

@@ -1,18 +1,31 @@
-import { useMemo } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { ChangeLine, HistoricalZnodeJson } from "../../../src/protocol/history.ts";
 import { Diff } from "../../components/diff.tsx";
 import { Table } from "../../components/layout.tsx";
 import { Text } from "../../components/links.tsx";
 import { fromBase64, hexDump } from "../../values/bytes.ts";
-import { fieldChanges } from "../../values/field-changes.ts";
+import { fieldChanges, SMALL_SCANNERS } from "../../values/field-changes.ts";
 import { count } from "../../values/format.ts";
 import { indentJson, indentXml, isJson, isXml } from "../../values/indent.ts";
+import { languageOf } from "../../values/syntax.ts";
+import { loadEditor } from "../dialogs/data-field.tsx";
 
 const FIELDS_MAX = 50;
+/** Larger YAML and XML would take seconds to parse. */
+const PARSED_CHARS_MAX = 128 * 1024;
 
 /** The fields that differ, where the data has fields, and the difference of the text. */
 export function DataDiff({ label, before, after }: { label: string; before: string; after: string }) {
-  const fields = useMemo(() => fieldChanges(before, after), [before, after]);
+  const [scanners, setScanners] = useState(SMALL_SCANNERS);
+  useEffect(() => {
+    if (!["YAML", "XML"].includes(languageOf("", before)) || before.length > PARSED_CHARS_MAX) return;
+    // Without the chunk, the difference of the text is still shown.
+    loadEditor().then(
+      ({ ALL_SCANNERS }) => setScanners(ALL_SCANNERS),
+      () => undefined,
+    );
+  }, [before]);
+  const fields = useMemo(() => fieldChanges(before, after, scanners), [before, after, scanners]);
   const [old, next] = useMemo(() => comparable(before, after), [before, after]);
   const cell = (value: string | undefined) => (
     <td>{value === undefined ? <span class="muted">(absent)</span> : <Text>{value}</Text>}</td>
@@ -20,7 +33,9 @@ export function DataDiff({ label, before, after }: { label: string; before: stri
   return (
     <>
       {fields?.length === 0 && before !== after && (
-        <p class="hint">No value differs, only the layout, the order or comments.</p>
+        <p class="hint">
+          No field differs. The change is elsewhere, such as in the layout, the order or a comment.
+        </p>
       )}
       {fields !== undefined && fields.length > 0 && (
         <div class="field fields-diff">

@@ -30,8 +30,10 @@ export async function* previewRestore(
   client: Client,
   target: Target & { readonly from?: string | undefined },
 ): AsyncIterable<RestorePreview> {
-  const from = target.from ?? (await zxidBeforeDeletion(client, target.path));
-  yield (await planRestore(client, target, from, "now")).preview;
+  const deletion = target.from === undefined ? await startOfDeletion(client, target.path) : undefined;
+  const from = target.from ?? zxidText((Number(deletion!.zxid) - 1) as Zxid);
+  const { preview } = await planRestore(client, target, from, "now");
+  yield { ...preview, fromTime: deletion?.time ?? preview.fromTime };
 }
 
 /** Applies the plan that was previewed. It is made again, so that the dashboard holds nothing between the calls. */
@@ -125,7 +127,7 @@ function bytesOf({ before, after }: StepLine): number {
 }
 
 /** A subtree is deleted in many txns, leaves first, so this looks for the start of the run that ended with its root. */
-async function zxidBeforeDeletion(client: Client, path: string): Promise<string> {
+async function startOfDeletion(client: Client, path: string): Promise<ChangeLine> {
   const runs = new Map<string, { first: ChangeLine; lastMs: number }>();
   const last = 2 * LIMITS.subtreeZnodesMax;
   let first: ChangeLine | undefined;
@@ -148,5 +150,5 @@ async function zxidBeforeDeletion(client: Client, path: string): Promise<string>
   }
   if (first === undefined)
     throw new CallRejectedError("PASTUNKNOWN", `The history that you may read has no deletion of ${path}.`);
-  return zxidText((Number(first.zxid) - 1) as Zxid);
+  return first;
 }

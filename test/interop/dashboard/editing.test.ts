@@ -82,7 +82,10 @@ test.each([
   await tab.page.getByRole("heading", { name }).waitFor();
   await tab.press("Edit");
   await tab.see(`Valid ${name}`);
-  for (const button of ["Format", "Review", "Save"]) await tab.answer(button);
+  await tab.answer("Format");
+  await tab.answer("Review");
+  await tab.see("No field differs");
+  await tab.answer("Save");
   await closed();
   expect(await stored(path)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { formatted, issueOf } from "../../../dashboard-ui/editor/languages.ts";
+import { ALL_SCANNERS, formatted, issueOf } from "../../../dashboard-ui/editor/languages.ts";
 import { fieldChanges } from "../../../dashboard-ui/values/field-changes.ts";
 import { languageOf } from "../../../dashboard-ui/values/syntax.ts";
 import { decodedName, inDisplayOrder } from "../../../src/dashboard/shared/child-names.ts";
@@ -82,16 +82,22 @@ test("the language is guessed from the name, then from the text", () => {
 });
 
 test("a structural diff names the fields that differ, without rounding them", () => {
+  const changes = (before: string, after: string) => fieldChanges(before, after, ALL_SCANNERS);
+  expect(changes("a:\n  b: [010, x]\nc:\n", "c:\na:\n    b:\n    - 10\n    - x\n")).toEqual([
+    { path: "a.b[0]", before: "010", after: "10" },
+  ]);
+  expect(changes('<a><b x="1">t</b></a>', '<a>\n <b x="2">t</b><c/>\n</a>')).toEqual([
+    { path: "/a/b/@x", before: '"1"', after: '"2"' },
+    { path: "/a/c", before: undefined, after: "" },
+  ]);
   expect(
-    fieldChanges('{"p":{"id":9007199254740992},"l":[1]}', '{"l":[1,2], "p":{"id":9007199254740993}}'),
+    changes('{"p":{"id":9007199254740992},"l":[1]}', '{"l":[1,2], "p":{"id":9007199254740993}}'),
   ).toEqual([
     { path: "p.id", before: "9007199254740992", after: "9007199254740993" },
     { path: "l[1]", before: undefined, after: "2" },
   ]);
-  expect(fieldChanges("a=1\na=2", "a = 1")).toEqual([
-    { path: "a (occurrence 2)", before: "2", after: undefined },
-  ]);
-  expect(fieldChanges('{"a":1}', '{"a":')).toBeUndefined();
+  expect(changes("a=1\na=2", "a = 1")).toEqual([{ path: "a (occurrence 2)", before: "2", after: undefined }]);
+  expect(changes('{"a":1}', '{"a":')).toBeUndefined();
 });
 
 test("names are decoded where possible, and sequential ones are in the order of their numbers", () => {
