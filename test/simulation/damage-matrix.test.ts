@@ -11,7 +11,7 @@ describe("a sample of the matrix of damaged log entries", { timeout: 60_000 }, (
     ["a different entry on each server", 0x421, 2],
     ["different entries on each server, the last one too", 0x285, 2],
     ["all entries on two servers", 0xf0f, 1],
-    ["holes that must be mended in turns", 0xb6d, 1],
+    ["holes that must be repaired in turns", 0xb6d, 1],
   ])("serves again after damage to %s", async (_, number, copies) => {
     expect(await runMatrixCase(number, { seed: 1 })).toEqual({
       copies,

@@ -78,7 +78,7 @@ describe("a damaged member", { timeout: 120_000 }, () => {
   });
 
   it.each([
-    ["mends its log", LOG, flipIn(2), "repaired the log"],
+    ["repairs its log", LOG, flipIn(2), "repaired the log"],
     ["takes a snapshot", SNAPSHOT, scramble, "has taken the leader's data"],
   ])("loses power at any write while it %s", async (_, path, harm, output) => {
     let cuts = 0;

@@ -18,7 +18,7 @@ test.each<[string, Buffer, TextEncoding]>([
   ["UTF-16, big end first", utf16be(`\ufeff${TEXT}`), "utf16be"],
   ["UTF-16 without a mark, little end first", Buffer.from(TEXT, "utf16le"), "utf16le"],
   ["UTF-16 without a mark, big end first", utf16be(TEXT), "utf16be"],
-  ["ISO-8859-1 behind the mark of UTF-8", Buffer.from(`\u00ef\u00bb\u00bf${TEXT}`, "latin1"), "latin1"],
+  ["ISO-8859-1 after a UTF-8 byte order mark", Buffer.from(`\u00ef\u00bb\u00bf${TEXT}`, "latin1"), "latin1"],
 ])("%s", (_name, bytes, encoding) => {
   expect(decodeFile(bytes)).toEqual({ text: TEXT, encoding });
 });
@@ -26,7 +26,7 @@ test.each<[string, Buffer, TextEncoding]>([
 test.each([
   ["nothing", "", ""],
   ["a mark alone", "\ufeff", ""],
-  ["a mark that is not in front", "a\ufeffb", "a\ufeffb"],
+  ["a byte order mark that is not at the start", "a\ufeffb", "a\ufeffb"],
 ])("%s", (_name, written, text) => {
   expect(decodeText(Buffer.from(written))).toBe(text);
 });

@@ -125,7 +125,7 @@ describe("a connection that outlives its leader", () => {
   });
 
   it.each([
-    ["a session that is refused", { timeoutMs: 0 }, "a session did not outlive the leader"],
+    ["a session that is rejected", { timeoutMs: 0 }, "a session did not outlive the leader"],
     ["an error in a reply", { err: -4 }, "error -4 in a reply"],
   ])("fails for %s", async (_, how, reason) => {
     const server = await serve(100, 5, how);

@@ -134,7 +134,7 @@ const REJECTED: readonly (readonly [
   ],
   ["distributed without myid", `${ENSEMBLE}${THREE}`, {}, "myid file is missing"],
   [
-    "myid is no number",
+    "myid is not a number",
     `${ENSEMBLE}${THREE}`,
     { "/data/myid": "one\n" },
     "/data/myid line 1: serverid one is not a number",
@@ -146,7 +146,7 @@ const REJECTED: readonly (readonly [
     "/data/myid line 2: serverid 1\\u200b is not a number. Write the N of this server's line server.N",
   ],
   [
-    "a comment behind a number",
+    "a comment after a number",
     "dataDir=/data\ntickTime=2000 # ms\n",
     {},
     'tickTime=2000 # ms: For input string: "2000 # ms" (allowed: 1 or more ms). A comment cannot follow a value',
@@ -197,7 +197,7 @@ const REJECTED: readonly (readonly [
     MYID,
     "starts with '[' but has no matching ']:'",
   ],
-  ["nothing behind the bracket", `${ENSEMBLE}server.1=[::1]:\n`, MYID, "doesn't have a port after colon"],
+  ["nothing after the bracket", `${ENSEMBLE}server.1=[::1]:\n`, MYID, "doesn't have a port after colon"],
   ["bad role", `${ENSEMBLE}server.1=a:1:2:leader\n`, MYID, "Unrecognised peertype: leader"],
   [
     "quorum port = election port",

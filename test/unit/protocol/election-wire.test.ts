@@ -64,7 +64,7 @@ describe("the initial message", () => {
     ["no port", withText("host")],
     ["no host", withText(":3888")],
     ["a port out of range", withText("host:65536")],
-    ["a port that is no number", withText("host:x")],
+    ["a port that is not a number", withText("host:x")],
     ["an IPv6 address without brackets", withText("::1:3888")],
     ["F63: TLS", bytesOf("16030100c8010000c40303")],
     ["an open bracket", withText("[::1:3888")],
@@ -72,7 +72,7 @@ describe("the initial message", () => {
     ["a line break", withText("host:1\nfoo")],
     ["an observer without an id", bytesOf("7fffffffffffffff")],
     ["an observer without an id, in version 1", bytesOf("ffffffffffff0000 7fffffffffffffff 00000003 613a31")],
-    ["a sid that is no exact number", bytesOf("0040000000000001")],
+    ["a sid that a double cannot represent exactly", bytesOf("0040000000000001")],
   ])("is rejected with %s", (_, bytes) => {
     expect(() => decodeInitialMessage(bytes)).toThrow(ElectionWireError);
   });

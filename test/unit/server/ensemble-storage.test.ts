@@ -309,7 +309,7 @@ describe("reading the log for learners", () => {
 
     it.each([
       ["between two files", { "log.1": range(1, 10), "log.200000001": [EPOCH_2 + 1, end] }],
-      ["inside a file, which Apache goes on writing", { "log.1": [...range(1, 10), EPOCH_2 + 1, end] }],
+      ["inside a file, which Apache keeps appending to", { "log.1": [...range(1, 10), EPOCH_2 + 1, end] }],
     ])("%s", async (_, logs) => {
       await openBridged(logs);
       for (const zxid of [4, 10, 30]) {

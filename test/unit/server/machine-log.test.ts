@@ -16,7 +16,7 @@ function lineOf(event: MachineEvent): string {
   return line;
 }
 
-it("a role change is logged with the leader and how far each server's data reaches", () => {
+it("a role change is logged with the leader, the last zxid and the epoch", () => {
   const zxid = 0x2_0000_0007 as Zxid;
   const common = { kind: "roleChanged", zxid, epoch: 2 } as const;
   expect(lineOf({ ...common, state: "looking", leader: undefined, reason: "leader 3 is gone" })).toBe(

@@ -64,7 +64,7 @@ describe("normalization of a client's ACL (client-protocol 6.3)", () => {
     ["super", [entry(1, "super", "x")], -114],
     ["sasl where it is not configured", [entry(1, "sasl", "bob")], -114],
     ["auth without ids", [entry(1, "auth", "")], -114],
-    ["a bad entry behind a good one", [entry(1, "world", "anyone"), entry(1, "digest", "abc")], -114],
+    ["a bad entry after a good one", [entry(1, "world", "anyone"), entry(1, "digest", "abc")], -114],
   ])("%s", (_name, acl, err) => {
     expect(ca.fixUp(acl, [IP])).toEqual({ err });
   });

@@ -73,7 +73,7 @@ describe("a notification", () => {
     ["state 4", Buffer.concat([Buffer.from("00000004", "hex"), full.subarray(4)])],
     ["state -1", Buffer.concat([Buffer.from("ffffffff", "hex"), full.subarray(4)])],
     [
-      "a leader that doubles cannot tell from others",
+      "a leader id that a double cannot represent exactly",
       Buffer.concat([full.subarray(0, 4), Buffer.alloc(8, 0x7f), full.subarray(12)]),
     ],
     [

@@ -62,7 +62,7 @@ describe("the text of a configuration", () => {
     ["a bad id", "server.x=a:1:2", 'server.x=a:1:2: For input string: "x"'],
     ["a bad version", "server.1=a:1:2\nversion=xyz", 'version=xyz: For input string: "xyz"'],
     ["a version beyond what zxids can be", "server.1=a:1:2\nversion=ffffffffffffffff", "version=ffff"],
-    ["nobody", "version=1", "no participant"],
+    ["no servers", "version=1", "no participant"],
     ["observers only", "server.1=a:1:2:observer", "no participant"],
     ["a participant in no group", "server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1", "Server 2 is not in a group"],
     ["weights that make no quorum", "server.1=a:1:2\ngroup.1=1\nweight.1=0", "make no quorum"],

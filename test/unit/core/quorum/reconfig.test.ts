@@ -60,7 +60,7 @@ describe("an incremental reconfiguration", () => {
   });
 
   it.each([
-    ["an id that is none", { leaving: "x" }],
+    ["an invalid id", { leaving: "x" }],
     ["no server line", { joining: "server.5" }],
     ["two equals signs", { joining: "server.5=a:1:2=;3" }],
     ["no client port", { joining: "server.5=a:1:2" }],
@@ -98,7 +98,7 @@ describe("a full reconfiguration", () => {
   });
 
   it.each([
-    ["nobody", ""],
+    ["no servers", ""],
     ["an unknown key", `${lineOf(1)},${lineOf(2)},tickTime=5`],
     ["one voter", lineOf(1)],
     ["an address twice", `${lineOf(1)},${lineOf(2)},server.3=h1:2888:9;1`],

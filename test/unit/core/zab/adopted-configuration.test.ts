@@ -12,7 +12,7 @@ const NEWER = { ...membershipOf(3), version: makeZxid(1, 9) };
 const votesOf = (peer: Peer) => peer.takeReady().notify.map(({ payload }) => decodeNotification(payload));
 
 test.each([
-  ["lets the election go on", null, false],
+  ["lets the election continue", null, false],
   ["restarts the election if it drops a proposed one", { ...membershipOf(5), version: makeZxid(1, 5) }, true],
 ])("a newer configuration with the same members %s", (_, lastSeen, isRestarted) => {
   const peer = new Peer(lonePeerOptions(1, { committed: membershipOf(3), lastSeen }));

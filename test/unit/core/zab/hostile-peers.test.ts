@@ -70,7 +70,7 @@ describe("a misbehaving learner: its link is closed with one log line that gives
     ],
     ["an ACK of what was never proposed", (it) => join(it).say(PacketType.ACK, EPOCH + 77), /never proposed/],
     [
-      "a REQUEST that is none",
+      "a malformed REQUEST",
       (it) => join(it).say(PacketType.ACK, EPOCH).say(PacketType.REQUEST, -1, new Uint8Array(3)),
       /needs/,
     ],
@@ -85,7 +85,7 @@ describe("a misbehaving learner: its link is closed with one log line that gives
       /without the data/,
     ],
     [
-      "the id of a server that is connected and answers",
+      "the id of a server that is connected and responsive",
       (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(2)),
       /server 2 is connected from .*, and answers: two servers have the same myid/,
     ],
@@ -248,7 +248,7 @@ describe("a misbehaving leader: none of its state is adopted", () => {
       /before NEWLEADER/,
     ],
     [
-      "NEWLEADER with a configuration that is none",
+      "NEWLEADER with a malformed configuration",
       (it) =>
         info(it)
           .say(PacketType.DIFF, 0)
@@ -303,7 +303,7 @@ describe("a misbehaving leader: none of its state is adopted", () => {
 
   test.each([
     ["a leader of Apache gets an ACK for each proposal", APACHE, [makeZxid(9, 0), 1, 2]],
-    ["a leader of ours gets one for those of a turn", OURS, [makeZxid(9, 0), 2]],
+    ["a Menagerie leader gets one ACK for the proposals of a turn", OURS, [makeZxid(9, 0), 2]],
   ])("%s", (_, version, acknowledged) => {
     const { leader } = following();
     leader.say(PacketType.LEADERINFO, makeZxid(9, 0), int(version)).say(PacketType.DIFF, 0);

@@ -84,7 +84,7 @@ class World {
 const namesIn = (world: World) => [...world.files.keys()].map((path) => path.slice("/data/".length)).sort();
 const ofClaim = (id: string) => [`menagerie.alive.${id}`, `menagerie.lock.${id}`];
 
-describe("claimDirectory", () => {
+describe("lockDirectory", () => {
   it("creates a file and a socket, which are removed on release", async () => {
     const world = new World();
     const lock = await world.claim(world.boot({ pid: 10 }));

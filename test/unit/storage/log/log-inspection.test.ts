@@ -37,7 +37,7 @@ describe("inspectLog", () => {
     ["at an epoch's end", 19, 19, 0x1_0000_0001],
     ["in a gap", 0x50, 19, 0x1_0000_0001],
     ["at the end", 0x1_0000_0004, 0x1_0000_0004, undefined],
-    ["behind the end", 0x2_0000_0000, 0x1_0000_0004, undefined],
+    ["after the end", 0x2_0000_0000, 0x1_0000_0004, undefined],
   ])("finds the records around a zxid: %s", async (_, zxid, atOrBelow, above) => {
     expect(await inspection(zxid)).toMatchObject({ atOrBelow, above, snapshotBytes: 123 });
   });

@@ -265,7 +265,7 @@ describe("gaps and duplicates", () => {
   it.each([
     ["inside a file", { "log.1": [1, 2, 4] }, [0], "0x2 is followed by 0x4"],
     ["between files", { "log.1": [1, 2], "log.4": [4] }, [0], "0x2 is followed by 0x4"],
-    ["behind the snapshot", { "log.1": [1, 2], "log.9": [9] }, [5], "0x5 is followed by 0x9"],
+    ["after the snapshot", { "log.1": [1, 2], "log.9": [9] }, [5], "0x5 is followed by 0x9"],
     [
       "at the beginning of a new epoch",
       { "log.1": [1, 2], "log.100000005": [E1 + 5] },
@@ -350,7 +350,7 @@ describe("a rejection explains how to continue without the rest, and what that l
     ["a gap inside a file", { "log.1": [1, 2, 3, 6], "log.7": [7] }, [0], 3],
     ["damage", { "log.1": damaged(), "log.a": [10] }, [0], 4],
     ["two histories", { "log.1": twice() }, [0], 3],
-    ["nothing in front", { "log.5": range(5, 9) }, [0], 0],
+    ["nothing before it", { "log.5": range(5, 9) }, [0], 0],
   ])("%s", async (_, logs, snapshots, last) => {
     const disk = await diskWith(logs, snapshots);
     const outcome = await follow(disk, (await rejection(disk)).message);
@@ -426,14 +426,14 @@ describe("the end of the log", () => {
   });
 
   it.each([
-    ["a gap behind it", { "log.1": half(range(1, 5), 9), "log.6": range(6, 8) }, "log-gap"],
-    ["a late new epoch behind it", { "log.1": half(range(1, 5), 9), "log.100000002": [E1 + 2] }, "log-gap"],
+    ["a gap after it", { "log.1": half(range(1, 5), 9), "log.6": range(6, 8) }, "log-gap"],
+    ["a late new epoch after it", { "log.1": half(range(1, 5), 9), "log.100000002": [E1 + 2] }, "log-gap"],
     [
       "no header, in an older file",
       { "log.1": range(1, 4), "log.5": Buffer.alloc(0), "log.6": range(6, 8) },
       "log-corrupt",
     ],
-  ])("torn with %s is refused", async (_name, logs, reason) => {
+  ])("is rejected if torn with %s", async (_name, logs, reason) => {
     expect((await rejection(await diskWith(logs))).reason).toBe(reason);
   });
 

@@ -27,7 +27,7 @@ test.each([
   [{ acceptedEpoch: "1" }, true],
   [{ acceptedEpoch: "2" }, false],
   [{ acceptedEpoch: "1", "snapshot.100000009": "" }, false],
-])("beside %j, only consecutive zxids can follow a hole in epoch 1: %s", async (others, isInLastEpoch) => {
+])("next to %j, only consecutive zxids can follow a hole in epoch 1: %s", async (others, isInLastEpoch) => {
   const files = await filesWith(logBytes(ZXIDS).fill(0xee, THIRD_AT + 20, THIRD_AT + 30), others);
   expect(await findHole(files, DAMAGE)).toMatchObject({
     offset: THIRD_AT,

@@ -129,9 +129,9 @@ describe("F19: a PROPOSAL before NEWLEADER (ZOOKEEPER-4394)", () => {
   const commit = [COMMIT, second] as const;
 
   it.each([
-    ["in front of NEWLEADER", [commit, newLeader, upToDate]],
+    ["before NEWLEADER", [commit, newLeader, upToDate]],
     ["between NEWLEADER and UPTODATE", [newLeader, commit, upToDate]],
-    ["behind UPTODATE", [newLeader, upToDate, commit]],
+    ["after UPTODATE", [newLeader, upToDate, commit]],
   ])("F19: whose COMMIT arrives %s is logged, acknowledged and applied once", (name, rest) => {
     const { cluster, leader, informed } = ledByImpostor();
     informed().say(DIFF, 0);
@@ -145,7 +145,7 @@ describe("F19: a PROPOSAL before NEWLEADER (ZOOKEEPER-4394)", () => {
     const acks = leader().received.flatMap(({ type, zxid }) => (type === ACK ? [zxid] : []));
     const ofEpoch = makeZxid(LED_EPOCH, 0);
     // The ACK of NEWLEADER covers the txns that were committed before it.
-    const isInNewLeader = name.startsWith("in front");
+    const isInNewLeader = name.startsWith("before");
     expect(acks).toEqual(isInNewLeader ? [ofEpoch, ofEpoch] : [ofEpoch, second, ofEpoch]);
   });
 });

@@ -15,9 +15,9 @@ const { ACKEPOCH, COMMIT, DIFF, FOLLOWERINFO, NEWLEADER, PROPOSAL, SNAP, TRUNC }
 
 describe("F25: a crash during log truncation", () => {
   const points: readonly [string, (step: ServerStep) => boolean, boolean][] = [
-    ["in front of the cut", ({ kind }) => kind === "job", false],
-    ["between the cut and currentEpoch", ({ kind }) => kind === "current", true],
-    ["in front of the ACK", (step) => step.kind === "claim" && step.packet.type === PacketType.ACK, true],
+    ["before the truncation", ({ kind }) => kind === "job", false],
+    ["between the truncation and currentEpoch", ({ kind }) => kind === "current", true],
+    ["before the ACK", (step) => step.kind === "claim" && step.packet.type === PacketType.ACK, true],
   ];
   it.each(points)(
     "F25: %s leaves either the truncated or the complete log, and the server rejoins",
@@ -67,8 +67,8 @@ describe("F28: an old leader with txns of epoch 1 that no other server has, whil
   });
 
   it.each([
-    ["a server of ours is cut: it cuts where it is told to", 0x10001, TRUNC],
-    ["one of Apache gets a snapshot: nobody knows what a cut would leave in its log", 0x10000, SNAP],
+    ["a Menagerie server gets a TRUNC, because it truncates exactly", 0x10001, TRUNC],
+    ["an Apache server gets a snapshot, because a TRUNC may leave txns in its log", 0x10000, SNAP],
   ])("F28: %s", (_, protocolVersion, packet) => {
     const cluster = servingCluster(3);
     write(cluster, 3, "/kept");
@@ -90,9 +90,9 @@ describe("F28: an old leader with txns of epoch 1 that no other server has, whil
 });
 
 it.each([
-  ["a server of ours is cut to the last one committed", 0x10001, TRUNC, 0],
+  ["a Menagerie server is truncated to the last committed txn", 0x10001, TRUNC, 0],
   [
-    "one of Apache gets a snapshot that is above all it has: its start replays what is not (F64)",
+    "an Apache server gets a snapshot above its whole log, because its recovery replays any later txn (F64)",
     0x10000,
     SNAP,
     2,
