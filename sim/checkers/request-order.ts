@@ -11,14 +11,14 @@ interface Mark {
 }
 
 /**
- * Decision 45: a session's requests are answered and take effect in the order in which they were sent, also across
- * elections and reconnects. A write that was sent before a sync takes effect before that sync, or never. The xids of
- * a simulated client only increase.
+ * Decision 45: a session's requests get their replies and take effect in the order in which they were sent, also across
+ * elections and reconnects. A write that was sent before a sync takes effect before that sync, or never. The xids of a
+ * simulated client only increase.
  */
 export class RequestOrder implements Checker {
   readonly name = "request-order";
   readonly kinds = ["committed", "replied"] as const;
-  /** By session: the last write that took effect, the last answered sync, and the last reply of each connection. */
+  /** By session: the last write that took effect, the last completed sync, and the last reply of each connection. */
   readonly #written = new Map<string, Mark>();
   readonly #synced = new Map<string, Mark>();
   readonly #answered = new Map<number, number>();
