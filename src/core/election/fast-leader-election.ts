@@ -7,7 +7,7 @@ import { formatMembership, parseMembershipText } from "../quorum/membership-text
 import { type QuorumView, votersOf } from "../quorum/quorum-view.ts";
 import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
-import { type ElectionReply, ReplyLimit } from "./reply-limit.ts";
+import { type ElectionReply, ElectionReplyLimit } from "./reply-limit.ts";
 import { describeSearch } from "./search-report.ts";
 import { beats, type Candidate, type PeerState, type Vote } from "./vote.ts";
 
@@ -63,7 +63,7 @@ const LENIENT: MembershipRules = { allowsSeveralAddresses: true, hasOracle: fals
  */
 export class FastLeaderElection {
   readonly #options: ElectionOptions;
-  readonly #answers: ReplyLimit;
+  readonly #answers: ElectionReplyLimit;
   #self: ElectionSelf | undefined;
   #config: Uint8Array = new Uint8Array(0);
   /** The search; null while this server has a leader. */
@@ -98,7 +98,7 @@ export class FastLeaderElection {
 
   constructor(options: ElectionOptions) {
     this.#options = options;
-    this.#answers = new ReplyLimit(options.minIntervalMs);
+    this.#answers = new ElectionReplyLimit(options.minIntervalMs);
   }
 
   /** Begins a new round, on entering LOOKING or after a change of the configuration. */

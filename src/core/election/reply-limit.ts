@@ -13,7 +13,7 @@ const PEERS_MAX = 1024;
  * Sends the same answer to the same question at most once per interval. Two servers that disagree about the voters or
  * the round would otherwise answer each other's answers in an endless loop.
  */
-export class ReplyLimit {
+export class ElectionReplyLimit {
   readonly #intervalMs: number;
   readonly #last = new Map<number, { readonly key: string; readonly atMs: number }>();
 

@@ -13,7 +13,7 @@ import type { ServerCounterName } from "../pipeline/accounting/server-counters.t
 import type { ServerOptions } from "../pipeline/server-options.ts";
 import type { OutstandingChanges } from "../pipeline/txns/outstanding-changes.ts";
 import type { TxnBudget } from "../pipeline/txns/txn-budget.ts";
-import type { LoginResult } from "../sasl/sasl-manager.ts";
+import type { SaslLoginStep } from "../sasl/sasl-manager.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import type { NodeRef, TxnResult } from "../tree/tree-types.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
@@ -137,7 +137,7 @@ export interface ConnectionContext {
   /** Identities that the connection has already. */
   readonly ids: readonly AuthId[];
   /** Takes the next token of its SASL exchange; undefined when this server does not do SASL. */
-  logIn(token: Uint8Array): LoginResult | undefined;
+  logIn(token: Uint8Array): SaslLoginStep | undefined;
 }
 
 /** The effect on the connection: a reply that may add identities, a wait for a ticket check, or a close. */
@@ -154,5 +154,5 @@ export type ConnectionOutcome =
       /** Why it failed; undefined when it did not. */
       readonly failure: string | undefined;
     }
-  | Extract<LoginResult, { readonly kind: "ticket" }>
+  | Extract<SaslLoginStep, { readonly kind: "ticket" }>
   | { readonly kind: "close"; readonly scheme: string; readonly reason: string };

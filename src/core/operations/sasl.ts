@@ -2,7 +2,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { GetSASLRequest } from "../../protocol/records/proto.ts";
 import { type AuthId, NO_IDS } from "../auth/auth-scheme.ts";
-import type { LoginResult } from "../sasl/sasl-manager.ts";
+import type { SaslLoginStep } from "../sasl/sasl-manager.ts";
 import { connectionOperation } from "./define.ts";
 import type { ConnectionOutcome } from "./operation.ts";
 
@@ -20,7 +20,7 @@ export const sasl = connectionOperation("sasl", (context, reader) => {
 });
 
 /** Translates a step of the exchange into its effect on the connection. */
-export function saslOutcome(answer: LoginResult): ConnectionOutcome {
+export function saslOutcome(answer: SaslLoginStep): ConnectionOutcome {
   if (answer.kind === "ticket") return answer;
   if (answer.kind === "challenge") return answered(NO_IDS, answer.token);
   if (answer.kind === "accepted") return answered(answer.ids, answer.token);

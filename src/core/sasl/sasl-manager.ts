@@ -6,7 +6,7 @@ import type { AuthOptions } from "../pipeline/server-options.ts";
 import type { SaslLogin } from "./sasl-login.ts";
 
 /** What a step of an exchange means for the client's connection. */
-export type LoginResult =
+export type SaslLoginStep =
   | Extract<SaslStep, { readonly kind: "challenge" }>
   | { readonly kind: "accepted"; readonly token: Uint8Array | null; readonly ids: readonly AuthId[] }
   | {
@@ -43,7 +43,7 @@ export class SaslManager {
   }
 
   /** Takes a client's next token. Returns undefined if this server has no SASL login. */
-  answer(place: SaslPlace, token: Uint8Array, wallMs: number): LoginResult | undefined {
+  answer(place: SaslPlace, token: Uint8Array, wallMs: number): SaslLoginStep | undefined {
     if (this.#login === undefined) return undefined;
     const exchange = place.exchange ?? this.#login.begin(token);
     if (exchange === "ticket") {
@@ -56,12 +56,12 @@ export class SaslManager {
   }
 
   /** Continues the exchange after the host has checked its ticket. */
-  ticketChecked(place: SaslPlace, { answer, rest }: TicketCheck): LoginResult {
+  ticketChecked(place: SaslPlace, { answer, rest }: TicketCheck): SaslLoginStep {
     place.exchange = rest ?? WITHOUT_TICKET;
     return this.#interpret(answer);
   }
 
-  #interpret(answer: SaslStep): LoginResult {
+  #interpret(answer: SaslStep): SaslLoginStep {
     if (answer.kind === "challenge") return answer;
     if (answer.kind === "refused") return this.#rejected(answer.reason, answer.token);
     const name = this.#login?.aclNameOf(answer.user);
@@ -70,7 +70,7 @@ export class SaslManager {
   }
 
   /** The code OK keeps the connection open (client-protocol 6.6). A token would then look like a challenge. */
-  #rejected(reason: string, token: Uint8Array | null = null): LoginResult {
+  #rejected(reason: string, token: Uint8Array | null = null): SaslLoginStep {
     const { requiredSchemes, keepsSaslFailedClients } = this.#options;
     let err: ErrorCode = keepsSaslFailedClients ? ErrorCode.OK : ErrorCode.AUTHFAILED;
     if (requiredSchemes.includes("sasl")) err = ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH;
