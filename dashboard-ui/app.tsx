@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary } from "preact/hooks";
+import { HealthBadge, HealthBanner } from "./components/health.tsx";
 import { Icon } from "./components/icon.tsx";
 import { Page } from "./components/layout.tsx";
 import { Text } from "./components/links.tsx";
@@ -10,8 +11,10 @@ import { LivePage } from "./pages/live.tsx";
 import { MetricsPage } from "./pages/metrics.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
 import { SessionsPage } from "./pages/sessions.tsx";
+import { TrafficPage } from "./pages/traffic.tsx";
 import { TreePage } from "./pages/tree/tree-page.tsx";
 import { token } from "./state/api.ts";
+import { useHealthPoll } from "./state/health.ts";
 import { hrefOf, route } from "./state/route.ts";
 import { isDark, toggleTheme } from "./state/theme.ts";
 import { usePoll } from "./state/use-poll.ts";
@@ -21,6 +24,7 @@ const PAGES = [
   { name: "overview", title: "Overview", View: OverviewPage },
   { name: "tree", title: "Tree", View: TreePage },
   { name: "sessions", title: "Sessions", View: SessionsPage },
+  { name: "traffic", title: "Traffic", View: TrafficPage },
   { name: "live", title: "Live", View: LivePage },
   { name: "metrics", title: "Metrics", View: MetricsPage },
   { name: "configuration", title: "Configuration", View: ConfigurationPage },
@@ -30,8 +34,8 @@ const PAGES = [
 export function App() {
   const page = PAGES.find(({ name }) => name === route.value.page);
   const { failure } = usePoll(refreshVisitor, 3000, [token.value]);
+  useHealthPoll(page?.name === "overview");
   useEffect(() => {
-    document.title = `${page?.title ?? "Not found"} · Menagerie`;
     scrollTo(0, 0);
   }, [page]);
   useEffect(() => addEventListener("keydown", focusSearch), []);
@@ -39,12 +43,13 @@ export function App() {
     <>
       <header class="side">
         <button type="button" class="skip" onClick={() => document.querySelector("main")!.focus()}>
-          Skip to the content
+          Skip to content
         </button>
         <a class="brand" href={hrefOf("overview")}>
           <img src="icon.svg" alt="" width={28} height={28} />
           Menagerie
         </a>
+        <HealthBadge pageTitle={page?.title ?? "Not found"} />
         <nav aria-label="Pages">
           {PAGES.map(({ name, title }) => (
             <a key={name} href={hrefOf(name)} aria-current={name === page?.name ? "page" : undefined}>
@@ -57,10 +62,9 @@ export function App() {
       </header>
       <main tabIndex={-1}>
         {failure?.code === "OFFLINE" && (
-          <Notice tone="bad">
-            The connection is lost, so this page is out of date. It reconnects by itself.
-          </Notice>
+          <Notice tone="bad">Connection lost. This page is out of date, and reconnects automatically.</Notice>
         )}
+        {page?.name !== "overview" && failure === undefined && <HealthBanner />}
         {/* A new token starts the page afresh, so that nothing stays that only the previous user may read. */}
         <Guarded key={`${page?.name} ${token.value}`}>
           {page ? (
@@ -78,7 +82,7 @@ export function App() {
 function Account() {
   const operator = about.value?.operator;
   const state = about.value?.isReadOnly
-    ? "Changes are turned off"
+    ? "Editing is disabled"
     : operator?.isVerified
       ? "Signed in"
       : operator?.isAnonymous
@@ -110,7 +114,7 @@ function Guarded({ children }: { children: ComponentChildren }) {
   const [error, retry] = useErrorBoundary((caught) => console.error(caught));
   if (!error) return <>{children}</>;
   return (
-    <Empty icon="bad" title="This page has failed" text={String(error)}>
+    <Empty icon="bad" title="This page failed" text={String(error)}>
       <button type="button" onClick={retry}>
         Try again
       </button>

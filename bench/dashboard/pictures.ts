@@ -36,7 +36,7 @@ export async function run(): Promise<void> {
   await stage.ensemble.leaderOtherThan(leader.sid);
   await sleep(10_000);
   await stage.ensemble.startAll();
-  await tab.see("Everything is well");
+  await tab.see("Healthy");
   await sleep(12_000);
   await tab.page.setViewportSize({ width: 1280, height: 936 });
   await save(tab, "overview");

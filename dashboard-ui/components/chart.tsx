@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { isDark } from "../state/theme.ts";
+import type { ChartMark } from "../values/chart-marks.ts";
 import { timeOfDay } from "../values/format.ts";
 import { Card } from "./layout.tsx";
 
@@ -15,6 +16,7 @@ interface ChartProps {
   note: string;
   times: number[];
   lines: readonly Line[];
+  marks: readonly ChartMark[];
   isBytes: boolean;
   format(value: number | null | undefined): string;
 }
@@ -40,11 +42,13 @@ export function Chart(props: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const [cursor, setCursor] = useState<number | null>(null);
+  const marks = useRef(props.marks);
+  marks.current = props.marks;
   const data: uPlot.AlignedData = [times, ...lines.map(({ values }) => values)];
   useLayoutEffect(() => {
     const element = box.current!;
     const made = new uPlot(
-      { ...optionsOf(props, setCursor), width: element.clientWidth, height: HEIGHT },
+      { ...optionsOf(props, setCursor, () => marks.current), width: element.clientWidth, height: HEIGHT },
       data,
       element,
     );
@@ -63,7 +67,7 @@ export function Chart(props: ChartProps) {
       <div class="chart">
         <div ref={box} role="img" aria-label={`${title} over time. The latest values follow.`} />
         {lines.every(({ values }) => values.every((value) => value == null)) && (
-          <p class="muted">Nothing measured in this period</p>
+          <p class="muted">No data in this period</p>
         )}
       </div>
       <ul class="legend">
@@ -82,6 +86,7 @@ export function Chart(props: ChartProps) {
 function optionsOf(
   { lines, format, isBytes }: ChartProps,
   onCursor: (index: number | null) => void,
+  marks: () => readonly ChartMark[],
 ): Omit<uPlot.Options, "width" | "height"> {
   const axis = {
     stroke: isDark.value ? "#9da2b3" : "#5d6273",
@@ -119,8 +124,27 @@ function optionsOf(
         points: { show: false, size: 4, fill: colourOf(index), filter: lonePoints },
       })),
     ],
-    hooks: { setCursor: [(plot) => onCursor(plot.cursor.idx ?? null)] },
+    hooks: {
+      setCursor: [(plot) => onCursor(plot.cursor.idx ?? null)],
+      draw: [(plot) => drawMarks(plot, marks())],
+    },
   };
+}
+
+function drawMarks(plot: uPlot, marks: readonly ChartMark[]): void {
+  const { ctx, bbox } = plot;
+  ctx.save();
+  ctx.lineWidth = 1.5 * devicePixelRatio;
+  for (const { kind, time } of marks) {
+    const x = plot.valToPos(time, "x", true);
+    ctx.strokeStyle = kind === "election" ? "#e59a23" : "#d9534f";
+    ctx.setLineDash((kind === "election" ? [5, 3] : [1.5, 2.5]).map((length) => length * devicePixelRatio));
+    ctx.beginPath();
+    ctx.moveTo(x, bbox.top);
+    ctx.lineTo(x, bbox.top + bbox.height);
+    ctx.stroke();
+  }
+  ctx.restore();
 }
 
 /** A value without neighbours has no line, so it gets a dot. */

@@ -5,6 +5,7 @@ const SHAPES = {
   sessions:
     "M9 4a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7zM3 20c0-7 12-7 12 0M16 4.3c3.3 1 3.3 5.4 0 6.4M18 15c2 1 3 2.5 3 5",
   live: "M3 12h4l3-8 4 16 3-8h4",
+  traffic: "M4 6h16M4 12h11M4 18h6",
   metrics: "M4 4v16h16M8 15l4-5 3 3 5-6",
   configuration:
     "M4 7h9M19 7h1M4 17h1M11 17h9M16 4a3 3 0 1 0 0 6 3 3 0 0 0 0-6zM8 14a3 3 0 1 0 0 6 3 3 0 0 0 0-6z",

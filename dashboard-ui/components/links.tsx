@@ -37,8 +37,8 @@ export function SessionLink({ id, address }: { id: string | null; address?: stri
   // The servers delete containers and expired znodes without a session.
   if (id === "0x0") return <span class="muted">the server</span>;
   return (
-    <a class="id" href={hrefOf("sessions", `/${id}`)} title={`Session ${id}`}>
-      {address ?? id}
+    <a class="id session" href={hrefOf("sessions", `/${id}`)} title={`Session ${id}`}>
+      <Text>{address ?? id}</Text>
     </a>
   );
 }

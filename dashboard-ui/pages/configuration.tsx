@@ -27,7 +27,7 @@ export function ConfigurationPage() {
   return (
     <Page
       title="Configuration"
-      note="What is in effect, and where it came from"
+      note="Effective values and their sources"
       actions={
         members.length > 1 && (
           <Choice
@@ -41,7 +41,7 @@ export function ConfigurationPage() {
     >
       <div class="toolbar">
         <Filter label="Search all options" text={filter} />
-        <Check label="Also show options that are not set" isOn={showsDefaults} />
+        <Check label="Show defaults" isOn={showsDefaults} />
       </div>
       <Loaded polled={polled}>{() => member && <Settings member={member} isShown={isShown} />}</Loaded>
     </Page>
@@ -60,7 +60,7 @@ function Settings({
       <div class="card">
         <Empty
           icon="configuration"
-          title={`${member.name} does not tell its configuration`}
+          title={`No configuration from ${member.name}`}
           text={member.notes.join(" ")}
         />
       </div>
@@ -84,7 +84,7 @@ function Settings({
           <Empty icon="search" title="No option matches" />
         ) : (
           <div class="settings">
-            <Table label="Options" columns={["Option", "In effect", "Default", "Source"]}>
+            <Table label="Options" columns={["Option", "Value", "Default", "Source"]}>
               {shown.map((setting) => (
                 <Row key={setting.key} setting={setting} />
               ))}

@@ -2,13 +2,15 @@ import { useSignal } from "@preact/signals";
 import type { ZnodeChange } from "../../src/dashboard/shared/api.ts";
 import { Choice, CopyButton, Filter } from "../components/controls.tsx";
 import { Badge, Card, Page, Table, type Tone } from "../components/layout.tsx";
-import { PathLink, SessionLink } from "../components/links.tsx";
+import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { call } from "../state/api.ts";
 import { route } from "../state/route.ts";
+import { remember, remembered } from "../state/storage.ts";
 import { useAddresses } from "../state/use-addresses.ts";
 import { usePoll } from "../state/use-poll.ts";
 import { about } from "../state/visitor.ts";
+import { changeValueText } from "../values/change-value.ts";
 import { count, DASH, plural, timeOfDay } from "../values/format.ts";
 import { visible } from "../values/visible.ts";
 
@@ -32,10 +34,10 @@ interface Feed {
 }
 
 /**
- * Adds the news to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
+ * Adds new changes to a feed. Entries that match the filter are kept longer, so that a busy tree does not push them out.
  */
 async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): Promise<Feed> {
-  const { changes, cursor, hasGap } = await call("changes", { after: feed.cursor });
+  const { changes, cursor, hasGap } = await call("changes", { after: feed.cursor, values: "include" });
   const news = changes.map((change, index) => ({ ...change, number: feed.total + index })).reverse();
   const entries = [...news, ...feed.entries].filter((entry, index) => index < KEPT_MAX / 2 || matches(entry));
   const gapTime = hasGap && feed.cursor !== undefined ? Date.now() : feed.gapTime;
@@ -46,11 +48,17 @@ async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): 
 export function LivePage() {
   const [path, client, kind] = [useSignal(""), useSignal(route.value.path.slice(1)), useSignal("All")];
   const paused = useSignal<Feed | undefined>(undefined);
+  const muted = useSignal<readonly string[]>(JSON.parse(remembered("sessionStorage", "muted") ?? "[]"));
+  const setMuted = (paths: readonly string[]): void => {
+    muted.value = paths;
+    remember("sessionStorage", "muted", JSON.stringify(paths));
+  };
   const knowsClients = about.value?.isEmbedded === true;
   const polled = usePoll<Feed>((feed) => extended(feed ?? { entries: [], total: 0 }, matches), 500);
   const entries = (paused.value ?? polled.value)?.entries ?? [];
   const addresses = useAddresses(entries.map(({ session }) => session));
   const matches = (change: ZnodeChange): boolean =>
+    !muted.value.some((each) => change.path === each || change.path.startsWith(`${each}/`)) &&
     change.path.toLowerCase().includes(path.value.trim().toLowerCase()) &&
     `${change.session} ${addresses[change.session ?? ""] ?? ""}`.includes(client.value.trim()) &&
     ["All", KINDS[change.kind][0]].includes(kind.value);
@@ -79,11 +87,26 @@ export function LivePage() {
           onChange={(value) => (kind.value = value)}
         />
       </div>
+      {muted.value.length > 0 && (
+        <section class="muted-paths" aria-label="Muted paths">
+          <span class="muted">Muted, with their subtrees:</span>
+          {muted.value.map((each) => (
+            <button
+              key={each}
+              type="button"
+              aria-label={`Unmute ${visible(each)}`}
+              onClick={() => setMuted(muted.value.filter((other) => other !== each))}
+            >
+              <Path path={each} /> ×
+            </button>
+          ))}
+        </section>
+      )}
       <Loaded polled={polled}>
         {({ total, gapTime }) => (
           <>
             {gapTime && (
-              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they came too fast, or the page was not listening.`}</Notice>
+              <Notice tone="warn">{`Changes before ${timeOfDay(gapTime)} may be missing: they arrived too fast, or the page was hidden.`}</Notice>
             )}
             <Card
               title="Changes"
@@ -95,14 +118,18 @@ export function LivePage() {
               }
             >
               {found.length > 0 ? (
-                <Entries entries={found} addresses={knowsClients ? addresses : undefined} />
+                <Entries
+                  entries={found}
+                  addresses={knowsClients ? addresses : undefined}
+                  onMute={(each) => setMuted([...muted.value, each])}
+                />
               ) : (
                 <Empty
                   icon="live"
                   title="Waiting for changes"
                   text={
                     total > 0
-                      ? "None has matched the filter so far."
+                      ? "No change matches the filters."
                       : "Every change to a znode that you may read appears here."
                   }
                 />
@@ -118,14 +145,19 @@ export function LivePage() {
 function Entries({
   entries,
   addresses,
+  onMute,
 }: {
+  onMute(path: string): void;
   entries: readonly Entry[];
   addresses: Readonly<Record<string, string>> | undefined;
 }) {
   return (
     <div class="feed">
-      <Table label="Changes" columns={["Time", "Kind", "Path", ...(addresses ? ["Client"] : []), "Zxid"]}>
-        {entries.slice(0, SHOWN_MAX).map(({ number, time, kind, path, session, zxid }) => (
+      <Table
+        label="Changes"
+        columns={["Time", "Kind", "Path", "Value", ...(addresses ? ["Client"] : []), "Zxid", "Action"]}
+      >
+        {entries.slice(0, SHOWN_MAX).map(({ number, time, kind, path, session, zxid }, index) => (
           <tr key={number}>
             <td class="id muted">
               {timeOfDay(time)}.{String(time % 1000).padStart(3, "0")}
@@ -136,12 +168,20 @@ function Entries({
             <td class="grow">
               <PathLink path={path} />
             </td>
+            <td class="value path">
+              <Text>{changeValueText(entries[index]!)}</Text>
+            </td>
             {addresses && (
               <td>
                 <SessionLink id={session} address={addresses[session ?? ""]} />
               </td>
             )}
-            <td class="id muted">{zxid ?? DASH}</td>
+            <td class="id muted zxid">{zxid ?? DASH}</td>
+            <td>
+              <button type="button" aria-label={`Mute ${visible(path)}`} onClick={() => onMute(path)}>
+                Mute
+              </button>
+            </td>
           </tr>
         ))}
       </Table>

@@ -6,9 +6,13 @@ import { Choice } from "../components/controls.tsx";
 import { Page } from "../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { call } from "../state/api.ts";
+import { ensemble } from "../state/health.ts";
 import { usePoll } from "../state/use-poll.ts";
-import { bytes, count, millis } from "../values/format.ts";
+import { chartMarks } from "../values/chart-marks.ts";
+import { bytes, count, millis, timeOfDay } from "../values/format.ts";
 import { timeSlots, valuesIn } from "../values/series.ts";
+
+const MARKS_LISTED = 8;
 
 type History = Answers["metrics"];
 type Percentile = "p50" | "p95" | "p99";
@@ -30,10 +34,14 @@ function chartsAt(
     ["Heap", "in use", "heap_bytes", bytes],
     ["Pauses", "longest", "pause_max_ms", millis],
     ["Connections", "open", "connections", count],
+    ["Znodes", "total", "znodes", count],
+    ["Data size", "paths and data", "data_bytes", bytes],
+    ["Watches", "registered", "watches", count],
+    ["Queued requests", "in progress", "outstanding_requests", count],
   ];
 }
 
-/** Asks only for the samples behind those of the member that is furthest back. */
+/** Requests only the samples after those of the member that is furthest back. */
 async function extended(known: History | undefined): Promise<History> {
   const after = Math.floor(
     Math.min(...(known?.members.map(({ samples }) => samples.at(-1)?.time ?? 0) ?? [0])),
@@ -55,7 +63,7 @@ function fittingSpan(history: History | undefined): Span {
   return SPANS.find((span) => SPANS_MS[span] * 2 >= Math.max(...ages)) ?? "1 hour";
 }
 
-/** The last hour of all members on one axis of time. */
+/** The last hour of all members on one time axis. */
 export function MetricsPage() {
   const polled = usePoll(extended, 2500);
   const [chosenSpan, percentile] = [useSignal<Span | undefined>(undefined), useSignal<Percentile>("p99")];
@@ -63,7 +71,7 @@ export function MetricsPage() {
   const actions = (
     <>
       <Choice
-        label="Percentile of latency"
+        label="Latency percentile"
         options={["p50", "p95", "p99"] as const}
         value={percentile.value}
         onChange={(value) => (percentile.value = value)}
@@ -72,7 +80,7 @@ export function MetricsPage() {
     </>
   );
   return (
-    <Page title="Metrics" note="All servers on one axis of time" actions={actions}>
+    <Page title="Metrics" note="Load and latency of all servers" actions={actions}>
       <Loaded polled={polled}>
         {(history) => <Charts history={history} span={span} percentile={percentile.value} />}
       </Loaded>
@@ -95,11 +103,12 @@ function Charts({
         <Empty
           icon="metrics"
           title="No samples yet"
-          text="Each server that answers adds a sample every five seconds."
+          text="Each reachable server adds a sample every five seconds."
         />
       </div>
     );
   const times = timeSlots(time, SPANS_MS[span]);
+  const marks = chartMarks(ensemble.value.value?.events ?? [], times[0]!);
   const sampled = members.filter(({ isSampled }) => isSampled).map(({ name }) => name);
   const charts = chartsAt(percentile).filter(([, , field]) =>
     members.some(({ samples }) => field in (samples.at(-1) ?? {})),
@@ -109,6 +118,18 @@ function Charts({
       {sampled.length > 0 && (
         <Notice tone="info">{`The dashboard samples ${sampled.join(", ")} itself, through the AdminServer or mntr. These lines begin at the first visit, and their percentiles cover the time since the server started.`}</Notice>
       )}
+      {marks.length > 0 && (
+        <ul class="legend marks" aria-label="Events in the charts">
+          {marks
+            .slice(0, MARKS_LISTED)
+            .reverse()
+            .map(({ kind, time, member }) => (
+              <li key={`${kind} ${time} ${member}`} class={kind}>
+                {`${timeOfDay(time)} ${member} ${kind === "election" ? "elected leader" : "started"}`}
+              </li>
+            ))}
+        </ul>
+      )}
       <div class="pairs">
         {charts.map(([title, note, field, format]) => (
           <Chart
@@ -116,6 +137,7 @@ function Charts({
             title={title}
             note={note}
             times={times}
+            marks={marks}
             format={format}
             isBytes={format === bytes}
             lines={members.map(({ name, samples }) => ({ name, values: valuesIn(times, samples, field) }))}

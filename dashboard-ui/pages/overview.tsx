@@ -1,12 +1,13 @@
 import { useSignal } from "@preact/signals";
-import type { HealthFinding, MemberRole, MemberStatus, Overview } from "../../src/monitor/types.ts";
+import type { HealthFinding, MemberRole, MemberStatus, Overview, Sample } from "../../src/monitor/types.ts";
 import { Icon } from "../components/icon.tsx";
 import { Badge, Card, Facts, Page, type Tone } from "../components/layout.tsx";
 import { Empty, Loaded, Loading } from "../components/states.tsx";
-import { call } from "../state/api.ts";
-import { usePoll } from "../state/use-poll.ts";
+import { ensemble } from "../state/health.ts";
+import { hrefOf } from "../state/route.ts";
 import { about, mayWrite } from "../state/visitor.ts";
 import { bytes, count, DASH, duration, millis, plural, product, timeOfDay } from "../values/format.ts";
+import { Applications } from "./applications.tsx";
 import { TransferDialog } from "./dialogs/transfer.tsx";
 import { Timeline } from "./timeline.tsx";
 
@@ -17,16 +18,16 @@ const ROLES: Record<MemberRole, readonly [label: string, tone: Tone]> = {
   standalone: ["Standalone", "good"],
   "read-only": ["Read-only", "warn"],
   looking: ["Looking", "warn"],
-  unreachable: ["No answer", "bad"],
+  unreachable: ["Unreachable", "bad"],
   unknown: ["Unknown", "plain"],
 };
 
-/** Whether everything is well, each member's own view, and what has happened. */
+/** The health, each member's own view, the applications and the timeline. */
 export function OverviewPage() {
-  const polled = usePoll(() => call("overview"), 1500);
+  const polled = ensemble.value;
   const successor = useSignal<MemberStatus | undefined>(undefined);
   return (
-    <Page title="Overview" note="How the servers are, each in its own words">
+    <Page title="Overview" note="Health, load and recent events">
       <Loaded polled={polled}>
         {(overview) => (
           <>
@@ -42,6 +43,7 @@ export function OverviewPage() {
                 />
               ))}
             </div>
+            <Applications />
             <Timeline overview={overview} />
           </>
         )}
@@ -60,14 +62,14 @@ function headlinesOf({ findings, members, time }: Overview, isOld: boolean): rea
     return [
       {
         level: "info",
-        title: "The current state is not known",
-        advice: `This is how the servers were at ${timeOfDay(time)}.`,
+        title: "The current state is unknown",
+        advice: `The last update was at ${timeOfDay(time)}.`,
       },
     ];
   if (findings.some(({ level }) => level !== "info")) return findings;
   if (members.some(({ role }) => role === "unknown"))
-    return [{ level: "info", title: "Asking the servers", advice: "Not all of them have answered yet." }];
-  const leader = members.find(({ role }) => role === "leader");
+    return [{ level: "info", title: "Checking the servers", advice: "Not all of them have responded yet." }];
+  const leader = members.find(({ role, reportedRole }) => (reportedRole ?? role) === "leader");
   const serving =
     members.length === 1
       ? "The server is serving clients"
@@ -75,7 +77,7 @@ function headlinesOf({ findings, members, time }: Overview, isOld: boolean): rea
   return [
     {
       level: "good",
-      title: "Everything is well",
+      title: "Healthy",
       advice: `${serving}${leader ? `, led by ${leader.name}` : ""}.`,
     },
     ...findings,
@@ -104,11 +106,23 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
   if (tree === undefined) return null;
   const sum = (name: string): string =>
     name in tree ? count(serving.reduce((total, { numbers }) => total + (numbers[name] ?? 0), 0)) : DASH;
+  const loads = (field: keyof Sample): number[] => serving.flatMap(({ load }) => load?.[field] ?? []);
+  const rates = [...loads("reads_per_s"), ...loads("writes_per_s")];
+  const worst = (field: keyof Sample): string =>
+    loads(field).length > 0 ? millis(Math.max(...loads(field))) : DASH;
   return (
     <Facts
       look="figures"
       facts={{
-        Znodes: count(tree.znode_count),
+        "Requests/s": (
+          <a href={hrefOf("traffic")} title="The busiest clients and paths">
+            {rates.length > 0 ? count(rates.reduce((total, rate) => total + rate)) : DASH}
+          </a>
+        ),
+        "Read p99": worst("read_p99_ms"),
+        "Write p99": worst("write_p99_ms"),
+        // Servers count the root twice.
+        Znodes: count(tree.znode_count && tree.znode_count - 1),
         Data: bytes(tree.approximate_data_size),
         Connections: sum("num_alive_connections"),
         Ephemerals: count(tree.ephemerals_count),
@@ -120,9 +134,9 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
 
 /** What a member believes about the ensemble. During a partition these sentences contradict each other. */
 function beliefOf({ role, leaderId, numbers }: MemberStatus, members: readonly MemberStatus[]): string {
-  if (role === "standalone") return "Serves alone, without replicas";
-  if (role === "looking") return "Sees no leader and serves no clients";
-  if (role === "read-only") return "Sees no leader and serves only reads";
+  if (role === "standalone") return "Standalone, without replication";
+  if (role === "looking") return "No leader, not serving clients";
+  if (role === "read-only") return "No leader, serving reads only";
   if (role === "leader")
     return "synced_followers" in numbers
       ? `Leads, with ${plural(numbers.synced_followers, "follower")} in sync`
@@ -141,8 +155,8 @@ interface MemberCardProps {
 }
 
 function MemberCard({ member, members, onTransfer }: MemberCardProps) {
-  const { name, address, role, problem, disk, numbers } = member;
-  const [label, tone] = ROLES[role];
+  const { name, address, role, reportedRole, problem, disk, numbers } = member;
+  const [label, tone] = ROLES[reportedRole ?? role];
   const frame = {
     title: name,
     note: name !== address && address,
@@ -151,7 +165,15 @@ function MemberCard({ member, members, onTransfer }: MemberCardProps) {
   if (problem !== undefined)
     return (
       <Card {...frame}>
-        <Empty icon="bad" title="Cannot be asked" text={problem} />
+        {reportedRole ? (
+          <Empty
+            icon="info"
+            title="No metrics"
+            text={`The other servers report it as serving (${problem}).`}
+          />
+        ) : (
+          <Empty icon="bad" title={role === "unknown" ? "State unknown" : "Unreachable"} text={problem} />
+        )}
       </Card>
     );
   if (role === "unknown")
@@ -180,7 +202,7 @@ function MemberCard({ member, members, onTransfer }: MemberCardProps) {
         }}
       />
       {role === "follower" && mayWrite.value && about.value?.isEmbedded && (
-        <p>
+        <p class="member-actions">
           <button type="button" onClick={onTransfer}>
             Make leader
           </button>

@@ -1,21 +1,26 @@
+import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { SessionDetail, Wait } from "../../src/monitor/types.ts";
-import { Card, Facts, Page } from "../components/layout.tsx";
+import type { SessionDetail, SessionSummary, Wait } from "../../src/monitor/types.ts";
+import { Badge, Card, Facts, Page } from "../components/layout.tsx";
 import { PathLink, SessionLink, Text } from "../components/links.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { call } from "../state/api.ts";
 import { hrefOf } from "../state/route.ts";
 import { usePoll } from "../state/use-poll.ts";
-import { about } from "../state/visitor.ts";
+import { about, mayWrite } from "../state/visitor.ts";
 import { count, duration } from "../values/format.ts";
+import { visibleStart } from "../values/visible.ts";
+import { EndSessionDialog } from "./dialogs/end-session.tsx";
 
 /** One session: what it owns, watches, waits for and holds up. */
 export function SessionPage({ id }: { id: string }) {
   const polled = usePoll(() => call("session", { id }), 2000);
-  const connection = polled.value?.summary.connection;
+  const summary = polled.value?.summary;
+  const connection = summary?.connection;
+  const ending = useSignal<SessionSummary | undefined>(undefined);
   return (
     <Page
-      title="Session"
+      title={visibleStart(summary?.name ?? "Session")}
       note={
         <>
           <span class="path">
@@ -28,12 +33,17 @@ export function SessionPage({ id }: { id: string }) {
         <>
           {about.value?.isEmbedded && (
             <a class="button" href={hrefOf("live", `/${id}`)}>
-              Follow its changes
+              Live changes
             </a>
           )}
           <a class="button" href={hrefOf("sessions")}>
             All sessions
           </a>
+          {summary && !summary.isDashboard && mayWrite.value && about.value?.isEmbedded && (
+            <button type="button" class="danger" onClick={() => (ending.value = summary)}>
+              End session
+            </button>
+          )}
         </>
       }
     >
@@ -45,13 +55,14 @@ export function SessionPage({ id }: { id: string }) {
             <div class="card">
               <Empty
                 icon="sessions"
-                title="No server lists this session"
-                text="It has ended, or its server cannot be asked."
+                title="Session not found"
+                text="It has ended, or its server is unreachable."
               />
             </div>
           )
         }
       </Loaded>
+      {ending.value && <EndSessionDialog session={ending.value} onClose={() => (ending.value = undefined)} />}
     </Page>
   );
 }
@@ -73,42 +84,57 @@ function Detail({ detail }: { detail: SessionDetail }) {
           look="figures"
           facts={{
             Connected: duration(connection.connectedMs),
-            "Idle at least": duration(connection.idleMs),
+            "Idle (pings excluded)": duration(connection.idleMs),
             Timeout: duration(connection.timeoutMs),
             "Packets sent": count(connection.packets),
-            "Open requests": count(connection.outstanding),
+            "Queued requests": count(connection.outstanding),
           }}
         />
       ) : (
-        <Notice tone="warn">
-          No server that answers has a connection of this session. Its ephemerals stay until it expires.
+        <Notice tone={summary.isDisconnected ? "warn" : "info"}>
+          {summary.isDisconnected
+            ? "This session is disconnected. Its ephemerals remain until it expires."
+            : "This session may be connected to a server whose connections cannot be listed."}
         </Notice>
       )}
       <div class="pairs">
         <List
-          title="Holds up"
+          title="Blocking"
           total={summary.ephemerals === null ? null : summary.holdsUp}
-          none="Nobody waits for this session."
+          none="No session is waiting for its locks."
           items={waits(detail.holdsUp)}
         />
         <List
-          title="Waits for"
+          title="Waiting for"
           total={summary.ephemerals === null ? null : summary.waitsFor}
-          none="It waits at no lock and no election."
+          none="Not waiting for any lock."
           items={waits(detail.waitsFor)}
         />
         <List
           title="Ephemerals"
           total={summary.ephemerals}
-          none="It owns no znodes."
+          none="No ephemeral znodes."
           items={links(detail.ephemerals)}
         />
         <List
           title="Watches"
           total={summary.watches}
-          none="It has no data watches. Servers do not list child watches."
+          none="No data watches. Servers do not list child watches."
           items={links(detail.watches)}
         />
+        {summary.leads + summary.standsBy > 0 && (
+          <List
+            title="Elections"
+            total={summary.leads + summary.standsBy}
+            none=""
+            items={detail.elections.map(({ path, isLeader }) => (
+              <>
+                <Badge tone={isLeader ? "good" : "plain"}>{isLeader ? "Leader" : "Standby"}</Badge>{" "}
+                <PathLink path={path} />
+              </>
+            ))}
+          />
+        )}
       </div>
     </>
   );
@@ -132,7 +158,7 @@ function List({
         {items.map((item, index) => (
           <li key={index}>{item}</li>
         ))}
-        {!total && <li class="muted">{total === null ? "The servers do not tell this." : none}</li>}
+        {!total && <li class="muted">{total === null ? "Not reported by the servers." : none}</li>}
         {hidden > 0 && (
           <li class="muted">{count(hidden)} not shown, because of ACLs or the length of the list.</li>
         )}

@@ -1,8 +1,9 @@
 import { useSignal } from "@preact/signals";
-import type { SessionSummary } from "../../src/monitor/types.ts";
+import type { SessionOrder, SessionSummary } from "../../src/monitor/types.ts";
 import { Filter } from "../components/controls.tsx";
-import { Badge, Card, Page, Table } from "../components/layout.tsx";
-import { SessionLink } from "../components/links.tsx";
+import { Badge, Card, Page } from "../components/layout.tsx";
+import { SessionLink, Text } from "../components/links.tsx";
+import { SortedTable, type TableSort } from "../components/sorted-table.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { call } from "../state/api.ts";
 import { route } from "../state/route.ts";
@@ -10,7 +11,17 @@ import { usePoll } from "../state/use-poll.ts";
 import { count, DASH, duration } from "../values/format.ts";
 import { SessionPage } from "./session.tsx";
 
-const COLUMNS = ["Session", "State", "From", "Server", "Connected", "Idle at least", "Ephemerals", "Watches"];
+const ORDERS: Readonly<Record<string, SessionOrder>> = {
+  Session: "name",
+  State: "state",
+  Address: "address",
+  Server: "server",
+  "Requests/s": "rate",
+  Connected: "connected",
+  Idle: "idle",
+  Ephemerals: "ephemerals",
+  Watches: "watches",
+};
 
 /** The list of sessions, or the session that the route names. */
 export function SessionsPage() {
@@ -20,12 +31,23 @@ export function SessionsPage() {
 
 function SessionList() {
   const filter = useSignal("");
-  const polled = usePoll(() => call("sessions", { filter: filter.value.trim() }), 3000, [filter.value]);
+  const sort = useSignal<TableSort>({ column: "State", isDescending: true });
+  const { column, isDescending } = sort.value;
+  const polled = usePoll(
+    () =>
+      call("sessions", {
+        filter: filter.value.trim(),
+        order: ORDERS[column],
+        direction: isDescending ? "descending" : "ascending",
+      }),
+    3000,
+    [filter.value, sort.value],
+  );
   return (
     <Page
       title="Sessions"
-      note="Who is connected, and who waits for whom"
-      actions={<Filter label="Filter by id, address or server" text={filter} />}
+      note="Connected clients and their locks"
+      actions={<Filter label="Filter by name, id, address or server" text={filter} />}
     >
       <Loaded polled={polled}>
         {({ sessions, total, notes }) => (
@@ -46,17 +68,19 @@ function SessionList() {
               {total === 0 ? (
                 <Empty
                   icon="sessions"
-                  title="No sessions to show"
+                  title="No sessions"
                   text={
                     filter.value ? "No session matches the filter." : "Clients appear here when they connect."
                   }
                 />
               ) : (
-                <Table label="Sessions" columns={COLUMNS} numbersFrom={4}>
-                  {sessions.map((session) => (
-                    <Row key={session.id} session={session} />
-                  ))}
-                </Table>
+                <div class="session-list">
+                  <SortedTable label="Sessions" columns={Object.keys(ORDERS)} numbersFrom={4} sort={sort}>
+                    {sessions.map((session) => (
+                      <Row key={session.id} session={session} />
+                    ))}
+                  </SortedTable>
+                </div>
               )}
             </Card>
           </>
@@ -66,37 +90,56 @@ function SessionList() {
   );
 }
 
+function State({ session }: { session: SessionSummary }) {
+  const { connection, holdsUp, waitsFor, leads, standsBy, isDisconnected } = session;
+  if (holdsUp > 0 || waitsFor > 0 || isDisconnected)
+    return (
+      <>
+        {holdsUp > 0 && <Badge tone="warn">Blocking {count(holdsUp)}</Badge>}
+        {waitsFor > 0 && <Badge tone="info">Waiting</Badge>}
+        {isDisconnected && <Badge tone="bad">Disconnected</Badge>}
+      </>
+    );
+  if (leads > 0) return <Badge tone="good">Leader</Badge>;
+  if (standsBy > 0) return <Badge tone="plain">Standby</Badge>;
+  return (
+    <Badge tone="plain">
+      {session.isDashboard ? "This dashboard" : connection ? "Connected" : "Unknown"}
+    </Badge>
+  );
+}
+
 function Row({ session }: { session: SessionSummary }) {
-  const { connection, holdsUp, waitsFor } = session;
+  const { connection, name } = session;
+  const numbers = {
+    "Requests/s": count(connection?.requestsPerS && Math.round(connection.requestsPerS * 10) / 10),
+    Connected: duration(connection?.connectedMs),
+    Idle: duration(connection?.idleMs),
+    Ephemerals: count(session.ephemerals),
+    Watches: count(session.watches),
+  };
   return (
     <tr class="nowrap">
       <td>
+        {name && (
+          <div>
+            <Text>{name}</Text>
+          </div>
+        )}
         <SessionLink id={session.id} />
       </td>
       <td>
-        {holdsUp > 0 && <Badge tone="warn">Holds up {count(holdsUp)}</Badge>}
-        {waitsFor > 0 && <Badge tone="info">Waiting</Badge>}
-        {connection === null && <Badge tone="bad">No connection seen</Badge>}
-        {connection && holdsUp + waitsFor === 0 && (
-          <Badge tone="plain">{session.isDashboard ? "This dashboard" : "Connected"}</Badge>
-        )}
+        <State session={session} />
       </td>
-      <td class="id" data-label="From">
+      <td class="id" data-label="Address">
         {connection?.address ?? DASH}
       </td>
-      <td data-label="On">{connection?.member ?? DASH}</td>
-      <td class="number" data-label="Connected">
-        {duration(connection?.connectedMs)}
-      </td>
-      <td class="number" data-label="Idle at least">
-        {duration(connection?.idleMs)}
-      </td>
-      <td class="number" data-label="Ephemerals">
-        {count(session.ephemerals)}
-      </td>
-      <td class="number" data-label="Watches">
-        {count(session.watches)}
-      </td>
+      <td data-label="Server">{connection?.member ?? DASH}</td>
+      {Object.entries(numbers).map(([label, text]) => (
+        <td key={label} class="number" data-label={label}>
+          {text}
+        </td>
+      ))}
     </tr>
   );
 }

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { EnsembleEvent, Overview } from "../../src/monitor/types.ts";
+import type { EnsembleEvent, MemberRole, Overview, RoleSpan } from "../../src/monitor/types.ts";
 import { Badge, Card, type Tone } from "../components/layout.tsx";
 import { Empty } from "../components/states.tsx";
 import { dateAndTime, duration, timeOfDay } from "../values/format.ts";
@@ -9,6 +9,16 @@ const FIRST_EVENTS = 8;
 const DAY_MS = 86_400_000;
 const SPANS_MS = [60_000, 180_000, 300_000, 900_000, 1_800_000, 3_600_000, DAY_MS / 4, DAY_MS, 7 * DAY_MS];
 
+const ROLE_LABELS: Partial<Record<MemberRole, string>> = {
+  leader: "Leader",
+  follower: "Follower",
+  observer: "Observer",
+  standalone: "Standalone",
+  "read-only": "Read-only",
+  looking: "No leader",
+  unreachable: "Unreachable",
+};
+
 function toneOf({ kind, level }: EnsembleEvent): Tone {
   if (kind === "unreachable") return "bad";
   if (level === "warn") return "warn";
@@ -16,16 +26,17 @@ function toneOf({ kind, level }: EnsembleEvent): Tone {
   return kind === "serving" || kind === "reachable" ? "good" : "plain";
 }
 
-/** The events of all members: as marks in one lane for each member, and as a list. */
+/** The events of all members: as a list, below a bar of each member's roles. */
 export function Timeline({ overview }: { overview: Overview }) {
   const showsAll = useSignal(false);
   const { events, time: now } = overview;
   if (events.length === 0)
     return (
-      <Card title="Time line">
+      <Card title="Timeline">
+        <RoleBars overview={overview} />
         <Empty
           icon="live"
-          title="Nothing has happened yet"
+          title="No events yet"
           text="Elections, snapshots, pauses and reconnect storms appear here."
         />
       </Card>
@@ -34,18 +45,18 @@ export function Timeline({ overview }: { overview: Overview }) {
   const election = events.find(({ kind, level }) => kind === "election" && level === "warn");
   const toggle = (
     <button type="button" onClick={() => (showsAll.value = !showsAll.value)}>
-      {showsAll.value ? "Show the latest" : `Show all ${events.length}`}
+      {showsAll.value ? "Show latest" : `Show all ${events.length}`}
     </button>
   );
   return (
-    <Card title="Time line" actions={events.length > FIRST_EVENTS && toggle}>
+    <Card title="Timeline" actions={events.length > FIRST_EVENTS && toggle}>
       {election && (
         <p class="last-election">
-          <strong>Last election</strong> {duration(now - election.time)} ago, as {election.member} saw it.{" "}
+          <strong>Last election</strong> {duration(now - election.time)} ago, reported by {election.member}.{" "}
           {visible(election.text)}
         </p>
       )}
-      <Lanes overview={overview} />
+      <RoleBars overview={overview} />
       <ol class="events">
         {events.slice(0, showsAll.value ? undefined : FIRST_EVENTS).map((event, index) => (
           <li key={index}>
@@ -62,33 +73,56 @@ export function Timeline({ overview }: { overview: Overview }) {
   );
 }
 
-/** Hidden from screen readers, because the list says the same. */
-function Lanes({ overview: { members, events, time: now } }: { overview: Overview }) {
-  const spanMs = SPANS_MS.find((span) => span >= now - events.at(-1)!.time) ?? SPANS_MS.at(-1)!;
-  const shown = events.filter(({ time }) => time >= now - spanMs).reverse();
+/** Each member's role over time. */
+function RoleBars({ overview: { members, roles, time: now } }: { overview: Overview }) {
+  const ageMs = now - Math.min(now, ...roles.map(({ from }) => from));
+  const spanMs = SPANS_MS.find((span) => span >= ageMs) ?? SPANS_MS.at(-1)!;
+  const shown = roles.filter(({ to }) => to > now - spanMs);
+  const percent = (time: number): string => `${Math.min(100, Math.max(0, (100 * (now - time)) / spanMs))}%`;
+  const describe = ({ role, from, to }: RoleSpan): string =>
+    `${ROLE_LABELS[role]} from ${timeOfDay(from)} for ${duration(to - from)}`;
+  const widthOf = ({ from, to }: RoleSpan): string =>
+    `${(100 * (to - Math.max(from, now - spanMs))) / spanMs}%`;
   return (
-    <div class="lanes" aria-hidden="true">
-      {members.map(({ name }) => (
-        <div key={name}>
-          {name}
-          <div class="lane">
-            {shown
-              .filter(({ member }) => member === name)
-              .map((event, index) => (
-                <i
-                  key={index}
-                  class={toneOf(event)}
-                  title={`${timeOfDay(event.time)} ${event.text}`}
-                  style={{ right: `${Math.max(0, (100 * (now - event.time)) / spanMs)}%` }}
-                />
-              ))}
-          </div>
-        </div>
-      ))}
-      <p>
-        <span>{duration(spanMs)} ago</span>
-        <span>now</span>
-      </p>
-    </div>
+    <>
+      <div class="lanes">
+        {members.map(({ name }) => {
+          const own = shown.filter(({ member }) => member === name);
+          return (
+            <div key={name}>
+              {name}
+              <div class="lane" role="img" aria-label={`${name}: ${own.slice(-5).map(describe).join(", ")}`}>
+                {own.map((span, index) => (
+                  <i
+                    key={index}
+                    class={`role-${span.role}`}
+                    title={describe(span)}
+                    style={{ right: percent(span.to), width: widthOf(span) }}
+                  />
+                ))}
+              </div>
+            </div>
+          );
+        })}
+        <p>
+          <span>{duration(spanMs)} ago</span>
+          <span>now</span>
+        </p>
+      </div>
+      <ul class="legend roles" aria-label="Roles">
+        {Object.entries(ROLE_LABELS)
+          .filter(([role]) => shown.some((span) => span.role === role))
+          .map(([role, label]) => (
+            <li key={role}>
+              <i class={`role-${role}`} />
+              {label}
+            </li>
+          ))}
+        <li>
+          <i />
+          No data
+        </li>
+      </ul>
+    </>
   );
 }

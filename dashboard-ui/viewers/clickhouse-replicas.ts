@@ -1,18 +1,24 @@
 import { count, plural } from "../values/format.ts";
-import { childOf } from "../values/paths.ts";
+import { childOf, parentOf } from "../values/paths.ts";
 import { type Cell, first, type Viewer } from "./viewer.ts";
 
 const TABLE_FIELDS = ["is_active", "log_pointer", "is_lost", "queue"];
 /** A Replicated database has the same folders as a table. Its replicas point at the last entry that they have run. */
 const DATABASE_FIELDS = ["active", "log_ptr"];
 
+const isTable = (children: readonly string[]): boolean =>
+  ["replicas", "log", "metadata"].every((name) => children.includes(name));
+
 /**
  * A ReplicatedMergeTree table has a shared `log`. Each of its `replicas` points at the next entry that it will copy.
  */
 export const clickHouseReplicas: Viewer = {
   title: "ClickHouse replicas",
-  matches: ({ children }) => ["replicas", "log", "metadata"].every((name) => children.includes(name)),
-  async load({ path }, reader) {
+  matches: ({ path, children }) => isTable(children) || path.endsWith("/replicas"),
+  async load(place, reader) {
+    const path = isTable(place.children) ? place.path : (parentOf(place.path) ?? "/");
+    if ((await reader.read(path, ["metadata"])).length === 0)
+      return { summary: "", columns: [], rows: [], total: 0 };
     const [databaseEnd] = await reader.read(path, ["max_log_ptr"]);
     const fields = databaseEnd ? DATABASE_FIELDS : TABLE_FIELDS;
     const folder = childOf(path, "replicas");

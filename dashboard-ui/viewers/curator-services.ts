@@ -1,4 +1,4 @@
-import { duration, plural } from "../values/format.ts";
+import { plural } from "../values/format.ts";
 import { first, type Viewer, type ViewerZnode } from "./viewer.ts";
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
@@ -27,7 +27,7 @@ export const curatorServices: Viewer = {
           ? { text: "Disabled", tone: "warn" }
           : { text: "Enabled", tone: "good" },
         { session: stat.owner },
-        `${duration(Date.now() - stat.ctime)} ago`,
+        { since: stat.ctime },
       ]),
     };
   },

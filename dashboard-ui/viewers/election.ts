@@ -1,5 +1,5 @@
 import { contenderOf } from "../../src/monitor/sessions/contenders.ts";
-import { duration, plural } from "../values/format.ts";
+import { plural } from "../values/format.ts";
 import { first, type Viewer } from "./viewer.ts";
 
 /** Curator's LeaderLatch, Apache's election recipe and Solr's elections. The lowest sequence number leads. */
@@ -20,7 +20,7 @@ export const election: Viewer = {
         znode.name === queue[0]?.name ? { text: "Leader", tone: "good" } : { text: "Standby", tone: "plain" },
         { text: znode.text || znode.name, path: znode.path },
         { session: znode.stat.owner },
-        `${duration(Date.now() - znode.stat.ctime)} ago`,
+        { since: znode.stat.ctime },
       ]),
     };
   },

@@ -1,14 +1,21 @@
-import { duration, plural } from "../values/format.ts";
-import { childOf } from "../values/paths.ts";
+import { hbaseFields } from "../../src/monitor/applications/hbase-values.ts";
+import { plural } from "../values/format.ts";
+import { childOf, parentOf } from "../values/paths.ts";
 import { type Cell, first, type Viewer, type ViewerZnode } from "./viewer.ts";
+
+const isRoot = (children: readonly string[]): boolean =>
+  children.includes("hbaseid") && children.includes("rs");
 
 /**
  * HBase names region servers and backup masters `host,port,startTime`. The active master is in the data of `master`.
  */
 export const hbase: Viewer = {
   title: "HBase",
-  matches: ({ children }) => children.includes("hbaseid") && children.includes("rs"),
-  async load({ path }, reader) {
+  matches: ({ path, children }) => isRoot(children) || /\/(rs|backup-masters)$/.test(path),
+  async load(place, reader) {
+    const path = isRoot(place.children) ? place.path : (parentOf(place.path) ?? "/");
+    if ((await reader.read(path, ["hbaseid"])).length === 0)
+      return { summary: "", columns: [], rows: [], total: 0 };
     const below = async (folder: string) =>
       (await reader.children(childOf(path, folder))).map((name) => `${folder}/${name}`);
     const [backups, regionServers] = await Promise.all([below("backup-masters"), below("rs")]);
@@ -29,28 +36,13 @@ function rowOf({ name, path, bytes, stat }: ViewerZnode): Cell[] {
     server === undefined
       ? { text: "Master", tone: "good" }
       : { text: folder === "rs" ? "Region server" : "Backup master", tone: "plain" },
-    { text: server?.split(",", 2).join(":") ?? masterAddress(bytes) ?? name, path },
+    { text: server?.split(",", 2).join(":") ?? masterAddress(path, bytes) ?? name, path },
     { session: stat.owner },
-    `${duration(Date.now() - stat.ctime)} ago`,
+    { since: stat.ctime },
   ];
 }
 
-/** Behind the letters PBUF follows the protobuf `Master { 1: ServerName { 1: host, 2: port } }`. */
-function masterAddress(bytes: Uint8Array): string | undefined {
-  const text = String.fromCharCode(...bytes.subarray(0, 1024));
-  let at = text.indexOf("PBUF\n") + 4;
-  if (at < 4) return undefined;
-  const numberAfterTag = (): number => {
-    let value = 0;
-    at++;
-    for (let shift = 0; ; shift += 7) {
-      const byte = bytes[at++] ?? 0;
-      value += (byte & 0x7f) * 2 ** shift;
-      if (byte < 0x80) return value;
-    }
-  };
-  numberAfterTag();
-  const hostLength = numberAfterTag();
-  const host = text.slice(at, (at += hostLength));
-  return `${host}:${numberAfterTag()}`;
+function masterAddress(path: string, bytes: Uint8Array): string | undefined {
+  const fields = new Map(hbaseFields(path, bytes));
+  return fields.has("master host") ? `${fields.get("master host")}:${fields.get("master port")}` : undefined;
 }

@@ -2,13 +2,14 @@ import { clickHouseReplicas } from "./clickhouse-replicas.ts";
 import { curatorServices } from "./curator-services.ts";
 import { election } from "./election.ts";
 import { hbase } from "./hbase.ts";
+import { hbaseValue } from "./hbase-value.ts";
 import { kafkaBrokers } from "./kafka-brokers.ts";
 import { kafkaTopics } from "./kafka-topics.ts";
 import { lock } from "./lock.ts";
 import { solrCollections } from "./solr-collections.ts";
 import type { Viewer } from "./viewer.ts";
 
-/** All faces. A znode shows each one that matches it. */
+/** All viewers. A znode shows each one that matches it. */
 export const VIEWERS: readonly Viewer[] = [
   lock,
   election,
@@ -16,6 +17,7 @@ export const VIEWERS: readonly Viewer[] = [
   kafkaTopics,
   solrCollections,
   hbase,
+  hbaseValue,
   clickHouseReplicas,
   curatorServices,
 ];

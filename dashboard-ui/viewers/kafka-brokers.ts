@@ -1,14 +1,21 @@
 import { plural } from "../values/format.ts";
-import { first, type Viewer } from "./viewer.ts";
+import { first, type Place, type Viewer } from "./viewer.ts";
 
 const PLACE = /\/brokers(\/ids)?$/;
+
+/** Whether this is `/` or the chroot of a Kafka cluster. */
+export function isKafkaRoot({ children }: Place): boolean {
+  return (
+    children.includes("brokers") && (children.includes("controller_epoch") || children.includes("controller"))
+  );
+}
 
 /** Kafka registers each running broker at `/brokers/ids/ID`, and its controller at `/controller`. */
 export const kafkaBrokers: Viewer = {
   title: "Kafka brokers",
-  matches: ({ path }) => PLACE.test(path),
+  matches: (place) => PLACE.test(place.path) || isKafkaRoot(place),
   async load({ path }, reader) {
-    const root = path.replace(PLACE, "");
+    const root = path.replace(PLACE, "").replace(/\/$/, "");
     const ids = (await reader.children(`${root}/brokers/ids`)).toSorted((a, b) => Number(a) - Number(b));
     const [controller] = await reader.read(root || "/", ["controller"]);
     return {

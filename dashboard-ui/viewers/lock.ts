@@ -1,5 +1,5 @@
 import { contenderOf, splitQueue } from "../../src/monitor/sessions/contenders.ts";
-import { count, duration } from "../values/format.ts";
+import { count } from "../values/format.ts";
 import { first, type Viewer } from "./viewer.ts";
 
 /** Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. */
@@ -22,11 +22,11 @@ export const lock: Viewer = {
         const index = queue.findIndex(({ name }) => name === znode.name);
         return [
           index < holders.length
-            ? { text: "Holds", tone: "good" }
-            : { text: `Waits #${index - holders.length + 1}`, tone: "plain" },
+            ? { text: "Holder", tone: "good" }
+            : { text: `Waiting #${index - holders.length + 1}`, tone: "plain" },
           { session: znode.stat.owner },
           { text: queue[index]!.kind, path: znode.path },
-          `${duration(Date.now() - znode.stat.ctime)} ago`,
+          { since: znode.stat.ctime },
           znode.text,
         ];
       }),

@@ -1,6 +1,6 @@
 import type { ZnodeStat } from "../../src/dashboard/shared/api.ts";
 
-/** A znode that a face has read. */
+/** A znode that a viewer has read. */
 export interface ViewerZnode {
   readonly path: string;
   readonly name: string;
@@ -9,7 +9,7 @@ export interface ViewerZnode {
   readonly bytes: Uint8Array;
   readonly text: string;
   /** The data if it is a JSON object, and otherwise an empty object. */
-  // biome-ignore lint/suspicious/noExplicitAny: the data of other programs has no type, and a face that throws only shows a note
+  // biome-ignore lint/suspicious/noExplicitAny: the data of other programs has no type, and a viewer that throws only shows a note
   readonly json: Record<string, any>;
 }
 
@@ -26,14 +26,15 @@ export interface Reader {
   children(path: string): Promise<readonly string[]>;
 }
 
-/** Text, a link to a znode, a link to a session, or a coloured label. Cells are always shown as text. */
+/** Text, a link to a znode, an age, a link to a session, or a coloured label. Cells are always shown as text. */
 export type Cell =
   | string
   | { readonly text: string; readonly path: string }
+  | { readonly since: number }
   | { readonly session: string | null }
   | { readonly text: string; readonly tone: "good" | "warn" | "bad" | "plain" };
 
-/** What a face shows. */
+/** What a viewer shows. */
 export interface ViewerTable {
   readonly summary: string;
   readonly columns: readonly string[];
@@ -45,13 +46,15 @@ export interface ViewerTable {
 /** A read-only view of znodes whose layout is known. To add one, write a file like lock.ts and list it in index.ts. */
 export interface Viewer {
   readonly title: string;
-  /** Decides from names alone whether the face may apply. */
+  /** Decides from names alone whether the viewer may apply. */
   matches(place: Place): boolean;
+  /** The time between two loads, if that is not 4 s. */
+  readonly intervalMs?: number;
   /** Runs again every few seconds. A table without rows is not shown. */
   load(place: Place, reader: Reader): Promise<ViewerTable>;
 }
 
-/** The most rows for which a face should read znodes. */
+/** The most rows for which a viewer should read znodes. */
 export const ROWS_MAX = 50;
 
 /** The items that fit into a table. */

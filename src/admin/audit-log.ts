@@ -5,6 +5,7 @@ export type AuditOperation =
   | AuditEvent["operation"]
   | "serverStart"
   | "serverStop"
+  | "endSession"
   | "setClientLimits"
   | "transferLeadership";
 

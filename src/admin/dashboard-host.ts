@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Log } from "../base/ports.ts";
 import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
+import type { ValuePreview } from "./value-preview.ts";
 
 /** The sender of an HTTP request. */
 export interface HttpCaller {
@@ -31,6 +32,8 @@ export interface CommittedChange {
   readonly path: string;
   /** The session that made the change: hexadecimal, with `0x`. */
   readonly session: string;
+  /** The data after a create or a set, if that was requested and the session may read it. */
+  readonly value?: ValuePreview | undefined;
 }
 
 /** The changes since a cursor. */
@@ -67,7 +70,7 @@ export interface LocalAccess {
    * @param session a session on a connection from {@link connect}: hexadecimal, with `0x`
    * @returns undefined if the session is not connected, or has not authenticated as the server requires
    */
-  changes(session: string, after?: number): ChangePage | undefined;
+  changes(session: string, after?: number, withValues?: boolean): ChangePage | undefined;
   /**
    * Moves the leadership, with the same permission and audit line as the admin command.
    *
@@ -79,7 +82,16 @@ export interface LocalAccess {
     session: string,
     successor: number,
   ): Promise<TransferResult | undefined>;
+  /**
+   * Ends the session `target`, which needs all permissions on `/`, and writes an audit line.
+   *
+   * @param session the caller's own session, as for {@link changes}
+   */
+  endSession(caller: HttpCaller, session: string, target: string): Promise<EndSessionOutcome>;
 }
+
+/** `unknown` is also a local session of another server. After `unconfirmed` the session may still end. */
+export type EndSessionOutcome = "ended" | "denied" | "unknown" | "unconfirmed";
 
 /** What the dashboard gets from the server that it runs in. */
 export interface DashboardHost extends LocalAccess {

@@ -59,6 +59,10 @@ export type HistorySample = {
   readonly heap_bytes: number;
   readonly connections: number;
   readonly outstanding_requests: number;
+  readonly znodes: number;
+  /** The approximate size of all paths and data. */
+  readonly data_bytes: number;
+  readonly watches: number;
 };
 
 /** One option of the configuration. */

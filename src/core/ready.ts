@@ -1,4 +1,5 @@
 import type { CertificateNames } from "../base/certificate-names.ts";
+import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ConnectionId } from "./connection-id.ts";
 import type { MachineEvent } from "./machine-event.ts";
@@ -60,6 +61,12 @@ export interface CloseConnection {
   readonly connection: ConnectionId;
 }
 
+/** An operator ends this session, wherever its client is connected. It has no effect without a leader. */
+export interface EndSession {
+  readonly kind: "endSession";
+  readonly session: SessionId;
+}
+
 /** The host sends this when {@link nextDeadline} is reached. Earlier or extra ticks are harmless. */
 export interface Tick {
   readonly kind: "tick";
@@ -71,6 +78,7 @@ export type Input =
   | FrameReceived
   | ConnectionClosed
   | CloseConnection
+  | EndSession
   | OutputTaken
   | Persisted
   | TicketChecked

@@ -8,6 +8,7 @@ import {
   strictOptions,
   string,
 } from "../base/arguments/index.ts";
+import { SESSION_ORDERS } from "../monitor/types.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import { LIMITS } from "./limits.ts";
 import { PATHS_MAX } from "./shared/api.ts";
@@ -52,10 +53,18 @@ export const ARGUMENTS = {
     path: znodePath.default("/"),
   }),
   metrics: strictOptions({ after: integer({ from: 0 }).default(0) }),
-  sessions: strictOptions({ filter: searchText(string).default("") }),
+  sessions: strictOptions({
+    filter: searchText(string).default(""),
+    order: oneOf(...SESSION_ORDERS).default("state"),
+    direction: oneOf("ascending", "descending").default("descending"),
+  }),
   session: strictOptions({ id: string.required() }),
   addresses: strictOptions({ ids: shortListOf(string, "session ids").required() }),
-  changes: strictOptions({ after: integer({ from: 0 }), path: znodePath }),
+  changes: strictOptions({
+    after: integer({ from: 0 }),
+    path: znodePath,
+    values: oneOf("omit", "include").default("omit"),
+  }),
   history: strictOptions({ path, to: searchText(string).default("now") }),
   past: strictOptions({ path, at: searchText(string).required(), after: searchText(string) }),
   search: strictOptions({

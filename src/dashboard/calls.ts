@@ -6,13 +6,14 @@ import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
 import type { Services } from "./services.ts";
+import { endSession, readableBy, readNamedTraffic } from "./session-calls.ts";
 import type { Answers, Operator, Pieces } from "./shared/api.ts";
 import type { Caller } from "./site.ts";
 import { readChildRange, readChildRows } from "./tree/children.ts";
 import { copyOrMove } from "./tree/copy.ts";
 import { readHistorical, readStops, readVersions } from "./tree/historical.ts";
 import { readQuota, writeQuota } from "./tree/quotas.ts";
-import { readable, readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
+import { readChildren, readMany, readStats, readZnode, statOf } from "./tree/reads.ts";
 import { previewRestore, restore } from "./tree/restore.ts";
 import { search } from "./tree/search.ts";
 import { exportSubtree, importBatch } from "./tree/transfer.ts";
@@ -41,6 +42,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
   "sessions",
   "session",
   "addresses",
+  "traffic",
   "changes",
   "stats",
   "read",
@@ -76,13 +78,19 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     return { members: (await ensemble.monitors()).map((monitor) => monitor.history(after)), time: wallMs() };
   },
   settings: ({ settings }) => settings(),
-  sessions: ({ sessions, given }) => sessions.list(given(ARGUMENTS.sessions).filter),
-  session: ({ sessions, given, client }) =>
-    sessions.detail(given(ARGUMENTS.session).id, async (paths) => readable(await client(), paths)),
-  addresses: ({ sessions, given }) => sessions.addresses(given(ARGUMENTS.addresses).ids),
+  sessions({ sessions, given, client }) {
+    const { filter, order, direction } = given(ARGUMENTS.sessions);
+    return sessions.list(filter, readableBy(client), order, direction === "descending");
+  },
+  session: ({ sessions, given, client }) => sessions.detail(given(ARGUMENTS.session).id, readableBy(client)),
+  addresses: ({ sessions, given, client }) =>
+    sessions.addresses(given(ARGUMENTS.addresses).ids, readableBy(client)),
+  traffic: (call) => readNamedTraffic(call, call.client),
+  endSession: async ({ caller, client, given }) =>
+    endSession(caller, await client(), given(ARGUMENTS.session).id),
   async changes({ site, given, client }) {
-    const { after, path } = given(ARGUMENTS.changes);
-    const { changes, cursor, hasGap } = await site.changes(await client(), after);
+    const { after, path, values } = given(ARGUMENTS.changes);
+    const { changes, cursor, hasGap } = await site.changes(await client(), after, values === "include");
     const wanted = path === undefined ? changes : changes.filter((change) => change.path === path);
     return {
       changes: wanted.slice(-LIMITS.changesMax),

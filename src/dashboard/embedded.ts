@@ -42,12 +42,13 @@ function siteOf(host: DashboardHost): Site {
         rejection: host.rejection(caller),
         transferLeadership: (client, successor) =>
           host.transferLeadership(caller, String(client.session?.id), successor),
+        endSession: (client, target) => host.endSession(caller, String(client.session?.id), target),
         connect: (options) =>
           localClient(() => host.connect(caller), { ...options, requestBytesMax: host.requestBytesMax }),
       };
     },
-    async changes(client, after) {
-      const page = host.changes(String(client.session?.id), after);
+    async changes(client, after, withValues) {
+      const page = host.changes(String(client.session?.id), after, withValues);
       if (page === undefined)
         throw new CallRejectedError(
           "AUTHFAILED",
@@ -76,8 +77,7 @@ function memberAt(host: DashboardHost, location: MemberLocation): Member {
     serverId,
     command: (command) => host.command(command, location.is_self ? undefined : serverId),
     async word(word) {
-      if (port === null)
-        throw new Error("its AdminServer was not reached; admin.memberUrls says where that is");
+      if (port === null) throw new Error("its AdminServer is unreachable; check admin.memberUrls");
       return askFourLetterWord(location.host, port, word, MONITOR_LIMITS.memberTimeoutMs);
     },
   };

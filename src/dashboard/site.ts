@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import type { EndSessionOutcome } from "../admin/dashboard-host.ts";
 import type { Log } from "../base/ports.ts";
 import type { Client, ConnectOptions } from "../client/index.ts";
 import type { TransferResult } from "../core/zab/transfer/transfer-result.ts";
@@ -18,6 +19,8 @@ export interface Caller {
   connect(options: ConnectOptions): Client;
   /** Only inside a server. Resolves with undefined if this client's session lacks the permission. */
   transferLeadership?(client: Client, successor: number): Promise<TransferResult | undefined>;
+  /** Only inside a server. The client's session must have all permissions on `/`. */
+  endSession?(client: Client, target: string): Promise<EndSessionOutcome>;
 }
 
 /**
@@ -33,5 +36,5 @@ export interface Site {
   allowedHosts(): Promise<readonly string[]>;
   callerOf(request: IncomingMessage): Caller;
   /** The recent changes that this client may see. */
-  changes(client: Client, after: number | undefined): Promise<Changes>;
+  changes(client: Client, after: number | undefined, withValues?: boolean): Promise<Changes>;
 }

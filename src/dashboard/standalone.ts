@@ -2,6 +2,7 @@ import { createFastify } from "../admin/http/create-fastify.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../admin/http/limits.ts";
 import { type ConnectOptions, connectLazily } from "../client/index.ts";
 import { type MemberEndpoints, memberAt } from "../monitor/remote-member.ts";
+import { withCurrentValues } from "./current-values.ts";
 import { dashboard } from "./plugin.ts";
 import type { Site } from "./site.ts";
 import { WatchedChanges } from "./tree/watched-changes.ts";
@@ -61,6 +62,9 @@ function siteOf(options: StandaloneOptions): Site {
       rejection: undefined,
       connect: (own) => connectLazily(connectString, { ...options.client, ...own }),
     }),
-    changes: (client, after) => changes.since(client, after),
+    async changes(client, after, withValues) {
+      const page = await changes.since(client, after);
+      return withValues ? { ...page, changes: await withCurrentValues(client, page.changes) } : page;
+    },
   };
 }

@@ -2,8 +2,10 @@ import { HISTORY_INTERVAL_MS } from "../admin/insights.ts";
 import type { Log } from "../base/ports.ts";
 import { clearInterval, setInterval, setTimeout, wallMs } from "../base/real-time.ts";
 import { findingsOf } from "./findings.ts";
+import { isBehind, isLearnerOf, reportedRoleOf } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
+import { roleSpans } from "./role-spans.ts";
 import type { MemberStatus, Overview } from "./types.ts";
 
 /** How long a page waits for slow members. Their answers appear with its next update. */
@@ -28,7 +30,7 @@ export class EnsembleMonitor {
   #sampler: NodeJS.Timeout | undefined;
   #lastVisit = 0;
   /** The leader's recent zxids, oldest first. */
-  #leaderZxids: { readonly time: number; readonly zxid: bigint }[] = [];
+  #leaderZxids: { readonly time: number; readonly zxid: string }[] = [];
 
   constructor(options: MonitorOptions) {
     this.#options = options;
@@ -55,13 +57,14 @@ export class EnsembleMonitor {
     const members = this.#withLag(
       monitors.map(({ status }) => status),
       time,
-    );
+    ).map((member, _, all) => ({ ...member, reportedRole: reportedRoleOf(member, all) }));
     const events = monitors.flatMap((monitor) => monitor.events.toReversed()).sort((a, b) => b.time - a.time);
     return {
       time,
       members,
       findings: findingsOf(members, events, time),
       events: events.slice(0, EVENTS_MAX),
+      roles: monitors.flatMap(({ roleChanges }, at) => roleSpans(members[at]!, roleChanges, time)),
     };
   }
 
@@ -87,20 +90,18 @@ export class EnsembleMonitor {
     if (leader?.zxid === undefined || rival !== undefined) return members;
     const head = BigInt(leader.zxid);
     this.#leaderZxids = this.#leaderZxids.filter((past) => past.time > time - 2 * BEHIND_MS);
-    if (this.#leaderZxids.at(-1)?.zxid !== head) this.#leaderZxids.push({ time, zxid: head });
-    const due = this.#leaderZxids.findLast((past) => past.time <= time - BEHIND_MS)?.zxid ?? 0n;
+    if (this.#leaderZxids.at(-1)?.zxid !== leader.zxid) this.#leaderZxids.push({ time, zxid: leader.zxid });
+    const due = this.#leaderZxids.findLast((past) => past.time <= time - BEHIND_MS)?.zxid;
     const epochStart = (head >> 32n) << 32n;
     return members.map((member) => {
-      if (member.zxid === undefined || (member.role !== "follower" && member.role !== "observer"))
-        return member;
-      if (member.leaderId !== undefined && member.leaderId !== leader.serverId) return member;
+      if (member.zxid === undefined || !isLearnerOf(member, leader)) return member;
       // Until the first write of an epoch, a follower still reports the last zxid of the epoch before.
       const own = BigInt(member.zxid) > epochStart ? BigInt(member.zxid) : epochStart;
       return {
         ...member,
         epoch: Math.max(member.epoch ?? 0, leader.epoch ?? 0),
         lagTxns: Math.max(0, Number(head - own)),
-        isBehind: own < due,
+        isBehind: isBehind(member, leader, due),
       };
     });
   }

@@ -1,10 +1,13 @@
 import {
   hasDigestMismatch,
   hasRequestBacklog,
-  isLeaderless,
   isNearlyFull,
   isShortOfDescriptors,
   lacksQuorum,
+  notJoined,
+  reportedRoleOf,
+  rivalLeaders,
+  standaloneAmong,
   votersInSyncIfFewer,
 } from "./health-rules.ts";
 import type { EnsembleEvent, HealthFinding, MemberStatus } from "./types.ts";
@@ -15,12 +18,9 @@ const RECENT_MS = 60_000;
 const GIB = 1024 ** 3;
 
 const AFTER_EVENT: Readonly<Record<string, readonly [title: string, advice: string]>> = {
-  pause: ["has just paused", "Check its machine for CPU limits, swapping and a heap that is nearly full."],
+  pause: ["paused recently", "Check its machine for CPU limits, swapping and a heap that is nearly full."],
   slow_disk: ["has a slow disk", "Every write waits for the disk. Put dataLogDir on a device of its own."],
-  reconnect_storm: [
-    "has had a reconnect storm",
-    "The Sessions page shows where the new connections come from.",
-  ],
+  reconnect_storm: ["had a reconnect storm", "The Sessions page shows where the new connections come from."],
 };
 
 /** What is wrong with an ensemble and what to do, worst first. */
@@ -46,24 +46,40 @@ function finding(level: HealthFinding["level"], title: string, advice: string): 
 function* quorumFindings(members: readonly MemberStatus[]): Iterable<HealthFinding> {
   const count = (...roles: string[]): number => members.filter(({ role }) => roles.includes(role)).length;
   if (count("unreachable") === members.length)
-    yield finding("bad", "No server answers", "Check the addresses, and that the servers are running.");
+    yield {
+      ...finding(
+        "bad",
+        "All servers are unreachable",
+        "Check the addresses, and that the servers are running.",
+      ),
+      status: "Unreachable",
+    };
   else if (lacksQuorum(members) && count("unknown") === 0)
+    yield {
+      ...finding(
+        "bad",
+        "No quorum",
+        "No reachable server has a leader, and writes need a majority of the voters. Start the servers that are down, and check the quorum and election ports between all of them.",
+      ),
+      status: "No quorum",
+    };
+  else if (rivalLeaders(members, ({ role, previousRole }) => previousRole ?? role).length > 0)
     yield finding(
       "bad",
-      "No server that answers has a quorum",
-      "Writes need a majority of the voting servers. Start those that are down, and check that all can reach each other's quorum and election ports.",
-    );
-  else if (count("leader", "standalone") > 1)
-    yield finding(
-      "bad",
-      "More than one server claims to lead",
+      "Multiple leaders",
       "A leader that is cut off steps down after syncLimit ticks. If this lasts, the servers are not one ensemble: compare their server.N lines.",
+    );
+  else if (standaloneAmong(members).length > 0)
+    yield finding(
+      "bad",
+      "A standalone server is among the members",
+      "It replicates nothing, so clients see different trees. Compare the server.N lines of all servers.",
     );
   else if (count("follower", "observer") === members.length)
     yield finding(
       "info",
       "The leader is not among these servers",
-      "Name all members when you start the dashboard.",
+      "List all members when you start the dashboard.",
     );
 }
 
@@ -74,7 +90,7 @@ function* marginFindings(members: readonly MemberStatus[]): Iterable<HealthFindi
   if (inSync === undefined || voters === undefined) return;
   const advice =
     (inSync - 1) * 2 <= voters
-      ? "One more failure stops the ensemble. Restart no server until all are back."
+      ? "One more failure stops the ensemble. Do not restart a server until all are back."
       : "Bring the missing servers back before you restart another.";
   yield finding("warn", `Only ${inSync} of ${voters} voting servers are in sync`, advice);
 }
@@ -82,39 +98,36 @@ function* marginFindings(members: readonly MemberStatus[]): Iterable<HealthFindi
 function* roleFindings(member: MemberStatus, members: readonly MemberStatus[]): Iterable<HealthFinding> {
   const { name, role, problem } = member;
   const leader = members.find((other) => other.role === "leader");
-  if (
-    role === "unreachable" &&
-    leader?.numbers.synced_followers === members.length - 1 &&
-    leader.numbers.quorum_size === members.length
-  )
+  const reportedRole = reportedRoleOf(member, members);
+  if (reportedRole !== undefined)
     yield finding(
-      "warn",
-      `The dashboard cannot reach ${name}`,
-      `The leader reports it in sync. Check the way to its AdminServer or client port (${problem}).`,
+      "info",
+      `No metrics from ${name}`,
+      `${reportedRole === "leader" ? "Its followers report it as their leader" : "The leader reports it in sync"}. Check the connection to its AdminServer or client port (${problem}).`,
     );
   else if (role === "unreachable")
     yield finding(
       "warn",
-      `${name} does not answer`,
-      `Start it, or check the network between the dashboard and that server (${problem}).`,
+      `${name} is unreachable`,
+      `Start it, or check the network connection to it (${problem}).`,
     );
   if (role === "unknown" && problem !== undefined)
     yield finding(
       "warn",
-      `${name} does not tell its state`,
-      `Enable its AdminServer or allow the word: ${problem}.`,
+      `${name} does not report its state`,
+      `Enable its AdminServer or allow the command: ${problem}.`,
     );
-  if (isLeaderless(member) && members.some((other) => other === leader || other.role === "follower"))
+  if (notJoined(members).includes(member))
     yield finding(
       "warn",
       `${name} is cut off from the leader`,
-      `It runs but has not joined ${leader?.name ?? "the leader"}. If this lasts, check the quorum and election ports between them, and its log.`,
+      `It is running but has not joined ${leader?.name ?? "the leader"}. If this lasts, check its log, and the quorum and election ports between them.`,
     );
   if (member.isBehind)
     yield finding(
       "warn",
       `${name} is ${member.lagTxns} transactions behind`,
-      "Its clients read old data. Check its disk and its network to the leader.",
+      "Its clients read stale data. Check its disk and its network to the leader.",
     );
 }
 
@@ -142,8 +155,8 @@ function* resourceFindings(member: MemberStatus): Iterable<HealthFinding> {
   if (hasRequestBacklog(member))
     yield finding(
       "warn",
-      `${name} has ${numbers.outstanding_requests} requests waiting`,
-      "Requests arrive faster than it answers. Look at fsync on the Metrics page, and at the writers on the Live page.",
+      `${name} has ${numbers.outstanding_requests} queued requests`,
+      "Requests arrive faster than it can process them. Check fsync on the Metrics page, and the clients on the Traffic page.",
     );
 }
 

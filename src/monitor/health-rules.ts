@@ -1,5 +1,5 @@
 /** The conditions and thresholds by which the doctor, `top`, `migrate` and the dashboard judge running servers. */
-import type { MemberStatus } from "./types.ts";
+import type { MemberRole, MemberStatus } from "./types.ts";
 
 const GIB = 1024 ** 3;
 
@@ -16,6 +16,62 @@ export function isLeaderless({ role }: MemberStatus): boolean {
 /** Whether some servers answer, but none of them has a leader. */
 export function lacksQuorum(members: readonly MemberStatus[]): boolean {
   return members.some(isLeaderless) && !members.some(isServing);
+}
+
+/** The servers without a leader, if others have one. */
+export function notJoined<T extends MemberStatus>(members: readonly T[]): T[] {
+  return members.some(isServing) ? members.filter(isLeaderless) : [];
+}
+
+/**
+ * The leaders, if there are several. Servers are read at slightly different times, so during a handover one reading can
+ * show two. Only a server that also led in its previous reading counts.
+ */
+export function rivalLeaders<T extends MemberStatus>(
+  members: readonly T[],
+  previousRoleOf: (member: T) => MemberRole | undefined,
+): T[] {
+  const leaders = members.filter((member) => member.role === "leader" && previousRoleOf(member) === "leader");
+  return leaders.length > 1 ? leaders : [];
+}
+
+/** The standalone servers, if there are several servers. */
+export function standaloneAmong<T extends MemberStatus>(members: readonly T[]): T[] {
+  return members.length > 1 ? members.filter(({ role }) => role === "standalone") : [];
+}
+
+/** Whether the server follows or observes this leader, as far as it reports that. */
+export function isLearnerOf({ role, leaderId }: MemberStatus, { serverId }: MemberStatus): boolean {
+  const isOther = leaderId !== undefined && serverId !== undefined && leaderId !== serverId;
+  return (role === "follower" || role === "observer") && !isOther;
+}
+
+/** Whether a learner of this leader has not reached a zxid that the leader had earlier. */
+export function isBehind(
+  server: MemberStatus,
+  leader: MemberStatus,
+  earlierZxid: string | undefined,
+): boolean {
+  return isLearnerOf(server, leader) && !hasReached(server, earlierZxid);
+}
+
+/** The role of an unreachable server, if the other members report that it serves. */
+export function reportedRoleOf(
+  { role, serverId }: MemberStatus,
+  members: readonly MemberStatus[],
+): MemberStatus["reportedRole"] {
+  if (role !== "unreachable") return undefined;
+  const leader = members.find((other) => other.role === "leader");
+  if (leader === undefined)
+    return members.some(
+      (other) => other.role === "follower" && other.leaderId !== undefined && other.leaderId === serverId,
+    )
+      ? "leader"
+      : undefined;
+  // The leader only counts its followers, so nothing follows for one server unless all of them are in sync.
+  const voters = members.filter((other) => other.role !== "observer").length;
+  const { quorum_size: size, synced_followers: synced } = leader.numbers;
+  return size === voters && synced === voters - 1 ? "follower" : undefined;
 }
 
 /** How many voters are in sync, if the leader reports fewer than `voters`. */

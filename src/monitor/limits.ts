@@ -4,5 +4,7 @@ export const MONITOR_LIMITS = {
   listedPathsMax: 100_000,
   /** Sessions in a list, and paths in each list of one session. */
   rowsMax: 500,
+  /** The sessions of one list whose names are checked against the ACLs. Further ones have no name. */
+  namedMax: 1_000,
   memberTimeoutMs: 4_000,
 } as const;

@@ -5,6 +5,7 @@ import { askCommand, askWord, ignoreFailure, pairsOf } from "./commands.ts";
 import type { Member } from "./member.ts";
 import { inferredEvents, type Observation, reachabilityEvents, sampleBetween } from "./observations.ts";
 import { type Reading, readByCommands, readByWords } from "./read-status.ts";
+import { type RoleChange, roleAfter } from "./role-spans.ts";
 import type { EnsembleEvent, MemberHistory, MemberStatus, Sample } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
@@ -23,11 +24,12 @@ export class MemberMonitor {
   #lastSampled: Observation | undefined;
   #adminRetryAt = 0;
   #isSampled = false;
-  /** A Menagerie server's zxid shows a new epoch only after its first write. Its time line has the epoch at once. */
+  /** A Menagerie server's zxid shows a new epoch only after its first write. Its timeline has the epoch at once. */
   #servedEpoch: number | undefined;
   #samples: Sample[] = [];
   #events: EnsembleEvent[] = [];
   #seenEvents = new Set<string>();
+  #roleChanges: RoleChange[] = [];
 
   constructor(member: Member) {
     this.member = member;
@@ -40,6 +42,10 @@ export class MemberMonitor {
 
   get events(): readonly EnsembleEvent[] {
     return this.#events;
+  }
+
+  get roleChanges(): readonly RoleChange[] {
+    return this.#roleChanges;
   }
 
   history(after: number): MemberHistory {
@@ -60,9 +66,13 @@ export class MemberMonitor {
   async #read(): Promise<void> {
     const reading = await this.#reading();
     const isOurs = this.#hasAdmin && reading.version?.includes("menagerie") === true;
-    const disks = isOurs ? await this.#copyOwnRecords().catch(ignoreFailure) : undefined;
+    const known = this.#events.length;
+    const disks = isOurs
+      ? await this.#copyOwnRecords(reading.role === "standalone").catch(ignoreFailure)
+      : undefined;
     const before = fresh(this.#last);
     const now = { time: wallMs(), status: this.#statusOf(reading, disks ?? []) };
+    this.#recordRoles(now, this.#events.slice(known), disks !== undefined);
     this.#last = now;
     if (before !== undefined) {
       const happenings = [...reachabilityEvents(before, now), ...(disks ? [] : inferredEvents(before, now))];
@@ -74,6 +84,30 @@ export class MemberMonitor {
     if (reading.zxid !== undefined && this.#isSampled) await this.#sample(now);
     this.#events = this.#events.slice(-EVENTS_MAX);
     this.#samples = this.#samples.filter(({ time }) => time > now.time - HOUR_MS);
+  }
+
+  #recordRoles(
+    { time, status }: Observation,
+    newEvents: readonly EnsembleEvent[],
+    hasTimeline: boolean,
+  ): void {
+    const changes = this.#roleChanges;
+    const last = this.#last;
+    // Nobody has looked for a while, and the server's own timeline does not cover that time.
+    const hasRestarted = newEvents.some(({ kind, role }) => kind === "start" && role !== undefined);
+    if (last !== undefined && (hasRestarted || (!hasTimeline && fresh(last) === undefined)))
+      if (last.status.role !== "unreachable" || fresh(last) === undefined)
+        changes.push({ time: last.time, role: "unknown" });
+    for (const event of newEvents)
+      if (event.role !== undefined) changes.push({ time: event.time, role: event.role });
+    changes.sort((a, b) => a.time - b.time);
+    // A timeline is read after the role, so it may be newer than that reading.
+    const isCovered =
+      hasTimeline &&
+      newEvents.some(({ role }) => role !== undefined) &&
+      changes.at(-1)?.role !== "unreachable";
+    if (!isCovered && changes.at(-1)?.role !== status.role) changes.push({ time, role: status.role });
+    this.#roleChanges = changes.slice(-EVENTS_MAX);
   }
 
   async #reading(): Promise<Reading> {
@@ -93,6 +127,8 @@ export class MemberMonitor {
       ...reading,
       name,
       address,
+      previousRole: fresh(this.#last)?.status.role,
+      load: reading.zxid === undefined ? undefined : this.history(wallMs() - STALE_MS).samples.at(-1),
       serverId: serverId ?? reading.serverId ?? this.#last?.status.serverId,
       epoch:
         reading.zxid === undefined
@@ -103,8 +139,8 @@ export class MemberMonitor {
     };
   }
 
-  /** Copies what is new in the time line and the history of a Menagerie server. */
-  async #copyOwnRecords(): Promise<readonly DiskSpace[]> {
+  /** Copies what is new in the timeline and the history of a Menagerie server. */
+  async #copyOwnRecords(isStandalone: boolean): Promise<readonly DiskSpace[]> {
     const after = this.#isSampled ? 0 : (this.#samples.at(-1)?.time ?? 0);
     const [{ events, disks }, { samples }] = await Promise.all([
       askCommand<{ events: TimelineEvent[]; disks: DiskSpace[] }>(this.member, "timeline"),
@@ -112,8 +148,17 @@ export class MemberMonitor {
     ]);
     // Ids start again at each start of the server, so an id alone does not identify an event.
     const keyOf = ({ id, time }: TimelineEvent): string => `${id} ${time}`;
-    for (const { time, kind, level, text } of events.filter((event) => !this.#seenEvents.has(keyOf(event))))
-      this.#events.push({ time, kind, level, text, member: this.member.name });
+    for (const event of events.filter((each) => !this.#seenEvents.has(keyOf(each)))) {
+      const { time, kind, level, text } = event;
+      this.#events.push({
+        time,
+        kind,
+        level,
+        text,
+        member: this.member.name,
+        role: roleAfter(event, isStandalone),
+      });
+    }
     const epoch = /epoch (\d+)/.exec(events.findLast(({ kind }) => kind === "serving")?.text ?? "")?.[1];
     this.#servedEpoch = epoch === undefined ? undefined : Number(epoch);
     this.#seenEvents = new Set(events.map(keyOf));

@@ -1,5 +1,6 @@
 /** Derives events and samples from two readings, for servers that keep no history of their own. */
 import { STORM_PER_S } from "./health-rules.ts";
+import { znodeCountOf } from "./read-status.ts";
 import type { EnsembleEvent, MemberStatus, Sample } from "./types.ts";
 
 /** A status and when it was read. */
@@ -8,7 +9,7 @@ export interface Observation {
   readonly status: MemberStatus;
 }
 
-type Happening = Pick<EnsembleEvent, "kind" | "level" | "text">;
+type Happening = Pick<EnsembleEvent, "kind" | "level" | "text" | "role">;
 
 /** By how much a counter grew; null if it is not known or was reset. */
 function growth(before: Observation, now: Observation, name: string): number | null {
@@ -23,9 +24,9 @@ export function* reachabilityEvents(before: Observation, now: Observation): Iter
     yield {
       kind: "unreachable",
       level: "warn",
-      text: `Stopped answering. Its last role was ${before.status.role}.`,
+      text: `Became unreachable. Its last role was ${before.status.role}.`,
     };
-  if (wasAway && !isAway) yield { kind: "reachable", level: "info", text: "Answers again." };
+  if (wasAway && !isAway) yield { kind: "reachable", level: "info", text: "Reachable again." };
 }
 
 /** Elections, snapshots, pauses and reconnect storms, as far as roles and counters reveal them. */
@@ -39,10 +40,11 @@ export function* inferredEvents(before: Observation, now: Observation): Iterable
     yield {
       kind: "election",
       level: "warn",
-      text: `Was elected leader${tellsEpoch ? ` of epoch ${epoch}` : ""}.`,
+      role,
+      text: `Elected leader${tellsEpoch ? ` of epoch ${epoch}` : ""}.`,
     };
   else if (isNew && role === "looking")
-    yield { kind: "election", level: "warn", text: "Is looking for a leader and serves no clients." };
+    yield { kind: "election", level: "warn", text: "Looking for a leader, and not serving clients." };
   else if (isNew) yield { kind: "role", level: "info", text: `Now serves as ${role}.` };
 
   const grown = (name: string): number => growth(before, now, name) ?? 0;
@@ -84,5 +86,8 @@ export function sampleBetween(before: Observation, now: Observation): Sample {
     pause_max_ms: value("cnt_jvm_pause_time_ms") ? growth(before, now, "sum_jvm_pause_time_ms") : null,
     connections: value("num_alive_connections"),
     outstanding_requests: value("outstanding_requests"),
+    znodes: znodeCountOf(now.status.numbers) ?? null,
+    data_bytes: value("approximate_data_size"),
+    watches: value("watch_count"),
   };
 }

@@ -79,7 +79,7 @@ async function fromApache(member: Member): Promise<Told> {
   }
   return {
     settings: [...settings.values()],
-    notes: ["Apache's servers do not tell all options, nor exactly where each value came from."],
+    notes: ["Apache servers do not report all options, or the exact source of each value."],
   };
 }
 
@@ -89,13 +89,13 @@ async function fromWord(member: Member): Promise<Told> {
   const pairs = [...pairsOf(text, "=")].filter(([key]) => !/^(data(Dir|Log)Size|version)$/.test(key));
   return {
     settings: pairs.map(([key, value]) => namedSetting(key, value)),
-    notes: ["The word conf tells only the main options. The server's AdminServer tells more."],
+    notes: ["The conf command reports only the main options. Enable the AdminServer to see more."],
   };
 }
 
 /** These options can only be set in the file, so a value other than the default has come from there. */
 function namedSetting(key: string, value: string): ReportedSetting {
-  return settingOf(key, value, (APACHE_DEFAULTS.get(key) ?? value) === value ? "not told" : "file");
+  return settingOf(key, value, (APACHE_DEFAULTS.get(key) ?? value) === value ? "not reported" : "file");
 }
 
 function settingOf(key: string, value: string, origin: string | null): ReportedSetting {

@@ -1,8 +1,5 @@
 import {
-  type ClientTraffic,
   leadersOf,
-  type PathTraffic,
-  type SessionTraffic,
   sumBy,
   TOP_ENTRIES_DEFAULT,
   TOP_ENTRIES_MAX,
@@ -12,16 +9,7 @@ import {
 } from "../admin/top-traffic.ts";
 import { askCommand } from "./commands.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
-
-/** Who and what causes the load on all members together. Every number is per second, over the last minute. */
-export interface EnsembleTraffic {
-  readonly total: TrafficUsage;
-  readonly clients: readonly ClientTraffic[];
-  readonly sessions: readonly (SessionTraffic & { readonly member: string })[];
-  readonly paths: readonly PathTraffic[];
-  /** The members that are not included: Apache's, older releases, and those whose AdminServer does not answer. */
-  readonly missing: readonly string[];
-}
+import type { EnsembleTraffic } from "./types.ts";
 
 /** Reads the members' top lists and merges them. Each has the `limit` top entries by each measure. Never rejects. */
 export async function readTraffic(

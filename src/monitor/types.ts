@@ -1,5 +1,6 @@
 /** What the monitor reports. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`. */
 import type { HistorySample } from "../admin/insights.ts";
+import type { ClientTraffic, PathTraffic, SessionTraffic, TrafficUsage } from "../admin/top-traffic.ts";
 
 /** `looking` answers but does not serve. `unknown` has not answered yet, or refuses to tell. */
 export type MemberRole =
@@ -19,6 +20,12 @@ export interface MemberStatus {
   readonly role: MemberRole;
   /** Why the server could not be asked. */
   readonly problem?: string | undefined;
+  /** For an unreachable server: its role according to the other members, if they report it as serving. */
+  readonly reportedRole?: "leader" | "follower" | undefined;
+  /** Its role in the previous reading. */
+  readonly previousRole?: MemberRole | undefined;
+  /** Its latest sample, if that is recent. */
+  readonly load?: Sample | undefined;
   readonly serverId?: number | undefined;
   readonly leaderId?: number | undefined;
   readonly version?: string | undefined;
@@ -39,17 +46,29 @@ export interface MemberStatus {
 /** Something that an operator should know, and what to do about it. */
 export interface HealthFinding {
   readonly level: "bad" | "warn" | "info";
+  /** Set if this is the state of the whole ensemble, such as "No quorum". */
+  readonly status?: string;
   readonly title: string;
   readonly advice: string;
 }
 
-/** An entry of the time line. */
+/** A period in which a server had one role. */
+export interface RoleSpan {
+  readonly member: string;
+  readonly role: MemberRole;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** An entry of the timeline. */
 export interface EnsembleEvent {
   readonly time: number;
   readonly member: string;
   readonly kind: string;
   readonly level: "info" | "warn";
   readonly text: string;
+  /** The role that the server has from this event on, if the event changes it. */
+  readonly role?: MemberRole | undefined;
 }
 
 /** The state of the ensemble. Findings are worst first, events newest first. */
@@ -58,6 +77,8 @@ export interface Overview {
   readonly members: readonly MemberStatus[];
   readonly findings: readonly HealthFinding[];
   readonly events: readonly EnsembleEvent[];
+  /** Oldest first for each member. Periods in which the role is not known are left out. */
+  readonly roles: readonly RoleSpan[];
 }
 
 /** The load of a server during one interval, as far as the server tells it. */
@@ -99,21 +120,46 @@ export interface ConnectionSummary {
   /** The least time since its last request. Pings do not count. */
   readonly idleMs: number;
   readonly packets: number;
+  /** Packets per second, including pings. Null until the connection has been read twice. */
+  readonly requestsPerS: number | null;
   readonly outstanding: number;
 }
 
 /** A session. A count is null if the servers do not tell it. */
 export interface SessionSummary {
   readonly id: string;
+  /** Such as "Kafka broker 2", from its ephemerals or its identity. */
+  readonly name: string | null;
   readonly connection: ConnectionSummary | null;
+  /** True if it has no connection although all servers have listed theirs. */
+  readonly isDisconnected: boolean;
   readonly isDashboard: boolean;
   readonly ephemerals: number | null;
   readonly watches: number | null;
+  /** The holders of the locks that it waits for. */
   readonly waitsFor: number;
+  /** The waiters of the locks that it holds. */
   readonly holdsUp: number;
+  /** The elections that it leads, and those in which it is a standby. */
+  readonly leads: number;
+  readonly standsBy: number;
 }
 
-/** The other session of a lock or election at which one of two sessions waits. */
+/** The columns by which a list of sessions can be sorted. */
+export const SESSION_ORDERS = [
+  "state",
+  "name",
+  "address",
+  "server",
+  "rate",
+  "connected",
+  "idle",
+  "ephemerals",
+  "watches",
+] as const;
+export type SessionOrder = (typeof SESSION_ORDERS)[number];
+
+/** The other session of a lock at which one of two sessions waits. */
 export interface Wait {
   readonly path: string;
   readonly session: string;
@@ -127,6 +173,7 @@ export interface SessionDetail {
   readonly watches: readonly string[];
   readonly waitsFor: readonly Wait[];
   readonly holdsUp: readonly Wait[];
+  readonly elections: readonly { readonly path: string; readonly isLeader: boolean }[];
 }
 
 /** The sessions that match a filter. */
@@ -134,4 +181,14 @@ export interface SessionList {
   readonly sessions: readonly SessionSummary[];
   readonly total: number;
   readonly notes: readonly string[];
+}
+
+/** Who and what causes the load on all members together. Every number is per second, over the last minute. */
+export interface EnsembleTraffic {
+  readonly total: TrafficUsage;
+  readonly clients: readonly ClientTraffic[];
+  readonly sessions: readonly (SessionTraffic & { readonly member: string })[];
+  readonly paths: readonly PathTraffic[];
+  /** The members that are not included: Apache's, older releases, and those whose AdminServer does not answer. */
+  readonly missing: readonly string[];
 }

@@ -1,16 +1,18 @@
+import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
-import { Badge, Card, Table } from "../../components/layout.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
 import { SessionLink, Text } from "../../components/links.tsx";
+import { SortedTable, sortedBy, type TableSort } from "../../components/sorted-table.tsx";
 import { Notice } from "../../components/states.tsx";
 import { hrefOf } from "../../state/route.ts";
 import { useAddresses } from "../../state/use-addresses.ts";
 import { usePoll } from "../../state/use-poll.ts";
-import { DASH } from "../../values/format.ts";
+import { DASH, duration } from "../../values/format.ts";
 import { VIEWERS } from "../../viewers/index.ts";
 import type { Cell, Place, Viewer } from "../../viewers/viewer.ts";
 import { viewerReader } from "./viewer-reader.ts";
 
-/** A card for each face that recognises this znode. */
+/** A card for each viewer that recognises this znode. */
 export function ViewerCards({ path, names }: { path: string; names: readonly string[] | undefined }) {
   const place = useMemo(() => ({ path, children: names ?? [] }), [path, names]);
   const viewers = useMemo(() => VIEWERS.filter((viewer) => viewer.matches(place)), [place]);
@@ -24,20 +26,25 @@ export function ViewerCards({ path, names }: { path: string; names: readonly str
 }
 
 function ViewerCard({ viewer, place }: { viewer: Viewer; place: Place }) {
-  const { value: table, failure } = usePoll(async () => viewer.load(place, viewerReader), 4000, [place]);
+  const { value: table, failure } = usePoll(
+    async () => viewer.load(place, viewerReader),
+    viewer.intervalMs ?? 4000,
+    [place],
+  );
+  const sort = useSignal<TableSort | undefined>(undefined);
   const addresses = useAddresses(
     table?.rows.flat().map((cell) => (typeof cell === "object" && "session" in cell ? cell.session : null)) ??
       [],
   );
   if (failure && !["OFFLINE", "UNAVAILABLE"].includes(failure.code))
-    return (
-      <Notice tone="info">{`This looks like "${viewer.title}" but cannot be shown as such: ${failure.message}`}</Notice>
-    );
+    return <Notice tone="info">{`Cannot show "${viewer.title}": ${failure.message}`}</Notice>;
   if (!table?.rows.length) return null;
   return (
     <Card title={viewer.title} note={table.summary}>
-      <Table label={viewer.title} columns={table.columns}>
-        {table.rows.map((row, index) => (
+      <SortedTable label={viewer.title} columns={table.columns} sort={sort}>
+        {sortedBy(table.rows, sort.value, (row, column) =>
+          sortKeyOf(row[table.columns.indexOf(column)] ?? "", addresses),
+        ).map((row, index) => (
           <tr key={index} class="viewer">
             {row.map((cell, column) => (
               <td key={column} data-label={table.columns[column]}>
@@ -46,16 +53,23 @@ function ViewerCard({ viewer, place }: { viewer: Viewer; place: Place }) {
             ))}
           </tr>
         ))}
-      </Table>
+      </SortedTable>
       {table.total > table.rows.length && (
-        <p class="card-foot">This table is not complete. The tree has all znodes that you may read.</p>
+        <p class="card-foot">Not all rows are shown. The tree has all znodes that you may read.</p>
       )}
     </Card>
   );
 }
 
+function sortKeyOf(cell: Cell, addresses: Readonly<Record<string, string>>): string | number {
+  if (typeof cell === "string") return /^[\d,]+$/.test(cell) ? Number(cell.replaceAll(",", "")) : cell;
+  if ("since" in cell) return -cell.since;
+  return "session" in cell ? (addresses[cell.session ?? ""] ?? cell.session ?? "") : cell.text;
+}
+
 function CellView({ cell, addresses }: { cell: Cell; addresses: Readonly<Record<string, string>> }) {
   if (typeof cell === "string") return <Text>{cell || DASH}</Text>;
+  if ("since" in cell) return <>{duration(Date.now() - cell.since)} ago</>;
   if ("session" in cell) return <SessionLink id={cell.session} address={addresses[cell.session ?? ""]} />;
   if ("path" in cell)
     return (

@@ -25,7 +25,8 @@ export function top(
   output: Output,
 ): Promise<number> {
   return tellBadInput(output, async () => {
-    const takeSample = createSampler(accessServers(servers, options, variables).members);
+    const { members, client } = accessServers(servers, options, variables);
+    const takeSample = createSampler(members, client);
     if (
       !options.once &&
       !options.json &&

@@ -1,4 +1,5 @@
 import { structuredPatch } from "diff";
+import { hbaseFields } from "../../monitor/applications/hbase-values.ts";
 import type { BeforeAndAfter, ChangeLine, HistoricalZnodeJson, HistoryLine } from "../../protocol/history.ts";
 import { printableData } from "../../tools/printable.ts";
 import { dataFromJson } from "../shell/output/data-text.ts";
@@ -15,16 +16,25 @@ const CONTEXT_CHARS = 40;
 const CAUSES = { sessionEnd: "its session ended", expiry: "it expired", reconfig: "reconfig" };
 
 /** Prints a line of an answer. What is said about the answer goes to standard error, so that pipes get results only. */
-export function printLine(line: HistoryLine, { console, paint, isJson }: HistoricalContext): void {
+export function printLine(
+  line: HistoryLine,
+  { console, paint, isJson }: HistoricalContext,
+  authorName?: string,
+): void {
   const isResult = line.type !== "note" && line.type !== "range" && line.type !== "hidden";
-  for (const text of isJson ? [JSON.stringify(line)] : textOf(line, paint))
+  for (const text of isJson ? [JSON.stringify(line)] : textOf(line, paint, authorName))
     console[isResult ? "out" : "err"](text);
 }
 
-function textOf(line: HistoryLine, paint: Painter): string[] {
+function textOf(line: HistoryLine, paint: Painter, authorName: string | undefined): string[] {
   switch (line.type) {
     case "change":
-      return [heading(line, paint), paint.dim(`  by ${author(line)}`), ...details(line, paint), ""];
+      return [
+        heading(line, paint),
+        paint.dim(`  by ${author(line, authorName)}`),
+        ...details(line, paint),
+        "",
+      ];
     case "difference":
       return [
         paint.bold(
@@ -70,11 +80,11 @@ function causeText({ cause, sessionEnd, before }: ChangeLine): string | undefine
   return cause === "expiry" && before?.mode === "container" ? "the container was empty" : undefined;
 }
 
-function author({ session, users = [], addresses = [] }: ChangeLine): string {
+function author({ session, users = [], addresses = [] }: ChangeLine, name: string | undefined): string {
   if (session === "0x0") return "the server";
   const user = users.length > 0 ? `, user ${users.join(" or ")}` : "";
   return printableData(
-    `session ${session}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,
+    `${name === undefined ? "" : `${name}, `}session ${session}${user}${addresses.length > 0 ? `, from ${addresses.join(" or ")}` : ""}`,
   );
 }
 
@@ -118,8 +128,8 @@ function fieldChange(
   return values[0] === (values[1] ?? usual) ? [] : [printableData(`  ${name}: ${values.join(" -> ")}`)];
 }
 
-function dataChange({ before, after }: BeforeAndAfter, paint: Painter): string[] {
-  const [old, fresh] = [dataLines(before, after), dataLines(after, before)];
+function dataChange({ path, before, after }: BeforeAndAfter, paint: Painter): string[] {
+  const [old, fresh] = [dataLines(path, before, after), dataLines(path, after, before)];
   const terminated = (lines: string[]) => lines.map((line) => `${line}\n`).join("");
   const patch = structuredPatch("", "", terminated(old), terminated(fresh), "", "", {
     context: 2,
@@ -160,8 +170,14 @@ function skipCommonStart(old: string, fresh: string): [string, string] {
   return [`-${skipped}${old.slice(start)}`, `+${skipped}${fresh.slice(start)}`];
 }
 
-function dataLines(znode: HistoricalZnodeJson | null, other: HistoricalZnodeJson | null): string[] {
+function dataLines(
+  path: string,
+  znode: HistoricalZnodeJson | null,
+  other: HistoricalZnodeJson | null,
+): string[] {
   if (znode === null) return [];
+  const fields = "dataBase64" in znode ? hbaseFields(path, dataFromJson(znode)!) : undefined;
+  if (fields?.length) return fields.map(([name, value]) => `${name}: ${value}`);
   if ("dataBase64" in znode)
     return hexDump(dataFromJson(znode)!)
       .split("\n")

@@ -9,6 +9,7 @@ import { tree } from "../shell/commands/tree.ts";
 import { readLevels } from "../shell/parsing/levels.ts";
 import { type OptionRow, type ParsedArgs, parseOptions } from "../shell/parsing/option-parser.ts";
 import { checkPath } from "../shell/parsing/path-check.ts";
+import { AuthorNames } from "./author-names.ts";
 import { historicalClient } from "./historical-client.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
@@ -113,12 +114,15 @@ async function runRead(
 async function printAnswer(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
   let isEmpty = true;
   let lacksOrigin = false;
+  const names = new AuthorNames();
+  if (query.ask === "changes" && !context.isJson) await names.load(query.path, context);
   for await (const line of context.ask(query)) {
     if (line.type === "range" && isEmpty && !context.isJson) context.console.out(ifEmpty);
     // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
     isEmpty = false;
     if (line.type === "change") lacksOrigin ||= line.session !== "0x0" && !line.addresses?.length;
-    printLine(line, context);
+    names.see(line);
+    printLine(line, context, line.type === "change" ? names.get(line.session) : undefined);
   }
   if (lacksOrigin && !context.isJson) context.console.err(NO_ORIGIN);
 }

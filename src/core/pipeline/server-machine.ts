@@ -134,6 +134,9 @@ export class ServerMachine {
         if (connection !== undefined) connections.close(connection);
         break;
       }
+      case "endSession":
+        this.#housekeeping.end(input.session);
+        break;
       case "ticketChecked":
         this.#admission.ticketChecked(input);
         break;

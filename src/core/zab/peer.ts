@@ -152,6 +152,7 @@ export class Peer {
       case "connectionClosed":
         if (!this.#unserved.take(input.connection)) this.#toClients(input, now);
         break;
+      case "endSession":
       case "outputTaken":
       case "ticketChecked":
         this.#toClients(input, now);

@@ -89,7 +89,7 @@ export async function connected(client: Client): Promise<Client> {
     )?.message;
     throw new CallRejectedError(
       "UNAVAILABLE",
-      `The dashboard gets no session${reason ? ` (${reason})` : ""}. The Overview shows whether there is a quorum.`,
+      `Cannot open a ZooKeeper session${reason ? ` (${reason})` : ""}. Check the Overview for a quorum.`,
     );
   }
 }

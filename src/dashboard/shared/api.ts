@@ -2,7 +2,10 @@
  * The messages between the pages and the back end. The files of this folder are also bundled for the browser, so they
  * use nothing of Node. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`.
  */
+
+import type { ValuePreview } from "../../admin/value-preview.ts";
 import type {
+  EnsembleTraffic,
   MemberHistory,
   MemberSettings,
   Overview,
@@ -105,6 +108,7 @@ export interface ZnodeChange {
   readonly kind: "created" | "deleted" | "dataChanged" | "aclChanged";
   readonly path: string;
   readonly session: string | null;
+  readonly value?: ValuePreview | undefined;
 }
 
 /** The changes since a cursor, oldest first. */
@@ -131,6 +135,8 @@ export interface Answers extends TreeAnswers {
   sessions: SessionList;
   session: SessionDetail | null;
   addresses: Readonly<Record<string, string>>;
+  traffic: EnsembleTraffic & { readonly names: Readonly<Record<string, string>> };
+  endSession: null;
   changes: Changes;
   stats: readonly StatResult[];
   read: readonly (Znode | null)[];

@@ -1,19 +1,41 @@
+import { TOP_ENTRIES_MAX } from "../../admin/top-traffic.ts";
 import { forEachPaced, shared } from "../../base/pacing.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { parentOf } from "../../protocol/path.ts";
+import {
+  nameFromEphemerals,
+  type ReadableFilter,
+  type SessionName,
+  visibleNames,
+} from "../applications/session-names.ts";
 import { hexOf } from "../commands.ts";
 import type { EnsembleMonitor } from "../ensemble-monitor.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
-import type { ConnectionSummary, SessionDetail, SessionList, SessionSummary, Wait } from "../types.ts";
+import { readTraffic } from "../read-traffic.ts";
+import type {
+  ConnectionSummary,
+  SessionDetail,
+  SessionList,
+  SessionOrder,
+  SessionSummary,
+  Wait,
+} from "../types.ts";
 import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
+import { sessionComparator } from "./session-orders.ts";
 import { type WaitQueue, type Waits, waitsOf } from "./waits.ts";
 
 const FRESH_MS = 2000;
+/** Names rarely change, so pages that only label sessions accept an older list. */
+const NAMES_FRESH_MS = 10_000;
 
 /** What the members have told about all sessions. */
 interface SessionInventory extends Waits {
   readonly connections: ReadonlyMap<string, ConnectionSummary>;
+  /** Whether every member has listed its connections. */
+  readonly isComplete: boolean;
+  readonly names: ReadonlyMap<string, SessionName>;
+  readonly identities: ReadonlyMap<string, string>;
   readonly ephemerals: PathsBySession | undefined;
   readonly watchesByMember: ReadonlyMap<string, PathsBySession | undefined>;
   readonly ownIds: ReadonlySet<string>;
@@ -26,28 +48,46 @@ export class SessionDirectory {
   readonly #ownIds: () => ReadonlySet<string>;
   readonly #connections = shared(FRESH_MS, () => this.#readConnections());
   readonly #inventory = shared(FRESH_MS, () => this.#listSessions());
+  readonly #recentInventory = shared(NAMES_FRESH_MS, () => this.#inventory());
+  /** Servers report identities only with the busiest sessions, so each is kept while its session is connected. */
+  #identities = new Map<string, string>();
   /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
-  #activity = new Map<string, { readonly cxid: number; readonly since: number }>();
+  #activity = new Map<
+    string,
+    { readonly cxid: number; readonly since: number; readonly packets: number; readonly time: number }
+  >();
 
   constructor(ensemble: EnsembleMonitor, ownIds: () => ReadonlySet<string>) {
     this.#ensemble = ensemble;
     this.#ownIds = ownIds;
   }
 
-  /** The sessions whose id, address or server contains `filter`. Those that hold others up come first. */
-  async list(filter: string): Promise<SessionList> {
+  /** The sessions whose id, name, address or server contains `filter`. By default those that block others come first. */
+  async list(
+    filter: string,
+    readable: ReadableFilter,
+    order: SessionOrder = "state",
+    isDescending = true,
+  ): Promise<SessionList> {
     const inventory = await this.#inventory();
+    const matches = (id: string, name: string | null | undefined): boolean => {
+      const connection = inventory.connections.get(id);
+      return [id, name, connection?.address, connection?.member]
+        .join(" ")
+        .toLowerCase()
+        .includes(filter.toLowerCase());
+    };
+    const candidates = [...inventory.names].filter(([id, { name }]) => matches(id, name));
+    const names = await visibleNames(candidates.slice(0, MONITOR_LIMITS.namedMax), readable);
     const sessions: SessionSummary[] = [];
     await forEachPaced(
       new Set([...inventory.connections.keys(), ...(inventory.ephemerals?.keys() ?? [])]),
       (id) => {
-        const summary = summaryOf(inventory, id);
-        const text = `${id} ${summary?.connection?.address ?? ""} ${summary?.connection?.member ?? ""}`;
-        if (summary !== undefined && text.toLowerCase().includes(filter.toLowerCase()))
-          sessions.push(summary);
+        const summary = summaryOf(inventory, id, names);
+        if (summary !== undefined && matches(id, summary.name)) sessions.push(summary);
       },
     );
-    sessions.sort((a, b) => b.holdsUp - a.holdsUp || b.waitsFor - a.waitsFor || (a.id < b.id ? -1 : 1));
+    sessions.sort(sessionComparator(order, isDescending));
     return {
       sessions: sessions.slice(0, MONITOR_LIMITS.rowsMax),
       total: sessions.length,
@@ -60,12 +100,9 @@ export class SessionDirectory {
    *
    * @param listable picks the paths whose children the visitor may see
    */
-  async detail(
-    id: string,
-    listable: (paths: readonly string[]) => Promise<Set<string>>,
-  ): Promise<SessionDetail | null> {
+  async detail(id: string, listable: ReadableFilter): Promise<SessionDetail | null> {
     const inventory = await this.#inventory();
-    const summary = summaryOf(inventory, id);
+    const summary = summaryOf(inventory, id, await namesOf(inventory, [id], listable));
     if (summary === undefined) return null;
     const visible = async <T>(all: readonly T[] | undefined, pathOf: (item: T) => string): Promise<T[]> => {
       const items = (all ?? []).slice(0, MONITOR_LIMITS.rowsMax);
@@ -79,15 +116,26 @@ export class SessionDirectory {
       watches: (await visible(watchesOf(inventory, id), parent)).sort(),
       waitsFor: await visible(othersIn(inventory, inventory.waiting.get(id), "holders"), ({ path }) => path),
       holdsUp: await visible(othersIn(inventory, inventory.holding.get(id), "waiters"), ({ path }) => path),
+      elections: await visible(inventory.elections.get(id), ({ path }) => path),
     };
   }
 
-  /** The client addresses of those of these sessions that are connected. */
-  async addresses(ids: readonly string[]): Promise<Record<string, string>> {
+  /** A label for those of these sessions that are connected: the client's address, after its name if it has one. */
+  async addresses(ids: readonly string[], readable: ReadableFilter): Promise<Record<string, string>> {
     const { connections } = await this.#connections();
+    const connected = ids.filter((id) => connections.has(id));
+    const names = await this.names(connected, readable);
     return Object.fromEntries(
-      ids.filter((id) => connections.has(id)).map((id) => [id, connections.get(id)!.address]),
+      connected.map((id) => {
+        const { address } = connections.get(id)!;
+        return [id, names.has(id) ? `${names.get(id)} (${address})` : address];
+      }),
     );
+  }
+
+  /** The names that the ephemerals of these sessions give them, as far as the viewer may read those. */
+  async names(ids: readonly string[], readable: ReadableFilter): Promise<Map<string, string>> {
+    return ids.length === 0 ? new Map() : namesOf(await this.#recentInventory(), ids, readable);
   }
 
   async #readConnections(): Promise<{ connections: Map<string, ConnectionSummary>; notes: string[] }> {
@@ -100,7 +148,9 @@ export class SessionDirectory {
       await forEachPaced(rows ?? [], (row) => {
         const [id, cxid] = [hexOf(row.session_id), row.last_cxid];
         const known = before.get(id);
-        const activity = known?.cxid === cxid ? known : { cxid, since: cxid <= 0 ? row.established : now };
+        const since = known?.cxid === cxid ? known.since : cxid <= 0 ? row.established : now;
+        const activity = { cxid, since, packets: row.packets_received, time: now };
+        const rate = known ? (1000 * (activity.packets - known.packets)) / Math.max(1, now - known.time) : -1;
         this.#activity.set(id, activity);
         connections.set(id, {
           address: row.remote_socket_address,
@@ -109,6 +159,7 @@ export class SessionDirectory {
           timeoutMs: row.session_timeout,
           idleMs: Math.max(0, now - activity.since),
           packets: row.packets_received,
+          requestsPerS: rate >= 0 ? rate : null,
           outstanding: row.outstanding_requests,
         });
       });
@@ -137,7 +188,7 @@ export class SessionDirectory {
       );
       if (small.length < serving.length)
         notes.push(
-          `Servers with more than ${MONITOR_LIMITS.listedPathsMax} ${what} are not asked to list them, because that would delay their clients.`,
+          `Servers with more than ${MONITOR_LIMITS.listedPathsMax} ${what} are not queried for them, because that would delay their clients.`,
         );
       return small;
     };
@@ -155,8 +206,19 @@ export class SessionDirectory {
       ),
     );
     const watchesByMember = new Map(watched.map(({ member }, index) => [member.name, watches[index]]));
+    const names = new Map<string, SessionName>();
+    await forEachPaced(ephemerals ?? [], ([id, paths]) => {
+      const name = nameFromEphemerals(paths);
+      if (name !== undefined) names.set(id, name);
+    });
+    const { sessions: busiest } = await readTraffic(serving, TOP_ENTRIES_MAX * serving.length);
+    for (const { session, identity } of busiest) if (identity !== "") this.#identities.set(session, identity);
+    this.#identities = new Map([...this.#identities].filter(([id]) => connections.has(id)));
     return {
       connections,
+      isComplete: connectionNotes.length === 0,
+      names,
+      identities: this.#identities,
       ephemerals,
       watchesByMember,
       notes,
@@ -166,12 +228,25 @@ export class SessionDirectory {
   }
 }
 
+function namesOf(
+  { names }: SessionInventory,
+  ids: readonly string[],
+  readable: ReadableFilter,
+): Promise<Map<string, string>> {
+  const named = ids.flatMap((id) => (names.has(id) ? [[id, names.get(id)!] as const] : []));
+  return visibleNames(named.slice(0, MONITOR_LIMITS.namedMax), readable);
+}
+
 function missing(what: string, word: string, monitors: readonly MemberMonitor[]): string[] {
-  if (monitors.length === 0) return [];
-  const names = monitors.map(({ member }) => member.name).join(", ");
-  return [
-    `The ${what} of ${names} are missing. They need a running server with its AdminServer, or with ${word} in 4lw.commands.whitelist.`,
-  ];
+  const reasonOf = ({ status }: MemberMonitor): string =>
+    status.role === "unreachable"
+      ? "the dashboard cannot reach it"
+      : status.role === "looking"
+        ? "it is not serving clients"
+        : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
+  return monitors.map(
+    (monitor) => `The ${what} of ${monitor.member.name} are not listed: ${reasonOf(monitor)}.`,
+  );
 }
 
 function watchesOf(inventory: SessionInventory, id: string): readonly string[] | undefined {
@@ -193,13 +268,22 @@ function othersIn(
   );
 }
 
-function summaryOf(inventory: SessionInventory, id: string): SessionSummary | undefined {
+function summaryOf(
+  inventory: SessionInventory,
+  id: string,
+  names: ReadonlyMap<string, string>,
+): SessionSummary | undefined {
   const connection = inventory.connections.get(id) ?? null;
   const ephemerals = inventory.ephemerals === undefined ? null : (inventory.ephemerals.get(id)?.length ?? 0);
   if (connection === null && !ephemerals) return undefined;
+  const elections = inventory.elections.get(id) ?? [];
   return {
     id,
+    name: names.get(id) ?? inventory.identities.get(id) ?? null,
     connection,
+    isDisconnected: connection === null && inventory.isComplete,
+    leads: elections.filter(({ isLeader }) => isLeader).length,
+    standsBy: elections.filter(({ isLeader }) => !isLeader).length,
     isDashboard: inventory.ownIds.has(id),
     ephemerals,
     watches: watchesOf(inventory, id)?.length ?? null,

@@ -3,7 +3,7 @@ import { nameOf, parentOf } from "../../protocol/path.ts";
 import { type Contender, contenderOf, splitQueue } from "./contenders.ts";
 import type { PathsBySession } from "./read-sessions.ts";
 
-/** A lock or election at which somebody waits, with the ids of the sessions. */
+/** A lock at which somebody waits, with the ids of the sessions. */
 export interface WaitQueue {
   readonly path: string;
   readonly holders: readonly string[];
@@ -14,6 +14,8 @@ export interface WaitQueue {
 export interface Waits {
   readonly holding: Map<string, WaitQueue[]>;
   readonly waiting: Map<string, WaitQueue[]>;
+  /** The elections of each session. A standby is not blocked, so it is in no queue. */
+  readonly elections: Map<string, { readonly path: string; readonly isLeader: boolean }[]>;
 }
 
 /** Works out who waits for whom from the names of the ephemeral znodes. */
@@ -23,10 +25,15 @@ export async function waitsOf(ephemerals: PathsBySession): Promise<Waits> {
     const contender = contenderOf(nameOf(path));
     if (contender !== undefined) append(byParent, parentOf(path)!, { ...contender, session });
   });
-  const waits: Waits = { holding: new Map(), waiting: new Map() };
+  const waits: Waits = { holding: new Map(), waiting: new Map(), elections: new Map() };
   await forEachPaced(byParent, ([path, contenders]) => {
     const split = splitQueue(contenders);
     const holders = new Set(split.holders.map(({ session }) => session));
+    if (contenders.every(({ kind }) => kind === "candidate")) {
+      for (const id of new Set(contenders.map(({ session }) => session)))
+        append(waits.elections, id, { path, isLeader: holders.has(id) });
+      return;
+    }
     const waiters = new Set(split.waiters.map(({ session }) => session).filter((id) => !holders.has(id)));
     if (waiters.size === 0) return;
     const queue = { path, holders: [...holders], waiters: [...waiters] };

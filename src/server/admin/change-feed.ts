@@ -1,4 +1,5 @@
 import type { ChangePage, CommittedChange } from "../../admin/dashboard-host.ts";
+import { valuePreviewOf } from "../../admin/value-preview.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { ChangeRecorder } from "../../core/feed/change-recorder.ts";
 import { ReadAccess } from "../../core/feed/read-access.ts";
@@ -9,7 +10,7 @@ import type { FeedHub } from "../feed/feed-hub.ts";
 export const CHANGES_MAX = 2_000;
 const PATH_CHARS_MAX = 4 * 1024 * 1024;
 
-/** The dashboard's view of the change feed: only the newest changes, with their sessions and without data. */
+/** The dashboard's view of the change feed: only the newest changes, with their sessions. */
 export class RecentChanges {
   readonly #hub: FeedHub;
   /** The cursor at which each recording began. */
@@ -21,7 +22,7 @@ export class RecentChanges {
   }
 
   /** The changes from the cursor `after` on, as far as a feed of the whole tree would give them to `ids`. */
-  read(ids: readonly AuthId[], after?: number): ChangePage {
+  read(ids: readonly AuthId[], after?: number, withValues = false): ChangePage {
     const sources = this.#hub.committed();
     if (sources === undefined) return { changes: [], cursor: after ?? 0, hasGap: false };
     const { machine, recorder } = sources;
@@ -38,8 +39,11 @@ export class RecentChanges {
       pathChars += path.length;
       // The feed also tells its readers that they have lost a znode. A list of changes has no copy to correct.
       const isReadable = access.policy.allowsThenAndNow(path, image === undefined ? formerAcl : image.acl);
-      if (isReadable && access.allowsChange(change, zxid, recorder.span.lastAcls))
-        changes.push({ zxid: zxidText(zxid), time, kind, path, session: String(session) });
+      const { lastAcls } = recorder.span;
+      if (!isReadable || !access.allowsChange(change, zxid, lastAcls)) continue;
+      const hasValue = withValues && kind !== "aclChanged" && access.allowsResult(change, zxid, lastAcls);
+      const value = hasValue && { value: valuePreviewOf(access.dataOf(path, image!)) };
+      changes.push({ zxid: zxidText(zxid), time, kind, path, session: String(session), ...value });
     }
     return { changes: changes.reverse(), cursor: this.#cursor, hasGap: after !== undefined && at !== after };
   }

@@ -25,7 +25,10 @@ export interface LoadSources {
   readonly syncs: Summary;
   /** `fsync.warningthresholdms` */
   readonly slowSyncMs: number;
-  readonly gauges: () => Pick<HistorySample, "connections" | "outstanding_requests">;
+  readonly gauges: () => Pick<
+    HistorySample,
+    "connections" | "outstanding_requests" | "znodes" | "data_bytes" | "watches"
+  >;
 }
 
 /**

@@ -1,8 +1,10 @@
 import type { LocalAccess } from "../../admin/dashboard-host.ts";
 import { Perms } from "../../core/auth/perms.ts";
+import { Int64 } from "../../protocol/int64.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { hasPermissions } from "./authorize-caller.ts";
 import type { RecentChanges } from "./change-feed.ts";
+import { endSession } from "./end-session.ts";
 import { localSessions } from "./local-sessions.ts";
 
 /** Gives the dashboard the access to the data that its caller would have as a client. */
@@ -13,9 +15,9 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
     ...sessions,
     isReadOnly: config.admin.dashboardMode === "readOnly",
     allowedHosts: config.admin.dashboardHosts,
-    changes(session, after) {
+    changes(session, after, withValues) {
       const ids = idsOf(session);
-      return ids && feed.read(ids, after);
+      return ids && feed.read(ids, after, withValues);
     },
     async transferLeadership(caller, session, successor) {
       const ids = idsOf(session);
@@ -24,6 +26,18 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
       const isSuccess = result !== undefined && result.outcome !== "rejected" && result.outcome !== "failed";
       view.auditAs("transferLeadership", caller, ids ?? [], isSuccess);
       return result;
+    },
+    async endSession(caller, session, target) {
+      const [ids, id] = [idsOf(session), Int64.fromHex(target)];
+      const isAllowed = ids !== undefined && hasPermissions(ids, Perms.ALL, "/", machine());
+      const outcome = isAllowed ? await endSession(context, id) : "denied";
+      view.auditAs("endSession", caller, ids ?? [], outcome === "ended", String(id));
+      if (isAllowed)
+        context.ports.log.info(
+          { session: String(id), ip: caller.address, outcome },
+          "an operator requested the end of a session",
+        );
+      return outcome;
     },
   };
 }

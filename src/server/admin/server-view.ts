@@ -306,11 +306,18 @@ export class ServerView implements AdminView {
     );
   }
 
-  /** Like {@link audit}, for a caller that has already authenticated. */
-  auditAs(operation: AuditOperation, caller: HttpCaller, ids: readonly AuthId[], isSuccess: boolean): void {
+  /** Like {@link audit}, for a caller that has already authenticated. `session` is the one that is acted on. */
+  auditAs(
+    operation: AuditOperation,
+    caller: HttpCaller,
+    ids: readonly AuthId[],
+    isSuccess: boolean,
+    session?: string,
+  ): void {
     if (!this.#deps.config.audit.isEnabled) return;
     const { authority } = this.#machine;
     this.#deps.audit.operator({
+      session,
       operation,
       user: ids.map((id) => authority.userName(id)).join(",") || undefined,
       ip: caller.address,

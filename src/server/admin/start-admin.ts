@@ -69,7 +69,13 @@ function startInsights(
     stats: machine().stats,
     resets: () => view.statisticsResets,
     slowSyncMs: config.storage.fsyncWarningThresholdMs,
-    gauges: () => ({ connections: gateway.size, outstanding_requests: machine().outstandingRequests }),
+    gauges: () => ({
+      connections: gateway.size,
+      outstanding_requests: machine().outstandingRequests,
+      znodes: machine().database.tree.nodeCount,
+      data_bytes: machine().database.tree.approximateDataBytes,
+      watches: machine().watches.watchCount,
+    }),
   });
   return {
     timeline: () => timeline.events(),

@@ -1,5 +1,6 @@
 import type { Buffer } from "node:buffer";
 import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
+import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
 
 /** Answers a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
@@ -105,6 +106,11 @@ export class Gateway implements ClientHandler {
   /** Closes a connection at an operator's request. Its session stays alive. */
   closeConnection(connection: number): void {
     this.#options.step({ kind: "closeConnection", connection });
+  }
+
+  /** Ends a session at an operator's request. */
+  endSession(session: SessionId): void {
+    this.#options.step({ kind: "endSession", session });
   }
 
   /** Stops reading from all connections for good, even if the machine has room for more requests. */

@@ -1,18 +1,23 @@
+import type { ConnectOptions } from "../../client/index.ts";
+import { hexOf } from "../../monitor/commands.ts";
 import { EnsembleMonitor } from "../../monitor/ensemble-monitor.ts";
 import type { Member } from "../../monitor/member.ts";
-import { type EnsembleTraffic, readTraffic } from "../../monitor/read-traffic.ts";
+import { readTraffic } from "../../monitor/read-traffic.ts";
 import { type ConnectionRow, readConnections } from "../../monitor/sessions/read-sessions.ts";
-import type { Overview } from "../../monitor/types.ts";
+import type { EnsembleTraffic, Overview } from "../../monitor/types.ts";
+import { clientNames } from "./client-names.ts";
 
 /** A client's connection to one of the servers. */
 export interface ClientRow extends ConnectionRow {
   readonly server: string;
+  /** Such as "Kafka broker 2", from its ephemerals or its identity. */
+  readonly name?: string | undefined;
   /** Packets per second since the last sample. It is undefined in a connection's first sample. */
   readonly perSecond: number | undefined;
 }
 
 /** What one screen shows. */
-export interface TopSample extends Omit<Overview, "events"> {
+export interface TopSample extends Omit<Overview, "events" | "roles"> {
   readonly clients: readonly ClientRow[];
   readonly traffic?: EnsembleTraffic;
   /** The servers that serve but do not list their connections. */
@@ -20,15 +25,24 @@ export interface TopSample extends Omit<Overview, "events"> {
 }
 
 /** Returns a function that reads all servers, and derives rates from its previous reading. */
-export function createSampler(members: readonly Member[]): () => Promise<TopSample> {
+export function createSampler(
+  members: readonly Member[],
+  client: ConnectOptions = {},
+): () => Promise<TopSample> {
   const ensemble = new EnsembleMonitor({ members: async () => members });
+  const readNames = clientNames(() => ensemble.monitors(), client);
   let last: TopSample | undefined;
   return async () => {
     const monitors = await ensemble.monitors();
     await Promise.all(monitors.map((monitor) => monitor.refresh()));
-    const { events: _, ...overview } = await ensemble.overview();
+    const { events: _events, roles: _roles, ...overview } = await ensemble.overview();
+    const names = await readNames();
     const [traffic, ...lists] = await Promise.all([readTraffic(monitors), ...monitors.map(readConnections)]);
-    const rows = lists.flatMap((list = [], at) => list.map((row) => ({ ...row, server: members[at]!.name })));
+    const nameOf = (id: string) =>
+      names.get(id) ?? (traffic.sessions.find(({ session }) => session === id)?.identity || undefined);
+    const rows = lists.flatMap((list = [], at) =>
+      list.map((row) => ({ ...row, server: members[at]!.name, name: nameOf(hexOf(row.session_id)) })),
+    );
     const unlisted = overview.members.filter(({ zxid }, at) => zxid !== undefined && lists[at] === undefined);
     last = {
       ...overview,

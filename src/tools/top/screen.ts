@@ -83,9 +83,7 @@ export function screenOf(sample: TopSample, view: View): Line[] {
   const { members, clients, findings, unlisted } = sample;
   const head: Line[] = [
     { text: summaryOf(sample) },
-    ...findings.map(
-      ({ title }): Line => ({ text: title.replace("The dashboard", "This machine"), style: "alert" }),
-    ),
+    ...findings.map(({ title }): Line => ({ text: title, style: "alert" })),
     { text: "" },
     ...table(SERVER_COLUMNS, members, view.columns),
     { text: "" },
@@ -113,9 +111,10 @@ function summaryOf({ time, members, clients, unlisted }: TopSample): string {
   ].join("  ");
 }
 
-function clientColumns({ time, members }: TopSample): Columns<ClientRow> {
+function clientColumns({ time, members, clients }: TopSample): Columns<ClientRow> {
   return {
     CLIENT: (row) => row.remote_socket_address,
+    ...(clients.some(({ name }) => name) && { NAME: ({ name }: ClientRow) => name && clipped(name) }),
     SERVER: (row) => members.find(({ name }) => name === row.server)?.serverId ?? row.server,
     "REQ/S": (row) => row.perSecond,
     QUEUED: (row) => row.outstanding_requests,

@@ -28,15 +28,15 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
   const url = await stage.standalone(hasAdmin ? undefined : "none");
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:/);
   await using tab = await Tab.open(browser, url);
-  await tab.go("overview", "Everything is well");
+  await tab.go("overview", "Healthy");
   await tab.see("Apache 3.9");
   await tab.see("Leads, with 2 followers in sync");
   await tab.see(hasAdmin ? `Follows ${(await stage.ensemble.leader()).address}` : "Follows a leader");
   await tab.go("tree/locks/billing", "1 holding, 2 waiting");
   await tab.see("127.0.0.1", "Lock");
-  await tab.go("sessions", "Holds up 4");
+  await tab.go("sessions", "Blocking 2");
   await tab.go(`sessions/${cast.workers[1]!.session!.id}`);
-  await tab.see("/locks/billing", "Waits for");
+  await tab.see("/locks/billing", "Waiting for");
   await tab.see("lock-0000000000", "Watches");
   await tab.go("live", "Waiting for changes");
   await cast.alice.create(`/seen through ${way}`);
@@ -66,13 +66,13 @@ test("an operator edits, sets a quota, and sees the leader and then the quorum g
   await tab.answer("Save", { "Bytes, soft limit": "100" });
   await tab.see("16 B of 100 B", "Quota");
 
-  await tab.go("overview", "Everything is well");
+  await tab.go("overview", "Healthy");
   const leader = await stage.ensemble.leader();
   await leader.kill();
-  await tab.see(`${leader.address} does not answer`, "Health");
-  await tab.see("Was elected leader of epoch", "Time line");
+  await tab.see(`${leader.address} is unreachable`, "Health");
+  await tab.see("Elected leader of epoch", "Timeline");
   await tab.see("Only 2 of 3 voting servers are in sync", "Health");
   await (await stage.ensemble.leader()).kill();
-  await tab.see("No server that answers has a quorum", "Health");
+  await tab.see("No quorum", "Health");
   expect(tab.complaints).toEqual([]);
 });

@@ -46,7 +46,7 @@ it("menagerie top follows an Apache server in tmux, and gives the terminal back"
   await tmux("send-keys", "p");
   await client.close();
   await server.kill();
-  await shows(/No server answers.*unreachable/s);
+  await shows(/All servers are unreachable.*unreachable/s);
   await tmux("send-keys", "q");
   expect(await shows(/ended 0/)).not.toContain("SERVER");
   expect(await tmux("display-message", "-p", "#{alternate_on} #{cursor_flag} #{wrap_flag}")).toBe("0 1 1\n");

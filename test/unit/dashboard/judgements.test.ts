@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
+import { healthOf } from "../../../dashboard-ui/values/health.ts";
 import { remoteServers } from "../../../src/cli/commands/dashboard.ts";
 import { findingsOf } from "../../../src/monitor/findings.ts";
 import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
+import { roleSpans } from "../../../src/monitor/role-spans.ts";
 import { waitsOf } from "../../../src/monitor/sessions/waits.ts";
 import type { MemberStatus } from "../../../src/monitor/types.ts";
 import { withRemarks } from "../../../src/monitor/unusual-settings.ts";
@@ -16,8 +18,10 @@ const follower = (name: string, more: Partial<MemberStatus> = {}): MemberStatus 
 
 test.each<[Partial<MemberStatus>, string[]]>([
   [{}, []],
-  [{ role: "leader" }, ["More than one server claims to lead"]],
-  [{ role: "unreachable" }, ["The dashboard cannot reach c"]],
+  [{ role: "leader" }, ["Multiple leaders"]],
+  [{ role: "leader", previousRole: "follower" }, []],
+  [{ role: "standalone" }, ["A standalone server is among the members"]],
+  [{ role: "unreachable" }, ["No metrics from c"]],
   [{ isBehind: true, lagTxns: 9 }, ["c is 9 transactions behind"]],
   [{ disk: { freeBytes: 1e9, totalBytes: 1e11 } }, ["The disk of c is nearly full"]],
   [
@@ -59,6 +63,32 @@ test.each([
     new Map(names.map((name, at) => [`s${at}`, [`/l/${name}000000000${at}`]])),
   );
   expect(waiting.get("s3")).toEqual([{ path: "/l", holders: ["s0", "s1"], waiters: ["s2", "s3"] }]);
+});
+
+test("a standby of an election is not blocked", async () => {
+  const waits = await waitsOf(new Map([0, 1].map((at) => [`s${at}`, [`/e/7-core-n_000000000${at}`]])));
+  expect([waits.holding.size, waits.waiting.size]).toEqual([0, 0]);
+  expect([...waits.elections.values()].flat().map(({ isLeader }) => isLeader)).toEqual([true, false]);
+});
+
+test.each([
+  [3, "Healthy", "No metrics from c"],
+  [undefined, "Degraded", "c is unreachable"],
+])("an unreachable server is only down if nobody follows it: leader id %s", (leaderId, label, title) => {
+  const members = [follower("a", { leaderId }), follower("c", { role: "unreachable", serverId: 3 })];
+  const findings = findingsOf(members, [], 0);
+  expect(findings.map((finding) => finding.title)).toEqual([title]);
+  expect(healthOf({ time: 0, members, findings, events: [], roles: [] }, false).label).toBe(label);
+});
+
+test("role changes become periods, without the time in which the role is unknown", () => {
+  const changes = (["leader", "unknown", "looking", "looking", "follower", "unreachable"] as const).map(
+    (role, time) => ({ role, time }),
+  );
+  const spans = (more: Partial<MemberStatus>) =>
+    roleSpans(follower("a", more), changes, 9).map(({ role, from, to }) => `${role} ${from}-${to}`);
+  expect(spans({})).toEqual(["leader 0-1", "looking 2-4", "follower 4-5", "unreachable 5-9"]);
+  expect(spans({ reportedRole: "follower" }).at(-1)).toBe("follower 4-9");
 });
 
 test("only options on which members should agree are compared", () => {

@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
 import { clickHouseReplicas } from "../../../dashboard-ui/viewers/clickhouse-replicas.ts";
 import { curatorServices } from "../../../dashboard-ui/viewers/curator-services.ts";
+import { kafkaTopics } from "../../../dashboard-ui/viewers/kafka-topics.ts";
 import { solrCollections } from "../../../dashboard-ui/viewers/solr-collections.ts";
 import type { Reader, Viewer, ViewerZnode } from "../../../dashboard-ui/viewers/viewer.ts";
 import type { ZnodeStat } from "../../../src/dashboard/shared/api.ts";
 
-/** The rows that a face shows at `path`, each as one line of text. `tree` holds text or JSON by path. */
+/** The rows that a viewer shows at `path`, each as one line of text. `tree` holds text or JSON by path. */
 async function rowsOf(
   viewer: Viewer,
   path: string,
@@ -57,6 +58,28 @@ test("ClickHouse: a new replica is only behind by the entries that are left", as
     "/t/replicas/a/queue": "",
   });
   expect(rows).toEqual(["a Lost 1 0"]);
+});
+
+test("Kafka: topics with offline or under-replicated partitions come first, however many topics there are", async () => {
+  const topic = (name: string, replicas: number[], state: object) => ({
+    [`/brokers/topics/${name}`]: { partitions: { 0: replicas } },
+    [`/brokers/topics/${name}/partitions/0/state`]: state,
+  });
+  const healthy = Array.from({ length: 60 }, (_, at) => topic(`a${at}`, [1], { leader: 1, isr: [1] }));
+  const rows = await rowsOf(kafkaTopics, "/brokers/topics", {
+    "/brokers/ids": "",
+    "/brokers/ids/1": "",
+    ...Object.assign({}, ...healthy),
+    ...topic("x", [1, 2], { leader: 1, isr: [1] }),
+    ...topic("y", [2], { leader: -1, isr: [2] }),
+    ...topic("z", [2], { leader: 2, isr: [2] }),
+  });
+  expect(rows.slice(0, 4)).toEqual([
+    "y Offline 1 1 1 0",
+    "z Offline 1 1 1 0",
+    "x Under-replicated 1 2 0 1",
+    "a0 In sync 1 1 0 0",
+  ]);
 });
 
 function solrTree(shardState: string) {

@@ -24,7 +24,7 @@ function recording() {
   const state = { resets: 0, lateMs: 0 };
   const clock = { now: () => ({ elapsedMs: ports.nowMs + state.lateMs, wallMs: ports.nowMs }) };
   const parts = { timeline: new Timeline(clock), stats: new ServerStats(), syncs: new Summary() };
-  const gauges = () => ({ connections: 300, outstanding_requests: 0 });
+  const gauges = () => ({ connections: 300, outstanding_requests: 0, znodes: 1, data_bytes: 0, watches: 0 });
   const history = new LoadSamples({
     ...parts,
     clock,

@@ -60,9 +60,29 @@ export class Housekeeping {
   }
 
   #expire(session: TrackedSession): void {
-    const { connections, outbox, stats, turn } = this.#context;
+    const { outbox, stats } = this.#context;
     stats.counters.stale_sessions_expired++;
     outbox.event({ kind: "sessionExpired", session: session.id, timeoutMs: session.timeoutMs });
+    this.#close(session);
+  }
+
+  /** Ends a session for an operator. Every server sees the same txn as for an expiry, and closes the connection. */
+  end(id: SessionId): void {
+    const { database, given, makesTxns, sessions, turn } = this.#context;
+    const session = sessions.get(id);
+    if (session === undefined || session.isClosing) return;
+    // A session whose createSession is not committed yet cannot be closed.
+    if (!session.isLocal && !database.sessions.has(id.key)) return;
+    if (session.isLocal || makesTxns) {
+      sessions.startClosing(session);
+      this.#close(session);
+    }
+    // The request skips this learner's stages, because no client of it waits for the reply.
+    else given.leader?.forward(ownRequest(turn, closeSession, session));
+  }
+
+  #close(session: TrackedSession): void {
+    const { connections, turn } = this.#context;
     // Reads that wait for a client that does not read would all have to run before the closeSession, for nobody.
     const connection = connections.byId.get(session.connection);
     if (connection?.isOutputFull) connections.close(connection);

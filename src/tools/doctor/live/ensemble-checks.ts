@@ -1,8 +1,11 @@
 import {
-  hasReached,
+  isBehind,
   isLeaderless,
   isServing,
   lacksQuorum,
+  notJoined,
+  rivalLeaders,
+  standaloneAmong,
   votersInSyncIfFewer,
 } from "../../../monitor/health-rules.ts";
 import { releaseOf } from "../../../monitor/server-state.ts";
@@ -53,7 +56,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "It serves nobody, although it answers ruok. It may be cut off, syncing, or repairing its data.",
     remedy:
       "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
-    find: (servers) => servers.some(isServing) && withRole(servers, "looking").map(roleText),
+    find: (servers) => withRole(notJoined(servers), "looking").map(roleText),
   },
   {
     id: "server-read-only",
@@ -71,10 +74,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     remedy:
       "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
       "with menagerie recover.",
-    find: (servers) => {
-      const leaders = withRole(servers, "leader").filter(({ before }) => before.role === "leader");
-      return leaders.length > 1 && leaders.map(roleText);
-    },
+    find: (servers) => rivalLeaders(servers, ({ before }) => before.role).map(roleText),
   },
   {
     id: "standalone-among-members",
@@ -84,7 +84,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     remedy:
       "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
       "server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.",
-    find: (servers) => servers.length > 1 && withRole(servers, "standalone").map(roleText),
+    find: (servers) => standaloneAmong(servers).map(roleText),
   },
   {
     id: "voters-missing",
@@ -174,11 +174,11 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "Its clients read old data and get their watch events late.",
     remedy: "Check its disk, its CPU and its network to the leader.",
     find: (servers) =>
-      withRole(servers, "leader").flatMap(({ before }) =>
-        withRole(servers, "follower", "observer").map(
+      withRole(servers, "leader").flatMap((leader) =>
+        servers.map(
           (server) =>
-            !hasReached(server, before.zxid) &&
-            `${server.name} is at ${server.zxid}, and the leader was at ${before.zxid}.`,
+            isBehind(server, leader, leader.before.zxid) &&
+            `${server.name} is at ${server.zxid}, and the leader was at ${leader.before.zxid}.`,
         ),
       ),
   },

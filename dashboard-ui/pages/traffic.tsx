@@ -1,0 +1,103 @@
+import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import type { TrafficUsage } from "../../src/admin/top-traffic.ts";
+import { Card, Facts, Page } from "../components/layout.tsx";
+import { Path, PathLink, SessionLink, Text } from "../components/links.tsx";
+import { SortedTable, sortedBy, type TableSort } from "../components/sorted-table.tsx";
+import { Empty, Loaded, Notice } from "../components/states.tsx";
+import { call } from "../state/api.ts";
+import { usePoll } from "../state/use-poll.ts";
+import { bytes, count } from "../values/format.ts";
+
+const ROWS_MAX = 10;
+const tenths = (value: number): number => Math.round(value * 10) / 10;
+const MEASURES: Readonly<Record<string, readonly [keyof TrafficUsage, (value: number) => string]>> = {
+  "Requests/s": ["requests", (value) => count(tenths(value))],
+  "Bytes/s": ["bytes", (value) => bytes(Math.round(value))],
+  "Server time (estimated)": ["time_ms", (value) => `${count(tenths(value / 10))}%`],
+};
+
+/** The clients, sessions and paths that caused the most load. */
+export function TrafficPage() {
+  const polled = usePoll(() => call("traffic"), 3000);
+  return (
+    <Page title="Traffic" note="The busiest clients and paths, averaged over the last minute">
+      <Loaded polled={polled}>
+        {({ total, clients, sessions, paths, missing, names }) => (
+          <>
+            {missing.length > 0 && (
+              <Notice tone="info">{`No traffic data from ${missing.join(", ")}. It requires a current Menagerie server with a reachable AdminServer.`}</Notice>
+            )}
+            <Facts
+              look="figures"
+              facts={Object.fromEntries(
+                Object.entries(MEASURES).map(([label, [field, format]]) => [label, format(total[field])]),
+              )}
+            />
+            <Ranking
+              subject="Session"
+              rows={sessions}
+              textOf={({ session, identity, address, port }) =>
+                `${names[session] ?? identity} ${address}:${port}`.trim()
+              }
+              view={({ session }, text) => <SessionLink id={session} address={text} />}
+            />
+            <Ranking
+              subject="Path"
+              rows={paths}
+              textOf={({ path }) => path}
+              view={({ path }) => (path.endsWith("/*") ? <Path path={path} /> : <PathLink path={path} />)}
+            />
+            <Ranking
+              subject="Client"
+              rows={clients}
+              textOf={({ address, identity }) => `${address} ${identity}`}
+              view={(_, text) => <Text>{text}</Text>}
+            />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Ranking<Row extends TrafficUsage>(props: {
+  subject: string;
+  rows: readonly Row[];
+  textOf(row: Row): string;
+  view(row: Row, text: string): ComponentChildren;
+}) {
+  const { subject, rows, textOf, view } = props;
+  const sort = useSignal<TableSort>({ column: "Requests/s", isDescending: true });
+  const keyOf = (row: Row, column: string) => (column === subject ? textOf(row) : row[MEASURES[column]![0]]);
+  const title = `Top ${subject.toLowerCase()}s`;
+  return (
+    <Card title={title}>
+      {rows.length === 0 ? (
+        <Empty icon="traffic" title="No requests to show" />
+      ) : (
+        <div class="ranking">
+          <SortedTable
+            label={title}
+            columns={[subject, ...Object.keys(MEASURES)]}
+            numbersFrom={1}
+            sort={sort}
+          >
+            {sortedBy(rows, sort.value, keyOf)
+              .slice(0, ROWS_MAX)
+              .map((row) => (
+                <tr key={textOf(row)}>
+                  <td>{view(row, textOf(row))}</td>
+                  {Object.entries(MEASURES).map(([label, [field, format]]) => (
+                    <td key={label} class="number" data-label={label}>
+                      {format(row[field])}
+                    </td>
+                  ))}
+                </tr>
+              ))}
+          </SortedTable>
+        </div>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,19 @@
+import { hbaseFields, isHbasePath } from "../../src/monitor/applications/hbase-values.ts";
+import { nameOf, parentOf } from "../values/paths.ts";
+import { first, type Viewer } from "./viewer.ts";
+
+/** The fields of the protobuf message in one of HBase's znodes. */
+export const hbaseValue: Viewer = {
+  title: "HBase value",
+  matches: ({ path }) => isHbasePath(path) || /^\/hbase[^/]*\/./.test(path),
+  async load({ path }, reader) {
+    const [znode] = await reader.read(parentOf(path)!, [nameOf(path)]);
+    const fields = (znode && hbaseFields(path, znode.bytes)) ?? [];
+    return {
+      summary: "decoded from protobuf",
+      columns: ["Field", "Value"],
+      total: fields.length,
+      rows: first(fields),
+    };
+  },
+};

@@ -1,0 +1,65 @@
+import type { EndSessionOutcome } from "../admin/dashboard-host.ts";
+import type { Client } from "../client/index.ts";
+import type { ReadableFilter } from "../monitor/applications/session-names.ts";
+import { readTraffic } from "../monitor/read-traffic.ts";
+import type { EnsembleTraffic } from "../monitor/types.ts";
+import { CallRejectedError } from "./failure.ts";
+import type { Services } from "./services.ts";
+import type { Caller } from "./site.ts";
+import { readable } from "./tree/reads.ts";
+
+const NOT_ENDED: Readonly<
+  Record<Exclude<EndSessionOutcome, "ended">, readonly [code: string, message: string]>
+> = {
+  denied: ["NOAUTH", "Sign in as a user who has all permissions on /."],
+  unknown: [
+    "NOSESSION",
+    "This server has no such session. It has already ended, or it is local to another server: use that server's dashboard.",
+  ],
+  unconfirmed: [
+    "UNKNOWN",
+    "No leader confirmed the request in time. Check whether the session still exists.",
+  ],
+};
+
+/** Checks paths with the visitor's session, which is only opened if there is something to check. */
+export function readableBy(client: () => Promise<Client>): ReadableFilter {
+  return async (paths) => (paths.length === 0 ? new Set() : readable(await client(), paths));
+}
+
+/** The busiest clients, sessions and paths, with the names of those sessions. */
+export async function readNamedTraffic(
+  { ensemble, sessions }: Services,
+  client: () => Promise<Client>,
+): Promise<EnsembleTraffic & { readonly names: Record<string, string> }> {
+  const traffic = await readTraffic(await ensemble.monitors());
+  // Like a watched path, a busy path is only shown to a visitor who may list its parent.
+  const parent = (path: string): string => path.slice(0, path.lastIndexOf("/")) || "/";
+  const isReadable = readableBy(client);
+  const [names, allowed] = await Promise.all([
+    sessions.names(
+      traffic.sessions.map(({ session }) => session),
+      isReadable,
+    ),
+    isReadable(traffic.paths.map(({ path }) => parent(path))).catch(() => new Set<string>()),
+  ]);
+  return {
+    ...traffic,
+    paths: traffic.paths.filter(({ path }) => allowed.has(parent(path))),
+    names: Object.fromEntries(names),
+  };
+}
+
+/** Ends another client's session. @throws CallRejectedError unless it has ended */
+export async function endSession(caller: Caller, client: Client, id: string): Promise<null> {
+  if (!/^0x[\da-f]{1,16}$/i.test(id))
+    throw new CallRejectedError("BADARGUMENTS", "A session id is 0x and up to 16 hex digits.");
+  if (caller.endSession === undefined)
+    throw new CallRejectedError(
+      "UNAVAILABLE",
+      "Use the built-in dashboard of a Menagerie server to end a session.",
+    );
+  const outcome = await caller.endSession(client, id);
+  if (outcome !== "ended") throw new CallRejectedError(...NOT_ENDED[outcome]);
+  return null;
+}

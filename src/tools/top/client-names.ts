@@ -1,0 +1,55 @@
+import { shared } from "../../base/pacing.ts";
+import { type ConnectOptions, connect } from "../../client/index.ts";
+import { nameFromEphemerals, visibleNames } from "../../monitor/applications/session-names.ts";
+import { MONITOR_LIMITS } from "../../monitor/limits.ts";
+import type { MemberMonitor } from "../../monitor/member-monitor.ts";
+import { readEphemerals } from "../../monitor/sessions/read-sessions.ts";
+
+const FRESH_MS = 10_000;
+const DEADLINE_MS = 3_000;
+
+/**
+ * Returns a function that names sessions after their ephemerals. The servers list those regardless of ACLs, so a short
+ * session checks each new path once. No session is opened unless there is a new name.
+ */
+export function clientNames(
+  monitors: () => Promise<readonly MemberMonitor[]>,
+  options: ConnectOptions,
+): () => Promise<Map<string, string>> {
+  let verdicts = new Map<string, boolean>();
+  const readable = async (address: string, paths: readonly string[]): Promise<Set<string>> => {
+    verdicts = new Map(paths.flatMap((path) => (verdicts.has(path) ? [[path, verdicts.get(path)!]] : [])));
+    const unknown = [...new Set(paths)].filter((path) => !verdicts.has(path));
+    if (unknown.length > 0) {
+      const client = await connect(address, {
+        ...options,
+        connectDeadlineMs: DEADLINE_MS,
+        requestDeadlineMs: DEADLINE_MS,
+      });
+      const check = async (path: string) =>
+        verdicts.set(
+          path,
+          await client.getAcl(path).then(
+            () => true,
+            () => false,
+          ),
+        );
+      await Promise.all(unknown.map(check)).finally(() => client.close());
+    }
+    return new Set(paths.filter((path) => verdicts.get(path)));
+  };
+  return shared(FRESH_MS, async () => {
+    const source = (await monitors()).find(
+      ({ status }) =>
+        status.zxid !== undefined && (status.numbers.ephemerals_count ?? 0) <= MONITOR_LIMITS.listedPathsMax,
+    );
+    if (source === undefined) return new Map();
+    const names = [...((await readEphemerals(source)) ?? [])].flatMap(([id, paths]) => {
+      const name = nameFromEphemerals(paths);
+      return name === undefined ? [] : [[id, name] as const];
+    });
+    return visibleNames(names.slice(0, MONITOR_LIMITS.namedMax), (paths) =>
+      readable(source.member.address, paths),
+    );
+  });
+}

@@ -1,0 +1,104 @@
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
+import { ALICE, type Cast, plantSampleTree } from "../../support/dashboard/sample-tree.ts";
+import { Stage } from "../../support/dashboard/stage.ts";
+
+/** What an operator does in an incident, in one tab on a follower's dashboard. The tests build on each other. */
+let stage: Stage;
+let browser: Browser;
+let cast: Cast;
+let tab: Tab;
+const WAIT = { timeout: 45_000 };
+
+beforeAll(async () => {
+  stage = await Stage.start("menagerie");
+  cast = await plantSampleTree(stage);
+  browser = await launchChromium();
+  tab = await Tab.open(browser, stage.urlOf(((await stage.ensemble.leader()).sid % 3) + 1));
+}, 240_000);
+
+afterAll(async () => {
+  await browser?.close();
+  await stage?.[Symbol.asyncDispose]();
+});
+
+async function activate(role: "link" | "button", name: string | RegExp): Promise<void> {
+  await tab.page.getByRole(role, { name, exact: true }).first().focus();
+  await tab.page.keyboard.press("Enter");
+}
+
+test("the Overview leads to each application's view and to the busiest clients", async () => {
+  await tab.go("overview", "2 brokers, 1 topic");
+  await expect.poll(() => tab.page.title(), WAIT).toBe("Healthy · Overview · Menagerie");
+  await activate("link", "Topics");
+  await tab.see("1 under-replicated", "Kafka topics");
+  await tab.go("tree/hbase/master");
+  await tab.see("16000", "HBase value");
+  await activate("link", "Traffic");
+  await tab.see("127.0.0.1", "Top clients");
+  expect(await tab.violations()).toEqual([]);
+});
+
+test("sessions have names and can be sorted with the keyboard", async () => {
+  await tab.go("sessions", "Kafka broker 1");
+  const first = () => tab.card("Clients").locator("tbody tr").first().innerText();
+  expect(await first()).toContain("Blocking 2");
+  await activate("button", "Ephemerals");
+  await expect.poll(first, WAIT).toContain("Kafka broker 1");
+});
+
+test("Live shows values and mutes a path", async () => {
+  await tab.go("live", "Pause");
+  await cast.alice.create("/beat", { data: "first beat" });
+  await tab.see("first beat", "Changes");
+  await activate("button", "Mute /beat");
+  await cast.alice.set("/beat", "second beat");
+  await cast.alice.create("/quiet", { data: "rare change" });
+  await tab.see("rare change", "Changes");
+  expect(await tab.card("Changes").innerText()).not.toContain("beat");
+  expect(await tab.violations()).toEqual([]);
+  await activate("button", "Unmute /beat");
+  await tab.see("second beat", "Changes");
+});
+
+test("an administrator ends the lock holder's session on each server, after a confirmation", async () => {
+  await tab.go("tree/vault");
+  await tab.signIn(ALICE);
+  for (const [at, worker] of cast.workers.entries()) {
+    const expired = worker.when(["expired"], { deadlineMs: WAIT.timeout });
+    await tab.go(`sessions/${worker.session!.id}`, "End session");
+    await activate("button", "End session");
+    await tab.see("releases its locks");
+    expect((await cast.alice.exists("/locks/billing"))!.numChildren).toBe(3 - at);
+    await tab.page.getByRole("dialog").getByRole("button", { name: "End session" }).press("Enter");
+    await expired;
+    await tab.see("Session not found");
+    // A client would otherwise open a new session and queue again.
+    await worker.close();
+    await cast.alice.sync();
+  }
+  expect((await cast.alice.exists("/locks/billing"))?.numChildren ?? 0).toBe(0);
+  for (const { sid } of stage.ensemble.members)
+    await expect
+      .poll(async () => await (await fetch(`${stage.urlOf(sid)}commands/monitor`)).json(), WAIT)
+      .toMatchObject({ outstanding_requests: 0 });
+});
+
+test("a failover shows on every page, in the title, in the charts and in the role bars", async () => {
+  await tab.go("metrics", "Data size");
+  const leader = await stage.ensemble.leader();
+  await leader.kill();
+  const next = await stage.ensemble.leaderOtherThan(leader.sid);
+  await tab.see(`Server ${leader.sid} is unreachable`);
+  await tab.see(`Server ${next.sid} elected leader`);
+  await expect.poll(() => tab.page.title(), WAIT).toBe("⚠ Degraded · Metrics · Menagerie");
+  await activate("link", "See the Overview");
+  await tab.page
+    .getByRole("img", { name: new RegExp(`^Server ${leader.sid}: .*Leader from .*Unreachable from`) })
+    .waitFor();
+  await tab.page
+    .getByRole("img", { name: new RegExp(`^Server ${next.sid}: .*Follower from .*Leader from`) })
+    .waitFor();
+  expect([...(await tab.violations()), ...tab.complaints]).toEqual([]);
+});

@@ -1,0 +1,135 @@
+import { expect, onTestFinished, test } from "vitest";
+import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import { AuthorNames } from "../../../src/cli/history/author-names.ts";
+import type { HistoricalContext } from "../../../src/cli/history/historical-context.ts";
+import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
+import { type ConnectOptions, CREATOR_ACL, connect, READ_ACL } from "../../../src/client/index.ts";
+import { configFromEntries } from "../../../src/config/load.ts";
+import { memberAt } from "../../../src/monitor/remote-member.ts";
+import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
+import { createSampler } from "../../../src/tools/top/sampler.ts";
+import { screenOf } from "../../../src/tools/top/screen.ts";
+import { ApiCaller } from "../../support/dashboard/api-caller.ts";
+
+const ANN = { user: "ann", password: "ann-s3cr3t" };
+const AS_ANN = { auth: [{ scheme: "digest", auth: "ann:ann-s3cr3t" }] };
+
+/** A server with two Kafka brokers' sessions. Only Ann may read the znode of broker 2. */
+async function start() {
+  const entries = {
+    dataDir: "/data",
+    preAllocSize: "16",
+    clientPort: "0",
+    clientPortAddress: "127.0.0.1",
+    "admin.enableServer": "true",
+    "admin.serverAddress": "127.0.0.1",
+    "admin.serverPort": "0",
+    "audit.enable": "true",
+  };
+  const lines: string[] = [];
+  const record = (_: object, text: string) => void lines.push(text);
+  const log = { ...SILENT_LOG, info: record, error: record };
+  const server = await startServer(configFromEntries(entries), {
+    disk: new VirtualDisk({ rng: createPrng(1) }),
+    log,
+  });
+  onTestFinished(() => server.close());
+  await server.ready();
+  const client = async (options?: ConnectOptions) => {
+    const made = await connect(`127.0.0.1:${server.clientPort}`, options);
+    onTestFinished(() => made.close());
+    return made;
+  };
+  const [open, secret] = [await client(), await client(AS_ANN)];
+  await open.createAll("/brokers/ids/1", { mode: "ephemeral" });
+  await secret.create("/brokers/ids/2", { mode: "ephemeral", acl: CREATOR_ACL });
+  const ids = [open, secret].map(({ session }) => String(session!.id));
+  return { server, api: new ApiCaller(server.adminPort!), client, open, secret, ids, lines };
+}
+
+test("the dashboard names a session only after znodes that the visitor may read", async () => {
+  const { api, ids } = await start();
+  const names = async (filter: string) =>
+    (await api.call("sessions", { filter, order: "name", direction: "descending" })).sessions.flatMap(
+      ({ name }) => name ?? [],
+    );
+  expect(await names("")).toEqual(["Kafka broker 1", "digest:ann"]);
+  expect(await names("broker 2")).toEqual([]);
+  expect(Object.values(await api.call("addresses", { ids }))).toEqual([
+    expect.stringMatching(/^Kafka broker 1 \(127/),
+    expect.stringMatching(/^127/),
+  ]);
+  await api.signIn(ANN);
+  expect(await names("kafka")).toEqual(["Kafka broker 2", "Kafka broker 1"]);
+});
+
+test("top names a session only after znodes that its user may read", async () => {
+  const { server } = await start();
+  const member = memberAt(
+    {
+      host: "127.0.0.1",
+      port: server.clientPort!,
+      adminUrl: `http://127.0.0.1:${server.adminPort}/commands`,
+    },
+    {},
+  );
+  const lines = screenOf(await createSampler([member])(), {
+    order: "rate",
+    skipped: 0,
+    rows: 99,
+    columns: 200,
+  });
+  const screen = lines.map(({ text }) => text).join("\n");
+  expect(screen).toContain("Kafka broker 1");
+  expect(screen).not.toContain("Kafka broker 2");
+});
+
+test("history names an author whose session has ended, unless its znode is forbidden", async () => {
+  const { client, open, ids } = await start();
+  await open.close();
+  const reader = await client();
+  const ask: HistoricalContext["ask"] = (query) =>
+    sendHistoryQuery(reader, query, new AbortController().signal);
+  const names = new AuthorNames();
+  await names.load("/controller", { client: reader, ask } as unknown as HistoricalContext);
+  expect(ids.map((id) => names.get(id))).toEqual(["Kafka broker 1", undefined]);
+});
+
+test("only an administrator can end a session, and each attempt is audited", async () => {
+  const { api, secret, ids, lines } = await start();
+  const end = (id: string) => api.call("endSession", { id });
+  await secret.setAcl("/", [...CREATOR_ACL, ...READ_ACL]);
+  await expect(end(ids[0]!)).rejects.toThrow("SIGNEDOUT");
+  await api.signIn({ user: "bob", password: "any" });
+  await expect(end(ids[0]!)).rejects.toThrow("NOAUTH");
+  expect(await secret.exists("/brokers/ids/1")).not.toBeNull();
+  await api.signIn(ANN);
+  await expect(end("1; 2")).rejects.toThrow("BADARGUMENTS");
+  await end(ids[0]!);
+  expect(await secret.exists("/brokers/ids/1")).toBeNull();
+  await expect(end(ids[0]!)).rejects.toThrow("NOSESSION");
+  const audited = lines.filter((line) => line.includes("operation=endSession"));
+  expect(
+    audited.map((line) => /^session=(\w+)\t.*(ann|bob).*result=(\w+)/.exec(line)?.slice(1).join(" ")),
+  ).toEqual(["bob failure", "ann success", "ann failure"].map((rest) => `${ids[0]} ${rest}`));
+});
+
+test("changes carry each version's value on request, and traffic hides paths below a forbidden parent", async () => {
+  const { api, secret } = await start();
+  const { cursor: after } = await api.call("changes");
+  await secret.create("/a", { data: "one" });
+  await secret.set("/a", "x".repeat(1000));
+  await secret.create("/vault", { data: "secret", acl: CREATOR_ACL });
+  await secret.create("/vault/name");
+  const values = async (more: object) =>
+    (await api.call("changes", { after, ...more })).changes.map(
+      ({ value }) => value && [atob(value.start).slice(0, 3), value.length],
+    );
+  expect(await values({ values: "include" })).toEqual([
+    ["one", 3],
+    ["xxx", 1000],
+  ]);
+  expect(await values({})).toEqual([undefined, undefined]);
+  expect(JSON.stringify((await api.call("traffic")).paths)).not.toContain("/vault/");
+});
