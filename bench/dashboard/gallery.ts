@@ -6,7 +6,7 @@ import { Stage } from "../../test/support/dashboard/stage.ts";
 import { startTraffic } from "./traffic.ts";
 
 const FOLDER = ".cache/dashboard/gallery";
-const PAGES = ["overview", "sessions", "metrics", "tree", "live", "configuration"];
+const PAGES = ["overview", "sessions", "traffic", "metrics", "tree", "live", "configuration"];
 
 /** Prepares a scene and saves it. */
 type Shoot = (name: string, prepare: (tab: Tab) => Promise<unknown>) => Promise<void>;
@@ -34,7 +34,7 @@ export async function run(filter = ""): Promise<void> {
   for (const link of stage.ensemble.linksAround(3)) link.cut();
   await shoot("broken-partition", (tab) => tab.go("overview", "Server 3 is cut off"));
   await stage.ensemble.kill(2);
-  await shoot("broken-quorum", (tab) => tab.go("overview", "has a quorum"));
+  await shoot("broken-quorum", (tab) => tab.go("overview", "No quorum"));
   for (const page of PAGES.slice(1))
     await shoot(`broken-${page}`, (tab) =>
       tab.go(page, ["tree", "live"].includes(page) ? "cannot be shown" : undefined),
@@ -53,7 +53,7 @@ async function shootDetails(shoot: Shoot, { workers }: Cast): Promise<void> {
   for (const [name, path] of Object.entries(paths))
     await shoot(`detail-${name}`, (tab) => tab.go(`tree/${path}`));
   await shoot("detail-search", (tab) => tab.go("tree/missing").then(() => tab.search("log")));
-  await shoot("detail-session", (tab) => tab.go(`sessions/${workers[0]!.session!.id}`, "Holds up"));
+  await shoot("detail-session", (tab) => tab.go(`sessions/${workers[0]!.session!.id}`, "Blocking"));
 }
 
 async function shootDialogs(shoot: Shoot, { alice }: Cast): Promise<void> {

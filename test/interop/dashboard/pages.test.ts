@@ -61,8 +61,8 @@ describe("reading", () => {
       overview: "Leads, with 2 followers in sync",
       "tree/config/checkout": "9007199254740993",
       "tree/locks/billing": "1 holding, 2 waiting",
-      sessions: "Holds up 4",
-      [`sessions/${cast.workers[0]!.session!.id}`]: "It waits at no lock",
+      sessions: "Blocking 2",
+      [`sessions/${cast.workers[0]!.session!.id}`]: "Not waiting for any lock",
       live: "Pause",
       metrics: /^[\d.]+ MiB$/,
       configuration: /^zoo\.cfg:\d+$/,
@@ -117,13 +117,13 @@ describe("reading", () => {
     await tab.see("ac ed 00 05");
   });
 
-  test("known layouts have their own faces", async () => {
+  test("known layouts have their own views", async () => {
     const tab = await open("tree");
     for (const [path, card, rows] of [
       ["scheduler", "Election", /Leader worker-1 .* Standby worker-2 .* Standby worker-3/],
       ["kafka/brokers/topics/orders", "Kafka topics", "0 In sync 1 1, 2 1, 2 1 Under-replicated 2 2, 1 2"],
       ["kafka/brokers", "Kafka brokers", /1 Broker SSL:..kafka-1:9093 zone-1 .* 2 Controller/],
-      ["kafka/brokers", "Kafka topics", "orders 2 2"],
+      ["kafka/brokers", "Kafka topics", "orders Under-replicated 2 2 0 1"],
       ["solr/collections", "Solr collections", "books shard1 1 of 2 active solr-1:8983_solr"],
       ["hbase", "HBase", /Master hb-1:16000 .* Region server hb-2:16020/],
       ["clickhouse/hits", "ClickHouse replicas", /ch-1 Active 0 .* ch-2 Inactive 17 1/],
@@ -137,12 +137,12 @@ describe("reading", () => {
   test("links lead from a lock to its holder, to a client that it holds up, and back", async () => {
     const tab = await open("tree/locks/billing");
     const [holder, waiter] = cast.workers.map(({ session }) => String(session!.id));
-    await tab.page.getByRole("row", { name: "Holds" }).getByRole("link").first().click();
+    await tab.page.getByRole("row", { name: "Holder" }).getByRole("link").first().click();
     await tab.see(`${holder} from 127.0.0.1`);
-    await tab.card("Holds up").getByTitle(`Session ${waiter}`).first().click();
+    await tab.card("Blocking").getByTitle(`Session ${waiter}`).first().click();
     await tab.see("lock-0000000000", "Watches");
     await tab
-      .card("Waits for")
+      .card("Waiting for")
       .getByRole("link", { name: /billing/ })
       .click();
     await tab.see("1 holding, 2 waiting");
@@ -317,7 +317,7 @@ describe("faults", () => {
     await tab.see(`Follows Server ${leader.sid}`, `Server ${lonely}`);
     for (const link of stage.ensemble.linksAround(lonely)) link.cut();
     await tab.see(`Server ${lonely} is cut off from the leader`, "Health");
-    await tab.see("Sees no leader", `Server ${lonely}`);
+    await tab.see("No leader", `Server ${lonely}`);
     await tab.see("Leads, with 1 follower in sync", `Server ${leader.sid}`);
     await stage.ensemble.heal();
     await tab.see("Leads, with 2 followers in sync");
@@ -334,18 +334,18 @@ describe("faults", () => {
     const epochBefore = Number((await leader.zxid()) >> 32n);
     await leader.kill();
     const next = await stage.ensemble.leaderOtherThan(leader.sid);
-    await tab.see(`Server ${leader.sid} does not answer`, "Health");
+    await tab.see(`Server ${leader.sid} is unreachable`, "Health");
     await tab.see("Leads, with 1 follower in sync", `Server ${next.sid}`);
     const epochShown = async () =>
       Number(/Epoch\s+(\d+)/.exec(await tab.card(`Server ${next.sid}`).innerText())?.[1]);
     await expect.poll(epochShown, { timeout: 30_000 }).toBeGreaterThan(epochBefore);
-    await tab.see(`the connection to leader ${leader.sid}`, "Time line");
+    await tab.see(`the connection to leader ${leader.sid}`, "Timeline");
     await tab.see("One more failure stops the ensemble", "Health");
     await tab.page.getByRole("button", { name: "Show all" }).click();
-    await tab.see("Stopped answering. Its last role was leader", "Time line");
+    await tab.see("Became unreachable. Its last role was leader", "Timeline");
     expect(await tab.violations()).toEqual([]);
     await tab.go("tree/vault", "for Alice only");
-    await orphan.see("The current state is not known");
+    await orphan.see("The current state is unknown");
     await stage.ensemble.startAll();
     await orphan.see(`Follows Server ${next.sid}`, `Server ${leader.sid}`);
   });
