@@ -37,7 +37,7 @@ export async function run(filter = ""): Promise<void> {
   await shoot("broken-quorum", (tab) => tab.go("overview", "No quorum"));
   for (const page of PAGES.slice(1))
     await shoot(`broken-${page}`, (tab) =>
-      tab.go(page, ["tree", "live"].includes(page) ? "cannot be shown" : undefined),
+      tab.go(page, ["tree", "live"].includes(page) ? "Not available" : undefined),
     );
   console.log(`The pictures are in ${FOLDER}.`);
 }

@@ -137,7 +137,7 @@ function drawMarks(plot: uPlot, marks: readonly ChartMark[]): void {
   ctx.lineWidth = 1.5 * devicePixelRatio;
   for (const { kind, time } of marks) {
     const x = plot.valToPos(time, "x", true);
-    ctx.strokeStyle = kind === "election" ? "#e59a23" : "#d9534f";
+    ctx.strokeStyle = kind === "election" ? "#8a8f9c" : "#d9534f";
     ctx.setLineDash((kind === "election" ? [5, 3] : [1.5, 2.5]).map((length) => length * devicePixelRatio));
     ctx.beginPath();
     ctx.moveTo(x, bbox.top);

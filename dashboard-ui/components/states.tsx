@@ -44,16 +44,10 @@ const FORBIDDEN = ["NOAUTH", "AUTHFAILED", "NOTADMITTED"];
 /** Stands where something could not be loaded. */
 export function Broken({ failure: { code, message } }: { failure: Failure }) {
   if (code === "NONODE")
-    return (
-      <Empty
-        icon="search"
-        title="There is no such znode"
-        text="It appears here as soon as somebody creates it."
-      />
-    );
-  if (!FORBIDDEN.includes(code)) return <Empty icon="warn" title="This cannot be shown now" text={message} />;
+    return <Empty icon="search" title="Znode not found" text="It will appear here if it is created." />;
+  if (!FORBIDDEN.includes(code)) return <Empty icon="warn" title="Not available" text={message} />;
   return (
-    <Empty icon="lock" title="You may not read this" text={message}>
+    <Empty icon="lock" title="Permission denied" text={message}>
       {about.value?.operator === null && code !== "NOTADMITTED" && (
         <button type="button" onClick={() => (isSigningIn.value = true)}>
           Sign in to read

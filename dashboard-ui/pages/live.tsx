@@ -168,7 +168,7 @@ function Entries({
             <td class="grow">
               <PathLink path={path} />
             </td>
-            <td class="value path">
+            <td class="value path" title={visible(changeValueText(entries[index]!))}>
               <Text>{changeValueText(entries[index]!)}</Text>
             </td>
             {addresses && (

@@ -47,7 +47,7 @@ function SessionList() {
     <Page
       title="Sessions"
       note="Connected clients and their locks"
-      actions={<Filter label="Filter by name, id, address or server" text={filter} />}
+      actions={<Filter label="Filter sessions" text={filter} />}
     >
       <Loaded polled={polled}>
         {({ sessions, total, notes }) => (
@@ -131,10 +131,10 @@ function Row({ session }: { session: SessionSummary }) {
       <td>
         <State session={session} />
       </td>
-      <td class="id" data-label="Address">
+      <td class="id" data-label="From">
         {connection?.address ?? DASH}
       </td>
-      <td data-label="Server">{connection?.member ?? DASH}</td>
+      <td data-label="On">{connection?.member ?? DASH}</td>
       {Object.entries(numbers).map(([label, text]) => (
         <td key={label} class="number" data-label={label}>
           {text}

@@ -19,6 +19,13 @@ const ROLE_LABELS: Partial<Record<MemberRole, string>> = {
   unreachable: "Unreachable",
 };
 
+/** Servers chain the causes of an event with colons. From the second one on they go into parentheses. */
+function textOf({ text }: EnsembleEvent): string {
+  return visible(text)
+    .replace(/\.$/, "")
+    .replace(/^(.+?: .+?): (.+)$/, "$1 ($2)");
+}
+
 function toneOf({ kind, level }: EnsembleEvent): Tone {
   if (kind === "unreachable") return "bad";
   if (level === "warn") return "warn";
@@ -53,7 +60,7 @@ export function Timeline({ overview }: { overview: Overview }) {
       {election && (
         <p class="last-election">
           <strong>Last election</strong> {duration(now - election.time)} ago, reported by {election.member}.{" "}
-          {visible(election.text)}
+          {textOf(election)}
         </p>
       )}
       <RoleBars overview={overview} />
@@ -65,7 +72,7 @@ export function Timeline({ overview }: { overview: Overview }) {
             </span>
             <strong>{event.member}</strong>
             <Badge tone={toneOf(event)}>{event.kind.replaceAll("_", " ")}</Badge>
-            <p>{visible(event.text).replace(/\.$/, "")}</p>
+            <p>{textOf(event)}</p>
           </li>
         ))}
       </ol>

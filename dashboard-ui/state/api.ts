@@ -87,5 +87,5 @@ function unwrap<T>(text: string): T {
 }
 
 function offline(): never {
-  throw new CallError({ code: "OFFLINE", message: "The server of this dashboard does not answer." });
+  throw new CallError({ code: "OFFLINE", message: "The dashboard server is unreachable." });
 }

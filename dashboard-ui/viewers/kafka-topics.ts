@@ -66,7 +66,8 @@ async function readTopics(brokers: string, names: readonly string[], reader: Rea
     partitions: assigned(znode).map(([id, replicas]): Partition => {
       const { leader, isr = [] } = states.get(statePath(znode.name, id)) ?? {};
       const known = { id, replicas, isr: isr.filter(isUp), leader: isUp(leader) ? leader : undefined };
-      if (leader === undefined) return { ...known, state: "Unknown" };
+      // Kafka writes no state for a partition that has never had a running replica.
+      if (leader === undefined) return { ...known, state: replicas.some(isUp) ? "Unknown" : "Offline" };
       if (!isUp(leader)) return { ...known, state: "Offline" };
       return { ...known, state: known.isr.length < replicas.length ? "Under-replicated" : "In sync" };
     }),

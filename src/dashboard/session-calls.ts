@@ -29,7 +29,7 @@ export function readableBy(client: () => Promise<Client>): ReadableFilter {
 
 /** The busiest clients, sessions and paths, with the names of those sessions. */
 export async function readNamedTraffic(
-  { ensemble, sessions }: Services,
+  { ensemble, sessions, visitors }: Services,
   client: () => Promise<Client>,
 ): Promise<EnsembleTraffic & { readonly names: Record<string, string> }> {
   const traffic = await readTraffic(await ensemble.monitors());
@@ -43,6 +43,7 @@ export async function readNamedTraffic(
     ),
     isReadable(traffic.paths.map(({ path }) => parent(path))).catch(() => new Set<string>()),
   ]);
+  for (const id of visitors.sessionIds()) names.set(id, "This dashboard");
   return {
     ...traffic,
     paths: traffic.paths.filter(({ path }) => allowed.has(parent(path))),

@@ -8,7 +8,7 @@ export async function askCommand<T>(member: Member, command: string): Promise<T>
     command === "connections" ? text.replace(/("session_id"\s*:\s*)(-?\d+)/g, '$1"$2"') : text,
   );
   if (answer?.error !== null)
-    throw new Error(String(answer?.error ?? "the answer is not that of an AdminServer"));
+    throw new Error(String(answer?.error ?? "the response is not from an AdminServer"));
   return answer as T;
 }
 

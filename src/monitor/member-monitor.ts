@@ -80,7 +80,7 @@ export class MemberMonitor {
         ...happenings.map((event) => ({ ...event, time: now.time, member: this.member.name })),
       );
     }
-    if (reading.zxid !== undefined) this.#isSampled = disks === undefined;
+    if (reading.zxid !== undefined) this.#isSampled = !isOurs;
     if (reading.zxid !== undefined && this.#isSampled) await this.#sample(now);
     this.#events = this.#events.slice(-EVENTS_MAX);
     this.#samples = this.#samples.filter(({ time }) => time > now.time - HOUR_MS);

@@ -72,7 +72,7 @@ export async function readByWords(member: Member): Promise<Reading> {
   if (isNotServing(text)) return { role: "looking", numbers: {} };
   const srvr = pairsOf(text, ": ");
   if (!srvr.has("Mode"))
-    return { role: "unreachable", problem: "the answer is not that of ZooKeeper", numbers: {} };
+    return { role: "unreachable", problem: "the response is not from ZooKeeper", numbers: {} };
   const [mntr = "", confText = ""] = await Promise.all(
     ["mntr", "conf"].map((word) => askWord(member, word).catch(ignoreFailure)),
   );

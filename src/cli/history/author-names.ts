@@ -8,6 +8,8 @@ import type { HistoricalContext } from "./historical-context.ts";
 const REGISTRIES = ["brokers/ids", "live_nodes", "rs", "backup-masters"];
 const ROOTS_MAX = 8;
 const ENTRIES_MAX = 500;
+/** All calls of a command share one abort signal, and Node warns above 10 listeners. */
+const READS_AT_ONCE = 6;
 
 /** The names of sessions, such as "Kafka broker 2". It reads with the user's rights, so ACLs apply. */
 export class AuthorNames {
@@ -42,16 +44,15 @@ export class AuthorNames {
     };
     const places = roots.slice(0, ROOTS_MAX);
     const folders = places.flatMap((root) => REGISTRIES.map((name) => childOf(root, name)));
-    const [lists, replicas] = await Promise.all([
-      Promise.all(folders.map(entriesOf)),
-      Promise.all(places.map((root) => entriesOf(childOf(root, "replicas")))),
-    ]);
+    const lists = await mapInBatches(folders, entriesOf);
+    const replicas = await mapInBatches(places, (root) => entriesOf(childOf(root, "replicas")));
     const entries = [
       ...places.map((root) => childOf(root, "master")),
       ...lists.flatMap((list) => list ?? []),
       ...replicas.flatMap((list) => list?.map((replica) => `${replica}/is_active`) ?? []),
     ];
-    await Promise.all(entries.filter((entry) => nameFromEphemerals([entry])).map(readOwner));
+    const named = entries.filter((entry) => nameFromEphemerals([entry]));
+    await mapInBatches(named, readOwner);
     for (const folder of folders.filter((_, at) => lists[at] !== undefined)) {
       try {
         for await (const line of ask({
@@ -72,4 +73,11 @@ export class AuthorNames {
     const name = nameFromEphemerals([path])?.name;
     if (name !== undefined && !this.#names.has(session)) this.#names.set(session, name);
   }
+}
+
+async function mapInBatches<T>(paths: readonly string[], read: (path: string) => Promise<T>): Promise<T[]> {
+  const results: T[] = [];
+  for (let at = 0; at < paths.length; at += READS_AT_ONCE)
+    results.push(...(await Promise.all(paths.slice(at, at + READS_AT_ONCE).map(read))));
+  return results;
 }

@@ -55,7 +55,7 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
 
 test("an operator edits, sets a quota, and sees the leader and then the quorum go", async () => {
   await using tab = await Tab.open(browser, await stage.standalone());
-  await tab.go("tree/vault", "You may not read this");
+  await tab.go("tree/vault", "Permission denied");
   await tab.signIn(ALICE);
   await tab.see("Signed in");
   await tab.press("Edit");

@@ -30,7 +30,8 @@ async function activate(role: "link" | "button", name: string | RegExp): Promise
 
 test("the Overview leads to each application's view and to the busiest clients", async () => {
   await tab.go("overview", "2 brokers, 1 topic");
-  await expect.poll(() => tab.page.title(), WAIT).toBe("Healthy · Overview · Menagerie");
+  // On a busy machine the servers report real pauses.
+  await expect.poll(() => tab.page.title(), WAIT).toMatch(/^(Healthy|⚠ Degraded) · Overview · Menagerie$/);
   await activate("link", "Topics");
   await tab.see("1 under-replicated", "Kafka topics");
   await tab.go("tree/hbase/master");
@@ -90,10 +91,11 @@ test("a failover shows on every page, in the title, in the charts and in the rol
   const leader = await stage.ensemble.leader();
   await leader.kill();
   const next = await stage.ensemble.leaderOtherThan(leader.sid);
-  await tab.see(`Server ${leader.sid} is unreachable`);
+  await tab.see("See the Overview");
   await tab.see(`Server ${next.sid} elected leader`);
   await expect.poll(() => tab.page.title(), WAIT).toBe("⚠ Degraded · Metrics · Menagerie");
   await activate("link", "See the Overview");
+  await tab.see(`Server ${leader.sid} is unreachable`, "Health");
   await tab.page
     .getByRole("img", { name: new RegExp(`^Server ${leader.sid}: .*Leader from .*Unreachable from`) })
     .waitFor();

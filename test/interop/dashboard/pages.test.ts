@@ -158,7 +158,7 @@ describe("reading", () => {
     await tab.card("Stat").getByTitle(`Session ${cast.workers[1]!.session!.id}`).waitFor();
     await tab.page.getByRole("treeitem", { name: "extra" }).waitFor();
     await cast.alice.deleteAll("/news");
-    await tab.see("There is no such znode");
+    await tab.see("Znode not found");
   });
 
   test("Live pauses, filters by path, kind and client, and copies", async () => {
@@ -237,13 +237,13 @@ describe("changing", () => {
     await tab.see("The ACLs do not allow this for /config/limits");
     expect(await stored("/config/limits")).toBe("100");
     await tab.page.keyboard.press("Escape");
-    await tab.go("tree/vault", "You may not read this");
+    await tab.go("tree/vault", "Permission denied");
     await tab.press("Sign out");
     await tab.signIn(ALICE);
     await tab.page.reload();
     await tab.see("for Alice only");
     await tab.press("Sign out");
-    await tab.see("You may not read this");
+    await tab.see("Permission denied");
     expect(await tab.page.content()).not.toContain("for Alice only");
   });
 

@@ -15,7 +15,7 @@ test("the slider moves a deleted subtree through time", async () => {
   await zk.multi(["/shop/db", "/shop/motd", "/shop"].map((path) => op.delete(path)));
   await using browser = await launchChromium();
   await using tab = await Tab.open(browser, stage.urlOf(1));
-  await tab.go("tree/shop", "There is no such znode");
+  await tab.go("tree/shop", "Znode not found");
   await tab.press("History");
   await tab.see("did not exist", "Subtree");
   await tab.see(`by session ${zk.session!.id}`, "Change");
@@ -29,5 +29,5 @@ test("the slider moves a deleted subtree through time", async () => {
   await tab.page.getByRole("slider").press("Home");
   await tab.see("did not exist", "Subtree");
   await tab.press("Back to the present");
-  await tab.see("There is no such znode");
+  await tab.see("Znode not found");
 }, 240_000);

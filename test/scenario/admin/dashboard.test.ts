@@ -327,7 +327,7 @@ describe("menagerie dashboard", () => {
       async () => (await api.call("overview")).members[0]!.role === "standalone",
       WAIT_MS,
     );
-    expect((await api.call("sessions")).notes.join()).toMatch(/with cons in.*with dump in.*with wchc in/);
+    expect((await api.call("sessions")).notes.join()).toMatch(/add cons to.*add dump to.*add wchc to/);
     expect((await api.call("settings"))[0]!.notes.join()).toContain("with conf in");
     const { cursor } = await api.call("changes");
     await (await client()).multi(
