@@ -5,6 +5,8 @@ export interface Metric {
   readonly name: string;
   readonly unit: string;
   readonly better: Better;
+  /** Whether it counts events. A count has no ratio, because it is often 0. */
+  readonly isCount?: boolean;
   /** For a point of a growth curve, its place on the axis. */
   readonly at?: number;
 }

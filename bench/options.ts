@@ -12,6 +12,8 @@ export const SIZES = {
   sessions: [10_000, "sessions that idle or reconnect"],
   points: [5, "growth: measure only the first n points of each axis"],
   kills: [7, "ensemble: leaders killed on each side"],
+  changes: [50, "ensemble: changes of our leader in each workload of the group leader"],
+  apacheChanges: [5, "ensemble: the same for Apache, whose servers restart slowly"],
   clients: [5000, "tls: clients that connect at once in the storm"],
   tick: [2000, "tickTime in ms"],
   failoverTick: [500, "ensemble: tickTime of the failover workload in ms"],

@@ -51,7 +51,7 @@ export type Pooled = Partial<Record<Column, readonly number[]>>;
 function withRatios(report: MetricReport): MetricReport {
   const { menagerie: ours, pooled, better } = report;
   const comparisons = RIVALS.flatMap((name) => {
-    if (ours === undefined || report[name] === undefined) return [];
+    if (ours === undefined || report.isCount || report[name] === undefined) return [];
     const ratios = pairRatios(ours, report[name], better);
     return { ratios, ratio: pooled ? ratio(pooled.menagerie!, pooled[name]!, better) : medianRatio(ratios) };
   });
@@ -108,6 +108,12 @@ export function cell(values: readonly number[] | undefined, middle: number): str
     : `${figureText(middle)} (${figureText(min)} … ${figureText(max)})`;
 }
 
+/** Writes one side's figure for a metric, with the range of its rounds. */
+export function sideCell(metric: MetricReport, column: Column): string {
+  const figure = figureOf(metric, column);
+  return metric.isCount && metric[column] ? counted(figure) : cell(metric[column], figure);
+}
+
 function ratioCell(report: MetricReport): string {
   if (report.ratios === undefined || report.ratio === undefined) return "-";
   const { min, max } = spread(report.ratios);
@@ -132,7 +138,7 @@ export function notesOf(workload: Caveats): string {
 }
 
 function rowsOf(metric: MetricReport): string[][] {
-  const cellOf = (column: Column): string => cell(metric[column], figureOf(metric, column));
+  const cellOf = (column: Column): string => sideCell(metric, column);
   const rows = [[`  ${labelOf(metric)}`, cellOf("apache"), cellOf("menagerie"), ratioCell(metric)]];
   for (const name of RIVALS.slice(1)) if (metric[name]) rows.push([`    ${name}`, cellOf(name), "", ""]);
   for (const name of CEILINGS) {

@@ -92,6 +92,10 @@ export class Cluster implements AsyncDisposable {
     return this.#members.map(({ process }) => process);
   }
 
+  processAt(port: number): ServerProcess {
+    return this.processes[this.ports.indexOf(port)]!;
+  }
+
   get pids(): number[] {
     return this.processes.map(({ pid }) => pid);
   }

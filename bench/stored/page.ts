@@ -11,6 +11,7 @@ import {
   labelOf,
   type MetricReport,
   notesOf,
+  sideCell,
 } from "../report.ts";
 import { SUITES } from "../suites/index.ts";
 import { growthChart } from "./chart.ts";
@@ -24,8 +25,11 @@ const BARE_NAMES: Record<string, string> = {
   client: "bare client",
 };
 const chartFile = ({ name }: StoredResult): string => `images/growth-${name}.svg`;
-const middle = (metric: MetricReport, column: Column): string =>
-  metric[column] ? figureText(figureOf(metric, column)) : "";
+
+function middle(metric: MetricReport, column: Column): string {
+  if (metric[column] === undefined) return "";
+  return metric.isCount ? sideCell(metric, column) : figureText(figureOf(metric, column));
+}
 
 function ratioText(metric: MetricReport): string {
   if (metric.ratios === undefined) return "";
@@ -51,7 +55,7 @@ function rowOf(result: StoredResult, metric: MetricReport): Record<string, strin
     JavaScript: middle(metric, "javascript"),
     Menagerie:
       metric.ratios === undefined
-        ? cell(metric.menagerie, figureOf(metric, "menagerie"))
+        ? sideCell(metric, "menagerie")
         : middle(metric, "menagerie"),
     ratio: ratioText(metric),
     target: targetText(result, metric),
@@ -106,7 +110,7 @@ function runTable(results: readonly StoredResult[]): string {
 
 function sectionOf({ suite, name }: StoredResult): string {
   const { group } = SUITES[suite].find((each) => each.name === name)!;
-  return group === "tail" || group === "memory" ? `${suite} ${group}` : suite;
+  return ["tail", "memory", "leader", "fair"].includes(group ?? "") ? `${suite} ${group}` : suite;
 }
 
 /** Returns the page and its charts as the stored results make them, by path. A section without results is kept. */

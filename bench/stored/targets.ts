@@ -1,8 +1,10 @@
+import { COUNTS } from "../leader-changes/witnesses.ts";
 import type { MetricReport } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
 
 const STALL_MS_MAX = 20;
 const TAIL = { p99: 0.25, "p99.9": 0.25 };
+const ORDINARY = { p99: 1, CPU: 0.7 };
 const TAILS = { "tail-snapshot": TAIL, "tail-roll": TAIL, "tail-reconnect": TAIL };
 
 /** Our figure divided by Apache's, by suite, workload and metric: a minimum for a rate and a maximum for a cost. */
@@ -17,6 +19,7 @@ const TARGETS: Record<string, Record<string, Record<string, number>>> = {
     multi: { rate: 1.5, CPU: 0.6 },
     watchers: { p50: 1 / 2 },
     connect: { rate: 2 },
+    ordinary: ORDINARY,
     ...TAILS,
     "fair-list": { p99: 0.2 },
     "fair-large": { p99: 0.2 },
@@ -33,6 +36,9 @@ const TARGETS: Record<string, Record<string, Record<string, number>>> = {
     multi: { rate: 2 },
     watchers: { p50: 1 / 3 },
     connect: { rate: 3 },
+    ordinary: ORDINARY,
+    "leader-kill": { "longest pause": 0.1 },
+    "leader-transfer": { "longest pause": 0.05 },
     ...TAILS,
   },
 };
@@ -49,6 +55,8 @@ export function targetOf(
   if (metric.name === "longest stall") {
     return { text: `≤ ${STALL_MS_MAX} ms`, isMet: Math.max(...metric.menagerie!) <= STALL_MS_MAX };
   }
+  if (COUNTS.some((each) => each === metric.name))
+    return { text: "0", isMet: Math.max(...metric.menagerie!) === 0 };
   const target = suite === "client" ? 1 : TARGETS[suite]?.[name]?.[metric.name];
   if (target === undefined || metric.ratio === undefined) return undefined;
   const text = `${metric.better === "higher" ? "≥" : "≤"} ${Number(target.toFixed(2))}`;

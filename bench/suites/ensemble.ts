@@ -1,3 +1,4 @@
+import { LEADER_CHANGE_WORKLOADS } from "../leader-changes/workloads.ts";
 import type { SubjectName } from "../options.ts";
 import { inTurns } from "../rounds.ts";
 import type { Stage } from "../stage.ts";
@@ -51,5 +52,6 @@ const FAILOVER: Workload = {
 export const ENSEMBLE_WORKLOADS: readonly Workload[] = [
   ...[...steadyLoads(SERVERS), PACED].map((load) => steadyWorkload(load, SERVERS)),
   FAILOVER,
+  ...LEADER_CHANGE_WORKLOADS,
   ...tailWorkloads(SERVERS),
 ];

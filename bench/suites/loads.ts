@@ -58,5 +58,11 @@ export function steadyLoads(servers: number): SteadyLoad[] {
       load: { kind: "connect", concurrency: 50 },
       metrics: [RATE, P99, CPU_COST],
     },
+    {
+      name: "ordinary",
+      title: "2,000 requests a second, 90 % get, 32 connections",
+      load: { kind: "throughput", plan: "mix", connections: 32, depth: 64, rate: 2000 },
+      metrics: [P99, P50, P999, CPU_COST],
+    },
   ];
 }

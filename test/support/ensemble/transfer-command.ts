@@ -11,7 +11,7 @@ export const WITH_ADMIN_SERVER = {
 
 /** Runs `menagerie leader transfer` against a member, and returns its exit code and all that it printed. */
 export async function transferCommand(
-  at: Member,
+  at: Pick<Member, "address">,
   ...args: string[]
 ): Promise<{ exitCode: number; text: string }> {
   let text = "";

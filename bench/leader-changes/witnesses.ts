@@ -1,0 +1,112 @@
+import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { bundled, REPOSITORY } from "../places.ts";
+
+/** What a witness counts, in the order of its report. The second and third apply to Curator only. */
+export const COUNTS = [
+  "disconnects",
+  "Curator SUSPENDED",
+  "latches lost",
+  "failed calls",
+  "lost or doubled writes",
+  "missed events",
+] as const;
+
+const ANSWER_TIMEOUT_MS = 90_000;
+const SOURCES = join(REPOSITORY, "bench/leader-changes");
+const PEERS = join(REPOSITORY, ".cache/interop");
+
+/** What one session has noticed since the last report. */
+export interface Testimony {
+  readonly library: string;
+  /** The client ports that the session may use. */
+  readonly ports: readonly number[];
+  readonly pauseMs: number;
+  readonly counts: readonly number[];
+}
+
+/** One library's process. witness.ts describes the lines that it reads and writes. */
+class WitnessProcess {
+  readonly library: string;
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #lines: AsyncIterator<string>;
+  #errors = "";
+
+  constructor(library: string, program: string, ...args: string[]) {
+    this.library = library;
+    this.#child = spawn(program, args, { env: { ...process.env, PYTHONPATH: join(PEERS, "python") } });
+    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
+    this.#child.stderr.on("data", (text) => (this.#errors += text));
+    // If the process has ended, `send` reports why.
+    for (const each of [this.#child, this.#child.stdin]) each.on("error", (error) => (this.#errors += error));
+  }
+
+  async send(command: string): Promise<string> {
+    this.#child.stdin.write(`${command}\n`);
+    const timer = setTimeout(() => this.kill(), ANSWER_TIMEOUT_MS);
+    const { done, value } = await this.#lines.next();
+    clearTimeout(timer);
+    if (done) throw new Error(`the ${this.library} client did not answer "${command}"\n${this.#errors}`);
+    return value;
+  }
+
+  kill(): void {
+    this.#child.kill("SIGKILL");
+  }
+}
+
+/** Apache's Java client, Curator with a LeaderLatch, kazoo and our client, each in a process that outlives its sessions. */
+export class Witnesses implements AsyncDisposable {
+  readonly #processes: readonly WitnessProcess[];
+  readonly #portsByPath = new Map<string, readonly number[]>();
+
+  /** @param scratch a directory for the compiled Java program */
+  constructor(scratch: string) {
+    if (!["maven", "python"].every((name) => existsSync(join(PEERS, name))))
+      throw new Error("Curator and kazoo are not installed; run: npm run test:interop -- --install-only");
+    const classPath = `${scratch}:${PEERS}/maven/*`;
+    execFileSync("javac", ["-cp", classPath, "-d", scratch, join(SOURCES, "Witness.java")], { stdio: "pipe" });
+    // The optimizing compiler would compete with the servers for the processors.
+    const flags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"];
+    this.#processes = [
+      ...["java", "curator"].map((name) => new WitnessProcess(name, "java", ...flags, "-cp", classPath, "Witness", name)),
+      new WitnessProcess("kazoo", "python3", join(SOURCES, "witness.py")),
+      new WitnessProcess("menagerie", process.execPath, bundled("witness")),
+    ];
+  }
+
+  /** Opens one session of each library on any of these servers, and starts its load. */
+  async open(ports: readonly number[]): Promise<void> {
+    const servers = ports.map((port) => `127.0.0.1:${port}`).join();
+    await Promise.all(
+      this.#processes.map((each) => {
+        const path = `/${each.library}-${this.#portsByPath.size}`;
+        this.#portsByPath.set(path, ports);
+        return each.send(`open ${path} ${servers}`);
+      }),
+    );
+  }
+
+  /** Waits until every session works, and returns what each has noticed since the last call. */
+  async report(): Promise<Testimony[]> {
+    const reports = this.#processes.map(async (each) =>
+      (await each.send("report")).split(";").map((text) => {
+        const [path, ...figures] = text.split(" ");
+        const [pauseMs, ...counts] = figures.map(Number);
+        if (counts.length !== COUNTS.length) throw new Error(`the ${each.library} client reported "${text}"`);
+        return { library: each.library, ports: this.#portsByPath.get(path!)!, pauseMs: pauseMs!, counts };
+      }),
+    );
+    return (await Promise.all(reports)).flat();
+  }
+
+  async closeSessions(): Promise<void> {
+    await Promise.all(this.#processes.map((each) => each.send("close")));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const each of this.#processes) each.kill();
+  }
+}
