@@ -112,8 +112,9 @@ export class NodeLink implements NetLink {
     this.#isClosing = true;
     // Unread input would turn the close into a reset, and the peer could lose what was sent.
     this.#socket.resume();
-    // A TLS peer still sends after the handshake (tickets, or a refusal), so its own close is waited for.
-    if ("encrypted" in this.#socket) this.#socket.end().unref();
+    // So would later input, such as a follower's requests or TLS tickets. A link that has sent anything therefore waits
+    // for the peer's own close.
+    if ("encrypted" in this.#socket || this.#socket.bytesWritten > 0) this.#socket.end().unref();
     else this.#socket.destroySoon();
     const timeout = setTimeout(() => this.#socket.destroy(), CLOSE_GRACE_MS).unref();
     this.#socket.once("close", () => clearTimeout(timeout));

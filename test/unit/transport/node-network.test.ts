@@ -143,6 +143,21 @@ describe("a link", () => {
     expect(slow.accepted.text === text).toBe(true);
   });
 
+  it("delivers the last bytes before a close to a peer that writes before it reads them", async () => {
+    const { dialed, accepted } = await pair();
+    dialed.link.pause();
+    accepted.link.write(Buffer.from("hand over"));
+    accepted.link.close();
+    // A fully closed socket would answer one of these writes with a reset, and the next would fail.
+    for (let turn = 0; turn < 20; turn++) {
+      dialed.link.write(Buffer.from("request"));
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    dialed.link.resume();
+    for (const end of [dialed, accepted]) await end.until(({ reason }) => reason !== undefined);
+    expect([dialed.text, dialed.reason]).toEqual(["hand over", "the connection is closed"]);
+  });
+
   it("close sends what was written, and both sides are told once", async () => {
     const { dialed, accepted } = await pair();
     dialed.link.write(Buffer.alloc(300_000, 120));
