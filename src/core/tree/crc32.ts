@@ -86,7 +86,20 @@ export function crc32OfInt(state: number, value: number): number {
 
 /** Updates the CRC with an integer such as a zxid or a time, as eight bytes of big-endian two's complement. */
 export function crc32OfLong(state: number, value: number): number {
-  return crc32OfInt(crc32OfInt(state, Math.floor(value / 0x1_0000_0000) | 0), value | 0);
+  const t = TABLE;
+  const hi = Math.floor(value / 0x1_0000_0000) | 0;
+  const lo = value | 0;
+  // One step of eight bytes, so that the processor can look up the low half without waiting for the state.
+  return (
+    t[0x300 | (lo >>> 24)]! ^
+    t[0x200 | ((lo >>> 16) & 0xff)]! ^
+    t[0x100 | ((lo >>> 8) & 0xff)]! ^
+    t[lo & 0xff]! ^
+    t[0x700 | ((state ^ (hi >>> 24)) & 0xff)]! ^
+    t[0x600 | (((state >>> 8) ^ (hi >>> 16)) & 0xff)]! ^
+    t[0x500 | (((state >>> 16) ^ (hi >>> 8)) & 0xff)]! ^
+    t[0x400 | (((state >>> 24) ^ hi) & 0xff)]!
+  );
 }
 
 /**
