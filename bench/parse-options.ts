@@ -2,7 +2,17 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { type BenchOptions, flagOf, SIZE_NAMES, SIZES, type Sizes, type SuiteName } from "./options.ts";
 import { SUITE_NAMES, SUITES } from "./suites/index.ts";
 
-const QUICK = { seconds: 1, warmup: 1, rounds: 1, znodes: 100_000, sessions: 1000, points: 2, kills: 1, changes: 1, apacheChanges: 1 };
+const QUICK = {
+  seconds: 1,
+  warmup: 1,
+  rounds: 1,
+  znodes: 100_000,
+  sessions: 1000,
+  points: 2,
+  kills: 1,
+  changes: 1,
+  apacheChanges: 1,
+};
 const CLIENT_SIZES: Partial<Sizes> = { seconds: 0.5, warmup: 1, rounds: 9 };
 
 function positive(isInteger: boolean): (text: string) => number {

@@ -18,7 +18,15 @@ const WRITES = 4;
 const REST_MS = 5;
 const EVENT_TIMEOUT_MS = 5000;
 
-const noFigures = () => ({ pauseMs: 0, disconnects: 0, suspended: 0, latch: 0, failed: 0, wrong: 0, missed: 0 });
+const noFigures = () => ({
+  pauseMs: 0,
+  disconnects: 0,
+  suspended: 0,
+  latch: 0,
+  failed: 0,
+  wrong: 0,
+  missed: 0,
+});
 
 class Session {
   readonly ended: Promise<void>;
@@ -79,7 +87,8 @@ class Session {
     }
     this.#figures.failed += failed;
     if (failed > 0) return false;
-    for (const end = performance.now() + EVENT_TIMEOUT_MS; !hasFired && performance.now() < end; ) await wait(1);
+    for (const end = performance.now() + EVENT_TIMEOUT_MS; !hasFired && performance.now() < end; )
+      await wait(1);
     if (!hasFired) this.#figures.missed++;
     return true;
   }
@@ -96,6 +105,8 @@ for await (const line of createInterface({ input: process.stdin })) {
     for (const session of sessions) session.isClosing = true;
     await Promise.all(sessions.splice(0).map(({ ended }) => ended));
   }
-  console.log(command === "report" ? (await Promise.all(sessions.map((each) => each.report()))).join(";") : "ok");
+  console.log(
+    command === "report" ? (await Promise.all(sessions.map((each) => each.report()))).join(";") : "ok",
+  );
 }
 process.exit(0);

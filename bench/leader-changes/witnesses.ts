@@ -67,11 +67,19 @@ export class Witnesses implements AsyncDisposable {
     if (!["maven", "python"].every((name) => existsSync(join(PEERS, name))))
       throw new Error("Curator and kazoo are not installed; run: npm run test:interop -- --install-only");
     const classPath = `${scratch}:${PEERS}/maven/*`;
-    execFileSync("javac", ["-cp", classPath, "-d", scratch, join(SOURCES, "Witness.java")], { stdio: "pipe" });
+    execFileSync("javac", ["-cp", classPath, "-d", scratch, join(SOURCES, "Witness.java")], {
+      stdio: "pipe",
+    });
     // The optimizing compiler would compete with the servers for the processors.
-    const flags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"];
+    const flags = [
+      "-XX:TieredStopAtLevel=1",
+      "-XX:+UseSerialGC",
+      "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+    ];
     this.#processes = [
-      ...["java", "curator"].map((name) => new WitnessProcess(name, "java", ...flags, "-cp", classPath, "Witness", name)),
+      ...["java", "curator"].map(
+        (name) => new WitnessProcess(name, "java", ...flags, "-cp", classPath, "Witness", name),
+      ),
       new WitnessProcess("kazoo", "python3", join(SOURCES, "witness.py")),
       new WitnessProcess("menagerie", process.execPath, bundled("witness")),
     ];

@@ -53,10 +53,7 @@ function rowOf(result: StoredResult, metric: MetricReport): Record<string, strin
     [result.suite === "client" ? "Java" : "Apache"]: middle(metric, "apache"),
     native: middle(metric, "native"),
     JavaScript: middle(metric, "javascript"),
-    Menagerie:
-      metric.ratios === undefined
-        ? sideCell(metric, "menagerie")
-        : middle(metric, "menagerie"),
+    Menagerie: metric.ratios === undefined ? sideCell(metric, "menagerie") : middle(metric, "menagerie"),
     ratio: ratioText(metric),
     target: targetText(result, metric),
     [`${BARE_NAMES[result.suite]} (our share)`]: ceilingText(metric, "ceiling"),

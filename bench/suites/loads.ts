@@ -7,6 +7,8 @@ export interface SteadyLoad {
   readonly group?: string;
   readonly title: string;
   readonly load: Load;
+  /** The load of the warm-up, if `load` is too light to get the code compiled in time. */
+  readonly warmupLoad?: Load;
   readonly metrics: readonly LoadMetric[];
 }
 
@@ -62,6 +64,7 @@ export function steadyLoads(servers: number): SteadyLoad[] {
       name: "ordinary",
       title: "2,000 requests a second, 90 % get, 32 connections",
       load: { kind: "throughput", plan: "mix", connections: 32, depth: 64, rate: 2000 },
+      warmupLoad: { kind: "throughput", plan: "mix", connections: 32, depth: 1 },
       metrics: [P99, P50, P999, CPU_COST],
     },
   ];

@@ -34,7 +34,7 @@ async function measure(stage: Stage, steady: SteadyLoad, servers: number): Promi
     let warmups = 0;
     const run = (ms: number) => {
       warmupsMax = Math.max(warmupsMax, ++warmups);
-      return stage.load.measure(cluster, load, ms, 0);
+      return stage.load.measure(cluster, steady.warmupLoad ?? load, ms, 0);
     };
     if (!(await warmUp(cluster.pids, warmup, run))) isCold = true;
     // V8 compiles too, but it cannot be watched. So our side, which comes second, gets as long as the JVM needed.

@@ -90,6 +90,19 @@ describe("bench --store", () => {
     expect(page).toContain("`npm run bench -- standalone multi --rounds 1`");
   });
 
+  it("shows a count without a ratio, and misses its target unless it is 0", () => {
+    const counts = ["disconnects", "missed events"].map((name) => ({
+      ...cost(name, "in all"),
+      isCount: true,
+    }));
+    const metrics = metricReports(counts, { apache: [[40, 0]], menagerie: [[0, 1]] });
+    const result: StoredResult = { ...multi([]), suite: "ensemble", name: "leader-kill", metrics };
+    const page = pageFiles(checkoutWith(result)).get(PAGE);
+    expect(metrics.map(({ ratio }) => ratio)).toEqual([undefined, undefined]);
+    expect(page).toMatch(/\| disconnects in all \| 40 \| 0 \|[ |]* 0, met \|/);
+    expect(page).toMatch(/\| missed events in all \| 0 \| 1 \|[ |]* 0, \*\*missed\*\* \|/);
+  });
+
   it("compares the client with the best of its rivals", () => {
     const { metrics } = multi([200, 50, 50], { native: [[400, 200, 25]] });
     expect(metrics.map(({ ratio }) => ratio)).toEqual([0.5, 2, 0.5]);
