@@ -34,7 +34,7 @@ export interface LoadMetric extends Metric {
 /** Returns a metric of which less is better. */
 export const cost = (name: string, unit: string): Metric => ({ name, unit, better: "lower" });
 
-function percentile(name: string, fraction: number): Required<Omit<LoadMetric, "at">> {
+function percentile(name: string, fraction: number): Required<Omit<LoadMetric, "at" | "isCount">> {
   const ofAll = (results: readonly LoadResult[]): number => {
     const histogram = new LatencyHistogram();
     for (const { latency } of results) histogram.add(latency);
