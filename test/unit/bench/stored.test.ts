@@ -35,11 +35,11 @@ describe("bench --check", () => {
   const lossesAfter = (...runs: number[][]) =>
     confirmedLosses(multi([200, 50, 50]), async () => multi(runs.shift()!));
 
-  it("accepts a loss of 15 %, and any loss of a further figure without a target", async () => {
+  it("accepts a regression of 15 %, and any regression of a secondary figure without a target", async () => {
     expect(await lossesAfter([170, 500, 58])).toEqual([]);
   });
 
-  it("reports a larger loss of a rate or a cost, if a second measurement confirms it", async () => {
+  it("reports a larger regression of a rate or a cost, if a second measurement confirms it", async () => {
     expect(await lossesAfter([169, 50, 60], [160, 50, 100])).toEqual([
       "standalone multi, rate /s: was 2.00 times better, is now 1.69 and 1.60",
       "standalone multi, CPU µs/op: was 2.00 times better, is now 1.67 and 1.00",
@@ -62,7 +62,7 @@ describe("bench --check", () => {
     ]);
   });
 
-  it("covers all suites unless one is named, and refuses to check nothing", () => {
+  it("covers all suites unless one is named, and rejects an empty selection", () => {
     const all: StoredResult[] = [multi([1, 1, 1]), { ...multi([1, 1, 1]), suite: "ensemble" }];
     expect(resultsToCheck(all, parseOptions(["--check"]))).toEqual(all);
     expect(resultsToCheck(all, parseOptions(["ensemble", "multi"]))).toEqual([all[1]]);

@@ -57,7 +57,7 @@ test("counters become rates and events, unless they were reset", () => {
 test.each([
   ["_c_z-__READ__", "_c_a-__WRIT__"],
   ["z__rlock__", "a__lock__"],
-])("the readers before the first writer hold together: %s", async (read, write) => {
+])("the readers before the first writer hold the lock together: %s", async (read, write) => {
   const names = [read, read, write, read, "member-"];
   const { waiting } = await waitsOf(
     new Map(names.map((name, at) => [`s${at}`, [`/l/${name}000000000${at}`]])),

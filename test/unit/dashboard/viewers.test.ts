@@ -49,7 +49,7 @@ test("ClickHouse: the replicas of a Replicated database show their state and lag
   expect(rows).toEqual(["s1|a Active 0 –", "s1|b Inactive 3 –"]);
 });
 
-test("ClickHouse: a new replica is only behind by the entries that are left", async () => {
+test("ClickHouse: a new replica lags only by the remaining entries", async () => {
   const rows = await rowsOf(clickHouseReplicas, "/t", {
     "/t/metadata": "",
     "/t/log/log-0005000000": "",

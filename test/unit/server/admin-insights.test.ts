@@ -40,8 +40,8 @@ function recording() {
   return { ...parts, state, history, next };
 }
 
-describe("the history", () => {
-  test("has the numbers of each interval alone, also across a reset, for one hour", () => {
+describe("the load history", () => {
+  test("has separate numbers for each interval, also across a reset, for one hour", () => {
     const { stats, syncs, state, history, next } = recording();
     const read = (count: number, ms: number) =>
       Array.from({ length: count }, () => stats.readLatency.add(ms));
@@ -66,7 +66,7 @@ describe("the history", () => {
   });
 });
 
-describe("the time line", () => {
+describe("the timeline", () => {
   test("has pauses, slow writes, and each reconnect storm once", () => {
     const { stats, syncs, state, timeline, next } = recording();
     state.lateMs = 1500;
@@ -82,7 +82,7 @@ describe("the time line", () => {
     ]);
   });
 
-  test("says once that a disk is low, and once that it has recovered", async () => {
+  test("reports once that a disk is low, and once that it has recovered", async () => {
     const { clock, timer } = new ManualPorts();
     const [timeline, free] = [new Timeline(clock), [50, 9, 11, 8, 30, 40]];
     const watch = new DiskWatch(
@@ -106,7 +106,7 @@ describe("the time line", () => {
   });
 });
 
-test("a follower records changes only while somebody asks for them", () => {
+test("a follower records changes only while they are being requested", () => {
   const [cluster, ports] = [servingCluster(3), new ManualPorts()];
   const feed = new RecentChanges(
     new FeedHub({
@@ -171,7 +171,7 @@ describe("the settings", () => {
 describe("the members' AdminServers", () => {
   const configWith = (urls: string) => configFromEntries({ dataDir: "/none", "admin.memberUrls": urls });
 
-  test("are at the same port on other hosts, or where the configuration says", () => {
+  test("are at the same port on other hosts, or at the configured addresses", () => {
     const lines = ["a", "[2001:db8::1]", "c", "c", "c"].map(
       (host, at) => `server.${at + 1}=${host}:200${at}:300${at}`,
     );
@@ -185,7 +185,7 @@ describe("the members' AdminServers", () => {
     ]);
   });
 
-  test.each(["http://a", "1=a:8080", "1=http://a,1=http://b"])("%s is refused", (urls) => {
+  test.each(["http://a", "1=a:8080", "1=http://a,1=http://b"])("%s is rejected", (urls) => {
     expect(() => configWith(urls)).toThrow("is not a new server id with a URL");
   });
 });

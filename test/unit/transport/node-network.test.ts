@@ -37,7 +37,7 @@ class End {
     };
   }
 
-  /** Resolves when the condition holds; the test's own deadline is the limit. */
+  /** Resolves when the condition holds. The test's timeout is the only limit. */
   until(condition: (end: End) => boolean): Promise<void> {
     return this.#changes.until(() => condition(this));
   }
@@ -77,7 +77,7 @@ async function pair(): Promise<{ dialed: End; accepted: End }> {
   return { dialed, accepted: accepted[0]! };
 }
 
-/** A server that counts what each of its reads brought. */
+/** A server that records the size of each read. */
 function rawServer(onSocket: (socket: Socket) => void): Promise<{ server: Server; port: number }> {
   return new Promise((resolve) => {
     const server = createServer({ noDelay: true }, (socket) => {
@@ -117,7 +117,7 @@ describe("a link", () => {
     expect(reads).toBeLessThanOrEqual(3);
   });
 
-  it("hands large writes over in parts, in order", async () => {
+  it("delivers large writes in chunks, in order", async () => {
     const { dialed, accepted } = await pair();
     const parts = Array.from({ length: 20 }, (_, i) => Buffer.alloc(50_000, 65 + i));
     for (const part of parts) accepted.link.write(part);
@@ -125,7 +125,7 @@ describe("a link", () => {
     expect(dialed.text).toBe(parts.map((part) => part.toString("latin1")).join(""));
   });
 
-  it("keeps what waits for the other side apart from what is written later, on this link or another", async () => {
+  it("does not mix queued data with later writes, on this link or another", async () => {
     const [slow, other] = [await pair(), await pair()];
     slow.accepted.link.pause();
     const expected: string[] = ["hello"];
@@ -158,7 +158,7 @@ describe("a link", () => {
     expect([dialed.text, dialed.reason]).toEqual(["hand over", "the connection is closed"]);
   });
 
-  it("close sends what was written, and both sides are told once", async () => {
+  it("close flushes the written data, and both sides are notified once", async () => {
     const { dialed, accepted } = await pair();
     dialed.link.write(Buffer.alloc(300_000, 120));
     dialed.link.close();
@@ -169,7 +169,7 @@ describe("a link", () => {
     expect(accepted.reason).toBe("the connection is closed");
   });
 
-  it("destroy ends it at once", async () => {
+  it("destroy closes it immediately", async () => {
     const { dialed, accepted } = await pair();
     accepted.link.destroy();
     await dialed.until(({ reason }) => reason !== undefined);
@@ -178,7 +178,7 @@ describe("a link", () => {
     expect(accepted.link.bufferedBytes).toBe(0);
   });
 
-  it("pause holds the other side back, and whenDrained tells when it goes on", async () => {
+  it("pause applies backpressure to the other side, and whenDrained reports when it ends", async () => {
     const { dialed, accepted } = await pair();
     accepted.link.pause();
     let isDrained = false;
@@ -203,7 +203,7 @@ describe("a link", () => {
     await new Promise((resolve) => setImmediate(resolve));
   });
 
-  it("tells why it broke", async () => {
+  it("reports why it broke", async () => {
     const { port } = await rawServer((socket) => socket.once("data", () => socket.resetAndDestroy()));
     const end = await dial(port);
     end.link.write(Buffer.from("x"));
@@ -211,7 +211,7 @@ describe("a link", () => {
     expect(end.reason).toContain("ECONNRESET");
   });
 
-  it("a peer that only ends its side is closed", async () => {
+  it("is closed when the peer half-closes", async () => {
     const { listener, accepted } = await listen();
     const socket = connect({ host: HOST, port: listener.port, allowHalfOpen: true });
     socket.on("error", () => {});
@@ -224,7 +224,7 @@ describe("a link", () => {
 });
 
 describe("dial", () => {
-  it("fails with a sentence when nobody listens", async () => {
+  it("fails with a readable message when nothing listens", async () => {
     const { listener } = await listen();
     await listener.close();
     await expect(dial(listener.port)).rejects.toThrow(`${HOST}:${listener.port} refuses connections`);
@@ -242,7 +242,7 @@ describe("dial", () => {
     await expect(failed).resolves.toBe("the name of no-such-host.invalid:1 cannot be resolved");
   });
 
-  it("calls nobody when it is given up", async () => {
+  it("calls no callback after it is cancelled", async () => {
     const { listener, accepted } = await listen();
     const giveUp = network.dial(
       { to: { host: HOST, port: listener.port }, timeoutMs: 5_000 },
@@ -257,7 +257,7 @@ describe("dial", () => {
 });
 
 describe("listen", () => {
-  it("says which port is taken", async () => {
+  it("reports which port is in use", async () => {
     const { listener } = await listen();
     await expect(
       network.listen({ host: HOST, port: listener.port }, () => expect.unreachable()),
