@@ -37,6 +37,16 @@ const THEME = EditorView.theme({
   ".cm-issue": { borderBottom: "2px solid var(--bad)" },
 });
 
+/** When typing replaces highlighted text, Chromium copies its colour into an inline style, which our CSP forbids. */
+const REPLACE_SELECTION = EditorView.domEventHandlers({
+  beforeinput({ inputType, data, isComposing }, view) {
+    if (inputType !== "insertText" || data === null || isComposing || view.state.selection.main.empty)
+      return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
+    return true;
+  },
+});
+
 /** What every editor has. Tab is not bound, so that it leaves the editor. */
 export const BASICS: Extension = [
   lineNumbers(),
@@ -46,6 +56,7 @@ export const BASICS: Extension = [
   syntaxHighlighting(COLOURS),
   EditorView.lineWrapping,
   EditorView.contentAttributes.of({ "aria-label": "Data", tabindex: "0" }),
+  REPLACE_SELECTION,
   THEME,
 ];
 
