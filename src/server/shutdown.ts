@@ -12,17 +12,23 @@ const PAUSE_MS = 5;
 
 /**
  * Answers the accepted requests, hands over the leadership, and releases the clients. Reading must be paused. The
- * answers come first, so that they do not depend on the hand-over.
+ * answers come first, so that they do not depend on the hand-over. They can delay it for only half of the limit, because
+ * a client that does not read its replies would otherwise prevent it.
  *
  * @param limitMs the limit for the first two steps together
  */
 export async function finishClients(context: ShutdownContext, timer: Timer, limitMs: number): Promise<void> {
   context.ensemble?.beginStop();
   let isOver = false;
-  const finish = async (): Promise<void> => {
+  const answer = async (): Promise<void> => {
     await turnEnded(timer);
     while (!isOver && hasUnanswered(context)) await pause(timer);
+  };
+  const finish = async (): Promise<void> => {
+    const answered = answer();
+    await within(timer, limitMs / 2, answered);
     if (!isOver) await context.ensemble?.resign();
+    await answered;
     // The last answers leave at the end of their turn.
     await turnEnded(timer);
   };
@@ -34,7 +40,11 @@ export async function finishClients(context: ShutdownContext, timer: Timer, limi
 }
 
 function hasUnanswered({ machine, ensemble }: ShutdownContext): boolean {
-  return machine().outstandingRequests > 0 || ensemble?.holdsClients() === true;
+  const { outstandingRequests, connections } = machine();
+  if (outstandingRequests > 0 || ensemble?.holdsClients() === true) return true;
+  // Requests that wait for a client limit or for their session are not counted yet, but can still take effect.
+  for (const { isLimited, held } of connections.values()) if (isLimited || held.length > 0) return true;
+  return false;
 }
 
 async function releaseInGroups({ gateway }: ShutdownContext, timer: Timer): Promise<void> {

@@ -67,3 +67,13 @@ test("many clients that flood writes at once cannot fill a turn beyond globalOut
   expect((await clients[0]!.get("/")).stat.version).toBe(2000);
   expect((await command("monitor")).max_sync_processor_queue_size).toBeLessThanOrEqual(100 + clients.length);
 });
+
+test("a server that stops answers the writes that a limit has delayed", async () => {
+  const { server, client } = await startWithAdmin({ clientLimits: "subtree /slow requests=2" });
+  const zk = await client();
+  const writes = [zk.create("/slow"), zk.create("/slow/a"), zk.create("/slow/b")];
+  const results = Promise.allSettled(writes);
+  await writes[1];
+  await server.close();
+  expect((await results).map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "fulfilled"]);
+});
