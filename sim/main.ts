@@ -30,6 +30,7 @@ function commandOf(seeds: string): string {
     values.mode === undefined ? "" : ` --mode ${values.mode}`,
     values.foreign ? " --foreign" : "",
     values["log-dir"] ? " --log-dir" : "",
+    values.memory ? " --memory" : "",
     values.rest ? " --rest" : "",
     values.outcomes ? " --outcomes" : "",
     values.bug === undefined ? "" : ` --bug ${values.bug}`,

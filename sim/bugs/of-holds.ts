@@ -98,4 +98,13 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     mutate: answersPings,
     patch: holdsForever,
   },
+  {
+    name: "expired-session-answered",
+    source: "decision 45",
+    detectedBy: ["session-safety"],
+    hiddenFrom: "service",
+    seed: 29,
+    mutate: answersPings,
+    patch: holdsForever,
+  },
 ];

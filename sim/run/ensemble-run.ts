@@ -70,6 +70,8 @@ export interface PlantedBug {
   readonly wrapDisk?: VirtualMemberOptions["wrapDisk"];
   /** The settings of the mode that the servers ignore. */
   readonly ignoredSettings?: RegExp;
+  /** A checker that is turned off, because it would always fail before the one that the bug is meant for. */
+  readonly hiddenFrom?: string;
   /** The mode that it needs; default: plain. */
   readonly mode?: ModeName;
 }
@@ -153,7 +155,7 @@ class Run {
     const servers = [...shape.voters, ...shape.observers, ...shape.spares];
     this.#trace = write === undefined ? new Trace(nowMs) : new Trace(nowMs, write);
     const checkers = [...allCheckers(), ...modeCheckers(mode)].filter(
-      ({ name }) => options.checks?.(name) ?? true,
+      ({ name }) => name !== bug?.hiddenFrom && (options.checks?.(name) ?? true),
     );
     checkers.push(this.#modeCounts);
     const world = new World({ membership, checkers, trace: this.#trace, nowMs });
