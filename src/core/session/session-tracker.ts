@@ -40,8 +40,12 @@ export class TrackedSession implements Expiring {
   isAwaitingBatch = false;
   /** Whether a txn shows that the client has gone to another server since it connected or last wrote here. */
   hasWrittenElsewhere = false;
+  /** Whether another server has recorded a move of the session since it connected here. */
+  hasMovedElsewhere = false;
   /** Whether the session was resumed here and has submitted no write since. */
   isMoveUnrecorded = false;
+  /** Whether the client has numbered its requests from the start again after it resumed the session here. */
+  hasRestartedXids = false;
 
   constructor(id: SessionId, timeoutMs: number, isLocal: boolean) {
     this.id = id;

@@ -1,7 +1,10 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
-import { type Client, connect } from "../../../src/client/index.ts";
+import { type Client, connect, parseAcl } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
+import { authority, tlsAs } from "../../support/security/secure-server.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
@@ -121,4 +124,38 @@ it("feed readers, HTTP requests and new clients wait for the next leader", { tim
   }
   const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
   expect(metrics).toMatch(/^menagerie_hold_kept_connections_total [1-9]/m);
+});
+
+it("a TLS client keeps its connection and the identity of its certificate", { timeout: 60_000 }, async () => {
+  const ensemble = await InProcessEnsemble.create(3, CONFIG);
+  onTestFinished(() => ensemble.end());
+  const store = (name: string, pem: string): string => {
+    const path = join(ensemble.member(1).dataDir, name);
+    writeFileSync(path, pem);
+    return path;
+  };
+  const settings = {
+    secureClientPort: "0",
+    secureClientPortAddress: "127.0.0.1",
+    "ssl.keyStore.location": store("key.pem", authority.issue("server")),
+    "ssl.trustStore.location": store("ca.pem", authority.pem),
+  };
+  await Promise.all([ensemble.startWith(1, {}, settings), ensemble.startWith(2, {}, settings)]);
+  await ensemble.until("server 1 follows", () => ensemble.roles()[1] === "follower");
+  const address = `127.0.0.1:${ensemble.server(1).secureClientPort}`;
+  const options = { ...SESSION, tls: tlsAs(authority.issue("ann", { use: "client" })) };
+  await using client = await connect(address, options);
+  await client.create("/own", { acl: parseAcl("x509:CN=ann:cdrwa") });
+  const states: string[] = [];
+  client.on("state", (state) => states.push(state));
+
+  await ensemble.stop(2);
+  await ensemble.until("server 1 has no leader", () => ensemble.roles()[1] === "looking");
+  const [written, connected] = [client.set("/own", "during"), connect(address, options)];
+  await ensemble.startWith(2, {}, settings);
+
+  expect((await written).version).toBe(1);
+  await using late = await connected;
+  expect((await late.get("/own")).stat.version).toBe(1);
+  expect(states).toEqual([]);
 });

@@ -17,7 +17,7 @@ export function resubmit(context: Context, state: KeptClients, next: Stage): num
   for (const connection of state.connections) {
     const { session, held, isOutputFull } = connection;
     const requests = connection.queue.drain();
-    if (reliesOnMissingFeature(context, connection)) {
+    if (state.offersBulkWrites && reliesOnMissingFeature(context, connection)) {
       connections.close(connection);
       continue;
     }

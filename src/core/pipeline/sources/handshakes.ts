@@ -215,7 +215,7 @@ export class Handshakes {
       return;
     }
     session.timeoutMs = timeoutMs;
-    session.hasWrittenElsewhere = false;
+    session.hasWrittenElsewhere = session.hasMovedElsewhere = session.hasRestartedXids = false;
     session.isMoveUnrecorded = !session.isLocal && this.#context.given.recordsMoves === true;
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);

@@ -12,6 +12,7 @@ import { countExpired, countWritten } from "../accounting/write-counts.ts";
 import type { Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
+import { isMoveCxid, isMoveRecord } from "./record-move.ts";
 
 /** Applies committed txns to the tree, and starts or ends the sessions that they create or close. */
 export class Apply implements Stage {
@@ -46,20 +47,33 @@ export class Apply implements Stage {
     this.#next.take(request);
     // Ending the session closes its connection, so this must come after the reply is written (client-protocol 7.2).
     if (body.type === OpCode.closeSession && request.session !== null)
-      this.#context.endSession(request.session);
+      this.#endSession(request, request.session);
+  }
+
+  /** During a hold, the connection of an ended session keeps its withheld replies. Only a client's own close may. */
+  #endSession({ connection }: Request, session: TrackedSession): void {
+    const { connections } = this.#context;
+    const current = connections.byId.get(session.connection);
+    if (current !== undefined && current !== connection) connections.close(current);
+    this.#context.endSession(session);
   }
 
   /** Tracks whether the session's client is still at this server, as far as its txns show (decision 45). */
-  #noteOwner({ owner, connection }: Request, session: TrackedSession, { err, parts }: TxnResult): void {
+  #noteOwner({ owner, connection, txn }: Request, session: TrackedSession, { err, parts }: TxnResult): void {
     const isOwn = owner === OWNER_THIS_SERVER;
     if (err === ErrorCode.SESSIONMOVED) {
       // `Answer` closes the connection for a client's own request, but the one of `RecordMove` has none.
       const { connections } = this.#context;
       const current = isOwn && connection === null ? connections.byId.get(session.connection) : undefined;
       if (current !== undefined) connections.close(current);
-    } else if (!isOwn) session.hasWrittenElsewhere = true;
-    // A leader accepts an empty multi from any server, so that proves nothing.
-    else if (err === ErrorCode.OK && parts?.length !== 0) session.hasWrittenElsewhere = false;
+    } else if (!isOwn) {
+      session.hasWrittenElsewhere = true;
+      if (isMoveCxid(txn!.header.cxid)) session.hasMovedElsewhere = true;
+    } else if (err === ErrorCode.OK && parts?.length !== 0 && !session.hasMovedElsewhere) {
+      // Two txns prove nothing: an empty multi, which a leader accepts from any server, and one after a recorded move,
+      // which may be the other server's with the same cxid.
+      session.hasWrittenElsewhere = false;
+    }
   }
 
   #apply(request: Request, txn: LoggedTxn): void {
@@ -78,6 +92,7 @@ export class Apply implements Stage {
     stats.counters.outstanding_changes_removed += request.changeCount;
     stats.summaries.propagation_latency.add(Math.max(0, turn.wallMs - header.time));
     countWritten(stats, body);
-    if (request.owner === OWNER_THIS_SERVER) this.#audit.applied(request, body, result);
+    if (request.owner === OWNER_THIS_SERVER && !isMoveRecord(request))
+      this.#audit.applied(request, body, result);
   }
 }

@@ -35,8 +35,14 @@ export class AwaitTurn implements Stage {
     else if (request.entry !== null) this.#proposed.push(request);
     else if (request.operation.kind !== "write") {
       this.#syncs.push(request);
-      this.#context.given.confirmSync?.(() => this.syncAnswered());
+      this.#context.given.confirmSync?.(() => this.#syncConfirmed());
     }
+  }
+
+  /** The leader confirms a sync between two commits, when the txns before it may not be applied yet. */
+  #syncConfirmed(): void {
+    this.commitsAdvanced();
+    this.syncAnswered();
   }
 
   /** Releases this server's proposals up to the committed zxid. Call it whenever that zxid may have advanced. */

@@ -14,7 +14,7 @@ import { bulkMulti, createOp, removeOp } from "../../../support/core/bulk-reques
 import { zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
 import { APACHE, int, OURS } from "../../../support/peers/foreign-messages.ts";
-import { endSync, followImpostor } from "../../../support/peers/led-by-impostor.ts";
+import { elect, endSync, followImpostor, lead } from "../../../support/peers/led-by-impostor.ts";
 import { servingCluster } from "../../../support/peers/scenes.ts";
 
 const offerOf = (client: Client): number[] => [
@@ -66,4 +66,17 @@ describe("bulk writes in an ensemble", () => {
     client.flush();
     expect(forwarded()).toBe(1);
   });
+});
+
+test("ClickHouse keeps its connection through an election that takes no bulk operation away", () => {
+  const { cluster, leaders } = followImpostor({
+    server: { hasLocalSessions: true, hasKeeperDiscovery: true },
+  });
+  endSync(lead(leaders[0]!, 9).say(PacketType.DIFF, 0), 9);
+  const client = cluster.connect(1);
+  expect(zk.getData(client, "/keeper/feature_flags")).toBe(0);
+  cluster.step(1, { kind: "linkDown", link: -1, reason: "reset" });
+  endSync(lead(elect(cluster, leaders, 10), 10).say(PacketType.DIFF, 0), 10);
+  expect(client.isClosed).toBe(false);
+  expect(zk.exists(client, "/")).toBe(0);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { INPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
+import { INPUT_BYTES_MAX, OUTPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { decodeConnectResponse } from "../../../../src/protocol/handshake.ts";
@@ -248,6 +248,41 @@ describe("during the hold", () => {
     expect([client.isClosed, flooding.isClosed]).toEqual([false, true]);
   });
 
+  test("a connection whose withheld replies exceed the limit of memory is closed, and the others stay", () => {
+    const cluster = servingCluster(3);
+    const [greedy, idle] = [writerAt(cluster, 1), cluster.connect(1)];
+    const megabyte = new Uint8Array(1_000_000);
+    expect(zk.setData(greedy, "/n", megabyte)).toBe(0);
+    cluster.hold(3, 1);
+    for (let at = 0; at < (1.5 * OUTPUT_BYTES_MAX) / megabyte.length; at++) {
+      greedy.request(OpCode.create, zk.createBody(`/${at}`));
+      get(greedy);
+    }
+    failOver(cluster, 3);
+    expect(greedy).toMatchObject({ isClosed: true, frames: [] });
+    expect(zk.exists(idle, "/99")).toBe(0);
+    expect(cluster.peer(1).server!.outstandingRequests).toBe(0);
+  });
+
+  test("a session that expires while the member is suspended gets none of its withheld replies", () => {
+    const cluster = servingCluster(5, 0, { ensemble: { holdTimeMs: 20_000 } });
+    const client = cluster.connect(1, 4000);
+    cluster.hold(5, 1);
+    client.request(OpCode.create, zk.createBody("/lock", { flags: 1 }));
+    cluster.arrived = ({ type }, from) => {
+      if (type === PacketType.ACKEPOCH && from === 1) cluster.hold(1, 4);
+    };
+    cluster.kill(5);
+    untilServing(cluster, 4);
+    expect(hasNode(cluster, 1, "/lock")).toBe(true);
+    cluster.stall(1, 7000, () => {});
+    expect(hasNode(cluster, 1, "/lock")).toBe(false);
+    cluster.advance(50);
+    cluster.release();
+    untilServing(cluster, 1);
+    expect(client).toMatchObject({ isClosed: true, frames: [] });
+  });
+
   test("a safety halt closes the connections at once", () => {
     const { cluster, client } = lonely(30_000);
     cluster.step(1, { kind: "halt", reason: "a test" });
@@ -331,4 +366,30 @@ describe("the connection is closed", () => {
     expect(stale).toMatchObject({ isClosed: true, frames: [] });
     expect(zk.stat(moved, "/n").version).toBe(0);
   });
+
+  test("if its client has moved and repeats the xids of its waiting writes, as kazoo does", () => {
+    const cluster = servingCluster(3);
+    const other = writerAt(cluster, 2);
+    const stale = cluster.connect(1);
+    cluster.hold(1, 3);
+    set(stale, "lost");
+    set(stale, "ghost");
+    const moved = cluster.open(2);
+    moved.connect(30_000, stale.sessionId, stale.password);
+    expect(versionSet(moved, set(moved, "new"))).toBe(1);
+    failOver(cluster, 3);
+    expect(zk.stat(other, "/n").version).toBe(1);
+    expect(stale.isClosed).toBe(true);
+  });
+});
+
+test("the txn that records a move is not audited, even if the session may not read the root", () => {
+  const cluster = servingCluster(3, 0, { server: { auditEnabled: true } });
+  const first = cluster.connect(1);
+  expect(zk.setAcl(first, "/", [{ perms: 4, id: { scheme: "world", id: "anyone" } }])).toBe(0);
+  const moved = cluster.open(2);
+  moved.connect(30_000, first.sessionId, first.password);
+  bodyOf(moved, sync(moved));
+  const audited = cluster.events.flatMap(({ event }) => (event.kind === "audit" ? event.operation : []));
+  expect(audited).toEqual(["setAcl"]);
 });

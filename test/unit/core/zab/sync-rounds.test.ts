@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { ExistsRequest } from "../../../../src/protocol/records/proto.ts";
 import { epochOf } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import type { Client } from "../../../support/core/core-harness.ts";
@@ -47,6 +48,18 @@ describe("a sync", () => {
     expect(sync(client).frames).toEqual([]);
     cluster.release();
     expect(client.reply().err).toBe(0);
+  });
+
+  test("at the leader shows an earlier write that is committed together with a later one", () => {
+    const cluster = servingCluster(3);
+    const [writer, reader] = [cluster.connect(3), cluster.connect(3)];
+    cluster.kill(1);
+    cluster.slowDisks.add(3);
+    writer.request(OpCode.create, zk.createBody("/before"));
+    sync(reader).request(OpCode.exists, ExistsRequest.encode({ path: "/before", watch: false }));
+    writer.request(OpCode.create, zk.createBody("/after"));
+    cluster.persist(3);
+    expect([reader.reply().err, reader.reply().err]).toEqual([0, 0]);
   });
 
   test("is not confirmed by replies that were sent before it arrived", () => {
