@@ -327,6 +327,7 @@ class Run {
       idle: this.#idle,
       memberOperator: this.#memberOperator,
       isForeign: this.#options.isForeign ?? false,
+      hasMemoryLimit: this.#options.hasMemoryLimit ?? false,
       probeOf: (sid) => this.#client(`p${sid}`, [sid]),
     }).check();
   }

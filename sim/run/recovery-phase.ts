@@ -47,6 +47,7 @@ export interface HealedRun extends Stage {
   readonly idle: WorkloadClient;
   readonly memberOperator: MemberOperator | undefined;
   readonly isForeign: boolean;
+  readonly hasMemoryLimit: boolean;
   /** Creates a client that knows only this server. */
   probeOf(sid: number): WorkloadClient;
 }
@@ -126,7 +127,9 @@ export class RecoveryPhase {
     // A reconfig whose reply was lost may still be in progress and change the leader.
     if (this.#run.shape.operator !== "none") await this.#advance(SYNC_LIMIT_MS * 2);
     const leaderships = this.#run.modeCounts.leaderships;
-    if ((this.#run.mode.counterMax ?? 0) >= STEADY_EPOCH_TXNS) await this.#workInPeace();
+    // The bursts that fill the memory use up an epoch before the slower learners have entered it.
+    if ((this.#run.mode.counterMax ?? 0) >= STEADY_EPOCH_TXNS && !this.#run.hasMemoryLimit)
+      await this.#workInPeace();
     // The clients send only pings, for longer than the session timeout.
     for (const client of this.#run.clients) client.stop();
     this.#run.world.see({ kind: "calm", sessions: this.#livingSessions() });
