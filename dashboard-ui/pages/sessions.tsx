@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import type { SessionOrder, SessionSummary } from "../../src/monitor/types.ts";
+import type { SessionColumn, SessionSummary } from "../../src/monitor/types.ts";
 import { Filter } from "../components/controls.tsx";
 import { Badge, Card, Page } from "../components/layout.tsx";
 import { SessionLink, Text } from "../components/links.tsx";
@@ -11,7 +11,7 @@ import { usePoll } from "../state/use-poll.ts";
 import { count, DASH, duration } from "../values/format.ts";
 import { SessionPage } from "./session.tsx";
 
-const ORDERS: Readonly<Record<string, SessionOrder>> = {
+const ORDERS: Readonly<Record<string, SessionColumn>> = {
   Session: "name",
   State: "state",
   Address: "address",

@@ -157,7 +157,7 @@ export const SESSION_ORDERS = [
   "ephemerals",
   "watches",
 ] as const;
-export type SessionOrder = (typeof SESSION_ORDERS)[number];
+export type SessionColumn = (typeof SESSION_ORDERS)[number];
 
 /** The other session of a lock at which one of two sessions waits. */
 export interface Wait {

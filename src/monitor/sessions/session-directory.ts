@@ -15,9 +15,9 @@ import type { MemberMonitor } from "../member-monitor.ts";
 import { readTraffic } from "../read-traffic.ts";
 import type {
   ConnectionSummary,
+  SessionColumn,
   SessionDetail,
   SessionList,
-  SessionOrder,
   SessionSummary,
   Wait,
 } from "../types.ts";
@@ -66,7 +66,7 @@ export class SessionDirectory {
   async list(
     filter: string,
     readable: ReadableFilter,
-    order: SessionOrder = "state",
+    order: SessionColumn = "state",
     isDescending = true,
   ): Promise<SessionList> {
     const inventory = await this.#inventory();

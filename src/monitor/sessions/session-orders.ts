@@ -1,6 +1,6 @@
-import type { SessionOrder, SessionSummary } from "../types.ts";
+import type { SessionColumn, SessionSummary } from "../types.ts";
 
-const KEYS: Readonly<Record<SessionOrder, (session: SessionSummary) => string | number | null | undefined>> =
+const KEYS: Readonly<Record<SessionColumn, (session: SessionSummary) => string | number | null | undefined>> =
   {
     state: ({ holdsUp, waitsFor, isDisconnected, leads }) =>
       holdsUp > 0 ? 3 + holdsUp : isDisconnected ? 3 : waitsFor > 0 ? 2 : Math.min(leads, 1),
@@ -16,7 +16,7 @@ const KEYS: Readonly<Record<SessionOrder, (session: SessionSummary) => string | 
 
 /** Compares sessions by one column. Those without a value come last in both directions, and ids break ties. */
 export function sessionComparator(
-  order: SessionOrder,
+  order: SessionColumn,
   isDescending: boolean,
 ): (a: SessionSummary, b: SessionSummary) => number {
   const collator = new Intl.Collator("en", { numeric: true });
