@@ -37,6 +37,8 @@ class WitnessProcess {
   constructor(library: string, program: string, ...args: string[]) {
     this.library = library;
     this.#child = spawn(program, args, { env: { ...process.env, PYTHONPATH: join(PEERS, "python") } });
+    // A witness that waits for a server does not notice the end of its input.
+    process.once("exit", () => this.kill());
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     this.#child.stderr.on("data", (text) => (this.#errors += text));
     // If the process has ended, `send` reports why.
