@@ -21,7 +21,7 @@ import { Tally } from "./run/tally.ts";
 
 /** scripts/sim.mjs bundles and runs this file. See docs/simulation.md. */
 
-/** The command that runs these seeds with the present options. */
+/** The command that runs these seeds with the current options. */
 function commandOf(seeds: string): string {
   const extra = [
     values.servers === "3" ? "" : ` --servers ${values.servers}`,
@@ -66,12 +66,12 @@ async function detectAll(): Promise<number> {
   return missed === 0 ? 0 : 1;
 }
 
-/** The exit code of a run that a signal has ended early, without an alarm so far. */
+/** The exit code of a run that a signal interrupted before any violation was found. */
 const INTERRUPTED = 130;
-/** How long the seeds that have begun may take after a signal. One that hangs must not keep the program alive. */
+/** How long running seeds may take after a signal. One that hangs must not keep the process alive. */
 const FINISH_MAX_MS = 60_000;
 
-/** Runs the seeds and reports each failure as it occurs. After SIGINT or SIGTERM it begins no further seed. */
+/** Runs the seeds and reports each failure as it occurs. After SIGINT or SIGTERM it starts no more seeds. */
 async function runMany(seeds: SeedRange, jobs: number): Promise<number> {
   const tally = new Tally();
   for (const signal of ["SIGINT", "SIGTERM"]) {

@@ -36,7 +36,7 @@ function keepsTruncated(): () => void {
   return () => void Object.assign(ClientHold.prototype, { defer, keepUpTo });
 }
 
-/** A member without a leader answers pings. */
+/** A member without a leader replies to pings. */
 function answersPings(): PeerMutation {
   let replies: ConnectionOutput[] = [];
   return {
@@ -60,7 +60,7 @@ function answersPings(): PeerMutation {
   };
 }
 
-/** The hold has no time limit, so that clients which get their pings answered stay. */
+/** The hold has no time limit, so clients stay connected as long as their pings get replies. */
 function holdsForever(): () => void {
   const { step } = ClientHold.prototype;
   const nextDeadline = Object.getOwnPropertyDescriptor(ClientHold.prototype, "nextDeadline")!;

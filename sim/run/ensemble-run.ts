@@ -45,9 +45,9 @@ export interface EnsembleRunOptions {
   readonly mode?: ModeName;
   /** Makes leaders treat all learners as Apache servers. The mode then defaults to `plain`. */
   readonly isForeign?: boolean;
-  /** Gives every server a `dataLogDir` apart from its `dataDir`. */
+  /** Gives every server a `dataLogDir` separate from its `dataDir`. */
   readonly hasLogDirectory?: boolean;
-  /** Lets every server put snapshots off with `snapshot.minInterval`. */
+  /** Makes every server defer snapshots with `snapshot.minInterval`. */
   readonly hasSnapshotInterval?: boolean;
   /** Gives every server a small `treeMemoryLimit`, and lets one client fill and empty the tree. */
   readonly hasMemoryLimit?: boolean;
@@ -57,7 +57,7 @@ export interface EnsembleRunOptions {
   readonly acts?: (client: string) => readonly Act[];
   /** What clients do while a replaced leader may still serve. */
   readonly splitActs?: SplitActs;
-  /** Where a readable trace goes. */
+  /** Receives a human-readable trace. */
   readonly write?: Write;
 }
 

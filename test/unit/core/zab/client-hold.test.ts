@@ -19,7 +19,7 @@ import { expectAgreement, hasNode } from "../../../support/peers/findings.ts";
 import type { PeerCluster } from "../../../support/peers/peer-cluster.ts";
 import { servingCluster, untilServing } from "../../../support/peers/scenes.ts";
 
-// In every cluster the last voter leads, and the one before it wins the next election if it is not behind.
+// In every cluster the last voter leads, and the one before it wins the next election unless it lags.
 
 const set = (client: Client, text: string): number =>
   client.request(OpCode.setData, SetDataRequest.encode({ path: "/n", data: Buffer.from(text), version: -1 }));
@@ -43,7 +43,7 @@ function writerAt(cluster: PeerCluster, sid: number, timeoutMs?: number): Client
   return client;
 }
 
-/** Kills the leader, with everything that is under way from and to it, and waits for the others. */
+/** Kills the leader, drops all packets in flight from and to it, and waits for the others. */
 function failOver(cluster: PeerCluster, leader: number): void {
   cluster.kill(leader);
   cluster.release();
@@ -79,7 +79,7 @@ describe.each([
     expect(client.event().path).toBe("/later");
   });
 
-  test("has its lost writes submitted again, in order", () => {
+  test("has its lost writes resubmitted in order", () => {
     const cluster = servingCluster(3, 1);
     const client = writerAt(cluster, sid);
     cluster.hold(sid, 3);
@@ -96,7 +96,7 @@ describe.each([
     const cluster = servingCluster(3, 1);
     const client = writerAt(cluster, sid);
     expect(zk.getData(client, "/n", true)).toBe(0);
-    // The leader proposes to server 2 only, and learns of no acknowledgement.
+    // The leader's proposals reach only server 2, and it receives no acknowledgement.
     cluster.hold(3, 1, 4);
     cluster.slowDisks.add(3);
     const multi = new JuteWriter();
@@ -158,7 +158,7 @@ describe.each([
 });
 
 describe("a leader that is replaced", () => {
-  test("submits its truncated proposal again, and fires no watch for it", () => {
+  test("resubmits its truncated proposal, and fires no watch for it", () => {
     const cluster = servingCluster(3, 0, { ensemble: { holdTimeMs: 10_000 } });
     const client = writerAt(cluster, 3, 40_000);
     expect(zk.getData(client, "/n", true)).toBe(0);
@@ -177,7 +177,7 @@ describe("a leader that is replaced", () => {
     expectAgreement(cluster);
   });
 
-  test("answers its proposal from the history if the others have kept it", () => {
+  test("replies to its proposal from the history if the others have kept it", () => {
     const cluster = servingCluster(3, 0, { ensemble: { holdTimeMs: 10_000 } });
     const client = writerAt(cluster, 3, 40_000);
     cluster.hold(1, 3);
@@ -206,7 +206,7 @@ describe("during the hold", () => {
   test.each([
     ["leaderChange.holdTime", 30_000, 2000],
     ["a third of the session's timeout", 4500, 1500],
-  ])("nothing is answered, and the connection closes after %s", (_name, timeoutMs, limitMs) => {
+  ])("no request gets a reply, and the connection closes after %s", (_name, timeoutMs, limitMs) => {
     const { cluster, client } = lonely(timeoutMs);
     client.request(OpCode.ping, undefined, Xid.ping);
     get(client);
@@ -216,7 +216,7 @@ describe("during the hold", () => {
     expect(client).toMatchObject({ isClosed: true, frames: [] });
   });
 
-  test("a connection closes when its lease ends", () => {
+  test("a connection closes when its lease expires", () => {
     const cluster = servingCluster(3);
     const client = writerAt(cluster, 1, 6000);
     cluster.advance(4500);
@@ -239,7 +239,7 @@ describe("during the hold", () => {
     expect(decodeConnectResponse(resuming.frames[0]!).record.sessionId).toEqual(client.sessionId);
   });
 
-  test("a connection that exceeds the limit of memory is closed, and the others stay", () => {
+  test("a connection that exceeds the memory limit is closed, and the others stay open", () => {
     const cluster = servingCluster(3);
     const [client, flooding] = [writerAt(cluster, 1), cluster.connect(1)];
     cluster.kill(2, 3);
@@ -283,7 +283,7 @@ describe("during the hold", () => {
     expect(client).toMatchObject({ isClosed: true, frames: [] });
   });
 
-  test("a safety halt closes the connections at once", () => {
+  test("a safety halt closes the connections immediately", () => {
     const { cluster, client } = lonely(30_000);
     cluster.step(1, { kind: "halt", reason: "a test" });
     expect(client.isClosed).toBe(true);
@@ -317,7 +317,7 @@ describe("during the hold", () => {
 });
 
 describe("the connection is closed", () => {
-  test("at once if leaderChange.holdTime is 0", () => {
+  test("immediately if leaderChange.holdTime is 0", () => {
     const cluster = servingCluster(3, 0, { ensemble: { holdTimeMs: 0 } });
     const client = cluster.connect(1);
     cluster.kill(3, 2);

@@ -94,7 +94,7 @@ describe("a sync", () => {
     expect(cluster.peer(3).lastZxid).toBe(lastZxid);
   });
 
-  test("is answered between the commits of the writes before and after it", () => {
+  test("gets its reply between the commits of the writes before and after it", () => {
     const cluster = servingCluster(3);
     const [other, client] = [cluster.connect(3), cluster.connect(1)];
     cluster.hold(3, 1, 2);
