@@ -85,7 +85,7 @@ export class BackgroundServices {
       const { hub } = await feed.load();
       const admin = await startAdmin({ ...this.#context, hub, backups });
       this.#admin = admin;
-      beacon.started(admin.port);
+      beacon.started(admin);
       this.#stoppers.push(() => admin.close());
     } catch (error) {
       beacon.started(null);

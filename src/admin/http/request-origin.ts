@@ -44,10 +44,14 @@ export function isLocal(request: IncomingMessage): boolean {
 /**
  * Whether a program on this machine sent the request, and not a page in a browser. A page can send `Authorization` to
  * another origin only with `Origin`, and one that has rebound its own name to this machine fails {@link isLocal}.
+ * By default nginx rewrites `Host` and adds no header of its own, so only its HTTP/1.0 reveals it.
  */
 export function isLocalProgram(request: IncomingMessage): boolean {
   const { origin, "sec-fetch-site": site } = request.headers;
-  return isLocal(request) && origin === undefined && site === undefined;
+  const isProxy =
+    request.httpVersion === "1.0" ||
+    Object.keys(request.headers).some((name) => name.startsWith("x-forwarded-"));
+  return isLocal(request) && !isProxy && origin === undefined && site === undefined;
 }
 
 /** The name in the Host header, in lower case and without the port. */

@@ -1,4 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { networkInterfaces } from "node:os";
+import { ADMIN_INSTANCE_PATH } from "../../protocol/admin-location.ts";
 import { type AdminAppOptions, createAdminApp } from "./admin-app.ts";
 
 export interface AdminServerOptions extends AdminAppOptions {
@@ -12,6 +14,8 @@ export interface AdminServerOptions extends AdminAppOptions {
 export interface AdminServer {
   /** The bound port. */
   readonly port: number;
+  /** The random id that it serves at {@link ADMIN_INSTANCE_PATH}. */
+  readonly instance: string;
   /** Stops listening and closes all its connections. */
   close(): Promise<void>;
 }
@@ -35,6 +39,10 @@ export class AdminServerError extends Error {
 export async function startAdminServer(options: AdminServerOptions): Promise<AdminServer> {
   const { address, port, commandUrl, log } = options;
   const app = await createAdminApp(options);
+  const instance = randomUUID();
+  app.get(ADMIN_INSTANCE_PATH, async (_request, reply) =>
+    reply.header("Cache-Control", "no-store").send({ instance }),
+  );
   try {
     await app.listen({ host: addressToBind(address), port });
   } catch (error) {
@@ -47,7 +55,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
     { address, port: bound, commandUrl },
     `Started AdminServer on address ${address}, port ${bound} and command URL ${commandUrl}`,
   );
-  return { port: bound, close: () => app.close() };
+  return { port: bound, instance, close: () => app.close() };
 }
 
 /** As in Java, `0.0.0.0` means every address of this machine, including IPv6 if the system has it. */

@@ -1,9 +1,10 @@
+import { fetchCommand } from "../../admin/http/admin-client.ts";
 import { sleep } from "../../base/real-time.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
 import { MisuseError } from "../../client/errors.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import { memberAt } from "../../monitor/remote-member.ts";
-import { ADMIN_WORD, type AdminLocation } from "../../protocol/admin-location.ts";
+import { ADMIN_INSTANCE_PATH, ADMIN_WORD, type AdminLocation } from "../../protocol/admin-location.ts";
 import { CliError } from "./cli-error.ts";
 
 /** The URL of a server's admin commands, or the reason why there is none. */
@@ -13,6 +14,7 @@ export type Discovery =
 
 /** The AdminServer starts shortly after the client port. */
 const STARTING = { attempts: 50, pauseMs: 100 };
+const CONFIRM_TIMEOUT_MS = 5000;
 
 /** The servers of a connect string, without its chroot. @throws CliError */
 export function addressesOf(connectString: string): readonly ServerAddress[] {
@@ -38,9 +40,35 @@ export async function discoverAdmin(server: ServerAddress, client: ConnectOption
   for (let attempt = 1; ; attempt++) {
     const location = parseLocation(await member.word(ADMIN_WORD).catch(() => ""));
     if (location === undefined) return silent;
-    if (location.state !== "starting" || attempt === STARTING.attempts)
-      return adminUrlOf(server, location, client.tls !== undefined);
+    if (location.state !== "starting" || attempt === STARTING.attempts) {
+      const found = adminUrlOf(server, location, client.tls !== undefined);
+      if (found.url === undefined || location.state !== "listening") return found;
+      const problem = await whyNotInstance(found.url, location.instance, client);
+      if (problem === undefined) return found;
+      return { problem: `${member.name} ${problem}. Name its AdminServer with --admin`, hasReported: true };
+    }
     await sleep(STARTING.pauseMs);
+  }
+}
+
+/**
+ * Behind a tunnel or a mapped port, the reported address can lead to another server, which must get neither the
+ * password nor a restore.
+ */
+async function whyNotInstance(
+  url: string,
+  instance: string,
+  { tls }: ConnectOptions,
+): Promise<string | undefined> {
+  const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
+  const identity = { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
+  const probe = new URL(ADMIN_INSTANCE_PATH, url);
+  try {
+    const { text } = await fetchCommand(probe, { timeoutMs: CONFIRM_TIMEOUT_MS, identity });
+    if (text === JSON.stringify({ instance })) return undefined;
+    return `reports the AdminServer ${probe.origin}, but from here that address leads to another server`;
+  } catch (error) {
+    return `reports an AdminServer that cannot be used. ${(error as Error).message}`;
   }
 }
 
@@ -48,9 +76,16 @@ function parseLocation(text: string): AdminLocation | undefined {
   try {
     const location = JSON.parse(text);
     if (location.state === "off" || location.state === "starting") return location;
-    const { address, port, schemes, path } = location;
+    const { address, port, schemes, path, instance } = location;
     const isValid = /^[\w.:%-]*$/.test(address) && port > 0 && port < 65_536 && Number.isInteger(port);
-    return isValid && Array.isArray(schemes) && typeof path === "string" ? location : undefined;
+    const isHost = address === "" || URL.canParse(`http://${formatAddress({ host: address, port })}`);
+    return isValid &&
+      isHost &&
+      Array.isArray(schemes) &&
+      typeof path === "string" &&
+      typeof instance === "string"
+      ? location
+      : undefined;
   } catch {
     return undefined;
   }

@@ -15,13 +15,16 @@ export class AdminBeacon {
     return this.#location;
   }
 
-  /** Records the bound port, or null if the AdminServer failed to start. */
-  started(port: number | null): void {
+  /** Records the running AdminServer, or null if it failed to start. */
+  started(server: { readonly port: number; readonly instance: string } | null): void {
     const { address, commandUrl: path, forcesHttps, isPortUnified } = this.#config;
     const schemes = [
       ...(forcesHttps ? [] : ["http" as const]),
       ...(forcesHttps || isPortUnified ? ["https" as const] : []),
     ];
-    this.#location = port === null ? { state: "off" } : { state: "listening", address, port, schemes, path };
+    this.#location =
+      server === null
+        ? { state: "off" }
+        : { state: "listening", address, port: server.port, schemes, path, instance: server.instance };
   }
 }

@@ -117,7 +117,14 @@ describe("the URL of a reported AdminServer", () => {
     ["zk1", "0.0.0.0", ["http"], true, undefined],
     ["zk1", "127.0.0.1", ["http"], false, undefined],
   ] as const)("for %s, bound to %s with %j, TLS %s, is %s", (host, address, schemes, usesTls, url) => {
-    const location = { state: "listening", address, port: 81, schemes, path: "/commands/" } as const;
+    const location = {
+      state: "listening",
+      address,
+      port: 81,
+      schemes,
+      path: "/commands/",
+      instance: "a",
+    } as const;
     expect(adminUrlOf({ host, port: 1 }, location, usesTls).url).toBe(url);
   });
 });
