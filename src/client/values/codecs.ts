@@ -30,13 +30,34 @@ export function decodeJson(path: string, data: Uint8Array | null): unknown {
 export function encodeJson(value: unknown, method: string): string {
   let text: string | undefined;
   try {
-    text = JSON.stringify(value);
+    text = JSON.stringify(value, rejectLossy);
   } catch (error) {
     throw new MisuseError(`${method}: value must be writable as JSON: ${(error as Error).message}`);
   }
   if (text === undefined)
     throw new MisuseError(`${method}: value must be writable as JSON, not ${describeValue(value)}`);
   return text;
+}
+
+/** `JSON.stringify` would silently write null for these numbers, and `{}` for these collections. */
+function rejectLossy(key: string, value: unknown): unknown {
+  const place = key === "" ? "it" : JSON.stringify(key);
+  if (typeof value === "number" && !Number.isFinite(value)) throw new Error(`${place} is ${value}`);
+  if (value instanceof Map || value instanceof Set)
+    throw new Error(`${place} is a ${value instanceof Map ? "Map" : "Set"}`);
+  return value;
+}
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/** Like {@link decodeJson}, for a value that is written back: a 64-bit id of another program must not be rounded. */
+export function decodeJsonExactly(path: string, data: Uint8Array | null): unknown {
+  const value = decodeJson(path, data);
+  for (const { 0: token, index } of decodeText(path, data).matchAll(STRING_OR_NUMBER)) {
+    if (/^-?\d{16,}$/.test(token) && String(Number(token)) !== token)
+      throw new InvalidDataError(`the integer at position ${index} would be rounded: use updateText`, path);
+  }
+  return value;
 }
 
 /** Returns the schema's output for `value`, synchronously unless the schema is asynchronous. */

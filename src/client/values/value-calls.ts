@@ -10,7 +10,7 @@ import { dataBytes } from "../client-paths.ts";
 import type { ClientPorts } from "../client-ports.ts";
 import type { PathRequest } from "../path-request.ts";
 import type { GetResult } from "../types.ts";
-import { decodeJson, decodeText, encodeJson, validate } from "./codecs.ts";
+import { decodeJson, decodeJsonExactly, decodeText, encodeJson, validate } from "./codecs.ts";
 import { type CompareAndSet, type CompareAndSetCalls, compareAndSet } from "./compare-and-set.ts";
 import {
   GET_JSON,
@@ -108,7 +108,7 @@ export class ValueCalls {
     const initial = options?.initial === undefined ? undefined : encodeJson(options.initial, "updateJson");
     return await this.#update("updateJson", path, update, limits, initial !== undefined, async (data) => {
       const isInitial = initial !== undefined && (data?.length ?? 0) === 0;
-      const stored: unknown = isInitial ? JSON.parse(initial) : decodeJson(path, data ?? null);
+      const stored: unknown = isInitial ? JSON.parse(initial) : decodeJsonExactly(path, data ?? null);
       const text = encodeJson(await update(await validate(path, stored, schema)), "updateJson");
       // Validating the stored form ensures that the next read accepts it.
       return { value: await validate(path, JSON.parse(text), schema), text };

@@ -167,3 +167,29 @@ it("prints and serialises session ids in hexadecimal, and keeps the halves that 
   expect(ephemeralOwner.hex).toBe(hex);
   expect(new Int64(ephemeralOwner.hi, ephemeralOwner.lo)).toEqual(stat.ephemeralOwner);
 });
+
+describe("values that JSON would change", () => {
+  it("never rounds an integer that an update does not touch", async () => {
+    await zk.create("/long", { data: '{"session":72057594037927937,"n":1}' });
+    await expect(zk.updateJson<object>("/long", (old) => ({ ...old, n: 2 }))).rejects.toThrow(
+      "would be rounded",
+    );
+    expect((await zk.exists("/long"))?.version).toBe(0);
+  });
+
+  it("updates long digit strings, long fractions and the largest safe integer", async () => {
+    const value = { id: '"72057594037927937', third: 1 / 3, max: Number.MAX_SAFE_INTEGER };
+    await zk.createJson("/exact", value);
+    expect((await zk.updateJson("/exact", (old) => old)).value).toEqual(value);
+  });
+
+  it.each([Number.NaN, Number.POSITIVE_INFINITY, new Map([[1, 2]]), new Set([1])])(
+    "does not write %s",
+    async (n) => {
+      await expect(zk.updateJson<unknown>("/lossy", () => ({ n }), { initial: {} })).rejects.toThrow(
+        '"n" is',
+      );
+      expect(await zk.exists("/lossy")).toBeNull();
+    },
+  );
+});
