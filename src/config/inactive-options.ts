@@ -136,6 +136,18 @@ function securityFeatures({ admin, auth, clients, ensemble }: Config): Dependenc
     },
     byToggle(digestEnabled, auth.schemes.includes("digest"), [schema.auth.superDigest]),
     byToggle(enforced, auth.requiredSchemes.length > 0, [enforcedSchemes]),
+    {
+      options: [
+        schema.auth.removesHostFromPrincipal,
+        schema.auth.removesRealmFromPrincipal,
+        schema.auth.principalRules,
+        schema.auth.saslSuperPassword,
+        schema.auth.saslServerSection,
+        schema.authSwitches.superUser,
+      ],
+      isOn: auth.saslLogin !== null,
+      needs: "a SASL login: a server section in the JAAS file, or sasl.passwordFile",
+    },
     byToggle(schema.quorumSasl.isEnabled, ensemble.sasl.isEnabled, Object.values(schema.quorumSasl)),
   ];
 }

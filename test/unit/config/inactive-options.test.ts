@@ -40,3 +40,21 @@ test("a feature that was turned off on purpose gets one notice, which is not a w
 test("the lines of a sample file, and lines that turn something off, get no notice", () => {
   expect(noticesOf({ initLimit: "10", syncLimit: "5", "admin.restore.enabled": "false" })).toEqual([]);
 });
+
+test.each([
+  ["kerberos.removeHostFromPrincipal", "true"],
+  ["kerberos.removeRealmFromPrincipal", "true"],
+  ["security.auth_to_local", "DEFAULT"],
+  ["SASLAuthenticationProvider.superPassword", "s3cr3t"],
+  ["sasl.serverconfig", "Other"],
+  ["superUser", "ann"],
+])("%s gets a warning until clients can log in by SASL", (key, value) => {
+  expect(noticesOf({ [key]: value })).toEqual([
+    { level: "warn", key, message: expect.stringContaining("JAAS") },
+  ]);
+  const entries = { dataDir: "/data", clientPort: "0", [key]: value, "sasl.passwordFile": "/users" };
+  const { notices } = configFromEntries(entries, [], (path) =>
+    path === "/users" ? Buffer.from("") : undefined,
+  );
+  expect(notices.filter(({ message }) => message.includes("no effect without"))).toEqual([]);
+});
