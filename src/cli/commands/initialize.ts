@@ -27,7 +27,11 @@ export async function initialize(
   const { configFile } = scriptEnvironment({ ...call, configName: undefined }, variables);
   const options = parseOptions(rest, configFile);
   if (typeof options === "string") {
-    output.out(options);
+    if (variables.ZOOSCRIPT) output.out(options);
+    else
+      output.err(
+        `${options.startsWith("Unknown") ? options.replace(/\n.*/s, "\n") : ""}See menagerie initialize --help.\n`,
+      );
     return 1;
   }
   return reportFileProblems(output, async () => {

@@ -13,6 +13,8 @@ import { PlanDirectory } from "../../tools/migrate/plan-directory.ts";
 import { planLines } from "../../tools/migrate/plan-text.ts";
 import { runCommand } from "../../tools/migrate/run-command.ts";
 import { printable } from "../../tools/printable.ts";
+import { CliError } from "../frame/cli-error.ts";
+import { adminListOf } from "../frame/members.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
 import { type AccessOptions, accessServers, tellBadInput } from "../server-access.ts";
@@ -31,6 +33,7 @@ export interface RunFlags extends AccessOptions {
   readonly steps?: number;
   readonly timeout: number;
   readonly settle: number;
+  readonly json?: boolean;
 }
 
 /** `menagerie migrate plan`: resolves with 0, or with 1 if the ensemble cannot be migrated as it is. */
@@ -41,7 +44,9 @@ export function migratePlan(
   output: Output,
 ): Promise<number> {
   return tellBadInput(output, async () => {
-    const { members, client } = accessServers(servers, options, variables);
+    // Only an explicit --admin is saved in the plan, because the reported addresses change as servers are replaced.
+    const admin = await adminListOf(servers, options, variables);
+    const { members, client } = accessServers(servers, { ...options, ...(admin && { admin }) }, variables);
     const { accept: accepted = [] } = options;
     const mistake = acceptError(accepted);
     if (mistake !== undefined) throw new BadInputError(mistake);
@@ -76,17 +81,30 @@ export function migrateRun(
     const problems = commandProblems(plan);
     if (problems.length > 0) throw new BadInputError(problems.join(" "));
     const options = runOptions(flags);
-    const migration = migrationOf({ ...plan, ...accessOf(flags) }, options, directory, variables, output);
+    const print = (message: string, fields: object = { type: "progress" }): void =>
+      output.out(flags.json ? `${JSON.stringify({ ...fields, message })}\n` : textOf([message]));
+    const migration = await migrationOf({ ...plan, ...accessOf(flags) }, options, directory, variables, {
+      print: (line) => print(line),
+      // The output of the operator's commands is not JSON.
+      execute: (command) => runCommand(command, options.timeoutMs, flags.json ? 2 : 1),
+    });
     const lock = await directory.lock();
     try {
       const left = await migration.run();
-      output.out(
-        `${plan.servers.length - left} of ${plan.servers.length} servers run ${options.target}, and all are healthy.\n`,
-      );
+      const { target } = options;
+      const servers = plan.servers.length;
+      print(`${servers - left} of ${servers} servers run ${target}, and all are healthy.`, {
+        type: "done",
+        target,
+        servers,
+        left,
+      });
       return 0;
     } catch (error) {
       if (!(error instanceof MigrationStoppedError)) throw error;
-      output.err(textOf([`Stopped. ${error.message}`, ...waysOn(path, plan, await directory.readStep())]));
+      const text = textOf([`Stopped. ${error.message}`, ...waysOn(path, plan, await directory.readStep())]);
+      if (flags.json) throw new CliError(text.trimEnd(), 1, "STOPPED");
+      output.err(text);
       return 1;
     } finally {
       await lock.release();
@@ -113,7 +131,7 @@ async function save(
 }
 
 /** A plan holds no TLS flags, so `migrate run` takes them again. */
-function accessOf({ back, steps, timeout, settle, ...access }: RunFlags): object {
+function accessOf({ back, steps, timeout, settle, json, ...access }: RunFlags): object {
   return access;
 }
 
@@ -126,28 +144,25 @@ function runOptions({ back, steps = Infinity, timeout, settle }: RunFlags): RunO
   };
 }
 
-function migrationOf(
+async function migrationOf(
   plan: Plan,
   options: RunOptions,
   directory: PlanDirectory,
   variables: Variables,
-  output: Output,
-): Migration {
-  const { members, client } = accessServers(
-    plan.servers.map(({ address }) => address).join(","),
-    plan,
-    variables,
-  );
+  io: { print(line: string): void; execute(command: string): Promise<string | undefined> },
+): Promise<Migration> {
+  const servers = plan.servers.map(({ address }) => address).join(",");
+  const admin = await adminListOf(servers, plan, variables);
+  const { members, client } = accessServers(servers, { ...plan, ...(admin && { admin }) }, variables);
   if (members.length !== plan.servers.length)
     throw new BadInputError("Each server in plan.json needs one address of its own.");
   return new Migration(plan, options, {
     ...fleetOf(members, client),
-    execute: (command) => runCommand(command, options.timeoutMs),
+    ...io,
     readStep: () => directory.readStep(),
     writeStep: (step) => directory.writeStep(step),
     elapsedMs: performance.now,
     sleep,
-    print: (line) => output.out(textOf([line])),
   });
 }
 

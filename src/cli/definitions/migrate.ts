@@ -40,7 +40,8 @@ const plan = defineCommand<Omit<PlanOptions, "config"> & { configFile: string[] 
     ...SERVER_FLAGS,
     {
       syntax: "--admin <list>",
-      description: "also query the AdminServers: one port for all, or a port or URL for each",
+      description:
+        "the AdminServers: one port for all, or a port or URL for each (default: those that the servers report)",
     },
   ],
   examples: [
@@ -84,6 +85,7 @@ const run = defineCommand<RunFlags>({
       parse: seconds(0, 86_400),
       default: 10,
     },
+    JSON_FLAG,
     // The plan names the servers.
     ...SERVER_FLAGS.slice(1),
   ],

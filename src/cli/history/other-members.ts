@@ -53,6 +53,8 @@ export function withOrigins(
 
 /** Opens a session on each server that is running, or none if there is only the one that has been queried. */
 async function connectToEach(connectString: string, options: ConnectOptions): Promise<Client[]> {
+  // A name for DNS SRV records lists no servers.
+  if (connectString.includes("://")) return [];
   const servers = addressesOf(await withLocalMembers(connectString, options));
   if (servers.length < 2) return [];
   const states = await Promise.all(

@@ -26,6 +26,8 @@ export interface HistoryFlags extends SessionFlags, Partial<FileFlags> {
 
 /** How many changes `history` lists on a terminal by default. A pipe gets all, as scripts expect. */
 const TERMINAL_CHANGES_MAX = 100;
+/** The same for the lines of `ls -R` and `tree`. */
+const TERMINAL_LINES_MAX = 1000;
 
 /**
  * Runs `history`, `diff`, `undo`, `get`, `ls`, `tree` or `export`, on a server or on its files.
@@ -33,6 +35,27 @@ const TERMINAL_CHANGES_MAX = 100;
  * @param options the command's own options, by their names in the shell
  */
 export async function runHistoryCommand(
+  name: HistoryCommandName,
+  invocation: Invocation<HistoryFlags>,
+  options: ShellOptionValues,
+): Promise<number> {
+  const isSubtree = name === "tree" || (name === "ls" && options.R === true);
+  if (!isSubtree || process.stdout.isTTY !== true || invocation.flags.json)
+    return run(name, invocation, options);
+  const { output } = invocation;
+  let lines = 0;
+  const out = (text: string): void => {
+    if (++lines <= TERMINAL_LINES_MAX) output.out(text);
+  };
+  const exitCode = await run(name, { ...invocation, output: { ...output, out } }, options);
+  if (lines > TERMINAL_LINES_MAX)
+    output.err(
+      `${lines - TERMINAL_LINES_MAX} more lines are not shown. To see all, add "| less" or "> FILE".\n`,
+    );
+  return exitCode;
+}
+
+async function run(
   name: HistoryCommandName,
   invocation: Invocation<HistoryFlags>,
   options: ShellOptionValues,

@@ -82,20 +82,21 @@ async function runShell(
   };
   const ignore = (key: string): void => output.err(`Ignored: ${key}\n`);
   const { options, timeoutMs } = await clientSettings(parsed, variables, ignore, continueWithoutSasl);
+  const optionsFor = (connectString: string) => ({
+    ...options,
+    ...(tls && { tls: { ...options.tls, ...tls } }),
+    // The credentials are meant for these servers, and not for those of a later `connect`.
+    ...(connectString === parsed.server && { auth }),
+  });
   const open: OpenClient = (connectString, log) =>
-    connectLazily(connectString, {
-      ...options,
-      ...(tls && { tls: { ...options.tls, ...tls } }),
-      // The credentials are meant for these servers, and not for those of a later `connect`.
-      ...(connectString === parsed.server && { auth }),
-      log,
-    });
+    connectLazily(connectString, { ...optionsFor(connectString), log });
   const base = {
     server: parsed.server,
     timeoutMs,
     isJson: parsed.isJson,
     paint: painter(process.stdout.isTTY === true, variables),
     open,
+    optionsFor,
     droppedOptions:
       parsed.problem === undefined ? parsed.ignored : [...parsed.ignored, parsed.problem.replace(/.* /, "")],
   };

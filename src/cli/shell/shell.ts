@@ -1,5 +1,6 @@
 import type { WatchMode } from "../../client/call-options.ts";
 import { parseConnectTarget } from "../../client/connect-string.ts";
+import type { ConnectOptions } from "../../client/options.ts";
 import type { WatchKind } from "../../client/types.ts";
 import type { HistoricalContext } from "../history/historical-context.ts";
 import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
@@ -28,6 +29,8 @@ export interface ShellOptions {
   readonly console: Console;
   readonly paint: Painter;
   readonly open: OpenClient;
+  /** The options of `open`. With them, `history` queries the other members for users and addresses. */
+  readonly optionsFor?: (connectString: string) => ConnectOptions;
   readonly prompt?: HistoricalContext["prompt"];
   /** The program's options that were not understood. One may have named another server, so writes are rejected. */
   readonly droppedOptions?: readonly string[];
@@ -284,14 +287,17 @@ export class Shell implements ShellControl {
   }
 
   async past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
-    const [{ runHistorical }, { queryServer }] = await Promise.all([
+    const [{ runHistorical }, { queryServer }, { withOrigins }] = await Promise.all([
       import("../history/run-historical.ts"),
       import("../history/query-server.ts"),
+      import("../history/other-members.ts"),
     ]);
     const { console, paint, prompt, timeoutMs } = this.#options;
     const [connection, signal] = [this.#connection!, this.#signal];
     const client = guardedClient(connection, timeoutMs, signal);
-    const ask = queryServer(connection.client, client, signal);
+    const own = queryServer(connection.client, client, signal);
+    const options = this.#options.optionsFor?.(connection.connectString);
+    const ask = options === undefined ? own : withOrigins(own, connection.connectString, options, signal);
     await runHistorical(name, args, { ask, client, prompt, console, paint, isJson, signal });
   }
 

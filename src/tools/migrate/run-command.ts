@@ -1,11 +1,15 @@
 import { spawn } from "node:child_process";
 
-/** Runs an operator's command in the system's shell. Resolves with the reason if it fails or takes too long. */
-export function runCommand(command: string, timeoutMs: number): Promise<string | undefined> {
+/**
+ * Runs an operator's command in the system's shell. Resolves with the reason if it fails or takes too long.
+ *
+ * @param stdout the file descriptor that gets the command's standard output
+ */
+export function runCommand(command: string, timeoutMs: number, stdout = 1): Promise<string | undefined> {
   return new Promise((resolve) => {
     const child = spawn(command, {
       shell: true,
-      stdio: "inherit",
+      stdio: ["inherit", stdout, "inherit"],
       timeout: timeoutMs,
       killSignal: "SIGKILL",
     });
