@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 
@@ -39,6 +39,25 @@ it("every link from page to page leads somewhere", () => {
       if (!leads) broken.push(`${page}: ${target}`);
     }
   }
+  expect(broken).toEqual([]);
+});
+
+it("the README and the manual in the package link only to files that it contains", () => {
+  const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { files: string[] };
+  const covers = (entry: string, path: string) => `${path}/`.startsWith(`${entry}/`);
+  const isPacked = (path: string) =>
+    files.some((entry) => covers(entry, path)) && !files.some((entry) => covers(entry, `!${path}`));
+  // These two describe a checkout, and link to its sources.
+  const manual = pages()
+    .map((page) => page.replaceAll("\\", "/"))
+    .filter((page) => isPacked(page) && !["ARCHITECTURE.md", "CONTRIBUTING.md"].includes(page));
+  expect(manual.length).toBeGreaterThan(50);
+  const broken = manual.flatMap((page) => {
+    const text = readFileSync(join(ROOT, page), "utf8").replace(/^```.*?^```/gms, "");
+    return [...text.matchAll(/\]\((?![a-z]+:)([^)\s#]+)/g)]
+      .filter(([, target]) => !isPacked(posix.join(posix.dirname(page), target!)))
+      .map(([, target]) => `${page}: ${target}`);
+  });
   expect(broken).toEqual([]);
 });
 
