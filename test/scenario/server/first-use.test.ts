@@ -64,7 +64,16 @@ async function tryEveryTool(
   await succeeds(`set /color red --server ${servers.at(-1)} --auth alice:s3cr3t`);
   const history = await succeeds("history /color");
   expect(history).toMatch(/user alice, from 127\.0\.0\.1/);
-  expect(await succeeds("cli history /color")).toMatch(/user alice, from 127\.0\.0\.1/);
+  const program = checkout.path("dist/bin/menagerie.js");
+  const shell = await checkout.run(process.execPath, [
+    program,
+    "cli",
+    "-server",
+    servers[0]!,
+    "history",
+    "/color",
+  ]);
+  expect(shell.stdout).toMatch(/user alice, from 127\.0\.0\.1/);
   await succeeds(`undo ${/(0x\w+) {2}setData/.exec(history)![1]} --yes`);
   expect(await succeeds("get /color")).toBe("blue\n");
   await succeeds("delete /color");
