@@ -77,7 +77,11 @@ test("a signal reaches the command", async () => {
 });
 
 test("the command does not outlive a killed menagerie", async () => {
-  const { child, closed } = await start("lock", "/killed", "--", "sh", "-c", "sleep 600 & echo held; wait");
+  const script = "trap '' USR2; sleep 600 & trap 'echo forwarded' USR2; echo held; wait; wait";
+  const { child, closed } = await start("lock", "/killed", "--", "sh", "-c", script);
+  // A forwarded signal shows that menagerie has finished starting the command and its watchdog.
+  child.kill("SIGUSR2");
+  await once(child.stdout, "data");
   child.kill("SIGKILL");
   expect(await closed).toBeNull();
 });

@@ -31,7 +31,14 @@ describe("names", () => {
       ...Object.keys({ ...SUMMARIES, ...PERCENTILE_SUMMARIES, ...SUMMARY_SETS, ...PERCENTILE_SUMMARY_SETS }),
       ...Object.keys(OMITTED_METRICS),
     ].sort();
-    const own = ["tree_memory_bytes", "tree_memory_limit_bytes", "tree_memory_rejected_writes"];
+    const own = [
+      "client_limit_delays",
+      "client_limit_rejections",
+      "fair_share_waits",
+      "tree_memory_bytes",
+      "tree_memory_limit_bytes",
+      "tree_memory_rejected_writes",
+    ];
     expect(names).toEqual([...REFERENCE_NAMES.trim().split(/\s+/), ...own].sort());
   });
 });
