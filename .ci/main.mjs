@@ -1,5 +1,5 @@
-// Runs the steps of .ci/steps.mjs. Steps overlap, so each one's output is printed in one piece when it ends, and the
-// end of every failed step is printed again above the totals.
+// Runs the steps of .ci/steps.mjs. Steps overlap, so each step's output is printed in one piece when it finishes. The
+// last lines of every failed step are repeated above the totals.
 
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
@@ -24,10 +24,10 @@ const results = [];
 const startMs = performance.now();
 const secondsSince = (ms) => Math.round((performance.now() - ms) / 1000);
 
-/** Resolves with the exit code or signal. The output goes to a file, which a leftover process cannot hold up. */
+/** Resolves with the exit code or signal. Output goes to a file, because a leftover process could keep a pipe open. */
 function execute(name, [program, ...args], logFile) {
   const log = openSync(logFile, "w");
-  // In a process group of its own, so that an interrupt can end everything that the step has started.
+  // Use a separate process group, so that an interrupt can kill everything that the step started.
   const child = spawn(program, args, { stdio: ["ignore", log, log], detached: true });
   closeSync(log);
   running.set(name, child);

@@ -1,7 +1,7 @@
 /**
- * Calls `run(name, failedNeeds)` for each of the `selected` steps once its predecessors have ended, and resolves when
- * all have. `run` resolves with whether the step passed. A step that is not selected counts as passed, and still
- * keeps the order of the steps around it.
+ * Calls `run(name, failedNeeds)` for each of the `selected` steps once its predecessors have finished, and resolves
+ * when all are done. `run` resolves with whether the step passed. An unselected step counts as passed, but still orders
+ * the steps around it.
  */
 export async function schedule(steps, selected, run) {
   const results = new Map();

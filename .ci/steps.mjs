@@ -16,10 +16,10 @@ const suite = (script, after, ...args) => ({
   after,
 });
 
-/** Leaves out a suite's `pre` script, which would repeat the build of `npm ci`. */
+/** Skips a suite's `pre` script, which would repeat the build that `npm ci` ran. */
 const prebuilt = (step) => ({ ...step, command: step.command.toSpliced(2, 0, "--ignore-scripts") });
 
-/** For suites that run beside the interop tests, and use the CPU time that those spend waiting. */
+/** For suites that run alongside the interop tests, using the CPU while those wait. */
 const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
 
 export const STEPS = {

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 
 /**
- * Counts of one vitest JSON report. A file that could not be loaded has no test of its own that failed, so it counts
- * as one failure; a report that is missing or unreadable likewise.
+ * The counts in one vitest JSON report. A file that failed to load has no failed test, so it counts as one failure. So
+ * does a missing or unreadable report.
  */
 export function totalsOf(file) {
   if (!existsSync(file)) return { passed: 0, failed: 1, skipped: 0, reasons: [`no report ${file}`] };
@@ -36,8 +36,8 @@ export function totalsOf(file) {
 }
 
 /**
- * Counts of one step of CI. A step without a report is one check. A step with a report also fails by its exit code
- * alone, which is how vitest reports an unhandled error.
+ * The counts of one CI step. A step without a report counts as one check. A step with a report also fails on a non-zero
+ * exit code, which is how vitest reports an unhandled error.
  */
 export function totalsOfStep(name, exit, reportFile) {
   const totals =

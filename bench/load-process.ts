@@ -11,16 +11,16 @@ import type {
 } from "./load/jobs.ts";
 import { bundled } from "./places.ts";
 
-/** How long a load runs before it is measured, so that it is even. */
+/** How long a load runs before it is measured, so that it reaches a steady state. */
 const RUN_IN_MS = 100;
 
-/** The servers that a load goes to. */
+/** The target servers of a load. */
 export interface Target {
   readonly ports: readonly number[];
   readonly pids: readonly number[];
 }
 
-/** Resolves with the next message of a child process, or rejects if the process ends first. */
+/** Resolves with the next message from a child process, or rejects if the process exits first. */
 function nextMessage<T>(child: ChildProcess): Promise<T> {
   return new Promise((resolve, reject) => {
     const onExit = (code: number | null): void => reject(new Error(`a measuring process ended with ${code}`));
@@ -32,11 +32,11 @@ function nextMessage<T>(child: ChildProcess): Promise<T> {
   });
 }
 
-/** The load generator: a process of its own, which ends when its parent does. */
+/** The load generator: a separate process that exits with its parent. */
 export class LoadProcess implements Disposable {
   readonly #child: ChildProcess;
 
-  /** @param isPinned whether to hold it on the last processor */
+  /** @param isPinned whether to pin it to the last CPU */
   constructor(isPinned: boolean) {
     const node = [process.execPath, "--max-semi-space-size=64", bundled("load")];
     const command = isPinned ? ["taskset", "-c", String(availableParallelism() - 1), ...node] : node;

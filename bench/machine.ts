@@ -11,10 +11,10 @@ export function isInstalled(command: string): boolean {
   return spawnSync("sh", ["-c", `command -v ${command}`], { stdio: "ignore" }).status === 0;
 }
 
-/** Whether the load generator can be held on one of several processors. */
+/** Whether the load generator can be pinned to one of several CPUs. */
 export const canPin = (): boolean => availableParallelism() > 1 && isInstalled("taskset");
 
-/** What the figures were measured on. */
+/** Describes the machine that the figures were measured on. */
 export function describeMachine(): Record<string, string | number> {
   const java = /^\S+ [\d.]+/m.exec(output("java", ["--version"]))?.[0] ?? "none";
   return {

@@ -46,7 +46,7 @@ async function compare(options: BenchOptions): Promise<void> {
       store(REPOSITORY, { suite: options.suite, sizes: options.givenSizes, machine, ...report });
       writePage(REPOSITORY);
     } catch (error) {
-      // A run is long, so one failure does not cost the other workloads. They get new servers.
+      // A run is long, so one failure does not abort the remaining workloads. They get new servers.
       fail(`${name} failed: ${(error as Error).message}`);
       await stage.enter(undefined);
     }

@@ -1,5 +1,5 @@
-// The server of `npm run bench -- --metrics`. With `--without-metrics` as its first argument it counts nothing but a few
-// plain integers. Both sides run this one bundle, so that they differ in nothing else.
+// The server for `npm run bench -- --metrics`. With `--without-metrics` as its first argument it keeps only a few plain
+// counters. Both sides run this bundle, so metrics are the only difference.
 import { Summary } from "../src/base/summary.ts";
 import { NamespaceSummaries, ServerStats } from "../src/core/pipeline/accounting/server-stats.ts";
 import { ServerMetrics } from "../src/server/observability/server-metrics.ts";

@@ -5,7 +5,7 @@ import type { Caveats } from "./report.ts";
 const LOOK_EVERY_MS = 3000;
 const PROCESSORS = cpus().length;
 
-/** Returns a function that tells what share of all processors a counter of CPU seconds has used since its last call. */
+/** Returns a function that reports the share of all CPUs that a counter of CPU seconds has used since its last call. */
 function shareMeter(read: () => number): () => number {
   let last = { seconds: read(), atMs: performance.now() };
   return () => {
@@ -17,14 +17,14 @@ function shareMeter(read: () => number): () => number {
   };
 }
 
-/** Watches what else the machine does during a workload. */
+/** Monitors other activity on the machine during a workload. */
 export class Noise implements Disposable {
   readonly #others = shareMeter(() => otherProgramsSeconds(process.pid));
   readonly #steal = shareMeter(stealSeconds);
   readonly #otherShares = [0];
   readonly #timer = setInterval(() => this.#otherShares.push(this.#others()), LOOK_EVERY_MS);
 
-  /** Returns what it has seen. Call it once, at the end. */
+  /** Returns the observations. Call it once, at the end. */
   caveats(): Caveats {
     return { otherCpuShare: Math.max(...this.#otherShares, this.#others()), stealShare: this.#steal() };
   }

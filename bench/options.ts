@@ -1,4 +1,4 @@
-/** The first word of the command line. */
+/** The first command-line argument. */
 export type SuiteName = "standalone" | "ensemble" | "growth" | "scale" | "client" | "bulk" | "tls";
 
 export type SubjectName = "apache" | "menagerie";

@@ -90,7 +90,10 @@ function withClientFlags(args: readonly string[]): string[] {
   return [...flags, ...rest];
 }
 
-/** Reads the command line (without node and script). Exits with a message when it is wrong or asks for help. */
+/**
+ * Parses the command-line args, without node and the script. Exits with a message on invalid args or a request for
+ * help.
+ */
 export function parseOptions(args: readonly string[]): BenchOptions {
   const namedSuite = SUITE_NAMES.find((name) => name === args[0]);
   const suite = namedSuite ?? "standalone";

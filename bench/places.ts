@@ -2,7 +2,7 @@ import { join } from "node:path";
 
 /** scripts/bench.mjs runs the benchmarks in the repository's root. */
 export const REPOSITORY = process.cwd();
-/** Holds what is built or downloaded once for many runs. */
+/** Caches builds and downloads across runs. */
 export const CACHE = join(REPOSITORY, ".cache/bench");
 
 /** Returns the path of a program that scripts/bench.mjs has bundled. */

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 
 /** Clock ticks per second in /proc; 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
-/** Places in a `stat` file, counted from behind the name. The system time follows each user time. */
+/** Field positions in a `stat` file, counted from after the name. The system time follows each user time. */
 const FieldAt = { parent: 1, flags: 6, user: 11, userOfChildren: 13 };
 const KERNEL_THREAD = 0x20_0000;
 
@@ -18,7 +18,7 @@ function statsIn(directory: string): Map<number, string> {
     try {
       stats.set(id, readFileSync(`${directory}/${id}/stat`, "utf8"));
     } catch {
-      // It has ended since it was listed.
+      // It has exited since it was listed.
     }
   }
   return stats;
@@ -42,7 +42,7 @@ export function openFilesMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))![1]);
 }
 
-/** The name in brackets may hold spaces and brackets itself. */
+/** The name in parentheses may itself contain spaces and parentheses. */
 const fieldsOf = (stat: string): number[] =>
   stat
     .slice(stat.lastIndexOf(")") + 2)
@@ -55,8 +55,8 @@ function cpuSecondsIn(stat: string, userAt = FieldAt.user): number {
 }
 
 /**
- * The CPU seconds of all programs but `root` and its descendants, with those of their children that have ended. The
- * kernel's threads are left out, because they do the disk and network work of whatever is measured.
+ * The CPU seconds of all processes except `root` and its descendants, including their exited children. Kernel threads
+ * are excluded, because they do the disk and network work of the measured processes.
  */
 export function otherProgramsSeconds(root: number, stats = statsIn("/proc")): number {
   const isOurs = (pid: number): boolean =>
@@ -66,15 +66,15 @@ export function otherProgramsSeconds(root: number, stats = statsIn("/proc")): nu
     .reduce((sum, [, stat]) => sum + cpuSecondsIn(stat) + cpuSecondsIn(stat, FieldAt.userOfChildren), 0);
 }
 
-/** The seconds in which a processor of this virtual machine had work, but the host did not run it. */
+/** Steal time: the seconds in which a CPU of this virtual machine had work, but the host did not run it. */
 export function stealSeconds(): number {
   return Number(readFileSync("/proc/stat", "utf8").split(/\s+/)[8]) / TICKS_PER_SECOND;
 }
 
 export interface ProcessMemory {
-  /** Resident set now, in bytes. */
+  /** The current resident set size, in bytes. */
   readonly rssBytes: number;
-  /** Highest resident set since the start, in bytes. */
+  /** The peak resident set size, in bytes. */
   readonly peakRssBytes: number;
 }
 

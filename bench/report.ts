@@ -1,16 +1,16 @@
 import type { Metric } from "./metric.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "./statistics.ts";
 
-/** What we are compared with: Apache's server or its Java client, and the two npm clients. */
+/** The implementations that we compare with: Apache's server or its Java client, and the two npm clients. */
 const RIVALS = ["apache", "native", "javascript"] as const;
-/** What we cannot be faster than: the bare server or client, and the disk alone. */
+/** The upper bounds: the bare server or client, and the disk alone. */
 const CEILINGS = ["ceiling", "disk"] as const;
 const COLUMNS = [...RIVALS, "menagerie", ...CEILINGS] as const;
 export type Column = (typeof COLUMNS)[number];
 
 /** The figures of one metric, for each side that was measured and each round. */
 export interface MetricReport extends Metric, Partial<Record<Column, readonly number[]>> {
-  /** Round by round, how many times better we are than the best rival. */
+  /** For each round, how many times better we are than the best competitor. */
   readonly ratios?: readonly number[];
   readonly ratio?: number;
   /** The figure of each side over the samples of all its rounds. */
@@ -27,11 +27,11 @@ export interface WorkloadReport extends Caveats {
 export interface Caveats {
   /** Whether a JVM was still compiling when its warm-up reached the time limit. */
   readonly isCold?: boolean;
-  /** The highest share of a round in which the load generator had work. Near 1 it was the limit, not the server. */
+  /** The load generator's highest utilization in any round. Near 1, it was the bottleneck rather than the server. */
   readonly loadCpuShare?: number;
   /** The highest share of the machine that other programs used for some seconds. */
   readonly otherCpuShare?: number;
-  /** The share of the processors' time that the host of a virtual machine kept for itself. */
+  /** The share of CPU time that the host of a virtual machine stole. */
   readonly stealShare?: number;
 }
 
@@ -76,14 +76,14 @@ export function metricReports(
   });
 }
 
-/** Returns the one figure that stands for all rounds of a side. */
+/** Returns the figure that summarizes all rounds of a side. */
 export const figureOf = (metric: MetricReport, column: Column): number =>
   metric.pooled?.[column] ?? median(metric[column] ?? []);
 
-/** Writes a count with separators for thousands. */
+/** Formats a count with thousands separators. */
 export const counted = (count: number): string => count.toLocaleString("en-US");
 
-/** Returns a metric's name with its unit and, on a curve, its place. */
+/** Returns a metric's name with its unit and, on a curve, its position. */
 export const labelOf = ({ name, unit, at }: Metric): string =>
   `${name} ${unit}${at === undefined ? "" : ` at ${counted(at)}`}`;
 
@@ -99,7 +99,7 @@ export function figureText(value: number): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
-/** Writes a figure, followed by the lowest and the highest round. */
+/** Formats a figure, followed by the lowest and the highest round. */
 export function cell(values: readonly number[] | undefined, middle: number): string {
   if (values === undefined) return "-";
   const { min, max } = spread(values);
@@ -108,7 +108,7 @@ export function cell(values: readonly number[] | undefined, middle: number): str
     : `${figureText(middle)} (${figureText(min)} … ${figureText(max)})`;
 }
 
-/** Writes one side's figure for a metric, with the range of its rounds. */
+/** Formats one side's figure for a metric, with the range of its rounds. */
 export function sideCell(metric: MetricReport, column: Column): string {
   const figure = figureOf(metric, column);
   return metric.isCount && metric[column] ? counted(figure) : cell(metric[column], figure);
@@ -124,7 +124,7 @@ function ratioCell(report: MetricReport): string {
 /** A virtual disk's own work can show as steal time, so a load of writes causes much of it on a quiet host too. */
 const STEAL_SHARE_USUAL = 0.25;
 
-/** Returns the reasons to doubt a measurement in words, or "" if there are none. */
+/** Describes the reasons to doubt a measurement, or returns "" if there are none. */
 export function notesOf(workload: Caveats): string {
   const found: string[] = [];
   if ((workload.loadCpuShare ?? 0) > 0.95) found.push("load generator at its limit");

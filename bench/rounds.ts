@@ -3,7 +3,7 @@ import type { Column, Figures } from "./report.ts";
 
 /** A JVM counts as warm when its JIT compilers use less than this share of its CPU time. */
 const COMPILER_SHARE_WARM = 0.05;
-/** V8's compiler has no threads of its own to watch, so a new process must use this many warm-ups of CPU time. */
+/** V8 has no separate compiler threads to monitor, so a new process must use the CPU time of this many warm-ups. */
 const NEW_PROCESS_WARMUPS = 2;
 
 /** Prints the figures of one round as progress, and returns them. */
@@ -43,7 +43,7 @@ export async function warmUp(
   for (let left = 6 + 4 * pids.length; left > 0; left--) {
     const [compilerBefore, allBefore] = [new Map(pids.flatMap(compilerThreads)), total()];
     await load(seconds * 1000);
-    // A JVM ends spare compiler threads, so a difference of two sums could hide the work of the others.
+    // A JVM stops idle compiler threads, so the difference of two sums could hide the work of the remaining ones.
     const compiler = pids
       .flatMap(compilerThreads)
       .reduce((sum, [id, now]) => sum + now - (compilerBefore.get(id) ?? 0), 0);

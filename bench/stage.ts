@@ -24,7 +24,7 @@ export class Stage implements AsyncDisposable {
     process.once("exit", () => rmSync(this.scratch, { recursive: true, force: true, maxRetries: 3 }));
   }
 
-  /** Begins a workload. What earlier workloads kept is ended, unless they named the same scene. */
+  /** Begins a workload. Resources kept by earlier workloads are disposed of, unless they named the same scene. */
   async enter(scene: string | undefined): Promise<void> {
     if (scene !== undefined && scene === this.#scene) return;
     this.#scene = scene;
@@ -38,7 +38,7 @@ export class Stage implements AsyncDisposable {
     return this.#kept.get(key) as T;
   }
 
-  /** Ends what was kept for this key before the scene is over. */
+  /** Disposes of the resource for this key before the scene ends. */
   async drop(key: string): Promise<void> {
     await this.#kept.get(key)?.[Symbol.asyncDispose]();
     this.#kept.delete(key);

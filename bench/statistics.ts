@@ -7,7 +7,7 @@ export interface Spread {
   readonly max: number;
 }
 
-/** Middle value; the mean of the middle two for an even count. NaN for none. */
+/** The median, which is the mean of the middle two for an even count. NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >> 1;
@@ -30,8 +30,8 @@ export function ratio(ours: number, theirs: number, better: Better): number {
 }
 
 /**
- * Ratios round by round: what was measured one after the other is compared with each other, so that a slow minute of
- * the machine falls on both sides.
+ * Computes one ratio per round. Comparing consecutive measurements makes a slow period of the machine affect both
+ * sides.
  */
 export function pairRatios(ours: readonly number[], theirs: readonly number[], better: Better): number[] {
   const count = Math.min(ours.length, theirs.length);

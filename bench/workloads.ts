@@ -9,7 +9,7 @@ export interface Measured extends Caveats {
   readonly metrics: readonly Metric[];
   readonly figures: Figures;
   readonly pooled?: Pooled;
-  /** Replaces the workload's title, to tell the sizes that were used. */
+  /** Replaces the workload's title, to show the sizes that were used. */
   readonly title?: string;
 }
 
@@ -24,14 +24,14 @@ export interface Workload {
   run(stage: Stage): Promise<Measured>;
 }
 
-/** A metric that follows from one measured interval. */
+/** A metric derived from one measured interval. */
 export interface LoadMetric extends Metric {
   of(result: LoadResult): number;
   /** Computes the figure from the samples of all rounds. Without it, the figure is the median of the rounds. */
   ofAll?(results: readonly LoadResult[]): number;
 }
 
-/** Returns a metric of which less is better. */
+/** Returns a metric for which lower is better. */
 export const cost = (name: string, unit: string): Metric => ({ name, unit, better: "lower" });
 
 function percentile(name: string, fraction: number): Required<Omit<LoadMetric, "at" | "isCount">> {

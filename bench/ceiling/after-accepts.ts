@@ -6,8 +6,8 @@ export function noteAccept(): void {
 }
 
 /**
- * Returns a function like `setImmediate` that also waits while connections keep coming. Node.js accepts only one in
- * each turn of the event loop, so a batch that ends with the turn would hold only one new session.
+ * Returns a function like `setImmediate` that also waits while connections keep arriving. Node.js accepts only one per
+ * event-loop turn, so a batch that ended with the turn would hold only one new session.
  */
 export function afterAccepts(): (then: () => void) => void {
   let seen = accepted;

@@ -8,7 +8,7 @@ import { DATA_CHANGED } from "../load/watchers.ts";
 import { noteAccept } from "./after-accepts.ts";
 import type { BareLog } from "./group-commit.ts";
 
-/** Offsets in a request's frame, and in a reply's. */
+/** Offsets in request and reply frames. */
 const RequestAt = { xid: 4, type: 8, pathLength: 12, path: 16, timeout: 16 };
 const ReplyAt = { xid: 4, zxidHigh: 8, zxidLow: 12, err: 16, body: 20, timeout: 8 };
 const CONNECT_RESPONSE_BYTES = 37;
@@ -44,7 +44,7 @@ function writeReplyBytes(type: number, bytes: Buffer, at: number): number {
   return type === OpCode.multi ? MULTI_OPS * (MULTI_HEADER + STAT) + MULTI_HEADER : 0;
 }
 
-/** Whether the request at `at` fires watches. The load sets no other znode while it watches one. */
+/** Whether the request at `at` triggers watches. While the load watches a znode, it sets no other. */
 export function firesWatches(bytes: Buffer, at: number): boolean {
   return watchers.length > 0 && bytes.readInt32BE(at + RequestAt.type) === OpCode.setData;
 }
@@ -55,8 +55,8 @@ export function fireWatches(): void {
 }
 
 /**
- * Does the least that the load generator accepts: it cuts frames and sends replies of the right length. It has no tree
- * and checks nothing. A write, and the start and end of a session, are answered only after they are on the disk.
+ * Does the minimum that the load generator accepts: it splits frames and sends replies of the right length. It has no
+ * tree and validates nothing. Writes, session creation and session close are acknowledged only once they are on disk.
  */
 export class BareConnection {
   readonly #socket: HandleSocket;

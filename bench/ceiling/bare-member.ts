@@ -18,8 +18,8 @@ export interface PeerSocket {
 }
 
 /**
- * One of three servers with the messages of ZAB's broadcast, and nothing else. For each write there is a request to the
- * leader, a proposal to both followers, an ack from each once it is on its disk, and a commit once two disks have it.
+ * One of three servers that exchange only ZAB's broadcast messages. Each write causes a request to the leader, a
+ * proposal to both followers, an ack from each once it is on disk, and a commit once two disks have it.
  */
 export class BareMember implements BareLog {
   readonly #id: number;
@@ -27,9 +27,9 @@ export class BareMember implements BareLog {
   readonly #log: GroupCommit;
   /** Both followers get the same packets, so one buffer serves all peers. */
   readonly #out = new JuteWriter();
-  /** The highest zxid on the disk of each member. A follower knows only its own. */
+  /** The highest durable zxid of each member. A follower knows only its own. */
   readonly #durable = [0, 0, 0];
-  /** For each proposal that is not committed yet, the member that it came from. */
+  /** The originating member of each uncommitted proposal. */
   readonly #origins = new Fifo<number>();
   readonly #waiting = new Fifo<{ ownWrites: number; answer: () => void }>();
   readonly #soon = afterAccepts();
@@ -37,7 +37,7 @@ export class BareMember implements BareLog {
   #committed = 0;
   #ownWrites = 0;
   #ownCommits = 0;
-  /** The zxid of another member's write that fires the watches of this one. */
+  /** The zxid of another member's write that triggers this member's watches. */
   #firesAt = Number.POSITIVE_INFINITY;
   #isFlushDue = false;
 
@@ -46,7 +46,7 @@ export class BareMember implements BareLog {
     this.#id = id;
     this.#peers = peers;
     this.#log = new GroupCommit((bytes, done) => {
-      // The proposals leave first, so that all three disks work at the same time.
+      // Send the proposals first, so that all three disks work in parallel.
       this.#flush();
       write(bytes, () => {
         done();
@@ -65,7 +65,7 @@ export class BareMember implements BareLog {
     this.#waiting.push({ ownWrites: this.#ownWrites, answer });
   }
 
-  /** Takes a packet from a peer. Call {@link release} after the last packet of a read. */
+  /** Handles a packet from a peer. Call {@link release} after the last packet of a read. */
   receive(bytes: Buffer, at: number, end: number): void {
     const type = bytes.readInt32BE(at + PacketAt.type);
     const member = bytes.readInt32BE(at + PacketAt.member);
@@ -74,7 +74,9 @@ export class BareMember implements BareLog {
     else this.#propose(member, bytes.subarray(at + PacketAt.body, end));
   }
 
-  /** Answers the clients whose writes are committed. The commits leave first, so that the followers need not wait. */
+  /**
+   * Replies to the clients whose writes are committed. The commits are sent first, so that the followers need not wait.
+   */
   release(): void {
     if (this.#firesAt <= this.#committed) {
       this.#firesAt = Number.POSITIVE_INFINITY;

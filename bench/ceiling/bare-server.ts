@@ -1,5 +1,6 @@
-// The ceiling of the platform, started by ceiling.ts. It serves twice: behind the first port the main thread writes the
-// log itself, and behind the second the thread pool does. Which is faster depends on the disk and the load.
+// A bare server that measures the platform's upper bound, started by ceiling.ts. It listens on two ports: for the
+// first, the main thread writes the log, and for the second, the thread pool does. Which is faster depends on the disk
+// and the load.
 import { FrameCutter } from "../load/frame-cutter.ts";
 import { HandleSocket, listen, type TcpHandle } from "../load/handle-socket.ts";
 import { BareConnection } from "./bare-connection.ts";
@@ -7,7 +8,7 @@ import { BareMember, LEADER } from "./bare-member.ts";
 import { type BareLog, type DurableWrite, GroupCommit } from "./group-commit.ts";
 import { RingFile } from "./ring-file.ts";
 
-/** The argument of the process, as JSON. Each list has one port for each way to write the log. */
+/** The process's JSON argument. Each list has one port per log write mode. */
 export interface BarePlace {
   readonly clientPorts: readonly number[];
   /** For a member of an ensemble, its number and where the leader listens. The leader must be started first. */
@@ -32,7 +33,7 @@ async function join(id: number, quorumPort: number, write: DurableWrite): Promis
         packets.push(bytes, count);
         member.release();
       },
-      // Two servers would be faster than three, so none of them goes on without the others.
+      // Two servers would be faster than three, so a member exits when it loses a peer.
       closed: () => process.exit(1),
     });
   });

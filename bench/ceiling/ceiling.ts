@@ -10,7 +10,7 @@ import type { Stage } from "../stage.ts";
 import { P50, RATE } from "../workloads.ts";
 import type { BarePlace } from "./bare-server.ts";
 
-/** The two ways to write the log, in the order of their trials. The first two trials only warm them up. */
+/** The two log write modes, in trial order. The first two trials are only a warm-up. */
 const TRIALS = [0, 1, 1, 0];
 
 interface BareServer extends BarePlace {
@@ -33,7 +33,7 @@ async function startServer(directory: string, place: BarePlace): Promise<BareSer
   return { ...place, process: server };
 }
 
-/** One or three running bare servers, which show what Node.js can do at best with a load. */
+/** One or three running bare servers, which show the best that Node.js can do under a load. */
 export class Ceiling implements AsyncDisposable {
   readonly #stage: Stage;
   /** The leader is the last one, as in a `Cluster`. */
@@ -57,7 +57,7 @@ export class Ceiling implements AsyncDisposable {
     return new Ceiling(stage, servers);
   }
 
-  /** Warms the servers up, and chooses the way to write the log that is faster for this load. */
+  /** Warms up the servers and picks the faster log write mode for this load. */
   async tune(load: Load): Promise<void> {
     const isPaced = load.kind === "throughput" && load.rate !== undefined;
     const scores = [0, 0];

@@ -2,7 +2,7 @@ import { fourLetterWord } from "../../test/support/servers/apache.ts";
 import { RingFile } from "./ring-file.ts";
 
 const MEASURE_MS = 200;
-/** A record of the log is about this much longer than its request: a checksum, a txn header and a digest. */
+/** A log record is about this much longer than its request, because of its checksum, txn header and digest. */
 const RECORD_EXTRA_BYTES = 45;
 
 async function batchTotals(port: number): Promise<{ txns: number; batches: number }> {
@@ -16,7 +16,7 @@ async function batchTotals(port: number): Promise<{ txns: number; batches: numbe
   return { txns: read("sum"), batches: read("cnt") };
 }
 
-/** Returns a function that tells how many txns the server has put into one log write since now, on average. */
+/** Returns a function that reports the server's average number of txns per log write since this call. */
 export async function batchCounter(port: number): Promise<() => Promise<number>> {
   const before = await batchTotals(port);
   return async () => {
@@ -25,7 +25,7 @@ export async function batchCounter(port: number): Promise<() => Promise<number>>
   };
 }
 
-/** Returns how many txns a second the disk makes durable if it gets one batch after the other and nothing else runs. */
+/** Returns how many txns per second the disk makes durable with back-to-back batches and no other load. */
 export function diskRate(directory: string, batchTxns: number, requestBytes: number): number {
   using file = new RingFile(directory);
   const batch = Buffer.alloc(Math.round(batchTxns * (requestBytes + RECORD_EXTRA_BYTES)), "x");

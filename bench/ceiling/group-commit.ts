@@ -4,7 +4,7 @@ import { afterAccepts } from "./after-accepts.ts";
 /** Makes writes durable: on one disk, or on the disks of a quorum. */
 export interface BareLog {
   append(bytes: Buffer): void;
-  /** Calls `then` when everything that was appended so far is durable. Calls keep their order. */
+  /** Calls `then` once everything appended so far is durable. Callbacks run in order. */
   whenDurable(then: () => void): void;
 }
 

@@ -13,7 +13,7 @@ function allocate(path: string): void {
   closeSync(fd);
 }
 
-/** The cheapest durable log: a file whose blocks exist already, overwritten in a circle with O_DSYNC. */
+/** The cheapest durable log: a preallocated file, overwritten as a ring buffer with O_DSYNC. */
 export class RingFile implements Disposable {
   readonly #fd: number;
   #end = 0;

@@ -11,8 +11,8 @@ const ERR_AT = 12;
 const KEEP_ALIVE_MS = 10_000;
 
 /**
- * The least that a client in Node.js can do: it writes requests to a socket and resolves a promise for each reply. It
- * checks no argument, has no deadline, and decodes nothing but the error code and the path of a create.
+ * A minimal Node.js client: it writes requests to a socket and resolves a promise for each reply. It validates no
+ * arguments, has no deadlines, and decodes only the error code and the path of a create.
  */
 export class BareClient implements Library, FrameSink {
   readonly #connection: WireConnection;
@@ -81,7 +81,7 @@ export class BareClient implements Library, FrameSink {
     this.#frameAt = out.length;
     if (out.length === 0) process.nextTick(this.#flush);
     out.writeInt(0);
-    // The server only echoes the xid, so it can tell us which operation a reply belongs to.
+    // The server only echoes the xid, so the xid can encode which operation a reply belongs to.
     out.writeInt(op);
     out.writeInt(op);
     out.writeString(path);

@@ -14,7 +14,7 @@ export const LIBRARIES = ["apache", "menagerie", "native", "javascript"] as cons
 export type LibraryName = (typeof LIBRARIES)[number] | "ceiling";
 
 const CHILDREN = 20;
-/** How many locks a process can take side by side. */
+/** How many locks a process can take concurrently. */
 export const LOCKS = 20;
 let processes = 0;
 
@@ -48,7 +48,7 @@ export class ClientProcess implements AsyncDisposable {
     this.#ended = once(this.#child, "close");
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     this.#child.stderr.on("data", (text) => (this.#errors += text));
-    // If the process has ended, `measure` reports why.
+    // If the process has exited, `measure` reports why.
     this.#child.stdin.on("error", () => {});
   }
 

@@ -6,7 +6,7 @@ import { EPHEMERAL_SEQUENTIAL, type Library, NO_DATA } from "./library.ts";
 
 type Callback = (error: Error | null, value: unknown) => void;
 
-/** A call with a callback at its end, as a promise: what a program would write, too. */
+/** Promisifies a callback-style call, as an application would. */
 function promised(start: (done: Callback) => void): Promise<unknown> {
   return new Promise((resolve, reject) => start((error, value) => (error ? reject(error) : resolve(value))));
 }
@@ -37,7 +37,7 @@ async function menagerie(address: string): Promise<Library> {
     create: (path, data) => zk.create(path, { data }),
     list: (path) => zk.children(path),
     async locker(path) {
-      // The other libraries have no recipes, so ours are not loaded when the memory is compared.
+      // The other libraries have no recipes, so ours are not loaded for the memory comparison.
       const { Lock }: typeof import("../../src/recipes/index.ts") = await import(
         join(REPOSITORY, "dist/recipes.js")
       );

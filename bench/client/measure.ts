@@ -1,5 +1,5 @@
-// One library in a process of its own, run as `measure.mjs LIBRARY BASE-PATH`. It answers each line
-// `ADDRESS OPERATION IN-FLIGHT MS CALLS-MAX` with `measured CALLS-PER-SECOND CPU-µS-PER-CALL`.
+// Runs one library in its own process, as `measure.mjs LIBRARY BASE-PATH`. It replies to each line `ADDRESS OPERATION
+// IN-FLIGHT MS CALLS-MAX` with `measured CALLS-PER-SECOND CPU-µS-PER-CALL`.
 import { createInterface } from "node:readline";
 import { openLibrary } from "./libraries.ts";
 import type { Call, Library } from "./library.ts";
@@ -11,7 +11,7 @@ let made = 0;
 /** The calls of the current slice. */
 let count = 0;
 
-/** Each returns the call of one of the loops that run side by side. */
+/** Each returns the call for one of the concurrent loops. */
 const OPERATIONS: Readonly<Record<string, (library: Library, loop: number) => Call | Promise<Call>>> = {
   get: (library) => () => library.get(base),
   set: (library) => () => library.set(base, data),
@@ -20,7 +20,7 @@ const OPERATIONS: Readonly<Record<string, (library: Library, loop: number) => Ca
   lock: (library, loop) => library.locker(`${base}/lock-${loop}`),
 };
 
-/** This is no closure of `slice`, because V8 may compile a new closure again while it is measured. */
+/** Not a closure inside `slice`, because V8 may recompile a new closure during the measurement. */
 async function repeat(call: Call, untilMs: number, callsMax: number): Promise<void> {
   while (performance.now() < untilMs && count < callsMax) {
     count++;
@@ -28,7 +28,7 @@ async function repeat(call: Call, untilMs: number, callsMax: number): Promise<vo
   }
 }
 
-/** Repeats each of the calls in a loop of its own, until the time or the number of calls is used up. */
+/** Repeats each call in its own loop until the time or call limit is reached. */
 async function slice(calls: readonly Call[], ms: number, callsMax: number): Promise<void> {
   const startedAt = performance.now();
   const cpuBefore = process.cpuUsage();

@@ -9,24 +9,24 @@ const FIXED_CALLS = 20_000;
 const SERVER_NAMES = { apache: "Apache", menagerie: "Menagerie" };
 /** A JIT compiler counts calls, not seconds. It needs about this many before it has optimized their code. */
 const WARM_CALLS = 15_000;
-/** A snapshot that one library's writes have caused would be written during the turn of the next library. */
+/** A snapshot caused by one library's writes would be written while the next library is measured. */
 const SERVER = { servers: 1, settings: { snapCount: 100_000_000 } };
 const NO_LIMIT_MS = 600_000;
 const MEMORY_ROUNDS_MAX = 3;
 
-/** Our server if it takes part, because it gets through a fixed number of calls sooner. */
+/** Prefer our server, because it completes a fixed number of calls sooner. */
 async function fastestPort(stage: Stage): Promise<number> {
   return (await stage.cluster(stage.options.subjects.at(-1)!, SERVER)).port;
 }
 
-/** One process serves both servers, so it is equally warm on both. */
+/** One client process is used for both servers, so it is equally warm for both. */
 function clientOf(stage: Stage, library: LibraryName): Promise<ClientProcess> {
   return stage.keep(`client ${library}`, async () => {
     const client = new ClientProcess(stage, library);
     // A second connection can make a compiler discard code, so both are opened before the warm-up.
     for (const server of stage.options.subjects)
       await client.measure((await stage.cluster(server, SERVER)).port, "get", 1, NO_LIMIT_MS, 1);
-    // Pipelined calls share their reads and writes, so only sequential ones warm the code for those.
+    // Pipelined calls share socket reads and writes, so only sequential calls warm up that code.
     await client.measure(await fastestPort(stage), "get", 1, NO_LIMIT_MS, WARM_CALLS);
     return client;
   });
@@ -46,7 +46,7 @@ async function warm(
   let isWarm = true;
   for (const server of subjects.toReversed()) {
     const { port, pids } = await stage.cluster(server, SERVER);
-    // One by one, so many writes would take too long.
+    // This many sequential writes would take too long.
     if (inFlight === 1 && (isJava || server === subjects.at(-1)))
       await client.measure(port, operation, LOCKS, NO_LIMIT_MS, WARM_CALLS);
     const load = (ms: number) => client.measure(port, operation, inFlight, ms);

@@ -7,7 +7,7 @@ import { Stage } from "../../test/support/dashboard/stage.ts";
 
 const ROUNDS = 5;
 
-/** Prints how fast the dashboard of server 1 is, and how much it delays that server's clients. */
+/** Prints the response times of server 1's dashboard, and how much it delays that server's clients. */
 export async function run(znodes = "200000"): Promise<void> {
   if (!(Number(znodes) >= 100_000))
     throw new Error(`ZNODES must be a number of at least 100000, not "${znodes}"`);
@@ -16,7 +16,7 @@ export async function run(znodes = "200000"): Promise<void> {
   await plantMany(client, Number(znodes));
   await using browser = await launchChromium();
   const url = stage.urlOf(1);
-  // Snapshots and the browser's own start should be over before anything is measured.
+  // Let snapshots and browser startup finish before measuring.
   await sleep(5000);
   console.log(
     `Three servers with ${znodes} znodes. Chromium ${browser.version()} without a GPU, on the same machine.`,

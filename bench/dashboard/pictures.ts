@@ -8,7 +8,7 @@ import { startTraffic } from "./traffic.ts";
 /** The shortest period of the charts, and two samples more. */
 const CHART_MS = 130_000;
 
-/** Makes the pictures of the README and the manual. */
+/** Generates the screenshots for the README and the manual. */
 export async function run(): Promise<void> {
   await using stage = await Stage.start("menagerie");
   const { alice, workers } = await plantSampleTree(stage);
@@ -42,7 +42,7 @@ export async function run(): Promise<void> {
   await save(tab, "overview");
 }
 
-/** The pictures go into the package, and WebP is a third of the size of PNG. */
+/** The screenshots ship in the package, and WebP is a third of the size of PNG. */
 async function save({ page }: Tab, name: string): Promise<void> {
   await page.mouse.move(0, 0);
   const devTools = await page.context().newCDPSession(page);

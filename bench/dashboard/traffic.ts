@@ -12,7 +12,7 @@ export function startTraffic(clients: readonly Client[]): Disposable {
     await client.delete(path);
   };
   clients.forEach(async (client, index) => {
-    // Requests fail while a picture shows a broken ensemble.
+    // Requests fail while a screenshot of a broken ensemble is taken.
     while (isRunning)
       await Promise.all([work(client, index).catch(() => undefined), sleep(100 + 40 * index)]);
   });

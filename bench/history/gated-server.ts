@@ -1,5 +1,5 @@
-// A server whose reads of files can be held up. Once it serves, only the indexer reads, so that switches indexing off.
-// The parent sends true or false for "open", and is told how many bytes have been read.
+// A server whose file reads can be paused. Once it is serving, only the indexer reads files, so this pauses indexing.
+// The parent sends true or false for "open", and receives the number of bytes read.
 import type { Disk } from "../../src/base/ports.ts";
 import { configFromEntries, startServer } from "../../src/server/index.ts";
 import { createNodeDisk } from "../../src/storage/node-disk.ts";
@@ -8,7 +8,7 @@ let gate = Promise.resolve();
 let open = (): void => {};
 let bytesRead = 0;
 
-// The class is patched, because a server with a disk of its own does no work in the background.
+// Patch the class, because a server with an injected disk does no background work.
 const disk: Disk = Object.getPrototypeOf(createNodeDisk());
 const openRead = disk.openRead.bind(createNodeDisk());
 disk.openRead = async (path) => {

@@ -47,7 +47,7 @@ export function writeLogs(
   writeLogHeader(file, 0);
   for (const path of ["/app", ...paths])
     apply({ type: OpCode.create, path, data, acl: OPEN_ACL, ephemeral: false, parentCVersion: -1 });
-  // As after a purge, the oldest log has the txn of the oldest snapshot.
+  // As after a purge, the oldest log contains the last txn of the oldest snapshot.
   writeFileSync(
     `${directory}/${logName(database.lastProcessedZxid)}`,
     file.subarray(0, writeRecord(file, LOG_HEADER_BYTES, writer.bytes())),

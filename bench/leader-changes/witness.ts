@@ -1,5 +1,5 @@
-// A witness uses one client library and counts what its sessions notice. This one uses ours; Witness.java and
-// witness.py do the same. Each command on standard input is answered with one line:
+// A witness uses one client library and counts what its sessions observe. This one uses ours; Witness.java and
+// witness.py do the same. Each command on standard input gets a one-line reply:
 //
 //   open PATH SERVERS   opens a session that keeps writing to the new znode PATH
 //   report              waits until each session works, and prints `PATH PAUSE-MS COUNT...` for each, separated by

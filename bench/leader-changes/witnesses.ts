@@ -18,7 +18,7 @@ const ANSWER_TIMEOUT_MS = 90_000;
 const SOURCES = join(REPOSITORY, "bench/leader-changes");
 const PEERS = join(REPOSITORY, ".cache/interop");
 
-/** What one session has noticed since the last report. */
+/** What one session has observed since the last report. */
 export interface Testimony {
   readonly library: string;
   /** The client ports that the session may use. */
@@ -41,7 +41,7 @@ class WitnessProcess {
     process.once("exit", () => this.kill());
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     this.#child.stderr.on("data", (text) => (this.#errors += text));
-    // If the process has ended, `send` reports why.
+    // If the process has exited, `send` reports why.
     for (const each of [this.#child, this.#child.stdin]) each.on("error", (error) => (this.#errors += error));
   }
 
@@ -99,7 +99,7 @@ export class Witnesses implements AsyncDisposable {
     );
   }
 
-  /** Waits until every session works, and returns what each has noticed since the last call. */
+  /** Waits until every session works, and returns what each has observed since the last call. */
   async report(): Promise<Testimony[]> {
     const reports = this.#processes.map(async (each) =>
       (await each.send("report")).split(";").map((text) => {

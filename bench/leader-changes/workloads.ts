@@ -30,7 +30,7 @@ async function prepare(stage: Stage, name: SubjectName): Promise<[Cluster, Witne
   ];
 }
 
-/** Our servers promise that these sessions notice nothing, so the logs are shown if one did. */
+/** Our servers guarantee that these sessions are undisturbed, so print the logs if one was not. */
 function explain(cluster: Cluster, sessions: readonly Testimony[]): void {
   const affected = sessions.filter(({ counts }) => counts.some((each) => each > 0));
   if (affected.length === 0) return;
@@ -92,7 +92,7 @@ async function restartAll(stage: Stage, name: SubjectName): Promise<number[]> {
     own.push(...sessions.filter(({ ports }) => ports.includes(port)));
   }
   await witnesses.closeSessions();
-  // A session loses its connection and its calls with its own server, but never a write or an event.
+  // When its server restarts, a session loses its connection and pending calls, but never a write or an event.
   const firstAlwaysCounted = COUNTS.indexOf("lost or doubled writes");
   const counts = totals(others).map((sum, i) => sum + (i < firstAlwaysCounted ? 0 : totals(own)[i]!));
   return shown(name, [...counts, totals(own)[0]!]);
@@ -118,7 +118,7 @@ const workload = (change: Change, title: string): Workload => ({
   run: (stage) => measureChanges(stage, change, title),
 });
 
-/** The workloads that count what four client libraries notice when the leader changes. */
+/** The workloads that count what four client libraries observe during a leader change. */
 export const LEADER_CHANGE_WORKLOADS: readonly Workload[] = [
   workload("kill", "SIGKILL of the leader"),
   workload("stop", "SIGTERM of the leader"),

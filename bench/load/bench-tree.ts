@@ -34,7 +34,7 @@ export async function prepareTree({ port, data = {}, passes = 1 }: PrepareJob): 
   await client.close();
 }
 
-/** Sum of the versions of all data znodes: how many setData were ever applied to them. */
+/** The sum of all data znodes' versions, which is the number of setData calls applied to them. */
 export async function sumOfVersions(port: number): Promise<number> {
   const client = await SetupClient.connect(port);
   await client.sync();
@@ -43,7 +43,7 @@ export async function sumOfVersions(port: number): Promise<number> {
   return nodes.reduce((sum, stat) => sum + stat!.version, 0);
 }
 
-/** Children that were ever created and deleted under the churn znode, and that are left. */
+/** How many children were created and deleted under the churn znode, and how many remain. */
 export async function churn(port: number): Promise<{ changes: number; left: number }> {
   const client = await SetupClient.connect(port);
   await client.sync();

@@ -4,7 +4,7 @@ import { LatencyHistogram } from "./latency-histogram.ts";
 import { CLOSE_SESSION } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
-/** Connects, opens a session, closes it, sees the server close the connection; then calls `onEnd`. */
+/** Connects, opens and closes a session, waits for the server to close the connection, then calls `onEnd`. */
 class OneSession implements FrameSink {
   readonly #connection: WireConnection;
   readonly #onEnd: (error?: Error) => void;
@@ -33,7 +33,7 @@ class OneSession implements FrameSink {
 }
 
 /**
- * Keeps `concurrency` sessions coming and going; a duration is from connecting until the server has closed the
+ * Keeps opening and closing `concurrency` sessions. Latency is measured from the connect until the server closes the
  * connection.
  */
 export async function runConnectClose(job: ConnectJob): Promise<LoadResult> {

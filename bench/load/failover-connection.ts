@@ -1,7 +1,7 @@
 import { type RequestTemplate, XID_AT } from "./templates.ts";
 import { type FrameSink, type SessionKey, WireConnection } from "./wire-connection.ts";
 
-/** Pause between two attempts to connect: short beside what is measured, long enough that attempts are no load. */
+/** The delay between connection attempts: short compared with the measured time, but long enough to add no load. */
 const RETRY_MS = 10;
 
 export interface FailoverListener {
@@ -11,13 +11,13 @@ export interface FailoverListener {
 }
 
 /**
- * Keeps `depth` sets in flight; a connection that is lost is opened anew, on the surviving servers in turn, with the
- * same session. Which of the sets that were in flight then have happened it does not know.
+ * Keeps `depth` sets in flight. After a connection loss it resumes the session on the surviving servers in turn. The
+ * outcome of the sets that were in flight is unknown.
  */
 export class FailoverConnection implements FrameSink {
   acknowledged = 0;
   unknown = 0;
-  /** Resolves behind {@link stop} when nothing is in flight. */
+  /** Resolves after {@link stop}, once nothing is in flight. */
   readonly drained: Promise<void>;
   readonly #survivors: readonly number[];
   readonly #templates: readonly RequestTemplate[];
@@ -57,7 +57,7 @@ export class FailoverConnection implements FrameSink {
     this.#connection = new WireConnection(port, this);
   }
 
-  /** The leader is being killed: what is sent from here on counts. */
+  /** Marks the kill of the leader. Only requests sent from now on count. */
   killed(): void {
     this.#isKilled = true;
     this.#firstAfterKill = this.#sent;

@@ -6,7 +6,10 @@ import { planTemplates } from "./plans.ts";
 
 const TIMEOUT_MS = 60_000;
 
-/** Loads, kills, waits until every connection is served again, and looks whether no acknowledged write is lost. */
+/**
+ * Applies load, kills the leader, waits until every connection is served again, and verifies that no acknowledged write
+ * was lost.
+ */
 export async function runFailover(job: FailoverJob): Promise<FailoverResult> {
   const survivors = job.ports.filter((port) => port !== job.leader.port);
   const before = await sumOfVersions(job.ports[0]!);
@@ -18,7 +21,7 @@ export async function runFailover(job: FailoverJob): Promise<FailoverResult> {
   const failed = new Promise<never>((_, reject) => {
     fail = reject;
   });
-  failed.catch(() => {}); // nobody may be waiting at that moment
+  failed.catch(() => {}); // It may reject before it is awaited.
   const all = new Promise<void>((resolve) => {
     finish = resolve;
   });
@@ -61,7 +64,7 @@ export async function runFailover(job: FailoverJob): Promise<FailoverResult> {
   }
 }
 
-/** Every acknowledged write is there; of those that lost their connection any may be. On each server. */
+/** On every server, each acknowledged write must be present. Writes that lost their connection may or may not be. */
 async function verify(
   ports: readonly number[],
   connections: readonly FailoverConnection[],

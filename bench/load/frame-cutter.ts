@@ -3,10 +3,10 @@ import { LENGTH } from "./templates.ts";
 const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 const EMPTY = Buffer.alloc(0);
 
-/** Receives a frame, which lies with its length at `at` … `end` of `bytes` until the call returns. */
+/** Receives a frame, including its length prefix, at `at` … `end` of `bytes`. It is valid only during the call. */
 export type OnFrame = (bytes: Buffer, at: number, end: number) => void;
 
-/** Cuts a byte stream into frames. Unlike the product's `FrameReader`, it makes no object for a frame. */
+/** Splits a byte stream into frames. Unlike the product's `FrameReader`, it allocates no object per frame. */
 export class FrameCutter {
   readonly #onFrame: OnFrame;
   /** Holds the start of a frame that the last read did not complete. */
@@ -17,7 +17,7 @@ export class FrameCutter {
     this.#onFrame = onFrame;
   }
 
-  /** Takes the first `count` bytes of `chunk`. Returns false if a frame has an impossible length. */
+  /** Consumes the first `count` bytes of `chunk`. Returns false if a frame has an invalid length. */
   push(chunk: Buffer, count: number): boolean {
     const isJoined = this.#heldLength > 0;
     if (isJoined) this.#hold(chunk, 0, count);

@@ -19,16 +19,16 @@ import { WireConnection } from "./wire-connection.ts";
 export const LISTED_CHILDREN = 200_000;
 const PARENT = "/greedy-list";
 const LARGE = "/greedy-large";
-/** The most that fits into a create under the default `jute.maxbuffer`, roughly. */
+/** Roughly the largest create payload under the default `jute.maxbuffer`. */
 const LARGE_BYTES = 1024 * 1024 - 1024;
 const LARGE_READS_IN_FLIGHT = 16;
-/** The pause between two changes of the list. So no two lists are the same, and no cache of whole replies helps. */
+/** The delay between changes to the list. The list keeps changing so that a reply cache cannot help. */
 const CHURN_MS = 2;
 const NO_DATA = Buffer.alloc(0);
 
 const childPath = (index: number): string => `${PARENT}/child-${String(index).padStart(10, "0")}`;
 
-/** Runs a client that asks for as much as it can get, and counts its replies. */
+/** Runs a client that sends requests as fast as it can, and counts its replies. */
 export async function runGreedy(job: GreedyJob): Promise<LoadResult> {
   const port = job.ports[0]!;
   const setup = await SetupClient.connect(port);
@@ -68,7 +68,7 @@ async function largeReader(setup: SetupClient, port: number): Promise<Repeater> 
   return new Repeater(port, frame, LARGE_READS_IN_FLIGHT, (length) => length === LARGE_BYTES);
 }
 
-/** Deletes children all over the list, and creates them again. */
+/** Deletes and recreates children throughout the list. */
 async function churn(client: SetupClient, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     const path = childPath(Math.floor(Math.random() * LISTED_CHILDREN));

@@ -1,5 +1,5 @@
-// TCP on the handles below node:net. Making and closing a `net.Socket` costs about as much as our server spends on a
-// whole session, so a load generator with such sockets mostly measures itself.
+// TCP on the internal handles of node:net. Creating and closing a `net.Socket` costs about as much as our server spends
+// on a whole session, so a load generator that used them would mostly measure itself.
 import { writeSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 
@@ -52,11 +52,11 @@ const input = Buffer.alloc(256 * 1024);
 export interface SocketListener {
   /** The first `count` bytes have arrived. They are valid during the call only. */
   received(bytes: Buffer, count: number): void;
-  /** `error` is undefined if either side has closed the connection in order. */
+  /** `error` is undefined if either side closed the connection cleanly. */
   closed(error: Error | undefined): void;
 }
 
-/** Listens on a port of this machine for as long as the process runs. */
+/** Listens on a local port until the process exits. */
 export function listen(port: number, onAccepted: (handle: TcpHandle) => void): void {
   const server = new TCP(constants.SERVER);
   server.onconnection = (status, handle) => {
@@ -75,7 +75,7 @@ export class HandleSocket {
   #queuedWrites = 0;
   #isClosed = false;
 
-  /** @param peer an accepted connection, or a port of this machine to connect to */
+  /** @param peer an accepted connection, or a local port to connect to */
   constructor(peer: TcpHandle | number, listener: SocketListener) {
     this.#listener = listener;
     this.#handle = typeof peer === "number" ? new TCP(constants.SOCKET) : peer;
@@ -83,7 +83,7 @@ export class HandleSocket {
     else this.#startReading();
   }
 
-  /** Sends the first `length` bytes. It copies what must wait, so the caller may reuse its buffer at once. */
+  /** Sends the first `length` bytes. Unsent bytes are copied, so the caller may reuse its buffer immediately. */
   write(bytes: Uint8Array, length = bytes.length): void {
     if (this.#isClosed || length === 0) return;
     let sent = 0;
@@ -95,7 +95,7 @@ export class HandleSocket {
     if (sent < length) this.#queue(Buffer.from(bytes.subarray(sent, length)));
   }
 
-  /** Closes the connection, and drops what still waits to be sent. */
+  /** Closes the connection and drops unsent data. */
   destroy(error?: Error): void {
     this.#end("close", error);
   }
@@ -128,7 +128,7 @@ export class HandleSocket {
   }
 
   #queue(bytes: Buffer): void {
-    // The request refers to the bytes, so that they are not collected before they are sent.
+    // The request references the bytes, so that they are not garbage-collected before they are sent.
     const request = Object.assign(new WriteWrap(), { bytes });
     request.oncomplete = (status) => {
       this.#queuedWrites--;

@@ -64,7 +64,7 @@ class IdleClient {
   }
 }
 
-/** Many idle clients. They stay connected between jobs, until the load process ends. */
+/** Many idle clients. They stay connected between jobs, until the load process exits. */
 export class Herd {
   readonly #clients: IdleClient[] = [];
   #pinger: NodeJS.Timeout | undefined;
@@ -85,7 +85,7 @@ export class Herd {
     return inParallel(this.#clients.length, HANDSHAKES_MAX, (i) => this.#clients[i]!.connect());
   }
 
-  /** Throws unless the server answers a ping of every client. */
+  /** Throws unless every client gets a reply to a ping. */
   pingAll(): Promise<void> {
     return inParallel(this.#clients.length, PING_GROUPS, async (i) => {
       if (!(await this.#clients[i]!.isAlive()))

@@ -2,7 +2,7 @@ import { ownBusySeconds, processCpuSeconds } from "../proc.ts";
 import type { LoadResult } from "./jobs.ts";
 import type { LatencyHistogram } from "./latency-histogram.ts";
 
-/** A measured interval: remembers clocks at its start and gives the differences at its end. */
+/** A measured interval. It reads the clocks at the start and returns the differences at the end. */
 export class Interval {
   readonly #serverPids: readonly number[];
   readonly #startedAt: number = performance.now();

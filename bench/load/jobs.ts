@@ -1,4 +1,7 @@
-/** What the parent asks the load process to do, and what it gets back. Plain data: it crosses a process boundary. */
+/**
+ * The jobs that the parent sends to the load process, and their results. Plain data, because it crosses a process
+ * boundary.
+ */
 import type { LatencySamples } from "./latency-histogram.ts";
 
 /** What the connections of a throughput job send, in turn. */
@@ -19,9 +22,9 @@ interface ThroughputLoad {
   readonly plan: PlanName;
   readonly data?: DataShape;
   readonly connections: number;
-  /** Requests in flight on each connection; with a rate, the most. */
+  /** Requests in flight per connection. With a rate, this is the maximum. */
   readonly depth: number;
-  /** Requests per second of all connections together; without it, as many as the servers answer. */
+  /** Total requests per second across all connections. Default: as many as the servers can handle. */
   readonly rate?: number | undefined;
   /** Set for the bare server, which has no znodes whose versions could be checked. */
   readonly hasNoTree?: boolean;
@@ -31,13 +34,13 @@ interface WatchersLoad {
   readonly kind: "watchers";
   /** Connections that each watch the one znode. */
   readonly watchers: number;
-  /** How many further paths each of them watches. Those watches never fire. */
+  /** How many additional paths each of them watches. Those watches never fire. */
   readonly otherWatches?: number;
 }
 
 interface ConnectLoad {
   readonly kind: "connect";
-  /** Sessions that are opened and closed at the same time. */
+  /** How many sessions are opened and closed concurrently. */
   readonly concurrency: number;
 }
 
@@ -50,9 +53,9 @@ interface GreedyLoad {
 /** What clients do during a measured interval. */
 export type Load = GreedyLoad | ThroughputLoad | WatchersLoad | ConnectLoad;
 
-/** Where a load goes, and for how long. */
+/** The target and duration of a load. */
 interface Placement {
-  /** Client ports: connections are spread over them in turn. */
+  /** Client ports. Connections are assigned to them round-robin. */
   readonly ports: readonly number[];
   readonly serverPids: readonly number[];
   readonly warmupMs: number;
@@ -64,7 +67,7 @@ export type WatchersJob = WatchersLoad & Placement;
 export type GreedyJob = GreedyLoad & Placement;
 export type ConnectJob = ConnectLoad & Placement;
 
-/** `begin` is answered when the measurement has begun. It goes on until `end`, which is answered with the result. */
+/** The reply to `begin` is sent once the measurement has started. It runs until `end`, whose reply is the result. */
 type OpenEndedJob = { readonly kind: "begin"; readonly job: ThroughputJob } | { readonly kind: "end" };
 
 /** Creates the znodes that the other jobs work on if they are missing, and sets their data. */
@@ -91,14 +94,14 @@ export interface GrowHerdJob {
 }
 
 /**
- * Kills the leader of an ensemble under a load of sets, and measures how long until its clients are served again. The
- * load stays at the surviving servers and comes back with its sessions, as clients do.
+ * Kills the leader of an ensemble under a write load, and measures how long until its clients are served again. Like
+ * real clients, the load's connections resume their sessions on the surviving servers.
  */
 export interface FailoverJob {
   readonly kind: "failover";
-  /** Client ports of all servers that serve; connections are spread over them in turn. */
+  /** The client ports of all serving servers. Connections are assigned to them round-robin. */
   readonly ports: readonly number[];
-  /** One of `ports`, and the process behind it. */
+  /** One of `ports`, and the process that listens on it. */
   readonly leader: { readonly port: number; readonly pid: number };
   readonly connections: number;
   readonly depth: number;
@@ -114,7 +117,7 @@ export interface SecureJob {
   readonly trustStore: string;
 }
 
-/** Connects many clients at the same moment. */
+/** Connects many clients at once. */
 export interface StormJob {
   readonly kind: "storm";
   readonly port: number;
@@ -141,7 +144,7 @@ export type LoadJob =
   | SecureJob
   | StormJob;
 
-/** What one measured interval gave. */
+/** The result of one measured interval. */
 export interface LoadResult {
   /** Completed units: replies, or sessions opened and closed, or writes seen by all watchers. */
   readonly count: number;
@@ -149,7 +152,7 @@ export interface LoadResult {
   readonly latency: LatencySamples;
   /** The CPU time of all servers during the interval, in seconds. */
   readonly serverCpu: number;
-  /** The seconds in which the load generator had work: it ran, or it waited for its processor. */
+  /** The seconds in which the load generator was running or waiting for a CPU. */
   readonly loadBusy: number;
 }
 

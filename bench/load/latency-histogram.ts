@@ -1,11 +1,11 @@
-/** Width and end of the steps in microseconds: fine where requests usually are, coarse where only stalls are. */
+/** The bucket width and upper bound of each range, in µs: fine for typical latencies, coarse for stalls. */
 const STEPS = [
   { width: 1, end: 20_000 },
   { width: 20, end: 400_000 },
   { width: 1000, end: 60_000_000 },
 ] as const;
 
-/** The durations of a histogram: the number and the count of each bucket that is not empty. */
+/** A histogram's data: the index and count of each non-empty bucket. */
 export interface LatencySamples {
   readonly buckets: readonly (readonly [number, number])[];
   readonly maxUs: number;

@@ -6,18 +6,18 @@ const XID_MAX = 0x7fff_ffff;
 /** How often {@link LoadConnection.sendDue} must be called. */
 export const PACER_MS = 1;
 
-/** What all connections of a run add to. */
+/** Counters shared by all connections of a run. */
 export interface LoadCounters {
   replies: number;
-  /** setData that succeeded, those in multis too. */
+  /** Successful setData operations, including those in multis. */
   sets: number;
-  /** Where durations go while the run is measured. */
+  /** Records latencies during the measurement. */
   histogram: LatencyHistogram | undefined;
 }
 
 export interface LoadListener {
   opened(): void;
-  /** All requests that were sent have been answered; after {@link LoadConnection.stop} only. */
+  /** Every request has received its reply. Called only after {@link LoadConnection.stop}. */
   drained(): void;
   failed(error: Error): void;
 }
@@ -29,10 +29,10 @@ export interface Pace {
 }
 
 /**
- * Keeps `depth` requests in flight, or with a pace sends those that are due, at most `depth` at once, and counts their
- * time from when they were due, so that a server that stalls does not hide it by being asked less. They are taken in
- * turn from a list of templates. Every reply is checked: its xid is the next one, its err is 0, it has the length of a
- * success, its zxid does not go back (and goes forward for a write), its data is the znode's.
+ * Keeps `depth` requests in flight. With a pace, it sends requests when they are due, at most `depth` at once, and
+ * measures latency from the due time to avoid coordinated omission. Requests cycle through a list of templates. Every
+ * reply is checked for the next xid, err 0, the expected length, a zxid that never decreases (and increases for a
+ * write), and the znode's data.
  */
 export class LoadConnection implements FrameSink {
   readonly #connection: WireConnection;
@@ -54,7 +54,7 @@ export class LoadConnection implements FrameSink {
   #isStopping = false;
   #isClosed = false;
 
-  /** @param unit how many requests in a row belong together: a run ends at a multiple of it */
+  /** @param unit the number of consecutive requests that belong together; a run ends at a multiple of it */
   constructor(
     port: number,
     templates: readonly RequestTemplate[],
@@ -81,7 +81,7 @@ export class LoadConnection implements FrameSink {
     else this.#listener.opened();
   }
 
-  /** Sends the first `depth` requests, or begins to count the time. */
+  /** Sends the first `depth` requests, or starts the pacing clock. */
   start(): void {
     if (this.#pace !== undefined) {
       this.#nextDueAt = performance.now() + this.#pace.offsetMs;
@@ -91,14 +91,14 @@ export class LoadConnection implements FrameSink {
     this.turnEnd();
   }
 
-  /** With a pace: sends what has become due. */
+  /** In paced mode, sends the requests that are due. */
   sendDue(): void {
     if (this.#isStopping || this.#isClosed) return;
     this.#enqueueDue();
     this.turnEnd();
   }
 
-  /** Sends nothing more; `drained` follows when the last reply is here. */
+  /** Stops sending. `drained` is called when the last reply arrives. */
   stop(): void {
     this.#isStopping = true;
     this.#wind();
@@ -149,7 +149,7 @@ export class LoadConnection implements FrameSink {
     if (!this.#isClosed) this.#fail(error?.message ?? "the server closed the connection");
   }
 
-  /** Completes the round of templates' last unit (what was created must be deleted), then reports the last reply. */
+  /** Completes the current unit of templates, so that every created znode is deleted, then reports the last reply. */
   #wind(): void {
     while (this.#sent % this.#unit !== 0 && this.#sent - this.#replied < this.#depth) this.#enqueue();
     if (this.#replied === this.#sent) this.#listener.drained();
@@ -158,13 +158,13 @@ export class LoadConnection implements FrameSink {
   #enqueueDue(): void {
     const now = performance.now();
     while (this.#nextDueAt <= now && this.#sent - this.#replied < this.#depth) {
-      // The wait for the pacer's next tick is not the server's doing, and would be most of a fast server's latency.
+      // The wait for the pacer's next tick is not caused by the server, and would dominate a fast server's latency.
       this.#enqueue(Math.min(now, this.#nextDueAt + PACER_MS));
       this.#nextDueAt += this.#pace!.everyMs;
     }
   }
 
-  /** @param sentAt from when its time counts; when it is written, if this is not given */
+  /** @param sentAt the start of its latency; by default, the time at which it is written */
   #enqueue(sentAt = -1): void {
     const { frame } = this.#templates[this.#sent % this.#templates.length]!;
     const at = this.#outLength;

@@ -13,7 +13,7 @@ export type LoadSocket = Pick<HandleSocket, "write" | "destroy" | "reset">;
 const decrypted = Buffer.alloc(64 * 1024);
 const contexts = new Map<number, SecureContext>();
 
-/** From now on this process speaks TLS to `port`. */
+/** Makes this process use TLS for later connections to `port`. */
 export function securePort({ port, keyStore, trustStore }: SecureJob): void {
   contexts.set(port, createSecureContext({ key: keyStore, cert: keyStore + trustStore, ca: trustStore }));
 }
@@ -33,7 +33,7 @@ function openSecure(port: number, secureContext: SecureContext, listener: Socket
   };
 }
 
-/** Connects to a port of this machine. */
+/** Connects to a local port. */
 export function openSocket(port: number, listener: SocketListener): LoadSocket {
   const context = contexts.get(port);
   return context === undefined ? new HandleSocket(port, listener) : openSecure(port, context, listener);

@@ -10,7 +10,7 @@ import { runStorm } from "./storm.ts";
 import { beginThroughput, runThroughput } from "./throughput.ts";
 import { runWatchers } from "./watchers.ts";
 
-/** The load process: takes one job at a time from its parent and answers each with one message. */
+/** The load process. It runs one job at a time for its parent and replies to each with one message. */
 
 const herd = new Herd();
 let endThroughput: (() => Promise<JobResult>) | undefined;

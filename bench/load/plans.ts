@@ -19,7 +19,7 @@ const SETS_IN_A_HUNDRED = 10;
 /** On the big tree a plan is this many times longer, so that the znodes it reads do not fit into a CPU cache. */
 const TREE_REPEATS = 10;
 
-/** Znode numbers in an order of their own for each connection, so that connections do not walk in step. */
+/** Znode numbers in a different order for each connection, so that connections do not run in lockstep. */
 function shuffledNodes(connection: number): number[] {
   const rng = createPrng(connection + 1);
   const order = Array.from({ length: DATA_NODES }, (_, i) => i);

@@ -19,7 +19,7 @@ function directoryPath(directory: number): string {
   return `${TREE_ROOT}/p${String(directory).padStart(4, "0")}`;
 }
 
-/** Directories and leaves together are `znodes`, the root of the tree not counted. */
+/** `znodes` counts directories and leaves, but not the root of the tree. */
 export function leavesOf(znodes: number): number {
   return Math.floor((znodes * CHILDREN_PER_DIRECTORY) / (CHILDREN_PER_DIRECTORY + 1));
 }
@@ -38,7 +38,7 @@ export function* treeZnodes(znodes: number): Generator<{ path: string; data: Buf
   }
 }
 
-/** Keeps a fixed number of `work` going until it has been called for every index. */
+/** Calls `work` for every index, with a fixed concurrency. */
 export async function inParallel(
   count: number,
   width: number,

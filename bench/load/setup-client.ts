@@ -21,7 +21,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** A small promise client for what happens around a measurement: preparing, and looking whether it was real. */
+/** A small promise-based client for preparing a measurement and verifying it afterwards. */
 export class SetupClient implements FrameSink {
   readonly #connection: WireConnection;
   readonly #waiters: Waiter[] = [];
@@ -48,7 +48,7 @@ export class SetupClient implements FrameSink {
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
-  /** As {@link request}, and throws for an err that is not 0. */
+  /** Like {@link request}, but throws for a non-zero err. */
   async demand(frame: Buffer, what: string): Promise<Buffer> {
     const { err, body } = await this.request(frame);
     if (err !== 0) throw new Error(`${what} was answered with error ${err}`);
@@ -65,7 +65,7 @@ export class SetupClient implements FrameSink {
     return err === ErrorCode.NONODE ? undefined : Stat.decode(body);
   }
 
-  /** What any server has acknowledged is seen by the reads that follow. */
+  /** Ensures that later reads see every write that any server has acknowledged. */
   async sync(): Promise<void> {
     await this.demand(
       encodeFrame(OpCode.sync, (w) => SyncRequest.write(w, { path: "/" })),
@@ -80,7 +80,7 @@ export class SetupClient implements FrameSink {
     return new JuteReader(await this.demand(frame, `getAllChildrenNumber ${path}`)).readInt();
   }
 
-  /** Closes the session in order, so that the server has nothing left to expire. */
+  /** Closes the session cleanly, so that the server does not have to expire it. */
   async close(): Promise<void> {
     await this.request(encodeFrame(OpCode.closeSession, () => undefined));
     this.#isClosed = true;

@@ -3,10 +3,10 @@ import { WireConnection } from "./wire-connection.ts";
 
 const ATTEMPTS_MAX = 10;
 
-/** This one process plays all clients. If it started them in a single turn, it would answer no server for seconds. */
+/** One process runs all clients. Starting them in a single event-loop turn would block it for seconds. */
 const CONNECTS_PER_TURN = 100;
 
-/** All clients connect as fast as possible and stay until each has a session. One that is turned away tries again. */
+/** All clients connect as fast as possible and stay connected until each has a session. A rejected client retries. */
 export async function runStorm({ port, clients }: StormJob): Promise<StormResult> {
   const connections: WireConnection[] = [];
   const startedAt = performance.now();
@@ -33,7 +33,7 @@ export async function runStorm({ port, clients }: StormJob): Promise<StormResult
     await Promise.all(all);
     return { seconds: (performance.now() - startedAt) / 1000, attempts: connections.length };
   } finally {
-    // The result leaves first, so that the measurement ends before the disconnects begin.
+    // Send the result first, so that the measurement ends before the disconnects begin.
     setTimeout(() => {
       for (const connection of connections) connection.destroy();
     }, 100);

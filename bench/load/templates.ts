@@ -9,31 +9,31 @@ import {
   SetDataRequest,
 } from "../../src/protocol/records/proto.ts";
 
-/** Bytes of a ReplyHeader, of a Stat, of a MultiHeader, of a length. */
+/** The sizes in bytes of a ReplyHeader, a Stat, a MultiHeader and a length prefix. */
 export const HEADER = 16;
 export const STAT = 68;
 export const MULTI_HEADER = 9;
 export const LENGTH = 4;
 
-/** Offset of the xid in a frame: behind its length. */
+/** The offset of the xid in a frame, after the length prefix. */
 export const XID_AT = 4;
 
 export const OPEN_ACL = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
 /**
- * A request that is encoded once and sent many times, with what its reply must look like. A reply with another length
- * or with an error ends the run: throughput of refused requests is worth nothing.
+ * A request that is encoded once and sent many times, with its expected reply. A reply with a different length or an
+ * error fails the run, because the throughput of rejected requests is meaningless.
  */
 export interface RequestTemplate {
   /** The whole frame; its xid is patched at {@link XID_AT}. */
   readonly frame: Buffer;
-  /** Length that the payload of a successful reply has. */
+  /** The payload length of a successful reply. */
   readonly replyBytes: number;
-  /** A write's zxid is higher than all before it on its connection. */
+  /** A write's zxid must exceed all earlier ones on its connection. */
   readonly isWrite: boolean;
   /** First int of the data that a read must return, or undefined. */
   readonly tag?: number;
-  /** How many setData it applies: what the versions must have grown by in the end. */
+  /** How many setData operations it applies, to verify the versions at the end. */
   readonly sets: number;
 }
 
@@ -54,7 +54,7 @@ export function existsFrame(path: string, watch: boolean): Buffer {
   return encodeFrame(OpCode.exists, (w) => ExistsRequest.write(w, { path, watch }));
 }
 
-/** Data of `length` bytes (at least 4) whose first int says which znode it belongs to. */
+/** Data of `length` bytes (at least 4) whose first int identifies its znode. */
 export function taggedData(tag: number, length: number): Buffer {
   const data = Buffer.allocUnsafe(length).fill(0x78);
   data.writeInt32BE(tag, 0);

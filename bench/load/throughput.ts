@@ -18,7 +18,7 @@ class Gathering {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.done.catch(() => {}); // it is awaited later, or another one failed first
+    this.done.catch(() => {}); // It is awaited later, unless another one fails first.
   }
 
   one(): void {
@@ -30,7 +30,7 @@ class Gathering {
   }
 }
 
-/** Runs a plan on all connections, measures the middle, and looks afterwards whether the server really did the work. */
+/** Runs a plan on all connections, measures the steady state, and then verifies that the server did the work. */
 export async function runThroughput(
   job: ThroughputJob,
   measured = (): Promise<void> => wait(job.measureMs),
@@ -83,7 +83,7 @@ export async function runThroughput(
   }
 }
 
-/** The connections take turns, so that what is offered is even. */
+/** Stagger the connections, so that the offered load is even. */
 function paceOf({ rate, connections }: ThroughputJob, index: number): Pace | undefined {
   if (rate === undefined) return undefined;
   return { everyMs: (1000 * connections) / rate, offsetMs: (1000 * index) / rate };
@@ -109,7 +109,7 @@ async function stateOf(job: ThroughputJob): Promise<{ sets: number; changes: num
   return { sets: await sumOfVersions(job.ports[0]!), changes };
 }
 
-/** The znodes themselves must show every write that was answered, and no other. */
+/** The znodes must reflect exactly the acknowledged writes. */
 async function verify(
   job: ThroughputJob,
   counters: LoadCounters,

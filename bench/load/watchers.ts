@@ -17,7 +17,7 @@ const OPENING = 50;
 const OTHER_XID = 1;
 const OTHERS_AT_ONCE = 8;
 
-/** What the watchers report to. */
+/** The listener that the watchers report to. */
 interface Herd {
   opened(): void;
   armed(): void;
@@ -68,14 +68,14 @@ class WatcherConnection implements FrameSink {
   }
 }
 
-/** Counts what all watchers do, and wakes whoever waits for the last of them. */
+/** Counts the reports of all watchers, and wakes the caller that waits for the last one. */
 class WatcherHerd implements Herd {
   #left = 0;
   #wake: () => void = () => {};
   #error: Error | undefined;
   #fail: (error: Error) => void = () => {};
 
-  /** Resolves when `count` more reports have come. */
+  /** Resolves after `count` more reports. */
   expect(count: number): Promise<void> {
     this.#left = count;
     return new Promise((resolve, reject) => {
@@ -137,7 +137,7 @@ async function watchOthers(
 }
 
 /**
- * Writes to the watched znode again and again; a duration is from the write's request until the last watcher has its
+ * Writes to the watched znode repeatedly. Latency is measured from the write request until the last watcher has its
  * event.
  */
 export async function runWatchers(job: WatchersJob): Promise<LoadResult> {

@@ -23,9 +23,9 @@ const CONNECT_FRAME: Buffer = (() => {
   return frame;
 })();
 
-/** What a session is taken up again with, on the same server or another. */
+/** The credentials for resuming a session on any server. */
 export interface SessionKey {
-  /** Session id and password, as they stand in the ConnectResponse. */
+  /** The session id and password, as encoded in the ConnectResponse. */
   readonly id: Buffer;
   readonly password: Buffer;
 }
@@ -42,20 +42,20 @@ function resumeFrame({ id, password }: SessionKey, lastZxid: bigint): Buffer {
   return frame;
 }
 
-/** Who gets what arrives. Payloads lie at `start` … `end` of `bytes`, which is only theirs until the call returns. */
+/** Receives incoming frames. A payload is at `start` … `end` of `bytes`, and is valid only during the call. */
 export interface FrameSink {
-  /** The ConnectResponse. `sessionTimeoutMs` is 0 when the server refused the session. */
+  /** The ConnectResponse. `sessionTimeoutMs` is 0 if the server rejected the session. */
   opened(sessionTimeoutMs: number, session: SessionKey): void;
   frame(bytes: Buffer, start: number, end: number): void;
-  /** After the last frame of one read: the moment to write what the frames asked for. */
+  /** Called after the last frame of a read, so that the resulting requests can be written together. */
   turnEnd(): void;
-  /** The connection is gone; `error` is undefined when the server closed it in order. */
+  /** The connection has closed. `error` is undefined if the server closed it cleanly. */
   closed(error: Error | undefined): void;
 }
 
 /**
- * A connection written for speed: reads go into one buffer that is used again, frames are cut in place, and writes are
- * the caller's, one per turn. It opens a session at once, or takes one up again.
+ * A connection optimized for speed: reads share one reused buffer, frames are split in place, and the caller writes
+ * once per event-loop turn. It opens or resumes a session immediately.
  */
 export class WireConnection {
   readonly #socket: LoadSocket;
@@ -63,7 +63,7 @@ export class WireConnection {
   #isOpen = false;
   #unsent: Uint8Array[] = [];
 
-  /** @param resume a session to go on with, and the last zxid that it has seen */
+  /** @param resume the session to resume, and the last zxid that it has seen */
   constructor(
     port: number,
     sink: FrameSink,
@@ -105,7 +105,7 @@ export class WireConnection {
     this.#socket.reset();
   }
 
-  /** Ends the connection without a word; the session stays on the server until it expires. */
+  /** Drops the connection without closing the session, which stays on the server until it expires. */
   destroy(): void {
     this.#socket.destroy();
   }

@@ -16,7 +16,7 @@ const SERVING_TIMEOUT_MS = 180_000;
 const LOOK_EVERY_MS = 100;
 const MIB = 1024 * 1024;
 
-/** What both products are given. Everything else is their default, also fsync and the pace of snapshots. */
+/** The settings for both products. Everything else keeps its default, including fsync and the snapshot frequency. */
 const COMMON: Settings = {
   initLimit: 30,
   syncLimit: 5,
@@ -145,7 +145,7 @@ export class Cluster implements AsyncDisposable {
     this.#flushDisk();
   }
 
-  /** Ends all servers with SIGTERM or SIGKILL, and keeps their data. */
+  /** Stops all servers with SIGTERM or SIGKILL, and keeps their data. */
   async end(how: "stop" | "kill"): Promise<void> {
     await Promise.all(this.processes.map((each) => each[how]()));
   }

@@ -1,14 +1,14 @@
 import { WireConnection } from "../load/wire-connection.ts";
 
-/** A new attempt starts this often, whatever became of those before: it is the resolution of a start-up time. */
+/** A new attempt starts at this interval, regardless of earlier ones. It is the resolution of the startup time. */
 const EVERY_MS = 5;
-/** A server that is still loading may take a connection and forget it, so an attempt does not wait for ever. */
+/** A server that is still loading may accept a connection and never reply, so each attempt has a timeout. */
 const ATTEMPT_TIMEOUT_MS = 1000;
 const TIMEOUT_MS = 300_000;
 
 /**
- * Resolves with the moment (of performance.now) at which a session was first opened on `port`. Rejects when `isAlive`
- * says no, or after five minutes.
+ * Resolves with the `performance.now()` at which a session was first opened on `port`. Rejects when `isAlive` returns
+ * false, or after five minutes.
  */
 export function awaitHandshake(port: number, isAlive: () => boolean): Promise<number> {
   const startedAt = performance.now();

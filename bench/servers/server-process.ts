@@ -7,7 +7,7 @@ import { bundled } from "../places.ts";
 import { type ProcessMemory, processCpuSeconds, processMemory } from "../proc.ts";
 
 const STOP_TIMEOUT_MS = 60_000;
-/** A server that uses less than this in 100 ms has nothing to do: one clock tick. */
+/** A server is idle if it uses less CPU time than this (one clock tick) in 100 ms. */
 const QUIET_CPU_SECONDS = 0.011;
 
 const running = new Set<ChildProcess>();
@@ -15,7 +15,7 @@ process.once("exit", () => {
   for (const child of running) child.kill("SIGKILL");
 });
 
-/** A server's process; what it prints is in `server.log` of its directory. */
+/** A server process. Its output goes to `server.log` in its directory. */
 export class ServerProcess {
   readonly #command: readonly string[];
   readonly #directory: string;
@@ -28,7 +28,7 @@ export class ServerProcess {
     this.#directory = directory;
   }
 
-  /** Starts the process. It may be started again after it has ended. */
+  /** Starts the process. It may be restarted after it has exited. */
   start(): void {
     const log = openSync(this.#logFile, "a");
     const child = spawn(this.#command[0]!, this.#command.slice(1), {
@@ -61,12 +61,12 @@ export class ServerProcess {
     return Number(readFileSync(file, "utf8"));
   }
 
-  /** Ends the process as fast as possible. Only a CPU profile needs an orderly stop. */
+  /** Stops the process as fast as possible. Only a CPU profile needs a graceful shutdown. */
   discard(): Promise<void> {
     return this.#command.includes("--cpu-prof") ? this.stop() : this.kill();
   }
 
-  /** Its command line and the end of what it printed. */
+  /** Its command line and the tail of its output. */
   describe(): string {
     const tail = existsSync(this.#logFile) ? readFileSync(this.#logFile, "utf8").slice(-3000) : "";
     return `${this.#command.join(" ")}\n${tail}`;
@@ -94,7 +94,7 @@ export class ServerProcess {
   }
 }
 
-/** Waits until each server has had next to nothing to do for 200 ms: snapshots, compilers, collectors. */
+/** Waits until each server has been nearly idle for 200 ms, with no snapshot, compilation or garbage collection. */
 export async function settle(servers: readonly ServerProcess[], timeoutMs = 60_000): Promise<void> {
   const cpuOf = (): number[] => servers.map(({ pid }) => processCpuSeconds(pid));
   const deadline = performance.now() + timeoutMs;

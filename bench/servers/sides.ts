@@ -44,7 +44,7 @@ export async function sideOf(name: SubjectName, options: BenchOptions, shape: Cl
   return { command: ["java", heap, "-cp", apacheOf(options.apache).classPath, APACHE_MAIN] };
 }
 
-/** Returns what the report says about the side that we are compared with. */
+/** Describes the side that we compare with, for the report. */
 export function describeRival(options: BenchOptions): Record<string, string> {
   if (options.measuresMetrics) return { baseline: "this build without metrics" };
   if (options.baseline !== undefined) return { baseline: options.baseline };

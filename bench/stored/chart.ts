@@ -7,7 +7,7 @@ const HEIGHT = 336;
 const LABEL_WIDTH = 42;
 const MARGIN = 20;
 const PANEL_WIDTH = 312;
-/** The plot inside of a panel. Its first and last points are inset to leave room for their labels. */
+/** The plot area of a panel. Its first and last points are inset to leave room for their labels. */
 const PLOT = { left: 38, right: 292, inset: 22, top: 96, bottom: 280 };
 const PANELS = {
   rate: "Requests a second (higher is better)",
@@ -65,7 +65,7 @@ function labelX(points: readonly MetricReport[], index: number, x: Scale): numbe
   return own + push(before) - push(after);
 }
 
-/** The higher of the two curves has its labels above it and the other one below, so that they never meet. */
+/** The upper curve is labelled above and the lower one below, so that labels never overlap. */
 function curve(side: SubjectName, points: readonly MetricReport[], x: Scale, y: Scale): string[] {
   const marks = points.map((point) => {
     const value = median(point[side]!);

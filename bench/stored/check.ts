@@ -23,8 +23,8 @@ function sameIn(report: WorkloadReport, { name, at }: MetricReport): MetricRepor
 }
 
 /**
- * A figure that was not measured counts as lost. The longest stall has no ratio, because Apache has no event loop. It is
- * lost if it misses its target and is over 15 % longer.
+ * A figure that was not measured counts as a regression. The longest stall has no ratio, because Apache has no event
+ * loop. It has regressed if it misses its target and is over 15 % longer.
  */
 function isLost(stored: StoredResult, was: MetricReport, now: MetricReport | undefined): boolean {
   if (now?.menagerie === undefined) return true;
@@ -36,8 +36,8 @@ const scoreOf = (metric: MetricReport | undefined): number =>
   metric?.ratio ?? Math.max(0, ...(metric?.menagerie ?? []));
 
 /**
- * Measures a workload and describes each ratio that has lost more than 15 %. It looks at the workload's first figure
- * and at all that have a target. Noise alone can cost that much, so a loss counts only if a second measurement agrees.
+ * Measures a workload and describes each ratio that has regressed by more than 15 %. It checks the workload's first
+ * figure and all that have a target. Noise alone can cost that much, so a second measurement must confirm a regression.
  */
 export async function confirmedLosses(
   stored: StoredResult,

@@ -110,7 +110,7 @@ function sectionOf({ suite, name }: StoredResult): string {
   return ["tail", "memory", "leader", "fair"].includes(group ?? "") ? `${suite} ${group}` : suite;
 }
 
-/** Returns the page and its charts as the stored results make them, by path. A section without results is kept. */
+/** Renders the page and its charts from the stored results, keyed by path. A section without results is kept. */
 export function pageFiles(repository: string): Map<string, string> {
   const stored = readStored(repository);
   let page = readFileSync(join(repository, PAGE), "utf8");

@@ -8,10 +8,10 @@ import { steadyWorkload } from "./steady.ts";
 import { tailWorkloads } from "./tails.ts";
 
 const SERVERS = 3;
-/** The load that is on an ensemble when its leader is killed. */
+/** The load on an ensemble when its leader is killed. */
 const FAILOVER_LOAD = { connections: 12, depth: 4, warmupMs: 1000 };
 
-/** The rate is well below what either side can do, so this shows how long a write takes when there is room. */
+/** The rate is well below either side's capacity, so this shows the write latency of an unsaturated ensemble. */
 const PACED: SteadyLoad = {
   name: "paced-set",
   title: "5,000 sets a second",

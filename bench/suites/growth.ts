@@ -11,7 +11,7 @@ import { DEEP } from "./loads.ts";
 import { HERD_SETTINGS } from "./tails.ts";
 
 const MIX = { kind: "throughput", plan: "mix", ...DEEP } as const;
-/** The descriptors that a server needs for other things than the crowd's connections. */
+/** The file descriptors that a server needs in addition to the client connections. */
 const SPARE_FILES = 200;
 const WATCHERS = 100;
 /** Few enough that the tree stays small with 1,000 KiB in each. */
@@ -29,7 +29,7 @@ interface Axis {
   readonly name: string;
   readonly title: string;
   points(): readonly number[];
-  /** Yields each of the points in turn. Where it can, it keeps the warm servers of the point before. */
+  /** Yields the points in order. It reuses the previous point's warm servers where possible. */
   walk(stage: Stage, name: SubjectName, points: readonly number[]): AsyncGenerator<Point>;
 }
 

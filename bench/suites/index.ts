@@ -12,7 +12,7 @@ import { SCALE_WORKLOADS } from "./scale.ts";
 import { steadyWorkload } from "./steady.ts";
 import { tailWorkloads } from "./tails.ts";
 
-/** All workloads in the order of the tables, by the first word of the command line. */
+/** All workloads in table order, keyed by the first command-line argument. */
 export const SUITES = {
   standalone: [
     ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),

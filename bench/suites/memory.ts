@@ -60,7 +60,7 @@ async function fill(stage: Stage): Promise<Measured> {
     await stage.load.run({ kind: "verifyTree", port: cluster.port, znodes });
     await cluster.settle();
     const memory = [cluster.residentMib, cluster.peakMib];
-    // A snapshot that was put off belongs to the directory too.
+    // A deferred snapshot counts towards the directory size too.
     if (name === "menagerie" && cluster.countFiles("log") > cluster.countFiles("snapshot")) {
       await wait(storageOptions.snapshotMinIntervalMs.default);
       await cluster.settle();
@@ -83,7 +83,7 @@ async function idleSessions(stage: Stage): Promise<Measured> {
   return { title: `${counted(sessions)} idle sessions`, metrics: [PEAK], figures };
 }
 
-/** The workloads that measure the memory and the starts of a standalone server. Each has new processes. */
+/** The workloads that measure the memory and startup time of a standalone server. Each uses new processes. */
 export const MEMORY_WORKLOADS: readonly Workload[] = [
   { name: "start", group: "memory", title: "start on an empty directory", run: startEmpty },
   { name: "tree", group: "memory", title: "restart with the big tree", run: restart },

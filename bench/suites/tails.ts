@@ -15,7 +15,7 @@ const WARMUP_LOAD = { ...TRICKLE, depth: 32, rate: 4000 };
 /** A round is this many times longer than `--seconds`, because a p99.9 needs a thousand requests. */
 const ROUND_FACTOR = 4;
 const METRICS = [P99, P999, cost("longest stall", "ms")];
-/** With Java's default backlog of 50, a crowd's connections would wait for TCP's retransmissions, not for Apache. */
+/** With Java's default backlog of 50, a connection storm would wait for TCP retransmissions rather than for Apache. */
 export const HERD_SETTINGS = { clientPortListenBacklog: 4096 };
 
 async function warm(stage: Stage, cluster: Cluster): Promise<boolean> {
@@ -86,14 +86,14 @@ function whileRolling(stage: Stage, servers: number, znodes: number, perRound: n
   );
 }
 
-/** Servers that never roll their log or write a snapshot, so that a crowd is the only disturbance. */
+/** Servers that never roll their log or write a snapshot, so that the client herd is the only disturbance. */
 const steadyShape = (servers: number): ClusterShape => ({
   servers,
   settings: { ...HERD_SETTINGS, snapCount: 100_000_000 },
   hasStallProbe: true,
 });
 
-/** One side runs all its rounds before the other starts, because the pings of an idle crowd would disturb the other. */
+/** One side runs all its rounds before the other starts, because the pings of its idle herd would disturb the other. */
 async function whileReconnecting(stage: Stage, servers: number): Promise<Measured> {
   const { subjects, rounds, sessions } = stage.options;
   const figures: Figures = {};
@@ -118,7 +118,7 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
         seconds,
       ]),
     );
-    // The sessions of the crowd would expire during the other side's rounds.
+    // The herd's sessions would expire during the other side's rounds.
     await stage.drop(name);
   }
   const title = `200 sets a second while ${counted(sessions)} clients reconnect`;
@@ -131,7 +131,7 @@ async function whileReconnecting(stage: Stage, servers: number): Promise<Measure
   };
 }
 
-/** Returns the workloads that measure the slowest of a few writes while the servers have other work. */
+/** Returns the workloads that measure the tail latency of a light write load while the servers have other work. */
 export function tailWorkloads(servers: number): Workload[] {
   const duringSnapshots = async (stage: Stage): Promise<Measured> => ({
     ...(await whileRolling(stage, servers, stage.options.znodes, servers === 1 ? 2 : 1)),

@@ -6,7 +6,7 @@ import type { SubjectName } from "../options.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { Stage } from "../stage.ts";
 
-/** What both servers are told to use. */
+/** The settings for both servers. */
 const PROTOCOL = "TLSv1.3";
 const CIPHER_SUITE = "TLS_AES_128_GCM_SHA256";
 

@@ -21,7 +21,7 @@ interface Round extends SecureSubject {
   readonly seconds: number;
   /** How many clients the storm has. */
   readonly clients: number;
-  /** Is told for what share of the time the load generator had work. */
+  /** Receives the load generator's utilization. */
   readonly loadUsed: (share: number) => void;
 }
 

@@ -1,6 +1,6 @@
 import type { RecordedStep } from "./play.ts";
 
-/** The lines of both implementations at one place of a stream. */
+/** The lines of both implementations at one position in a stream. */
 export interface Difference {
   /** Counted from 1. Numbers beyond the stream belong to the final inspection and the closing of sessions. */
   readonly step: number;
@@ -37,14 +37,14 @@ export const ALLOWANCES: readonly Allowance[] = [
   },
 ];
 
-/** The rows of docs/compatibility.md for what is evened out before the comparison. */
+/** The rows of docs/compatibility.md for differences that are normalized before the comparison. */
 export const NORMALIZED_ROWS: readonly string[] = [
   "order of the results of getChildren, getEphemerals and whoAmI",
   "order in which the end of a session deletes its ephemerals",
   "ctime and mtime of a write",
 ];
 
-/** The rows for what the generator avoids, because Apache would stop or the two sides would diverge for good. */
+/** The rows for what the generator avoids, because Apache would stop or the two sides would diverge permanently. */
 export const AVOIDED_ROWS: readonly string[] = [
   "reconnect with a wrong password",
   "createTTL with non-TTL flags and a negative ttl",

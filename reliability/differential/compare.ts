@@ -21,7 +21,7 @@ export interface Sites {
 /** The result of one stream, with Menagerie's recording. */
 export interface Verdict extends Comparison {
   readonly recording: Recording;
-  /** Differences of earlier plays on Apache. */
+  /** The differences found in earlier runs on Apache. */
   readonly superseded: readonly Difference[];
 }
 
@@ -52,8 +52,8 @@ function playOn(name: string, stream: Stream, site: Site): Promise<Recording> {
 }
 
 /**
- * Plays a stream on both sides and compares them. Apache's threads can race, so after a difference Apache plays again.
- * Menagerie plays only once, and that recording must match one complete recording of Apache.
+ * Runs a stream on both sides and compares the results. Apache's threads can race, so Apache is rerun after a
+ * difference. Menagerie runs only once, and its recording must match one complete recording of Apache.
  */
 export async function judge(stream: Stream, { ours, theirs }: Sites): Promise<Verdict> {
   const [recording, first] = await Promise.all([

@@ -2,7 +2,7 @@ import { RandomRequests } from "./random-requests.ts";
 import { SeededRandom } from "./seeded-random.ts";
 import type { Action, Request, Step, Stream } from "./stream.ts";
 
-/** Draws the steps of one stream. It pipelines requests only where their results do not depend on timing. */
+/** Generates the steps of one stream. It pipelines requests only where their results do not depend on timing. */
 class RandomSteps {
   readonly #rng: SeededRandom;
   readonly #requests: RandomRequests;

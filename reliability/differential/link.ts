@@ -8,7 +8,7 @@ import { ping, type WireRequest } from "../../test/interop/support/requests.ts";
 
 /** How long a server may be silent before the run fails. */
 export const TIMEOUT_MS = 60_000;
-/** Long enough that no session expires unless the stream asks for it. */
+/** Long enough that a session expires only when the stream forces it to. */
 export const SESSION_TIMEOUT_MS = 3_600_000;
 
 /** Something that a client received. */
@@ -34,7 +34,7 @@ export class Link {
     this.#report = report;
   }
 
-  /** Connects and exchanges the handshake. If the server refuses, the returned link is closed. */
+  /** Connects and performs the handshake. If the server rejects it, the returned link is closed. */
   static async open(
     port: number,
     options: HandshakeOptions = {},
@@ -84,7 +84,7 @@ export class Link {
     }
   }
 
-  /** Closes the connection, and waits until the server has noticed. The session stays. */
+  /** Closes the connection, and waits until the server has noticed. The session stays open. */
   async hangUp(): Promise<void> {
     this.#connection.end();
     await this.awaitClose();

@@ -20,7 +20,7 @@ export type Recording = readonly RecordedStep[];
 const SET_WATCHES = [101, 105];
 const EXPIRY_RETRY_MS = 500;
 const FAILING_WRITE = wire.remove("/missing");
-/** More zxids than a server can spend on attempts at one deletion before the wait for it times out. */
+/** An upper bound on the zxids that a server can use for retries of one deletion before the wait times out. */
 const DELETION_ZXIDS = 128;
 
 /** Plays one stream on one site. */
@@ -126,7 +126,7 @@ class Player {
     return { ...request, body };
   }
 
-  /** Apache spends no zxid on a write that it cannot decode. A failing write makes up for it, so later zxids match. */
+  /** Apache uses no zxid for a write that it cannot decode. A failing write compensates, so that later zxids match. */
   async #garble(link: Link, requests: readonly Request[]): Promise<void> {
     await link.exchange(requests);
     await this.#padTo(1);
@@ -165,7 +165,7 @@ class Player {
     await until("the expiry of a session", hasExpired, TIMEOUT_MS);
   }
 
-  /** Reads the whole tree, to find effects that no request of the stream happened to look at. */
+  /** Reads the whole tree, to find effects that no request in the stream happened to observe. */
   async #inspect(): Promise<void> {
     const requests = (await this.#site.paths()).flatMap((path) => [wire.getData(path), wire.getAcl(path)]);
     for (const [index, frame] of (await this.#site.ask(requests)).entries()) {

@@ -20,7 +20,7 @@ function detailed(request: Request, data?: Uint8Array | string | null, acls = wi
   return { ...request, label };
 }
 
-/** Draws single requests of every kind. */
+/** Generates single requests of every kind. */
 export class RandomRequests {
   readonly #rng: SeededRandom;
   readonly #values: RandomValues;
@@ -37,7 +37,7 @@ export class RandomRequests {
   }
 
   #create(): Request {
-    // A "box" never gets children. Otherwise the servers would delete it at a moment that the stream does not control.
+    // A "box" never gets children. Otherwise the servers would delete it at a time that the stream does not control.
     if (this.#rng.oneIn(15)) return this.#createAt(this.#values.child("box"), { op: 19, flags: 4 });
     const flags = this.#rng.pick([0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 3, 5, 5, 6]);
     const op = flags >= 5 ? 21 : this.#rng.pick([1, 15]);

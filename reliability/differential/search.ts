@@ -5,7 +5,7 @@ import { shrink } from "./shrink.ts";
 import { formatStream, type Stream } from "./stream.ts";
 import { Tally } from "./tally.ts";
 
-/** A setting for Menagerie alone that makes it behave differently, to show that the proof can fail. */
+/** A setting that makes only Menagerie behave differently, to show that the check can fail. */
 export const PLANTED_SETTING = { skipACL: "yes" } as const;
 
 /** A difference and the shortest stream found that shows it. */

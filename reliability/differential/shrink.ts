@@ -3,7 +3,7 @@ import type { Request, Step, Stream } from "./stream.ts";
 
 type Fails<T> = (candidate: T) => Promise<boolean>;
 
-/** Removes ever smaller runs of items while the list still fails, then shrinks each remaining item. */
+/** Removes ever smaller ranges of items while the list still fails, then shrinks each remaining item. */
 async function shrinkList<T>(
   list: readonly T[],
   fails: Fails<readonly T[]>,

@@ -69,12 +69,12 @@ export class Site {
       const zxids = replies.map(([reply]) => reply!.readBigInt64BE(4));
       if (new Set(zxids).size === 1) return zxids[0]!;
       if (performance.now() > deadline) throw new Error(`The servers stay at different zxids: ${zxids}.`);
-      // Asking again at once would take the processor from the server that is behind.
+      // Polling again immediately would take CPU time from the lagging server.
       await setTimeout(1);
     }
   }
 
-  /** The paths of all znodes that streams have made, with parents before their children. */
+  /** The paths of all znodes that streams have created, with parents before their children. */
   async paths(): Promise<string[]> {
     const found: string[] = [];
     for (let level = ["/t", "/zookeeper/quota/t"]; level.length > 0; ) {
@@ -98,7 +98,7 @@ export class Site {
       throw new Error("The tree could not be cleared.");
   }
 
-  /** Ends the servers and deletes their files. */
+  /** Stops the servers and deletes their files. */
   async dispose(): Promise<void> {
     await this.#processes?.dispose();
   }

@@ -17,7 +17,7 @@ export class Tally {
     for (const row of allowed) this.#count(`allowed: ${row}`);
     for (const [index, { action, requests }] of stream.entries()) {
       const step = recording[index + 1]!;
-      // Requests that are pipelined behind one that closes the connection are never read, and so prove nothing.
+      // Requests pipelined after one that closes the connection are never read, so they prove nothing.
       const outcomes = step.received.filter(({ kind }) => kind === "reply" || kind === "closed").length;
       this.requests += Math.min(requests.length, outcomes);
       if (outcomes < requests.length) this.#count("steps with unread requests");

@@ -7,7 +7,9 @@ import {
 import type { Received } from "./link.ts";
 import type { RecordedStep, Recording } from "./play.ts";
 
-/** Names for the zxids, times and session ids of one recording, which are equal on servers that behave alike. */
+/**
+ * Symbolic names for the zxids, times and session ids of one recording. They are equal on servers that behave alike.
+ */
 class RecordingNames implements Names {
   readonly #recording: Recording;
   readonly #times = new Map<bigint, bigint>();
@@ -24,7 +26,7 @@ class RecordingNames implements Names {
     return value <= 0n ? String(value) : `+${value - this.#recording[0]!.lastZxid}`;
   }
 
-  /** A time is correct if it lies within the step that made its txn, and is the same wherever that txn appears. */
+  /** A time is correct if it lies within the step that created its txn, and is the same wherever that txn appears. */
   time(value: bigint, zxid: bigint): string {
     if (!this.#times.has(zxid)) {
       const step = this.stepOf(zxid);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 /** Controls the wall clock and the disk speed that one server process sees. See bad-machine.c. */
 export class BadMachine {
-  /** The words to put before the server's command. */
+  /** The args to prepend to the server's command. */
   readonly launcher: readonly string[];
   readonly #controls: string;
 

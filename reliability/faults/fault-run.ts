@@ -51,7 +51,7 @@ export class FaultRun {
     };
   }
 
-  /** Stores the histories and the servers' logs even if the run breaks off. */
+  /** Stores the histories and the servers' logs even if the run aborts. */
   async run(faults: readonly Fault[]): Promise<void> {
     try {
       await this.#testbed.heal();
@@ -141,7 +141,7 @@ export class FaultRun {
     saveJson(this.#folder, "run", this.#recording);
   }
 
-  /** Waits. Every fault leaves a majority, so a write must then succeed, and only `victim` may have ended. */
+  /** Waits. Every fault leaves a majority, so a write must then succeed, and only `victim` may have exited. */
   async #hold(label: string, victim?: Member): Promise<void> {
     const { acknowledgedAtMs, findings, options } = this.#recording;
     await sleep(options.holdMs);

@@ -25,11 +25,11 @@ export async function sceneOf(testbed: Testbed, rng: Rng): Promise<Scene> {
 /** The kinds of faults, as `--only` names them. */
 export const KINDS = ["kill", "pause", "partition", "full-disk", "slow-disk", "clock", "upgrade"] as const;
 
-/** A fault lasts until the testbed is healed. `inject` throws if the fault does not have the effect that it must. */
+/** A fault lasts until the testbed is healed. `inject` throws if the fault does not have its expected effect. */
 export interface Fault {
   readonly kind: (typeof KINDS)[number];
   readonly name: string;
-  /** The server that stays down while the fault lasts. Any other server that ends has crashed. */
+  /** The server that stays down during the fault. Any other server that exits has crashed. */
   readonly ends?: "leader" | "follower";
   inject(scene: Scene): unknown;
 }
@@ -52,7 +52,7 @@ async function isolate(testbed: Testbed, member: Member, ways: "both" | "outgoin
   await until(`the isolated server ${member.sid} stops serving`, hasGivenUp, DEADLINE_MS);
 }
 
-/** Shrinks the file system to what it holds. The server must end, and say why. */
+/** Shrinks the file system to its current contents. The server must exit and log the reason. */
 async function fillDisk(testbed: Testbed, member: Member): Promise<void> {
   const { dataDir, sid } = member;
   const logLength = member.log().length;
@@ -100,7 +100,7 @@ async function rollTo(testbed: Testbed, kind: SubjectKind): Promise<void> {
     member.become(kind);
     await testbed.heal();
     await sleep(2_000);
-    // The next step would start a crashed server again without a word.
+    // The next step would silently restart a crashed server.
     for (const { sid, isRunning } of testbed.ensemble.members) assert(isRunning, `server ${sid} has crashed`);
   }
 }

@@ -10,12 +10,12 @@ interface HerdOrder {
 }
 
 /**
- * Runs the crowd on a thread of its own. Thousands of clients that reconnect stall their thread for seconds, and the
- * probes would report that as time without service.
+ * Runs the client herd in its own thread. Thousands of reconnecting clients stall their thread for seconds, which the
+ * probes would report as an outage.
  */
 export class HerdThread {
   readonly #worker: Worker;
-  /** Rejects if the thread fails, also while nobody waits for its answer. */
+  /** Rejects if the thread fails, even when no reply is pending. */
   readonly #failed: Promise<never>;
 
   constructor(order: HerdOrder) {
@@ -57,7 +57,7 @@ export function serveHerd(): void {
   const herd = new Herd();
   const ending = new AbortController();
   const acknowledgedAtMs: number[] = [];
-  // Each failed connection makes an error, and mapping thousands of stacks would stall the clients.
+  // Each failed connection creates an error, and source-mapping thousands of stacks would stall the clients.
   process.setSourceMapsEnabled(false);
   parent.on("message", async (step: Step) => {
     switch (step) {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inParallel } from "../../bench/load/populate.ts";
 import { type Client, connect, ZooKeeperError } from "../../src/client/index.ts";
 
-/** The crowd shares one thread, which thousands of quick retries would stall. */
+/** The herd shares one thread, which thousands of quick retries would stall. */
 const OPTIONS = {
   sessionTimeoutMs: 60_000,
   afterExpiry: "end",

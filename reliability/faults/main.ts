@@ -24,7 +24,7 @@ async function main(): Promise<never> {
     .opts();
 
   if (!options.reportOnly) {
-    // The namespaces have no way out, so Go must fetch Porcupine before.
+    // The namespaces have no external network, so Go must fetch Porcupine first.
     buildChecker();
     if (!isIsolated() && !options.proxies && canIsolate()) process.exit(runIsolated());
     const kinds: readonly string[] =
@@ -44,7 +44,7 @@ async function main(): Promise<never> {
       faults,
     );
   }
-  // After a run that broke off, its clients would try to reconnect for ever.
+  // After an aborted run, its clients would try to reconnect forever.
   process.exit(reportFaults(options.out));
 }
 

@@ -9,13 +9,13 @@ const NOBODYS_MAC = "02:00:00:00:00:ff";
 
 const ownNamespaces = (): string[] => ["net", "mnt"].map((kind) => readlinkSync(`/proc/self/ns/${kind}`));
 
-/** Whether this process has a network and mounts of its own, which vanish when it ends. */
+/** Whether this process has private network and mount namespaces, which vanish when it exits. */
 export function isIsolated(): boolean {
   const outer = process.env[OUTER];
   return outer !== undefined && ownNamespaces().every((name) => !outer.includes(name));
 }
 
-/** Whether the system lets this user make namespaces and virtual network cards. */
+/** Whether this user may create namespaces and virtual network interfaces. */
 export function canIsolate(): boolean {
   return spawnSync("unshare", [...UNSHARE, "ip", "link", "add", "type", "veth"]).status === 0;
 }
@@ -64,12 +64,12 @@ export class Namespaces {
     return `192.0.2.${sid}`;
   }
 
-  /** The words that run a command in the server's namespace. */
+  /** The args that run a command in the server's namespace. */
   launcher(sid: number): string[] {
     return ["nsenter", `--net=${this.#file(sid)}`];
   }
 
-  /** Loses all packets in one direction. They go to a card that does not exist, so the sender gets no error. */
+  /** Drops all packets in one direction. They go to a network card that does not exist, so the sender gets no error. */
   drop(from: number, to: number): void {
     this.#ip(this.launcher(from), `neighbour replace ${this.host(to)} lladdr ${NOBODYS_MAC} dev eth0`);
   }

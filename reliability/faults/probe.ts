@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectLazily, ZooKeeperError } from "../../src/client/index.ts";
 
-/** Writes through one server at a steady pace until the signal fires. Its gaps show when that server did not serve. */
+/** Writes through one server at a steady rate until the signal fires. Gaps show when that server was unavailable. */
 export async function probe(
   server: string,
   beatMs: number,

@@ -3,17 +3,17 @@ import type { Fault } from "./faults.ts";
 
 /** The settings of a run. */
 export interface RunOptions {
-  /** The run goes through the faults at least once, and then repeats them until this time is over. */
+  /** The run injects every fault at least once, then repeats them until this time has elapsed. */
   readonly minutes: number;
   readonly clients: number;
   readonly seed: number;
   /** The pause between two requests of each busy client. */
   readonly beatMs: number;
-  /** How long a fault stays after it has taken effect, and how long the calm after it lasts. */
+  /** How long a fault lasts once it has taken effect, and how long the fault-free period after it lasts. */
   readonly holdMs: number;
 }
 
-/** What happened in a run. It is stored as run.json, and the report is made from it. */
+/** The record of a run. It is stored as run.json, and the report is generated from it. */
 export interface Recording {
   readonly options: RunOptions;
   readonly network: "namespaces" | "proxies";
@@ -21,7 +21,7 @@ export interface Recording {
   readonly faults: (Span & Pick<Fault, "kind" | "name">)[];
   /** When each write of the probes was acknowledged. */
   readonly acknowledgedAtMs: number[];
-  /** The same for the crowd. A stall of its thread delays these times, so they do not show when there was service. */
+  /** The same for the client herd. A stall of its thread delays these times, so they do not measure availability. */
   herdAcknowledgedAtMs: number[];
   /** When the thread of the probes did not run, because the machine was busy. */
   readonly stalls: Span[];

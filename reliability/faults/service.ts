@@ -2,7 +2,7 @@ import type { Span } from "../reports/time-chart.ts";
 
 const POINTS_MAX = 700;
 
-/** Returns the stretches of more than `gapMs` in which no write was acknowledged, also at the start and the end. */
+/** Returns the intervals longer than `gapMs` in which no write was acknowledged, including at the start and the end. */
 export function windowsWithoutService(
   acknowledgedAtMs: readonly number[],
   durationMs: number,
@@ -12,7 +12,10 @@ export function windowsWithoutService(
   return times.slice(1).flatMap((toMs, i) => (toMs - times[i]! > gapMs ? [{ fromMs: times[i]!, toMs }] : []));
 }
 
-/** Returns the writes per second over time. Each interval has a whole number of beats, so a steady load is flat. */
+/**
+ * Returns the writes per second over time. Each interval spans a whole number of write periods, so a steady load is
+ * flat.
+ */
 export function throughput(
   acknowledgedAtMs: readonly number[],
   durationMs: number,
@@ -25,7 +28,7 @@ export function throughput(
   return [...counts].map((writes, i) => [(i + 0.5) * stepMs, (writes * 1000) / stepMs]);
 }
 
-/** Whether two spans have a moment in common. */
+/** Whether two spans overlap. */
 export function overlap(a: Span, b: Span): boolean {
   return a.fromMs < b.toMs && b.fromMs < a.toMs;
 }

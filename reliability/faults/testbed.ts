@@ -20,7 +20,7 @@ export interface Testbed {
   machine(member: Member): BadMachine;
   /** Silently stops the traffic in one direction. */
   drop(from: Member, to: Member): void;
-  /** Ends all faults, starts the servers that do not run, and resolves when all serve. */
+  /** Clears all faults, starts any stopped servers, and resolves when all are serving. */
   heal(): Promise<void>;
   dispose(): Promise<void>;
 }
@@ -66,7 +66,7 @@ export async function createTestbed(): Promise<Testbed> {
   };
 }
 
-/** Waits before it looks, so that the polling is no load of its own. */
+/** Sleeps before each check, so that polling adds no load. */
 async function allServe(ensemble: EnsembleProcesses): Promise<boolean> {
   await sleep(250);
   return [...(await ensemble.roles()).values()].sort().join() === "follower,follower,leader";

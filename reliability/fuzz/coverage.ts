@@ -18,7 +18,7 @@ export class Coverage {
     this.#session.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
   }
 
-  /** The places that have run since the last call and are not known yet. */
+  /** The positions that have run since the last call and were not covered before. */
   takeNew(): number[] {
     const functions = this.#take().filter(({ ranges }) => ranges[0]!.startOffset > 0);
     const ran = this.#scratch.fill(0);
@@ -34,14 +34,14 @@ export class Coverage {
     return places;
   }
 
-  /** Marks places as known. */
+  /** Marks positions as covered. */
   learn(places: readonly number[]): void {
     for (const at of places) this.#known[at] = 1;
   }
 
   #take(): Profiler.FunctionCoverage[] {
     let functions: Profiler.FunctionCoverage[] = [];
-    // A session with its own thread answers before `post` returns.
+    // An in-thread inspector session replies before `post` returns.
     this.#session.post("Profiler.takePreciseCoverage", (_, { result }) => {
       functions = result.find(({ url }) => url === this.#url)?.functions ?? [];
     });

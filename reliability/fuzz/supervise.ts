@@ -13,7 +13,7 @@ export interface Job {
   readonly seed: number;
   readonly inputs: number;
   readonly corpus: readonly Uint8Array[];
-  /** Goes without coverage, which takes most of the time of a short run. */
+  /** Disables coverage, which takes most of the time of a short run. */
   readonly isBlind?: boolean | undefined;
   /** How long one input may compute or wait. The time in which the thread waits for a core does not count. */
   readonly hangMs: number;
@@ -35,7 +35,7 @@ export type Finding = Problem & { readonly input: Uint8Array };
 /** What the thread reports. */
 export type Message = { finding: Finding } | { kept: Uint8Array } | { inputs: number };
 
-/** `inputs` counts the different inputs that were made and read. `kept` has those that reached new code. */
+/** `inputs` counts the distinct inputs that were generated and parsed. `kept` has those that reached new code. */
 export interface Result {
   inputs: number;
   readonly kept: Uint8Array[];

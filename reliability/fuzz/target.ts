@@ -1,10 +1,10 @@
 // What a fuzz target is, and the helpers that targets share.
 
-/** One reader of bytes from outside. */
+/** One parser of untrusted bytes. */
 export interface Target {
-  /** Valid inputs, from which all others are made. */
+  /** Valid inputs, from which all others are derived. */
   readonly seeds: readonly Uint8Array[];
-  /** The errors by which the reader refuses an input. Any other error is a crash. */
+  /** The errors with which the parser rejects an input. Any other error is a crash. */
   readonly rejections?: readonly (abstract new (
     ...args: never[]
   ) => Error)[];
@@ -12,10 +12,10 @@ export interface Target {
   close?(): Promise<void>;
 }
 
-/** A target throws this for a reader that has no error class of its own, so that a refused seed is noticed. */
+/** Thrown by a target whose parser has no error class of its own, so that a rejected seed is detected. */
 export class Refused extends Error {}
 
-/** Whether `read` returns without an error. It picks the valid ones among candidates for seeds. */
+/** Whether `read` returns without an error. Used to select valid seeds. */
 export function isAccepted(read: () => unknown): boolean {
   try {
     read();
@@ -31,7 +31,7 @@ export function isAccepted(read: () => unknown): boolean {
  */
 export const SEPARATOR = Buffer.from("\n~~\n");
 
-/** Makes one input of several records. */
+/** Joins several records into one input. */
 export function joinRecords(records: readonly Uint8Array[]): Buffer {
   return Buffer.concat(records.flatMap((record) => [SEPARATOR, record]).slice(1));
 }
@@ -47,7 +47,7 @@ export function splitRecords(input: Buffer): Buffer[] {
   return [...records, input.subarray(start)];
 }
 
-/** Cuts an input in two, as a network may. The place depends on the input alone. */
+/** Splits an input in two, as a network may. The split point depends only on the input. */
 export function inTwoChunks(input: Buffer): Buffer[] {
   const at = ((input.at(-1) ?? 0) + 7) % (input.length + 1);
   return [input.subarray(0, at), input.subarray(at)].filter(({ length }) => length > 0);

@@ -26,7 +26,7 @@ import { inTwoChunks, joinRecords, splitRecords, streamOf, type Target, texts } 
 
 const VECTORS = "test/golden/vectors/backups/version-1";
 const RECORDED = `${VECTORS}/directory`;
-/** The place of the salt in a part. */
+/** The offset of the salt in a part. */
 const SALT = { start: 16, end: 32 };
 const NAMES = readdirSync(RECORDED).sort();
 const partOf = (name: string) => streamOf([readFileSync(`${RECORDED}/${name}`)]);
@@ -95,7 +95,7 @@ export async function encryptedParts(): Promise<Target> {
   };
 }
 
-/** The official client gives each field its type, but leaves out whatever the store has not sent. */
+/** The official client types each field, but omits any that the store did not send. */
 function pageOf(record: Buffer): Page {
   const [head, ...objects] = record
     .toString()

@@ -28,7 +28,7 @@ export function clientFrames(): Target {
     return reader.readInt() === 0 ? decodeConnectRequest(frame) : codecOf(reader.readInt())?.read(reader);
   };
   return {
-    // The recording also has a request that was cut off on purpose.
+    // The recording also has a deliberately truncated request.
     seeds: recordedRequests()
       .filter((payload) => isAccepted(() => decode(payload)))
       .map((payload) => encode(buffer, payload)),

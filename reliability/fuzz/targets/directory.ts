@@ -33,7 +33,7 @@ export function epochFiles(): Target {
 
 const SELF = { pid: 1, startTicks: "10", scope: "boot pids", host: "here", kernel: "boot" };
 
-/** A system with one foreign claim, which has no heartbeat. No process is looked up, and no time passes. */
+/** A system with one lock held by another process, without a heartbeat. No process is looked up, and no time passes. */
 function systemWith(claim: string, isAnswered: boolean | undefined): LockSystem {
   return {
     self: SELF,
@@ -52,7 +52,9 @@ function systemWith(claim: string, isAnswered: boolean | undefined): LockSystem 
   };
 }
 
-/** The lock file of another process. Whatever it says, a process that answers on its socket keeps the directory. */
+/**
+ * The lock file of another process. Whatever it contains, a process that responds on its socket keeps the directory.
+ */
 export function lockFiles(): Target {
   const other = { ...SELF, pid: 2, device: "5", isHeld: true };
   return {

@@ -40,7 +40,7 @@ export function logs(): Target {
   return { seeds: [log, Buffer.concat([log, Buffer.alloc(64)])], read: (input) => scanLog(input) };
 }
 
-/** A start from a log whose checksums are right for the changed txns, and the indexing of that log for history. */
+/** Startup from a log whose checksums match the mutated txns, and the indexing of that log for history. */
 export function recovery(): Target {
   return {
     seeds: [10, 25, 43].map((count) => joinRecords(recordedTxns().slice(0, count))),
@@ -48,7 +48,7 @@ export function recovery(): Target {
     async read(input) {
       const disk = diskWith(splitRecords(input));
       await scanSegment(await disk.openRead(LOG), LOG_HEADER_BYTES).catch((error) => {
-        // log-index.ts turns these two into its refusal.
+        // log-index.ts converts these two into its own error.
         if (!(error instanceof JuteError || error instanceof RangeError)) throw error;
       });
       await recover({ disk, directory: await openDirectory(disk), createTarget: () => newDatabase() });
@@ -102,7 +102,7 @@ export async function historyIndex(): Promise<Target> {
   };
 }
 
-/** A member's start from a damaged log, up to the filling of the hole with another member's records. */
+/** A member's startup from a damaged log, until the damaged range is filled with another member's records. */
 export function damagedLogs(): Target {
   const log = logOf(recordedTxns().slice(0, 8));
   const copies = framedRecordsIn(log.subarray(LOG_HEADER_BYTES));
