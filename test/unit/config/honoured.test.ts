@@ -36,8 +36,8 @@ const CARRIED_BY: Readonly<Record<string, string>> = {
 const HELD_AS: Readonly<Record<string, readonly string[]>> = {
   authSwitches: ["auth"],
   logThresholds: ["log"],
-  clientTls: ["wishes"],
-  quorumTls: ["wishes"],
+  clientTls: ["tlsPreferences", "preferences"],
+  quorumTls: ["tlsPreferences", "preferences"],
   certificateIdentity: ["identity", "rule"],
   quorumSasl: ["sasl"],
 };
