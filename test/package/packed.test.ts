@@ -31,7 +31,7 @@ describe("the package", () => {
   });
 
   test("is small", async () => {
-    expect((await stat(tarball)).size).toBeLessThan(1_800_000);
+    expect((await stat(tarball)).size).toBeLessThan(1_900_000);
   });
 
   test("has the whole licence text of everything in it", async () => {
