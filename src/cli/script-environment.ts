@@ -14,7 +14,7 @@ export interface ScriptEnvironment {
   /** `ZOOPIDFILE`; null means `<dataDir>/zookeeper_server.pid`. */
   readonly pidFile: string | null;
   readonly logDir: string;
-  /** `ZOO_LOG_FILE`: the name that is handed on as `zookeeper.log.file`. */
+  /** `ZOO_LOG_FILE`: the name that is passed on as `zookeeper.log.file`. */
   readonly logFile: string;
   /** The file that receives a background server's standard output and standard error. */
   readonly outFile: string;
@@ -32,7 +32,7 @@ export type { Variables };
 export interface ScriptInvocation {
   readonly configDir: string | undefined;
   readonly verb: string | undefined;
-  /** The optional second word: a configuration file. */
+  /** The optional second argument: a configuration file. */
   readonly configName: string | undefined;
 }
 

@@ -14,8 +14,8 @@ import type { Variables } from "./script-environment.ts";
 export type AccessOptions = AdminFlags;
 
 /**
- * The servers of a connect string. An AdminServer is asked only on request, because the usual port may belong to
- * another server of that host.
+ * Parses the servers of a connect string. An AdminServer is queried only on request, because the default port may
+ * belong to another server on that host.
  * @throws BadInputError
  */
 export function accessServers(

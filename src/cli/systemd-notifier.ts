@@ -34,7 +34,7 @@ export class SystemdNotifier {
       const { code, message } = error as NodeJS.ErrnoException;
       if (!this.#hasWarned) this.#log.warn({}, `cannot notify systemd: ${message.trim()}`);
       this.#hasWarned = true;
-      // A container can have the socket without the program. Any other failure may pass.
+      // A container can have the socket without the program. Any other failure may be temporary.
       if (code === "ENOENT") return;
     }
     setTimeout(() => void this.#poll(), POLL_MS).unref();

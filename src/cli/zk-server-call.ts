@@ -21,7 +21,7 @@ const VERBS: Readonly<Record<string, () => Promise<ServerVerb>>> = {
   "print-cmd": async () => (await import("./commands/print-cmd.ts")).printCmd,
 };
 
-/** Whether a word is a verb of `zkServer.sh`. */
+/** Whether an argument is a subcommand of `zkServer.sh`. */
 export function isServerVerb(arg: string | undefined): boolean {
   return arg !== undefined && Object.hasOwn(VERBS, arg);
 }

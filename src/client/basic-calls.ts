@@ -2,7 +2,7 @@ import type { Stat } from "../protocol/records/data.ts";
 import type { CallOptions, CreateOptions, EnsureOptions } from "./call-options.ts";
 import type { ChildrenResult, CreateResult } from "./types.ts";
 
-/** The client's calls from which its calls of several steps, such as `deleteAll`, are built. */
+/** The single-request calls from which compound calls, such as `deleteAll`, are built. */
 export interface BasicCalls {
   create(path: string, options: CreateOptions): Promise<CreateResult>;
   ensurePath(path: string, options: EnsureOptions): Promise<void>;

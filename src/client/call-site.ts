@@ -27,7 +27,7 @@ export function attributeError(error: unknown, method: string, path: string | un
   Error.captureStackTrace(error, attributeError);
 }
 
-/** Attributes the failure of any step of `work`, a call that consists of several requests, to that call. */
+/** Attributes a failure in any step of `work`, a call that consists of several requests, to that call. */
 export async function asCall<T>(method: string, path: string, work: Promise<T>): Promise<T> {
   try {
     return await work;

@@ -6,27 +6,27 @@ import type { ClientLog } from "./options.ts";
 /** One connection to a server, as the client uses it. */
 export interface ClientLink {
   write(bytes: Uint8Array): void;
-  /** Sends what was written, then closes; the handler is not called any more. */
+  /** Flushes the written data, then closes. The handler is not called afterwards. */
   close(): void;
 }
 
 /** Receives a link's events in order. It is never called before `dial` has returned, or after `closed`. */
 export interface ClientLinkHandler {
   opened(): void;
-  /** Bytes that are valid during the call only. */
+  /** The bytes are valid only during the call. */
   received(bytes: Uint8Array): void;
   closed(failure: LinkFailure): void;
 }
 
 /** A SASL mechanism that needs I/O, and therefore runs outside of the client's state machine. */
 export interface ExternalLogin {
-  /** Never rejects. A refusal is answered synchronously, so that it is seen before the connection closes. */
+  /** Never rejects. A rejected login is reported synchronously, so that it is seen before the connection closes. */
   step(step: LoginStep): LoginResult | Promise<LoginResult>;
   /** Frees its resources after the client has ended. */
   close(): void;
 }
 
-/** The client's access to the outside. `connect.ts` provides Node's implementations, and the simulator virtual ones. */
+/** The client's I/O. `connect.ts` provides Node's implementations, and the simulator virtual ones. */
 export interface ClientPorts {
   readonly clock: Clock;
   /** Its `soon` runs before the next I/O, so that requests do not wait for another turn of the event loop. */
@@ -37,7 +37,7 @@ export interface ClientPorts {
   readonly log: ClientLog;
   /** Present if the client logs in by Kerberos. */
   readonly login?: ExternalLogin | undefined;
-  /** Creates such a login for a further connection. */
+  /** Creates a Kerberos login for an additional connection. */
   readonly newLogin?: (() => ExternalLogin) | undefined;
   dial(server: ServerAddress, handler: ClientLinkHandler): ClientLink;
   md5(bytes: Uint8Array): Uint8Array;

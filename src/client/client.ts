@@ -383,7 +383,7 @@ export class Client implements AsyncDisposable {
    * ```ts
    * for await (const { children } of zk.childrenPages("/jobs")) console.log(children.length);
    * ```
-   * @throws MisuseError at once for a wrong argument; KeeperError NONODE, NOAUTH from the iteration
+   * @throws MisuseError synchronously for an invalid argument; KeeperError NONODE, NOAUTH from the iteration
    */
   childrenPages(path: string, options?: PageOptions): AsyncIterableIterator<ChildrenPage> {
     return this.#bulk.childrenPages(path, options);
@@ -504,10 +504,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Yields every change of a znode and its descendants exactly once and in order, with data and Stat. The feed goes on
-   * across reconnects, servers and sessions, until the loop is left, `signal` is aborted or the client is closed. If
-   * the servers no longer have the changes, it yields a `reset` and the present state. Requires Menagerie servers.
-   * @throws MisuseError at once for a wrong argument; FeedError from the iteration
+   * Yields every change of a znode and its descendants exactly once and in order, with data and Stat. The feed
+   * continues across reconnects, servers and sessions, until the loop exits, `signal` is aborted or the client is
+   * closed. If the servers no longer have the changes, it yields a `reset` and the current state. Requires Menagerie
+   * servers.
+   * @throws MisuseError synchronously for an invalid argument; FeedError from the iteration
    */
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeEvent> {
     znodePath.check(path, "changes", "path");

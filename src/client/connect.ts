@@ -71,7 +71,7 @@ export function dialOptions(tls: TlsOptions): TlsConnectionOptions {
 }
 
 /**
- * Connects to an ensemble and resolves when the session is there.
+ * Connects to an ensemble and resolves once the session is established.
  *
  * @example
  * ```ts
@@ -79,9 +79,11 @@ export function dialOptions(tls: TlsOptions): TlsConnectionOptions {
  * ```
  * @param servers `host[:port][,host[:port]…][/chroot]`, with port 2181 by default and IPv6 in brackets, or
  *   `dns-srv://name[/chroot]`
- * @throws MisuseError for a wrong connect string or option; ConnectionError with the reason for each server when none
- * could be reached within `connectDeadlineMs`; AuthFailedError; SessionExpiredError for a `session` that is over, when
- * `afterExpiry` is "end"; AbortedError
+ * @throws MisuseError for an invalid connect string or option
+ * @throws ConnectionError with the reason for each server, if none could be reached within `connectDeadlineMs`
+ * @throws AuthFailedError if a server rejects the credentials
+ * @throws SessionExpiredError if `session` has expired and `afterExpiry` is "end"
+ * @throws AbortedError if the call is aborted
  */
 export async function connect(servers: string, options?: ConnectOptions): Promise<Client> {
   return await connectBy(PROGRAM_TIME, servers, options);
@@ -99,9 +101,9 @@ export async function connectBy(
 }
 
 /**
- * Like {@link connect}, but returns at once. Calls wait for the first connection, and the client keeps trying until
+ * Like {@link connect}, but returns immediately. Calls wait for the first connection, and the client keeps trying until
  * `close`.
- * @throws MisuseError for a wrong connect string or option
+ * @throws MisuseError for an invalid connect string or option
  */
 export function connectLazily(servers: string, options?: ConnectOptions): Client {
   return open(PROGRAM_TIME, servers, resolveOptions(options, "connectLazily"), "connectLazily").client;

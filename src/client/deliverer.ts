@@ -9,7 +9,7 @@ type WatchListener = (event: WatchEvent | GapEvent) => void;
 const RESOLVED = Promise.resolve();
 
 /**
- * Hands results, errors and watch events to the application, in the order in which they arrived. An error takes one
+ * Delivers results, errors and watch events to the application, in the order in which they arrived. An error takes one
  * microtask longer than a result, to get its stack, so whatever follows it is deferred as well.
  */
 export class Deliverer {

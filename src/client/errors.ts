@@ -174,7 +174,7 @@ export class ClosedError extends ZooKeeperError {
   }
 }
 
-/** The call's deadline passed before its answer came. */
+/** The call's deadline passed before its reply arrived. */
 export class DeadlineError extends ZooKeeperError {
   override readonly name = "DeadlineError";
 
@@ -194,7 +194,7 @@ export class AbortedError extends ZooKeeperError {
   }
 }
 
-/** The server refused our credentials; the client does not try again. */
+/** The server rejected the credentials. The client does not retry. */
 export class AuthFailedError extends ZooKeeperError {
   override readonly name = "AuthFailedError";
 

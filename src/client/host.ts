@@ -91,7 +91,7 @@ export class Host {
   }
 
   #logIn(link: number, step: LoginStep): void {
-    // A listener may have closed the client since the machine asked for this step.
+    // A listener may have closed the client since the machine requested this step.
     if (this.#machine.endError !== undefined) return;
     const next = this.#ports.login!.step(step);
     if ("kind" in next) this.#arrived({ kind: "login", link, result: next });

@@ -10,7 +10,7 @@ export class KerberosLogin implements ExternalLogin {
   readonly #options: KerberosOptions;
   #user: KerberosUser | undefined;
   #exchange: AsyncSaslInitiator | undefined;
-  /** Tells a start that has waited whether its connection is still the current one. */
+  /** Lets a delayed start check whether its connection is still the current one. */
   #attempt = 0;
 
   constructor(options: KerberosOptions) {

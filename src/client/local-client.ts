@@ -5,7 +5,7 @@ import type { ClientLink, ClientLinkHandler } from "./client-ports.ts";
 import { Client, type ConnectOptions, parseConnectString } from "./index.ts";
 import { resolveOptions } from "./options.ts";
 
-/** Our usual client, with connections that `open` makes inside the process. */
+/** The ordinary client, over in-process connections that `open` creates. */
 export function localClient(open: () => Duplex, options: ConnectOptions): Client {
   // The address is never dialled. It only appears in the client's messages.
   return new Client(parseConnectString("this-server"), resolveOptions(options), {

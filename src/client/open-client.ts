@@ -3,7 +3,7 @@ import type { Client } from "./client.ts";
 import { AbortedError, ConnectionError } from "./errors.ts";
 import type { ResolvedOptions } from "./options.ts";
 
-/** Waits until the client is connected; closes it when that fails. */
+/** Waits until the client is connected, and closes it if that fails. */
 export async function openClient(
   client: Client,
   options: ResolvedOptions,

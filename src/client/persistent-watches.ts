@@ -60,7 +60,7 @@ export class PersistentWatches {
     if (signal?.aborted === true || this.#hasEnded()) end();
   }
 
-  /** Ends the watches that `removeWatches` has removed, so that their iterators do not wait for ever. */
+  /** Closes the watches that `removeWatches` has removed, so that their iterators do not wait forever. */
   removed(path: string, tables: readonly WatchTableName[]): void {
     for (const [watch, table] of this.#watches)
       if (watch.path === path && tables.includes(table)) watch.end();

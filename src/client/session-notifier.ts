@@ -2,7 +2,7 @@ import { queueMicrotask } from "../base/real-time.ts";
 import type { ClientMachine } from "./machine/client-machine.ts";
 import type { Session } from "./types.ts";
 
-/** Shows the client's session to the application, and notifies the listeners of each new one. */
+/** Exposes the client's session to the application, and notifies the listeners of each new one. */
 export class SessionNotifier {
   readonly #machine: ClientMachine;
   readonly #listeners = new Set<(session: Session) => void>();

@@ -48,7 +48,7 @@ export interface WatchEvent {
 }
 
 /**
- * Tells a persistent watch that it may have missed changes. ZooKeeper does not replay events that occurred while the
+ * Notifies a persistent watch that it may have missed changes. ZooKeeper does not replay events that occurred while the
  * watch was not registered. The watch is active again, but you should re-read any state that you derive from it.
  */
 export interface GapEvent {

@@ -18,7 +18,7 @@ export interface ConfigProblem {
   readonly advice?: string;
 }
 
-/** The configuration cannot be used: the process must end with exit code 2 before it touches any data. */
+/** The configuration cannot be used: the process must exit with code 2 before it touches any data. */
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
   /** Every problem that was found. There is at least one. */

@@ -20,10 +20,10 @@ export interface MetricsConfig extends ValuesOf<typeof metricsOptions> {
   readonly pathStats: PathStatsConfig;
 }
 
-/** Which paths are asked for most (`pathStats.*`). */
+/** Statistics of the most requested paths (`pathStats.*`). */
 export interface PathStatsConfig extends ValuesOf<typeof pathStatsOptions> {}
 
-/** The audit log: a line for each change, and for each that was refused (operations 4.1). */
+/** The audit log: a line for each change, and for each rejected one (operations 4.1). */
 export interface AuditConfig extends ValuesOf<typeof auditOptions> {}
 
 /** The settings for logging and for the pause monitor. */

@@ -33,7 +33,7 @@ export interface SaslLoginConfig {
   readonly defaultRealm?: string | undefined;
 }
 
-/** A scheme with a built-in provider. */
+/** An authentication scheme with a built-in provider. */
 export type AuthSchemeName = "world" | "ip" | "digest" | "x509" | "sasl" | "ensemble" | "key";
 
 /** TLS for clients (`ssl.*`) and between servers (`ssl.quorum.*`, also the admin server). */

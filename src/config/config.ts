@@ -33,12 +33,12 @@ export interface Config {
   /** Present if the server joins its ensemble by itself (`member.seeds`). */
   readonly joining?: JoiningConfig;
   /**
-   * What Apache would hold as Java system properties: `-D` words, then every pass-through key of the file as
+   * What Apache would hold as Java system properties: `-D` flags, then every pass-through key of the file as
    * `zookeeper.<key>`, values as written. Passwords and digests are replaced by `***`. Shown by the admin command
    * `system_properties`.
    */
   readonly systemProperties: Readonly<Record<string, string>>;
-  /** What the operator should know: unknown keys, values that were corrected, options without effect. In file order. */
+  /** Notices for the operator, in file order: unknown keys, corrected values and options without effect. */
   readonly notices: readonly ConfigNotice[];
 }
 

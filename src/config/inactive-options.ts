@@ -11,7 +11,7 @@ interface Dependency {
   readonly needs: string;
   /** The feature's switch. An operator who has set it has turned the feature off on purpose. */
   readonly toggle?: Option<unknown>;
-  /** True for options that a file shared by several servers or roles often has to spare. */
+  /** True for options that are often unused because several servers or roles share one file. */
   readonly isCommon?: boolean;
 }
 

@@ -34,7 +34,8 @@ export function parseJaas(
   try {
     return readSections(reader, properties);
   } catch (error) {
-    // The JDK ends a quote with its line. If the rest then makes no sense, that quote is the likely cause.
+    // The JDK closes an open quote at the end of its line. If the rest then fails to parse, that quote is the likely
+    // cause.
     if (reader.openQuoteLine === undefined) throw error;
     throw new JaasSyntaxError(reader.openQuoteLine, "a quote is not closed in its line");
   }

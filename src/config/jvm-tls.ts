@@ -12,7 +12,7 @@ export const JVM_TLS_PROPERTIES: readonly string[] = [TRUST_STORE, TRUST_STORE_P
 
 /**
  * Reads one family of `ssl.*` keys. As in Apache, the JVM's trust store and revocation switch apply where the keys are
- * not set. Ignoring them would admit certificates that Apache refuses with the same configuration.
+ * not set. Ignoring them would admit certificates that Apache rejects with the same configuration.
  */
 export function readTlsStores(
   options: typeof clientTlsOptions,

@@ -10,8 +10,8 @@ import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./
 import { isCasuallyRelative, pathWarning } from "./value-warnings.ts";
 
 /**
- * Reads a configuration file, the dynamic file it names, `myid`, and the system properties among `flags` (the words of
- * `SERVER_JVMFLAGS` and `JVMFLAGS`). Throws {@link ConfigError} with everything that is wrong; no file is changed.
+ * Reads a configuration file, the dynamic file that it names, `myid`, and the system properties in `flags` (the
+ * arguments in `SERVER_JVMFLAGS` and `JVMFLAGS`). Throws {@link ConfigError} with all problems. It changes no file.
  */
 export function loadConfig(file: string, flags: readonly string[] = []): Config {
   const configFile = fullPath(file);
@@ -65,7 +65,7 @@ function findData(settings: FileSettings): FileSettings {
   return found;
 }
 
-/** The arguments of Apache's `ZooKeeperServerMain`, as they stand on the command line. */
+/** The command-line arguments of Apache's `ZooKeeperServerMain`. */
 export interface StandaloneArguments {
   readonly port: string;
   readonly dataDir: string;
@@ -73,7 +73,10 @@ export interface StandaloneArguments {
   readonly maxClientCnxns?: string | undefined;
 }
 
-/** A configuration without a file: `port datadir [tickTime] [maxClientCnxns]`; no limit of connections by default. */
+/**
+ * Builds a configuration without a file, from `port datadir [tickTime] [maxClientCnxns]`. By default, connections are
+ * unlimited.
+ */
 export function configFromArguments(args: StandaloneArguments, flags: readonly string[] = []): Config {
   const entries: Record<string, string> = {
     clientPort: args.port,
@@ -85,9 +88,9 @@ export function configFromArguments(args: StandaloneArguments, flags: readonly s
 }
 
 /**
- * A configuration from keys and values as they would stand in zoo.cfg: for tests and for embedding.
+ * Builds a configuration from zoo.cfg keys and values, for tests and embedding.
  *
- * @param readFile what `myid` and the like hold, when they are not on a disk
+ * @param readFile supplies files such as `myid`, in place of the disk
  */
 export function configFromEntries(
   entries: Readonly<Record<string, string>>,
@@ -116,7 +119,7 @@ export function readFileOnDisk(path: string): Uint8Array | undefined {
   }
 }
 
-/** Warns about relative paths, in Apache's words. A path that looks like a typing mistake gets another notice. */
+/** Warns about relative paths, in Apache's wording. A path that looks like a typo gets another notice. */
 function relativePathNotices(file: string, settings: FileSettings): ConfigNotice[] {
   const directories = ["dataDir", "dataLogDir"].map((key) => settings.get(key));
   const meant = directories.filter((setting) => setting !== undefined && pathWarning(setting) === undefined);

@@ -9,7 +9,7 @@ export interface MetricsPorts {
   readonly https: number | null;
 }
 
-/** The ports that a configuration asks for. With only `httpsPort` set, no plain port is opened. */
+/** Returns the configured ports. With only `httpsPort` set, no plain port is opened. */
 export function metricsPorts({ provider, httpPort, httpsPort }: MetricsConfig): MetricsPorts {
   if (provider !== "prometheus") return { http: null, https: null };
   return { http: httpPort ?? (httpsPort === null ? DEFAULT_HTTP_PORT : null), https: httpsPort };

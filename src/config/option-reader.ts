@@ -11,7 +11,7 @@ export class OptionReader {
   readonly notices: ConfigNotice[] = [];
   /** File keys that some option has read. */
   readonly usedKeys = new Set<string>();
-  /** The missing features that settings ask for. Each gets a single notice that lists all its keys. */
+  /** The missing features that settings require. Each gets a single notice that lists all its keys. */
   readonly #missing = new Map<string, { readonly at: number; readonly keys: string }>();
   readonly #file: FileSettings;
   readonly #properties: ReadonlyMap<string, string>;
@@ -27,7 +27,9 @@ export class OptionReader {
     return Object.fromEntries(values) as ValuesOf<Rows>;
   }
 
-  /** The value of one option: what is set, or its default. A wrong value is recorded and the default returned. */
+  /**
+   * Returns an option's value, or its default if it is unset. An invalid value is recorded and the default returned.
+   */
   read<T>(option: Option<T>): T {
     const setting = this.find(option);
     if (setting === undefined) return option.default;
@@ -54,7 +56,7 @@ export class OptionReader {
     return parsed.value;
   }
 
-  /** What is set for an option: the file's key or one of its aliases, else a system property. */
+  /** Finds an option's setting: the file's key or one of its aliases, or else a system property. */
   find(option: Option<unknown>): Setting | undefined {
     let found: Setting | undefined;
     for (const key of [option.key, ...option.aliases]) {
@@ -92,7 +94,7 @@ export class OptionReader {
     return this.problems.some(({ key }) => key !== undefined && keys.includes(key));
   }
 
-  /** Records that a key is missing. A line that was probably meant for it is named. */
+  /** Records that a key is missing, and names a line that was probably meant to set it. */
   missing(key: string, problem: ConfigProblem): void {
     if (this.hasRejected(key)) return;
     const near = [...this.#file.values()].find((other) => other.key !== key && nearestKey(other.key) === key);

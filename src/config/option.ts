@@ -34,15 +34,15 @@ export interface Option<T> {
   readonly isNamed: boolean;
   readonly type: ValueType<T>;
   readonly default: T;
-  /** How the documentation writes the default when the value alone says too little. */
+  /** How the documentation writes the default, if the value alone is not informative. */
   readonly defaultText: string | undefined;
   readonly importance: Importance;
-  /** The Apache release that brought it. */
+  /** The Apache release that introduced it. */
   readonly since: string;
   readonly effect: Effect;
 }
 
-/** The fields that a row writes down. {@link named} and {@link passThrough} fill in the others. */
+/** The fields that a row specifies. {@link named} and {@link passThrough} fill in the others. */
 export interface OptionSpec<T> {
   readonly key: string;
   readonly aliases?: readonly string[];

@@ -5,8 +5,8 @@ import type { OptionReader } from "./option-reader.ts";
 type ClientPorts = Pick<ClientsConfig, "port" | "address" | "securePort" | "secureAddress">;
 
 /**
- * The listeners: from the static keys, or from the client parts of the own server line. When both are there they must
- * agree (configuration 1.5).
+ * Resolves the listeners from the static keys, or from the client addresses in this server's own line. If both are set
+ * they must agree (configuration 1.5).
  */
 export function resolveClientPorts(
   keys: ClientPorts,

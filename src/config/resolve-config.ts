@@ -159,7 +159,7 @@ function resolveStorage(reader: OptionReader): Config["storage"] {
   const storage = reader.section(schema.storage);
   const { writeQueuePollTimeMaxMs, flushDelayMs } = storage;
   const isSet = (field: keyof typeof storage): boolean => reader.find(schema.storage[field]) !== undefined;
-  // An operator who has said how often snapshots are taken gets exactly that.
+  // An explicitly configured snapshot frequency is honoured exactly.
   const hasInterval = isSet("snapshotMinIntervalMs") || !(isSet("snapCount") || isSet("snapSizeLimitBytes"));
   const snapshotMinIntervalMs = hasInterval ? storage.snapshotMinIntervalMs : 0;
   return {
@@ -199,7 +199,7 @@ function resolveLog(reader: OptionReader): LogConfig {
   return { ...reader.section(schema.log), level };
 }
 
-/** A TLS port without a key is refused. Apache would listen on it and fail every handshake. */
+/** A TLS port without a key is rejected. Apache would listen on it and fail every handshake. */
 function checkClientTls({ clients, tls }: Config, reader: OptionReader): void {
   if (clients.securePort === null || tls.client.keyStoreLocation !== null) return;
   reader.problems.push({

@@ -33,7 +33,7 @@ export interface EnsembleSources {
   >;
 }
 
-/** Reads the ensemble's options and lines, with the checks of configuration 1.5. Mistakes go to `reader`. */
+/** Reads the ensemble's options and lines, with the checks of configuration 1.5. Errors are reported to `reader`. */
 export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader): EnsembleSettings {
   const options = { ...reader.section(schema.ensemble), ...sources.implied };
   const multiAddress = reader.section(schema.multiAddress);

@@ -15,7 +15,7 @@ interface JaasSources {
 /** The logins of a server that does not use SASL with other servers. */
 export const NO_QUORUM_LOGINS: QuorumSaslLogins = { server: null, learner: null };
 
-/** Checks the keys for TLS and SASL between servers, and reads their JAAS sections. Mistakes go to `reader`. */
+/** Checks the keys for TLS and SASL between servers, and reads their JAAS sections. Errors are reported to `reader`. */
 export function resolveQuorumSecurity(
   config: Config,
   sources: JaasSources,

@@ -17,9 +17,9 @@ export class CommandError extends Error {
 
 /** The command line has an invalid option or argument. */
 export class UsageError extends CommandError {
-  /** The offending word, if a single word caused the error. */
+  /** The offending argument, if a single one caused the error. */
   readonly wrong: string | undefined;
-  /** The suggested replacement for that word. */
+  /** The suggested replacement for that argument. */
   readonly right: string | undefined;
 
   constructor(message: string, wrong?: string, right?: string) {

@@ -124,7 +124,7 @@ function ours(name: string, usage: string, load: CommandRow["load"]): CommandRow
   return { name, usage, origin: "ours", load };
 }
 
-/** The form of a command that looks at the past. */
+/** The form of a command that queries history. */
 export function historicalRow(name: HistoryCommandName): CommandRow {
   return ours(name, HISTORY_COMMANDS[name][0], async () =>
     (await import("./commands/historical.ts")).historicalCommand(name),

@@ -110,7 +110,7 @@ async function runShell(
   return runPiped(base, parsed.waitsForConnection, streams.input, output);
 }
 
-/** Runs one command whose words the system shell has already split. Ctrl-C aborts it and closes the session. */
+/** Runs one command whose arguments the system shell has already split. Ctrl-C aborts it and closes the session. */
 async function runOnce(
   parsed: ProgramArguments,
   options: Omit<ShellOptions, "console">,

@@ -3,7 +3,7 @@ import type { WatchKind } from "../../client/types.ts";
 import type { HistoryCommandName } from "../history/usage.ts";
 import type { ShellClient } from "./session/shell-client.ts";
 
-/** What a command may ask of the shell itself. */
+/** The operations that a command can perform on the shell itself. */
 export interface ShellControl {
   /** Runs a line from the history again. `numberText` is the argument of `redo`, as typed. */
   redo(numberText: string): Promise<void>;
@@ -15,7 +15,7 @@ export interface ShellControl {
   connect(connectString: string | undefined): Promise<void>;
   /** Closes the session. */
   close(): Promise<void>;
-  /** Ends the shell with the previous command's exit code. */
+  /** Exits the shell with the previous command's exit code. */
   quit(): Promise<void>;
   /** The usage of all commands, or of one. */
   help(name: string | undefined): Promise<readonly string[]>;
@@ -23,7 +23,7 @@ export interface ShellControl {
   addWatch(path: string, mode: WatchMode): Promise<void>;
   /** Removes what `-w` and `addWatch` have set on the path, and prints what was removed. */
   removeWatches(path: string, kind: WatchKind, isLocalAllowed: boolean): Promise<void>;
-  /** Runs a command about the past, which prints its own results. */
+  /** Runs a command that queries znode history. It prints its own results. */
   past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void>;
   /** Opens a second session, to another ensemble; the caller closes it. */
   openOther(connectString: string): Promise<OtherSession>;

@@ -36,7 +36,7 @@ export interface ShellOptions {
   readonly droppedOptions?: readonly string[];
 }
 
-/** The shell without its terminal: runs lines and words, keeps the session, the history and the exit code. */
+/** The shell without its terminal. It runs commands and holds the session, the line history and the exit code. */
 export class Shell implements ShellControl {
   readonly #options: ShellOptions;
   readonly #history = new LineHistory();
@@ -109,7 +109,7 @@ export class Shell implements ShellControl {
       if (known === undefined) throw error;
       this.exitCode = known.exitCode;
       this.#printError(known, isJson);
-      // The advice is about the present tree.
+      // Advice applies only to the current tree.
       if (!isJson && !isHistorical(plain[0] ?? "", plain.slice(1))) await this.#advise(known, plain);
     }
   }

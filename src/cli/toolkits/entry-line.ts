@@ -34,7 +34,7 @@ export function aclTexts(acl: readonly ACL[] | null | undefined): string[] | und
   return acl?.map(({ perms, id }) => `${id.scheme}:${id.id}:${formatPerms(perms & 0b11111)}`);
 }
 
-/** Formats a time in ISO 8601. Returns null for a damaged one that is no date. */
+/** Formats a time in ISO 8601. Returns null for a corrupt value that is not a valid date. */
 export function isoTime(timeMs: number): string | null {
   return new Date(timeMs).toJSON();
 }

@@ -6,8 +6,8 @@ import { processOutput, writeWhileRead } from "../output.ts";
 const BUFFERED_CHARACTERS = 64 * 1024;
 
 /**
- * Runs a tool on the standard streams, prints its error if it has one, and resolves with the exit code. If the reader
- * of the output goes away, as `head` does, a tool that only prints ends at once. Any other finishes its files.
+ * Runs a tool on the standard streams, prints its error if it has one, and resolves with the exit code. If the output's
+ * reader goes away, as `head` does, a tool that only prints exits immediately. Other tools finish writing their files.
  */
 export async function onTerminal(
   tool: (terminal: Terminal) => Promise<number> | number,

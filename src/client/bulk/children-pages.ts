@@ -11,8 +11,8 @@ import type { ChildrenPage } from "./bulk-options.ts";
 import { hasCode, NOT_OFFERED } from "./server-offer.ts";
 
 /**
- * Where a listing continues. One that began on Menagerie goes by age, and one that began on Apache by name. The offset
- * of the wire format is not part of a position: it would skip a child after an earlier one of the same multi is
+ * Where a listing continues. One that began on Menagerie is ordered by age, and one that began on Apache by name. The
+ * offset of the wire format is not part of a position: it would skip a child after an earlier one of the same multi is
  * deleted, and servers may order such children differently.
  */
 export type ListPosition = { readonly czxid: number } | { readonly afterName: string };
@@ -26,7 +26,7 @@ interface WirePage {
 
 const MAX_RETURNED = 2 ** 31 - 1;
 
-/** @throws MisuseError if the cursor is not one of a page */
+/** @throws MisuseError if the cursor did not come from a page */
 export function positionOf(cursor: string | undefined, call: string): ListPosition | undefined {
   if (cursor === undefined) return undefined;
   if (cursor.startsWith("n")) return { afterName: cursor.slice(1) };
@@ -87,10 +87,11 @@ async function pageByAge(
     if (page === NOT_OFFERED) return page;
     children = czxidOffset === 0 ? page.children : children.concat(page.children);
     if (page.nextOffset < children.length) {
-      // The children of a multi that the page has only begun are left to the next one.
+      // If the page has only some of a multi's children, leave them to the next page.
       return { ...page, children: children.slice(0, children.length - Math.max(0, page.nextOffset)) };
     }
-    // One multi created all of these. Read them again with more room, or in parts if they exceed the size of a reply.
+    // One multi created all of these. Read them again with a higher limit, or in parts if they do not fit into one
+    // reply.
     minCzxid = page.nextCzxid;
     if (czxidOffset > 0 || page.children.length < maxReturned) czxidOffset = page.nextOffset;
     else maxReturned = Math.min(2 * maxReturned, MAX_RETURNED);

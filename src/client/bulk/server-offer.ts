@@ -15,7 +15,7 @@ export function hasCode(error: unknown, ...codes: string[]): error is KeeperErro
 
 /**
  * Sends bulk operations only on a connection whose server has offered them. Apache would close the connection, and the
- * next server may be of another kind, so each connection is queried anew and such a call never waits for a connection.
+ * next server may be of another kind, so each connection is queried again and such a call never waits for a connection.
  */
 export class ServerOffer {
   readonly #dispatcher: CallDispatcher;

@@ -90,7 +90,7 @@ export class SubtreeDeletion {
         this.#options,
       )) {
         yield children.map((name) => childOf(parent, name));
-        // Without this bound, a client that keeps creating children could keep the listing going for ever.
+        // Without this bound, a client that keeps creating children could keep the listing going forever.
         left = (left ?? stat.numChildren) - children.length;
         if (left <= 0) return;
       }

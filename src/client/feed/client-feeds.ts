@@ -12,7 +12,7 @@ import { HistoryPages } from "./history-pages.ts";
 
 const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY };
 
-/** Reads a feed or a query. `synced` is a zxid before every later write of the client, or 0 if none is known. */
+/** Reads a feed or a query. `synced` is a zxid that precedes every later write of the client, or 0 if none is known. */
 type Source<T> = (
   connection: FeedConnection,
   id: number,
@@ -45,7 +45,7 @@ export class ClientFeeds {
     return this.#connection?.client;
   }
 
-  /** Gives the feeds an identity that the client has gained. */
+  /** Adds credentials that the client has gained to the feeds' connection. */
   authenticated(scheme: string, auth: Uint8Array | null): void {
     const add = (client: FeedClient): void => void client.addAuth(scheme, auth, FOR_EVER).catch(() => {});
     this.#credentials.set(`${scheme} ${auth}`, add);
@@ -102,7 +102,7 @@ export class ClientFeeds {
     return this.#closing;
   }
 
-  /** Resolves with a zxid that lies before every later write of this client, or with 0 if none is known. */
+  /** Resolves with a zxid that precedes every later write of this client, or with 0 if none is known. */
   async #sync(signal: AbortSignal): Promise<Zxid> {
     const seen = this.#machine.lastZxid;
     const call = new Call(OpCode.sync, "/");

@@ -21,7 +21,7 @@ import { FeedError } from "./feed-error.ts";
 /** Room for the events that come before the largest one of a page. */
 const PAGE_BYTES = 512 * 1024;
 
-/** What comes back for a request. `lost` means that there will be no reply. */
+/** The outcome of a request. `lost` means that there will be no reply. */
 export type FeedOutcome = FeedPage | FeedEndedError | FeedError | ConnectionError | "lost";
 
 /** A page of a history result, null if there is none, or the reason why there is no reply. */
@@ -60,7 +60,7 @@ export class FeedConnection {
     });
   }
 
-  /** Waits for a connection and asks for a page. Rejects if `signal` is aborted first, or if the login fails. */
+  /** Waits for a connection and requests a page. Rejects if `signal` is aborted first, or if the login fails. */
   async ask(request: FeedRequest, signal: AbortSignal): Promise<FeedOutcome> {
     await this.client.when("connected", { signal });
     if (signal.aborted || !this.#send(encodeFeedRequest(request))) return "lost";

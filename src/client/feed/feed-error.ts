@@ -1,13 +1,13 @@
 import { ZooKeeperError } from "../errors.ts";
 
-/** The change feed cannot go on. A new one can continue from the `id` of the last event. */
+/** The change feed cannot continue. A new one can resume from the `id` of the last event. */
 export class FeedError extends ZooKeeperError {
   override readonly name = "FeedError";
   /**
    * - `NOAUTH`: the ACL of the path does not permit reading it.
    * - `UNIMPLEMENTED`, `DISABLED`: the servers have no change feed, or it is turned off.
-   * - `BUSY`: the servers have their limit of readers.
-   * - `BEHIND`: no server has reached the zxid to begin from.
+   * - `BUSY`: the servers have reached their limit of readers.
+   * - `BEHIND`: no server has reached the start zxid.
    * - `UNAVAILABLE`: the servers keep failing to read the changes.
    */
   readonly code: "NOAUTH" | "UNIMPLEMENTED" | "DISABLED" | "BUSY" | "BEHIND" | "UNAVAILABLE";

@@ -4,7 +4,7 @@ import { ConnectionError } from "../errors.ts";
 import type { FeedConnection } from "./feed-connection.ts";
 import { FeedError } from "./feed-error.ts";
 
-/** How often in a row servers may say that they are behind or cannot read the changes. */
+/** How many consecutive times servers may report that they lag or cannot read the changes. */
 const TRANSIENT_REJECTIONS_MAX = 12;
 
 /** The pages of one feed, from whichever server has them. It ends or throws once `signal` is aborted. */

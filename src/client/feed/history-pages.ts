@@ -10,7 +10,7 @@ export const HISTORY_PAGES: unique symbol = Symbol("historyPages");
 /** Requests the results of a client's history queries, in the form that its servers understand. */
 export class HistoryPages {
   readonly #serverCount: () => number;
-  /** Set for good once a server has rejected a history request, because each rejection costs a reconnect. */
+  /** Set permanently once a server has rejected a history request, because each rejection costs a reconnect. */
   #usesFeed = false;
 
   constructor(serverCount: () => number) {

@@ -11,7 +11,7 @@ import { FeedError } from "./feed-error.ts";
 import { HISTORY_PAGES } from "./history-pages.ts";
 
 /**
- * Asks a server about the past, with the identities of a connected client. The answer includes all writes that were
+ * Sends a history query with the identities of a connected client. The result includes all writes that were
  * acknowledged before. The shell, the dashboard and the HTTP API use this; it is not part of the public client.
  *
  * @throws HistoryError
@@ -25,7 +25,7 @@ export async function* sendHistoryQuery(
     throw new HistoryError("UNAVAILABLE", "History needs a connection to a server that has a quorum");
   const text = JSON.stringify({ ...query, path: withChroot(client.chroot, query.path) });
   const pages = client[HISTORY_PAGES](text, signal);
-  // The connection would wait for a server for ever, but a person is waiting for this answer.
+  // The connection would wait for a server forever, but a person is waiting for this result.
   const stopListening = client.on("state", () => void pages.return?.());
   try {
     for await (const line of linesOf(pages)) {

@@ -12,7 +12,7 @@ import { authRequiredMessage, type RequestFlow, unwritable } from "./request-flo
 /** Any positive xid works, because no other request is in flight during a SASL exchange. */
 const SASL_XID = 1;
 
-/** A server sends no token if it has no SASL login, or if `allowSaslFailedClients` hides its refusal. */
+/** A server sends no token if it has no SASL login, or if `allowSaslFailedClients` hides the failure. */
 export const NO_SASL_TOKEN =
   "the server does not do SASL, or it has refused the login: see its log, or leave the option `sasl` out";
 
@@ -40,7 +40,7 @@ export class Authentication {
     return this.#credentials;
   }
 
-  /** Whether the server still owes an answer. */
+  /** Whether a reply from the server is outstanding. */
   get isAwaited(): boolean {
     return this.#awaited.length > 0;
   }
@@ -66,7 +66,7 @@ export class Authentication {
     }
   }
 
-  /** Credentials that were given up before they were accepted are not sent again. */
+  /** Credentials whose call was abandoned before they were accepted are not sent again. */
   forget(call: Call): void {
     const at = this.#credentials.indexOf(call);
     if (at >= 0) this.#credentials.splice(at, 1);

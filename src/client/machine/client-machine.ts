@@ -63,7 +63,7 @@ export class ClientMachine {
     return this.#attempts.list.servers;
   }
 
-  /** The last failure of each server since the last time that it worked. */
+  /** Each server's latest failure since its last successful connection. */
   get failures(): readonly ConnectionError[] {
     return this.#attempts.failures;
   }

@@ -74,7 +74,7 @@ export class ClientWatchManager {
   /**
    * Registers the watcher of an answered call. `table` differs from the call's table when `exists` found the znode.
    *
-   * The call may have relied on a persistent watch that has since been refused or removed. In that case this returns a
+   * The call may have relied on a persistent watch that has since been rejected or removed. In that case this returns a
    * request that sets the missing watch on the server.
    */
   register(call: Call, table: WatchTableName | null = call.watchTable): Call | undefined {

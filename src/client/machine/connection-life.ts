@@ -60,7 +60,7 @@ export class ConnectionLife {
   #closeEndsMs = Number.POSITIVE_INFINITY;
   /** Whether the client is to switch to another server as soon as no request is in flight. */
   #isMoving = false;
-  /** Whether the host still owes the result of a login step. */
+  /** Whether the result of a login step is outstanding. */
   #awaitsLoginStep = false;
 
   constructor(options: ClientMachineOptions, flow: RequestFlow, attempts: Attempts, auth: Authentication) {
@@ -336,13 +336,13 @@ export class ConnectionLife {
     }
   }
 
-  /** Ends the current link and goes on as if it had broken. */
+  /** Closes the current link and continues as if it had broken. */
   #drop(failure: LinkFailure, nowMs: number): void {
     this.hangUp = this.#link;
     this.#lost(failure, nowMs);
   }
 
-  /** Handles a lost link. A close before the answer to the handshake is reported as a rejection. */
+  /** Handles a lost link. A close before the handshake's reply is reported as a rejection. */
   lost(failure: LinkFailure, nowMs: number): void {
     this.#lost(this.#phase === "handshaking" && failure.kind === "lost" ? REJECTED : failure, nowMs);
   }

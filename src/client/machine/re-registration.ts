@@ -16,8 +16,8 @@ const LENGTH_BYTES = 4;
 const FRAME_BYTES = 36;
 
 /**
- * The bytes needed to re-register one watch, excluding its path. A watch is refused if its re-registration would exceed
- * the request size limit.
+ * The bytes needed to re-register one watch, excluding its path. A watch is rejected if its re-registration would
+ * exceed the request size limit.
  */
 export const RE_REGISTRATION_BYTES: number = FRAME_BYTES + LENGTH_BYTES;
 

@@ -33,7 +33,7 @@ export type ClientInput =
   | { readonly kind: "received"; readonly link: number; readonly bytes: Uint8Array }
   | { readonly kind: "lost"; readonly link: number; readonly failure: LinkFailure }
   | { readonly kind: "login"; readonly link: number; readonly result: LoginResult }
-  /** The answer to a probe: whether that server is connected to a quorum. */
+  /** The result of a probe: whether that server is connected to a quorum. */
   | { readonly kind: "probed"; readonly server: ServerAddress; readonly isReadWrite: boolean }
   /** The application has cancelled the call. */
   | { readonly kind: "withdrawn"; readonly call: Call; readonly reason: unknown }
@@ -66,7 +66,7 @@ export interface ClientReady {
   readonly hangUp: number;
   /** Open a link with this number. */
   readonly dial: { readonly link: number; readonly server: ServerAddress } | null;
-  /** Send `isro` to this server and report the answer with a `probed` input. */
+  /** Send `isro` to this server and report the reply with a `probed` input. */
   readonly probe: ServerAddress | null;
   /** Perform this step and report its result with a `login` input. */
   readonly login: { readonly link: number; readonly step: LoginStep } | null;

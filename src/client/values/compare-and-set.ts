@@ -6,7 +6,7 @@ import { AbortedError, ConnectionError, DeadlineError, KeeperError } from "../er
 import type { CreateResult, GetResult } from "../types.ts";
 import { InvalidDataError } from "./invalid-data-error.ts";
 
-/** The longest random pause after a conflict. Without pauses, the client nearest to the leader would always win. */
+/** The longest random delay after a conflict. Without delays, the client nearest to the leader would always win. */
 const PAUSE_MS_MAX = 100;
 
 export interface CompareAndSetCalls {

@@ -1,6 +1,6 @@
 import { NO_OPTIONS, type ShellCommand } from "../command.ts";
 
-/** `close`: ends the session; the shell goes on without one. */
+/** `close`: closes the session; the shell continues without one. */
 export const close: ShellCommand = {
   options: NO_OPTIONS,
   argsMin: 0,

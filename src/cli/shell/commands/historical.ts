@@ -1,7 +1,7 @@
 import type { HistoryCommandName } from "../../history/usage.ts";
 import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 
-/** `undo`, and the forms of `history`, `get`, `ls`, `tree`, `export` and `diff` that look at the past. */
+/** `undo`, and the forms of `history`, `get`, `ls`, `tree`, `export` and `diff` that query history. */
 export function historicalCommand(name: HistoryCommandName): ShellCommand {
   return {
     options: LITERAL_ARGS,

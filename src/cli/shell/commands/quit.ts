@@ -1,6 +1,6 @@
 import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 
-/** `quit` and `exit`: closes the session and ends the shell. */
+/** `quit` and `exit`: closes the session and exits the shell. */
 export const quit: ShellCommand = {
   options: LITERAL_ARGS,
   argsMin: 0,

@@ -10,11 +10,11 @@ import type { ShellClient } from "../session/shell-client.ts";
 /** The server checks who may write a marker. Without ADMIN, nobody can change this ACL to block the next redaction. */
 const MARKER_ACL = parseAcl("world:anyone:crw");
 
-/** `redact path`: hides all earlier values of a znode from history, feed and undo, for everybody and for good. */
+/** `redact path`: permanently hides all earlier values of a znode from history, feed and undo, for all users. */
 export const redact: ShellCommand = {
   options: NO_OPTIONS,
   argsMin: 1,
-  // More words are an error below. A warning could be missed, and their secrets would stay readable.
+  // Extra arguments are an error below. A warning could be missed, and their secrets would stay readable.
   argsMax: Number.POSITIVE_INFINITY,
   async run({ args }, { client, out }) {
     if (args.length > 1) throw new CommandError("redact takes one path. Nothing was redacted");

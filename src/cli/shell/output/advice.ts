@@ -32,7 +32,7 @@ export async function adviceFor(
       if (name === "create") return missingParents(path, exists);
       return name === "set" && !line.includes("-b") ? lineOf(["create", path, rest[0]!]) : undefined;
     case "NODEEXISTS":
-      // Hints get pasted, so none overwrites or deletes. This znode may be a live master's.
+      // Hints get pasted, so none overwrites or deletes. This znode may belong to a live master.
       return lineOf(parseOptions(args, options).has("e") ? ["stat", "-w", path] : ["get", path]);
     case "NOTEMPTY":
       return lineOf(["ls", path]);
@@ -53,7 +53,7 @@ function onTheServers(setting: string): string {
   return `${setting} in the zoo.cfg of every server, then run this command again`;
 }
 
-/** Rewrites a command so that the words in `data` become one quoted argument. */
+/** Rewrites a command so that the arguments in `data` become one quoted argument. */
 export function withQuotedData(line: readonly string[], data: readonly string[]): string {
   const rest = [...data];
   return lineOf(
@@ -66,8 +66,8 @@ export function withQuotedData(line: readonly string[], data: readonly string[])
 }
 
 /**
- * Joins words into a command line, quoting them where needed. The shell has no escapes, so a word that contains both
- * kinds of quote cannot be quoted correctly.
+ * Joins arguments into a command line, quoting them where needed. The shell has no escapes, so an argument that
+ * contains both kinds of quote cannot be quoted correctly.
  */
 export function lineOf(args: readonly string[]): string {
   return args

@@ -27,7 +27,7 @@ function progressLines(title: string): ProgressBar {
   };
 }
 
-/** Creates a progress bar, or prints a line now and then if standard error is no terminal. `--json` turns it off. */
+/** Creates a progress bar, or prints a line periodically if standard error is not a terminal. `--json` turns it off. */
 export async function progressBar(title: string, isJson: boolean): Promise<ProgressBar> {
   if (isJson) return NONE;
   if (process.stderr.isTTY !== true) return progressLines(title);

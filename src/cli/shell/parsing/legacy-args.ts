@@ -4,7 +4,7 @@ export function isVersionArg(text: string | undefined): text is string {
 }
 
 /**
- * Whether an extra argument can be the watch flag in the 3.4 syntax `get path watch`. Any word qualifies except a
+ * Whether an extra argument can be the watch flag in the 3.4 syntax `get path watch`. Anything qualifies except a
  * second path, which is probably a mistake.
  */
 export function isWatchArg(text: string): boolean {

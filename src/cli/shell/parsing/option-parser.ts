@@ -15,7 +15,7 @@ export interface OptionTable {
   readonly rows: readonly OptionRow[];
   /** Makes the options mutually exclusive: "optional" allows at most one, and "required" needs exactly one. */
   readonly group?: "optional" | "required";
-  /** Disables option parsing, so that words starting with a dash are ordinary arguments. */
+  /** Disables option parsing, so that arguments starting with a dash are positional. */
   readonly isLiteral?: true;
 }
 
@@ -32,7 +32,7 @@ export interface ParsedArgs {
  * Separates options from arguments like Commons CLI, the parser of Apache's shell (command-line 2.2):
  *
  * - Options may appear anywhere before `--`, and flags may be combined (`-sw`).
- * - A value may be attached (`-v1`, `-v=1`) or be the next word, which may be a negative number.
+ * - A value may be attached (`-v1`, `-v=1`) or be the next argument, which may be a negative number.
  * - If an option is repeated, its first value is used.
  *
  * @throws {@link CommandError} with Apache's message, including the Java class name
@@ -74,7 +74,7 @@ class Parsing {
     return this.#table.rows.find((row) => row.name === name);
   }
 
-  /** Whether a word can be a value: negative numbers can, options cannot. */
+  /** Whether an argument can be a value: negative numbers can, options cannot. */
   #isValue(arg: string): boolean {
     if (!arg.startsWith("-") || arg.length === 1) return true;
     if (/^-(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?[dDfF]?$/.test(arg)) return true;

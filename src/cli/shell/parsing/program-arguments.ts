@@ -37,7 +37,7 @@ export function readArguments(args: readonly string[]): ProgramArguments {
   const flags = new Set<string>();
   let at = 0;
   for (; at < args.length && args[at]!.startsWith("-"); at++) {
-    // Our other commands teach `--server HOST` and `--server=HOST`.
+    // Users know `--server HOST` and `--server=HOST` from our other commands.
     const [, arg = "", attached] = /^-?(-[^=]*)(?:=(.*))?$/s.exec(args[at]!)!;
     if (!Object.hasOwn(VALUED, arg)) {
       // The value may be a password, and the option's name is printed.
@@ -70,7 +70,9 @@ function result(
   };
 }
 
-/** Removes `--json` from a command's words and reports whether it was there. After `--` it is an ordinary argument. */
+/**
+ * Removes `--json` from a command's arguments and returns whether it was there. After `--` it is an ordinary argument.
+ */
 export function takeJson(args: readonly string[]): {
   readonly args: readonly string[];
   readonly isJson: boolean;

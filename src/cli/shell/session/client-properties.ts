@@ -5,11 +5,11 @@ import { GivenProperties, type PropertiesFile } from "./given-properties.ts";
 
 /**
  * Translates Apache's client properties into our client's options (configuration 8). The file takes precedence over
- * system properties. An invalid value, a misspelt name or an unusable store is refused, because a connection that was
- * meant to be encrypted must never fall back to plain.
+ * system properties. An invalid value, a misspelt name or an unusable store is rejected, because a connection that was
+ * meant to be encrypted must never fall back to plaintext.
  *
- * @param ignored is told of each property that has no effect here
- * @param onMissingLogin is told if the JAAS file or its section is missing. Without this callback that is an error.
+ * @param ignored called for each property that has no effect here
+ * @param onMissingLogin called if the JAAS file or its section is missing. Without this callback that is an error.
  * @throws {@link CommandError} that names the property and where it was set
  */
 export function clientProperties(

@@ -9,7 +9,7 @@ const SSL = "zookeeper.ssl.";
 /**
  * Translates Apache's client properties `zookeeper.ssl.*` into our client's TLS options.
  *
- * @param ignored is told of each property that would make Java's client stricter and has no effect here
+ * @param ignored called for each property that would make Java's client stricter and has no effect here
  * @throws CommandError that names the property and where it was set
  */
 export function tlsOptions(given: GivenProperties, ignored: (what: string) => void): TlsOptions {
@@ -54,7 +54,7 @@ function storeOf(
 ): { bytes: Buffer; password: string | undefined } | undefined {
   const file = given.get(`${name}.location`);
   if (file === undefined) return undefined;
-  // The contents tell the format. This only refuses early what we cannot read.
+  // The format is detected from the contents. This only rejects unsupported types early.
   if (!/^(pem|crt|cer|key|p12|pfx|pkcs12|jks)$/i.test(given.get(`${name}.type`) ?? file.replace(/.*\./s, "")))
     throw given.wrong(
       `${name}.location`,

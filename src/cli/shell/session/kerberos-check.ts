@@ -3,7 +3,7 @@ import type { KerberosOptions } from "../../../client/kerberos-options.ts";
 import { KerberosUser } from "../../../transport/kerberos/kerberos-user.ts";
 
 /**
- * Says what is missing for a Kerberos login: the package, the keytab or a valid ticket. Returns undefined if nothing
+ * Returns what is missing for a Kerberos login: the package, the keytab or a valid ticket. Returns undefined if nothing
  * is. Other failures are left to the real login, which reports them.
  *
  * @param host a server of the connect string. The check gets a ticket for it, but does not connect to it.

@@ -115,7 +115,7 @@ class Terminal {
     return this.#lines.shift();
   }
 
-  /** Asks on behalf of the running command. Ctrl-C and the end of the input count as an empty answer. */
+  /** Prompts on behalf of the running command. Ctrl-C and the end of the input count as an empty answer. */
   #ask(query: string): Promise<string> {
     const { signal } = this.#running!;
     if (this.#isOver || signal.aborted) return Promise.resolve("");

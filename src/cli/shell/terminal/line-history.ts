@@ -43,7 +43,7 @@ export class LineHistory {
       throw new CommandError(`redo needs the number of a command, not "${numberText}"`);
     const line = number < 0 || number >= this.#next ? undefined : this.#lines[number];
     if (line === undefined) throw new CommandError("Command index out of range");
-    // Read the line as the shell will, or a quoted `redo` could repeat itself for ever.
+    // Parse the line as the shell will, or a quoted `redo` could repeat itself forever.
     if (takeJson(tokenize(line)).args[0] === "redo") throw new CommandError("No redoing redos");
     this.#lines[this.#next] = line;
     return line;
