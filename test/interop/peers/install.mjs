@@ -119,7 +119,7 @@ function compileJava(cache, name, folders, classPath) {
 }
 
 function compileC(cache) {
-  const files = sources("c", ".c");
+  const files = [join(HERE, "c/tutorial.c")];
   const key = files.map((file) => readFileSync(file, "utf8"));
   const directory = cached(cache, "c", key, (out) => {
     const program = join(out, "tutorial");
