@@ -19,7 +19,7 @@ export function parsePointInTime(text: string, nowMs: number): PointInTime {
   const zxid = Number(word) as Zxid;
   if (/^(0x[0-9a-f]+|\d+)$/.test(word) && isExactZxid(zxid)) return { zxid };
   const timeMs = word === "now" ? nowMs : (timeAgo(word, nowMs) ?? timeOfDay(word, nowMs) ?? dateTime(word));
-  // A zxid without its 0x, such as 10000001d, must not pass for millions of days ago.
+  // A zxid without its 0x, such as 10000001d, must not be mistaken for millions of days ago.
   if (timeMs !== undefined && timeMs >= 0) return { timeMs };
   throw new InvalidQueryError(
     `${JSON.stringify(text)} is neither a zxid nor a time. Write it like 0x1a, 2030-01-31T04:00:00Z, 04:00 or "10m ago"`,

@@ -1,7 +1,7 @@
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { FeedEndedError } from "../protocol/feed.ts";
 
-/** A request that has failed, with all that its caller is told. */
+/** A failed request, with everything that is reported to its caller. */
 export class ApiError extends Error {
   readonly status: number;
   readonly code: string;
@@ -37,7 +37,7 @@ const KEEPER_ERRORS: Readonly<Record<string, readonly [status: number, text?: st
   THROTTLEDOP: [503],
 };
 
-/** What to tell the caller. Undefined for an unexpected error, which belongs in the log. */
+/** The error to report to the caller. Undefined for an unexpected error, which belongs in the log. */
 export function apiErrorOf(error: unknown): ApiError | undefined {
   if (error instanceof ApiError) return error;
   if (error instanceof FeedEndedError)

@@ -4,9 +4,9 @@ import { hasKnownHost } from "../admin/http/request-origin.ts";
 import { ApiError } from "./api-error.ts";
 
 /**
- * Refuses requests that a page of another site makes through somebody's browser (CSRF and DNS rebinding), and adds the
- * CORS headers for the sites that are allowed. A browser sends `Origin` with every write, and with every read whose
- * answer the page could see. Other programs send neither that header nor `Sec-Fetch-Site`.
+ * Rejects requests that a page of another site makes through a user's browser (CSRF and DNS rebinding), and adds the
+ * CORS headers for the allowed sites. A browser sends `Origin` with every write, and with every read whose response the
+ * page could see. Other programs send neither that header nor `Sec-Fetch-Site`.
  */
 export function guardAgainstOtherSites(
   { raw, headers }: FastifyRequest,

@@ -18,7 +18,7 @@ const STATUS: Readonly<Record<HistoryError["code"], number>> = {
   UNAVAILABLE: 503,
 };
 
-/** `GET /v1/history/:ask`: the answer to a query about the past, as one JSON object a line. */
+/** `GET /v1/history/:ask`: the result of a history query, as one JSON object per line. */
 export function history({ request, reply, withClient }: ApiCall): Promise<void> {
   const { format, ...parameters } = request.query as { format?: unknown };
   if (format !== undefined && format !== "watch") throw badRequest('format must be "watch", or be left out.');
@@ -30,7 +30,7 @@ export function history({ request, reply, withClient }: ApiCall): Promise<void> 
   return withClient(async (client) => {
     const lines = sendHistoryQuery(client, query, gone.signal);
     try {
-      // Most errors come before the first line, and can then have a status.
+      // Read the first line before sending headers, so that an early error still gets its HTTP status.
       const first = await lines.next();
       reply.type(JSON_LINES).hijack();
       reply.raw.writeHead(200, reply.getHeaders() as OutgoingHttpHeaders);

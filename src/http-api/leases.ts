@@ -29,7 +29,7 @@ export function leaseOf(client: Client): ApiLease {
  */
 export class Leases {
   readonly #host: ApiHost;
-  /** The last request of each lease in use. They take turns, because a session has one connection at a time. */
+  /** The last request of each lease in use. Requests are serialised, because a session has one connection at a time. */
   readonly #lastUses = new Map<string, Promise<unknown>>();
 
   constructor(host: ApiHost) {
@@ -64,7 +64,9 @@ export class Leases {
     }
   }
 
-  /** Ends a lease. A client's `close` does not say whether the server has heard it, so the lease is tried again. */
+  /**
+   * Revokes a lease. A client's `close` does not report whether the server received it, so the lease is tried again.
+   */
   async revoke(caller: ApiCaller, lease: string): Promise<void> {
     const close = () => this.use(caller, lease, (client) => client.close());
     await close();

@@ -66,7 +66,7 @@ export const apiPlugin: ApiPlugin = async (app, { host }) => {
       };
       return run({ request, reply, host, caller, leases, withClient });
     };
-    // Base64 and the escapes of JSON make a body larger than the request that it stands for.
+    // Base64 and JSON escapes make a body larger than the request that it represents.
     app.route({ method, url, handler, bodyLimit: 2 * host.requestBytesMax, exposeHeadRoute: false });
   }
 };

@@ -21,14 +21,14 @@ const QUERY = strictOptions({ path: znodePath.required(), recursive: flag, from:
 
 /** How long an EventSource waits before it connects again. */
 const RETRY_MS = 1_000;
-/** A reader that takes no byte for this long is disconnected. */
+/** A reader that accepts no bytes for this long is disconnected. */
 const STALL_MS = 300_000;
 
 /** `GET /v1/watch`: the change feed as server-sent events. */
 export async function watch(call: ApiCall): Promise<void> {
   const { request, reply, host } = call;
   const { path, recursive, from } = QUERY.read(request.query, "The query");
-  // An EventSource connects again with its first URL, so the header must win.
+  // An EventSource reconnects with its first URL, so the header must take precedence.
   const text = String(request.headers["last-event-id"] || from);
   const start = parseFeedStart(text);
   if (start === undefined)
@@ -48,7 +48,7 @@ export async function watch(call: ApiCall): Promise<void> {
     await stream(feed, first, response);
   } catch (error) {
     const failure = apiErrorOf(error);
-    // An EventSource gives up for good after any status but 200, so it hears of passing trouble inside a stream.
+    // An EventSource gives up permanently after any status but 200, so transient errors are reported inside a stream.
     if (failure?.status !== 503 || reply.sent || !isEventSource(call)) throw error;
     beginStream(call).end(endText(failure, feedStartText(start)));
   } finally {
@@ -69,7 +69,7 @@ function beginStream({ request, reply }: ApiCall): ServerResponse {
   setIdleTimeout(request.raw, STALL_MS);
   // Without the second header, nginx holds the events back until its buffer is full.
   reply.headers({ "content-type": "text/event-stream; charset=utf-8", "x-accel-buffering": "no" }).hijack();
-  // No empty line follows: some browsers would take it for an event without an id, and forget their position.
+  // No empty line follows: some browsers would treat it as an event without an id, and forget their position.
   reply.raw.writeHead(200, reply.getHeaders() as OutgoingHttpHeaders).write(`retry: ${RETRY_MS}\n`);
   return reply.raw;
 }
@@ -91,7 +91,7 @@ async function stream(feed: OpenFeed, first: FeedPage, response: ServerResponse)
   }
 }
 
-/** An id without data is no event, but it moves the position that an EventSource comes back with. */
+/** An id without data is not an event, but it moves the position from which an EventSource resumes. */
 function pageText({ events, from }: FeedPage): string {
   return events.map(eventText).join("") + (events.at(-1)?.id === from ? "" : `id: ${from}\n\n`);
 }
@@ -113,7 +113,9 @@ function eventText(event: ChangeEvent): string {
 }
 
 const SHARED_CHARS_MAX = 4 * 1024 * 1024;
-/** The JSON of the latest changes, which many readers get. The key is the Stat, which each change has for itself. */
+/**
+ * The JSON of the latest changes, which many readers get. The key is the Stat object, which is unique to each change.
+ */
 let shared = { chars: 0, fields: new WeakMap<object, string>() };
 
 function sharedFields({ kind, path, zxid, time, data, stat, reason }: ChangeEvent): string {

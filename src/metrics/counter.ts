@@ -9,7 +9,7 @@ export class MetricCounter {
   }
 }
 
-/** Shows counters as `srst` wants them: a reset remembers their values, and later readings subtract those. */
+/** Implements `srst` for counters: a reset remembers their values, and later readings subtract those. */
 export class ResettableCounters {
   readonly #read: () => Series<number>;
   #atReset = new Map<string | number | null, number>();

@@ -24,8 +24,8 @@ export type GaugeSource = () => number | null;
 export type GaugeSetSource = () => Iterable<readonly [key: string, value: number]>;
 
 /**
- * All metrics of one server. The host takes a counter or summary out once and then adds to it directly. The core keeps
- * its own numbers; they are bound here and read on demand. A metric that nobody feeds is printed as zero.
+ * All metrics of one server. The host obtains a counter or summary once and then adds to it directly. The core keeps
+ * its own numbers; they are bound here and read on demand. A metric that nothing updates is printed as zero.
  */
 export class MetricsRegistry {
   readonly #gauges = new Map<string, GaugeSource>();
@@ -125,8 +125,8 @@ export class MetricsRegistry {
   }
 
   /**
-   * The names of metrics that every server should feed, but that nothing feeds here. The list must be empty once a
-   * server is put together.
+   * The names of metrics that every server should update, but that nothing updates here. The list must be empty once a
+   * server is assembled.
    */
   unconnected(): string[] {
     return [

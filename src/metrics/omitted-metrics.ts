@@ -9,8 +9,8 @@ const PACKETS =
   "a packet for a learner goes to its socket at once; the admin command observers shows what waits there";
 
 /**
- * Apache's metrics that this server does not have, and why. A number that nothing feeds would look like good news, so
- * they are left out instead of printed as zero; docs/metrics.md shows this table.
+ * Apache's metrics that this server does not have, and why. A number that is never updated would look healthy, so they
+ * are omitted instead of printed as zero; docs/metrics.md shows this table.
  */
 export const OMITTED_METRICS = {
   netty_queued_buffer_capacity:

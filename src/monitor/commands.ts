@@ -1,6 +1,6 @@
 import type { Member } from "./member.ts";
 
-/** Runs an admin command. Rejects if the member cannot be asked or answers with an error. */
+/** Runs an admin command. Rejects if the member is unreachable or responds with an error. */
 export async function askCommand<T>(member: Member, command: string): Promise<T> {
   const text = await member.command(command);
   // Session ids have 64 bits, which JSON.parse would round.
@@ -15,7 +15,7 @@ export async function askCommand<T>(member: Member, command: string): Promise<T>
 /** The member does not have this four-letter word on its whitelist. */
 export class FourLetterWordRejectedError extends Error {}
 
-/** Sends a four-letter word. Rejects if the member cannot be asked or refuses the word. */
+/** Sends a four-letter word. Rejects if the member is unreachable or does not allow the word. */
 export async function askWord(member: Member, word: string): Promise<string> {
   const text = await member.word(word);
   if (text.startsWith(`${word} is not executed`))
@@ -24,7 +24,7 @@ export async function askWord(member: Member, word: string): Promise<string> {
   return text;
 }
 
-/** Whether a text is ZooKeeper's answer while it has no quorum. */
+/** Whether a text is ZooKeeper's response while it has no quorum. */
 export function isNotServing(text: string): boolean {
   return text.startsWith("This ZooKeeper instance is not currently serving");
 }
@@ -44,7 +44,7 @@ export function hexOf(value: string | number): string {
   return `0x${BigInt.asUintN(64, BigInt(value)).toString(16)}`;
 }
 
-/** For `catch`, where a missing answer only leaves a gap on the page. */
+/** For `catch`, where a missing response only leaves a gap on the page. */
 export function ignoreFailure(): undefined {
   return undefined;
 }

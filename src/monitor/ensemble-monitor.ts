@@ -8,11 +8,11 @@ import { MemberMonitor } from "./member-monitor.ts";
 import { roleSpans } from "./role-spans.ts";
 import type { MemberStatus, Overview } from "./types.ts";
 
-/** How long a page waits for slow members. Their answers appear with its next update. */
+/** How long a page waits for slow members. Their responses appear with its next update. */
 const TIMEOUT_MS = 400;
-/** A standalone dashboard goes on sampling for this long after the last visit. */
+/** A standalone dashboard continues sampling for this long after the last visit. */
 const SAMPLING_MS = 3_600_000;
-/** Members are read at slightly different moments, so only a lag that lasts this long counts. */
+/** Members are read at slightly different times, so only a lag that lasts this long counts. */
 const BEHIND_MS = 10_000;
 const EVENTS_MAX = 300;
 
@@ -23,7 +23,7 @@ export interface MonitorOptions {
   readonly samplingLog?: Pick<Log, "error"> | undefined;
 }
 
-/** Reads all members while somebody is looking. */
+/** Polls all members while somebody is viewing them. */
 export class EnsembleMonitor {
   readonly #options: MonitorOptions;
   #monitors: MemberMonitor[] = [];

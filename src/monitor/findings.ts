@@ -13,7 +13,7 @@ import {
 import type { EnsembleEvent, HealthFinding, MemberStatus } from "./types.ts";
 
 const LEVELS = ["bad", "warn", "info"];
-/** For this long an event is still a finding. */
+/** How long an event remains a finding. */
 const RECENT_MS = 60_000;
 const GIB = 1024 ** 3;
 

@@ -1,6 +1,6 @@
 /** The limits of what the monitor reads from servers. docs/dashboard.md lists them. */
 export const MONITOR_LIMITS = {
-  /** Above this many ephemerals or watches a server is not asked to list them. */
+  /** Above this many ephemerals or watches, their list is not requested from a server. */
   listedPathsMax: 100_000,
   /** Sessions in a list, and paths in each list of one session. */
   rowsMax: 500,

@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000;
 const EVENTS_MAX = 300;
 /** A reading older than this is neither shown nor compared with a new one. */
 const STALE_MS = 20_000;
-/** A firewall makes each attempt wait for its timeout, so an AdminServer that failed is left alone for a while. */
+/** A firewall makes each attempt wait for its timeout, so an AdminServer that failed is skipped for a while. */
 const ADMIN_RETRY_MS = 10_000;
 
 /** Reads one member on demand, and remembers its last hour. What it has read outlives a restart of the member. */
@@ -53,7 +53,7 @@ export class MemberMonitor {
     return { name: this.member.name, isSampled: this.#isSampled, samples };
   }
 
-  /** Asks the AdminServer if it works, and otherwise a four-letter word. Undefined if neither answers. */
+  /** Queries the AdminServer if it works, and otherwise sends a four-letter word. Undefined if neither responds. */
   async either<T>(byCommand: () => Promise<T>, byWord: () => Promise<T>): Promise<T | undefined> {
     if (this.status.role === "unreachable") return undefined;
     return (this.#hasAdmin ? byCommand().catch(byWord) : byWord()).catch(ignoreFailure);
@@ -93,7 +93,7 @@ export class MemberMonitor {
   ): void {
     const changes = this.#roleChanges;
     const last = this.#last;
-    // Nobody has looked for a while, and the server's own timeline does not cover that time.
+    // The member has not been polled for a while, and its own timeline does not cover that time.
     const hasRestarted = newEvents.some(({ kind, role }) => kind === "start" && role !== undefined);
     if (last !== undefined && (hasRestarted || (!hasTimeline && fresh(last) === undefined)))
       if (last.status.role !== "unreachable" || fresh(last) === undefined)
@@ -176,7 +176,7 @@ export class MemberMonitor {
     this.#samples.push({ ...sampleBetween(before, now), heap_bytes: heapBytes });
   }
 
-  /** Apache tells its heap only in its environment, in whole megabytes. */
+  /** Apache reports its heap only in its environment, in whole megabytes. */
   async #heapBytes(): Promise<number | null> {
     const environment = await this.either(
       () => askCommand<Record<string, string>>(this.member, "environment"),

@@ -1,4 +1,4 @@
-/** A configured server, and the two ways to ask it. Both reject if that way is closed. */
+/** A configured server, and the two ways to query it. Each rejects if that way is unavailable. */
 export interface Member {
   readonly name: string;
   readonly address: string;

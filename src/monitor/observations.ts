@@ -17,7 +17,7 @@ function growth(before: Observation, now: Observation, name: string): number | n
   return difference >= 0 ? difference : null;
 }
 
-/** That a server stopped answering, or answers again. No server can record this about itself. */
+/** The event that a server stopped responding, or responds again. No server can record this about itself. */
 export function* reachabilityEvents(before: Observation, now: Observation): Iterable<Happening> {
   const [wasAway, isAway] = [before, now].map(({ status }) => status.role === "unreachable");
   if (isAway && !wasAway)
@@ -82,7 +82,7 @@ export function sampleBetween(before: Observation, now: Observation): Sample {
     write_p99_ms: value("p99_updatelatency"),
     fsync_avg_ms: per("sum_fsynctime", growth(before, now, "cnt_fsynctime")),
     lag_p99_ms: value("p99_propagation_latency"),
-    // Apache reports zero pauses when its pause monitor is off, so zero is only believed after a first pause.
+    // Apache reports zero pauses when its pause monitor is off, so zero is only trusted after a first pause.
     pause_max_ms: value("cnt_jvm_pause_time_ms") ? growth(before, now, "sum_jvm_pause_time_ms") : null,
     connections: value("num_alive_connections"),
     outstanding_requests: value("outstanding_requests"),

@@ -6,10 +6,10 @@ import type { MemberSettings, ReportedSetting } from "./types.ts";
 
 type Told = Omit<MemberSettings, "name">;
 
-/** Apache's AdminServer tells passwords to whoever asks. The dashboard does not pass them on. */
+/** Apache's AdminServer reveals passwords to any caller. The dashboard does not pass them on. */
 const SECRET = /pass(word|phrase)|secret|superDigest|credential|token$/i;
 
-/** Apache's servers do not tell their defaults. These are the defaults of the options that are commonly set. */
+/** Apache's servers do not report their defaults. These are the defaults of the options that are commonly set. */
 const APACHE_DEFAULTS = new Map(
   Object.entries({
     tickTime: "3000",

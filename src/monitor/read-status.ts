@@ -10,7 +10,7 @@ import {
 import type { Member } from "./member.ts";
 import type { MemberRole, MemberStatus } from "./types.ts";
 
-/** What a member says about itself. */
+/** What a member reports about itself. */
 export type Reading = Omit<MemberStatus, "name" | "address">;
 
 interface ServerStats {
@@ -30,7 +30,7 @@ const USED = new RegExp(
 
 const SERVING_ROLES: readonly MemberRole[] = ["leader", "follower", "observer", "standalone", "read-only"];
 
-/** Reads a member through its AdminServer. Rejects if that cannot be asked. */
+/** Reads a member through its AdminServer. Rejects if that cannot be queried. */
 export async function readByCommands(member: Member): Promise<Reading> {
   const [monitor, stats, leader, config] = await Promise.all([
     askCommand<Record<string, unknown>>(member, "monitor"),

@@ -32,7 +32,7 @@ export function roleSpans(
 ): RoleSpan[] {
   const sorted = changes.toSorted((a, b) => a.time - b.time);
   const last = sorted.at(-1);
-  // The other members vouch for a server that only the monitor cannot reach.
+  // The other members confirm the role of a server that only the monitor cannot reach.
   if (last?.role === "unreachable" && reportedRole !== undefined)
     sorted[sorted.length - 1] = { ...last, role: reportedRole };
   return sorted

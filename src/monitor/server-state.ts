@@ -64,7 +64,7 @@ export async function readPairs(
   return new Map(reported?.map(([key, value]) => [key, String(value)]));
 }
 
-/** Lets several readers share each answer, so that they describe the same moment and add no load. */
+/** Lets several readers share each response, so that they describe the same point in time and add no load. */
 export function withCachedResponses(member: Member): Member {
   const once = (ask: (query: string) => Promise<string>) => {
     const answers = new Map<string, Promise<string>>();

@@ -2,7 +2,7 @@
 import type { HistorySample } from "../admin/insights.ts";
 import type { ClientTraffic, PathTraffic, SessionTraffic, TrafficUsage } from "../admin/top-traffic.ts";
 
-/** `looking` answers but does not serve. `unknown` has not answered yet, or refuses to tell. */
+/** `looking` responds but does not serve. `unknown` has not responded yet, or does not disclose its role. */
 export type MemberRole =
   | "leader"
   | "follower"
@@ -13,12 +13,12 @@ export type MemberRole =
   | "unreachable"
   | "unknown";
 
-/** One server as it describes itself. A field is missing if the server does not tell it. */
+/** One server as it describes itself. A field is missing if the server does not report it. */
 export interface MemberStatus {
   readonly name: string;
   readonly address: string;
   readonly role: MemberRole;
-  /** Why the server could not be asked. */
+  /** Why the server could not be queried. */
   readonly problem?: string | undefined;
   /** For an unreachable server: its role according to the other members, if they report it as serving. */
   readonly reportedRole?: "leader" | "follower" | undefined;
@@ -81,7 +81,7 @@ export interface Overview {
   readonly roles: readonly RoleSpan[];
 }
 
-/** The load of a server during one interval, as far as the server tells it. */
+/** The load of a server during one interval, as far as the server reports it. */
 export type Sample = { readonly [K in keyof HistorySample]?: number | null } & { readonly time: number };
 
 /** The samples of one server, oldest first. */
@@ -125,7 +125,7 @@ export interface ConnectionSummary {
   readonly outstanding: number;
 }
 
-/** A session. A count is null if the servers do not tell it. */
+/** A session. A count is null if the servers do not report it. */
 export interface SessionSummary {
   readonly id: string;
   /** Such as "Kafka broker 2", from its ephemerals or its identity. */

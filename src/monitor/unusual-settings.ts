@@ -1,6 +1,6 @@
 import type { MemberSettings, ReportedSetting } from "./types.ts";
 
-/** Values that are allowed but often regretted. */
+/** Values that are allowed but often cause problems. */
 const RISKS: readonly (readonly [key: string, value: RegExp, remark: string])[] = [
   ["forceSync", /^(no|false)$/, "A power failure can lose acknowledged writes."],
   ["skipACL", /^(yes|true)$/, "ACLs are not checked: every client may do everything."],

@@ -13,7 +13,7 @@ export function counterMarker(parent: string, counter: number): string {
   return childOf(parent, PREFIX + sequenceSuffix(counter));
 }
 
-/** The counter that a marker asks for, or undefined for any other path. */
+/** The counter that a marker requests, or undefined for any other path. */
 export function markedCounter(path: string): number | undefined {
   const start = path.length - DIGITS - PREFIX.length;
   return path[start - 1] === "/" && path.startsWith(PREFIX, start) ? trailingSequence(path) : undefined;

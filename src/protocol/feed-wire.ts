@@ -1,5 +1,5 @@
 // The change feed on the client port. Its frames have the usual headers, with a reserved xid, because their replies do
-// not keep the order of the requests. A client numbers its feeds, and asks each of them for one page at a time.
+// not keep the order of the requests. A client numbers its feeds, and requests one page of each at a time.
 import { type ChangeEvent, FEED_OPCODE, FeedEndedError, type FeedPage } from "./feed.ts";
 import type { JuteReader } from "./jute-reader.ts";
 import { boolean, buffer, type Codec, int, long, record, type ValueOf, vector, zxid } from "./record.ts";
@@ -31,7 +31,7 @@ const statOrNull: Codec<Stat | null> = {
   },
 };
 
-/** Asks for the next page, or closes the feed. The other fields open the feed if the connection does not have it. */
+/** Requests the next page, or closes the feed. The other fields open the feed if the connection does not have it. */
 export const FeedRequest = record("FeedRequest", {
   feed: int,
   isClosing: boolean,

@@ -1,4 +1,4 @@
-// The language of the change feed, which is our own addition to ZooKeeper (docs/change-feed.md).
+// The types of the change feed, which is our own addition to ZooKeeper (docs/change-feed.md).
 import type { Stat } from "./records/data.ts";
 import { isExactZxid, type Zxid, zxidText } from "./zxid.ts";
 
@@ -26,7 +26,7 @@ export interface ChangeEvent {
   readonly stat: Stat | null;
   /** True if more events of the same transaction or state follow. A copy is consistent whenever this is false. */
   readonly more: boolean;
-  /** Only in `reset`: why the state is sent, as a sentence for people. */
+  /** Only in `reset`: a human-readable reason why the state is sent. */
   readonly reason?: string;
 }
 
@@ -36,24 +36,24 @@ export interface FeedScope {
   readonly isRecursive: boolean;
 }
 
-/** A place in the feed. It means the same on every server. */
+/** A position in the feed. It means the same on every server. */
 export interface FeedPosition {
   readonly zxid: Zxid;
-  /** How many of this txn's changes within the scope lie before the place. Without it, all of them do. */
+  /** How many of this txn's changes within the scope precede the position. If it is absent, all of them do. */
   readonly part?: number;
 }
 
 /** Where a reader begins: at a position, with the current state, or with the next change. */
 export type FeedStart = FeedPosition | "state" | "now";
 
-/** The next events for a reader. A page without events is a sign of life. */
+/** The next events for a reader. A page without events is a heartbeat. */
 export interface FeedPage {
   readonly events: readonly ChangeEvent[];
   /** Where to continue after this page. It also moves past changes that do not concern the reader. */
   readonly from: string;
 }
 
-/** The server has ended a feed, or has refused to begin it. */
+/** The server has ended a feed, or has rejected the request to open it. */
 export class FeedEndedError extends Error {
   override readonly name = "FeedEnd";
   readonly code: "NOAUTH" | "DISABLED" | "BUSY" | "UNAVAILABLE" | "BEHIND" | "TOOSLOW";

@@ -7,7 +7,7 @@ const TLS_ALERT = 0x1503;
 
 /**
  * Recognises a peer that begins with TLS or SASL on a port that does not expect it (quorum-protocol 1.7, 1.8). Such a
- * peer would wait for an answer for ever. Returns a reason for closing the link that names the setting.
+ * peer would wait for a reply forever. Returns a reason for closing the link that names the setting.
  *
  * @param start the first four bytes as a big-endian int
  */

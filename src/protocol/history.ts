@@ -1,22 +1,22 @@
-// Questions about the past and their answers, as JSON (docs/history.md). They are our own addition to ZooKeeper.
+// History queries and their results, as JSON (docs/history.md). They are our own addition to ZooKeeper.
 
-/** A question. Its moments are zxids or times, as text. */
+/** A history query. Its points in time are zxids or times, as text. */
 export interface HistoryQuery {
   readonly ask: "changes" | "state" | "diff" | "undo";
   readonly path: string;
   /** How many levels below the path are included, or -1 for all. The default is 0, but -1 for `diff` and `undo`. */
   readonly depth?: number | undefined;
-  /** For `state`: the moment. The default is the present. */
+  /** For `state`: the point in time. The default is the present. */
   readonly at?: string | undefined;
-  /** The range begins just after this moment. */
+  /** The range begins just after this point in time. */
   readonly from?: string | undefined;
-  /** The range ends with this moment. The default is the present. */
+  /** The range ends at this point in time, inclusive. The default is the present. */
   readonly to?: string | undefined;
   /** For `undo`: a single txn instead of a range. */
   readonly zxid?: string | undefined;
-  /** For `changes`: at most so many of the newest. */
+  /** For `changes`: at most this many of the newest. */
   readonly last?: number | undefined;
-  /** Longer data is cut to this many bytes. `stat.dataLength` still tells its full size. */
+  /** Longer data is truncated to this many bytes. `stat.dataLength` still gives its full size. */
   readonly dataBytesMax?: number | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface HistoricalStatJson {
   readonly numChildren?: number;
 }
 
-/** A znode at one moment. It has `dataBase64` instead of `data` if its data is not UTF-8. */
+/** A znode at one point in time. It has `dataBase64` instead of `data` if its data is not UTF-8. */
 export type HistoricalZnodeJson = ({ readonly data: string | null } | { readonly dataBase64: string }) & {
   /** Each entry is `scheme:id:perms`. */
   readonly acl: readonly string[];
@@ -44,7 +44,7 @@ export type HistoricalZnodeJson = ({ readonly data: string | null } | { readonly
   readonly stat: HistoricalStatJson;
 };
 
-/** A znode at two moments. Null means that it does not exist. */
+/** A znode at two points in time. Null means that it does not exist. */
 export interface BeforeAndAfter {
   readonly path: string;
   readonly before: HistoricalZnodeJson | null;
@@ -74,7 +74,7 @@ export interface StepLine extends BeforeAndAfter {
   readonly parent?: Pick<HistoricalStatJson, "czxid" | "aversion">;
 }
 
-/** Tells an undo the sequence counter that a znode had before it was deleted. Older clients print it as a note. */
+/** The sequence counter that a znode had before it was deleted, for an undo. Older clients print it as a note. */
 export interface CounterNote {
   readonly type: "note";
   readonly text: string;
@@ -82,7 +82,7 @@ export interface CounterNote {
   readonly counter: number;
 }
 
-/** The zxids that an answer covers. `fromTime` is absent if that txn is not in the log. */
+/** The zxids that a result covers. `fromTime` is absent if that txn is not in the log. */
 export interface RangeLine {
   readonly type: "range";
   readonly from: string;
@@ -90,7 +90,7 @@ export interface RangeLine {
   readonly to: string;
 }
 
-/** One line of an answer. */
+/** One line of a result. */
 export type HistoryLine =
   | ChangeLine
   | StepLine
@@ -102,15 +102,15 @@ export type HistoryLine =
   | { readonly type: "hidden"; readonly path: string }
   /** An undo leaves this znode alone: `conflict` because of what others did, `skipped` because of what it is. */
   | { readonly type: "conflict" | "skipped"; readonly path: string; readonly reason: string }
-  /** Says what the answer cannot know. */
+  /** Describes what the result cannot show. */
   | { readonly type: "note"; readonly text: string };
 
-/** Ends an answer that travels over a network, so that one that was cut off cannot pass for complete. */
+/** Terminates a result that is sent over a network, so that a truncated one cannot be mistaken for complete. */
 export type ClosingLine =
   | { readonly type: "end" }
   | { readonly type: "error"; readonly code: HistoryError["code"]; readonly message: string };
 
-/** A question cannot be answered. */
+/** A history query has failed. */
 export class HistoryError extends Error {
   override readonly name: string = "HistoryError";
   readonly code: "BADARGUMENTS" | "PASTUNKNOWN" | "NOAUTH" | "BUSY" | "UNAVAILABLE";

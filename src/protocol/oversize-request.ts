@@ -1,10 +1,10 @@
-// A request above `jute.maxbuffer` is never buffered. The transport reads its first bytes to describe it, and may pass a
-// short stand-in to the state machine, which answers that in the session's order.
+// A request above `jute.maxbuffer` is never buffered. The transport reads its first bytes to describe it, and may pass
+// a short placeholder to the state machine, which answers that in the session's order.
 import { Buffer } from "node:buffer";
 import { MULTI_HEADER_BYTES } from "./multi.ts";
 import { OpCode, opName } from "./opcode.ts";
 
-/** The opcode of a stand-in. Its record is the opcode of the request that it replaces. */
+/** The opcode of a placeholder. Its record is the opcode of the request that it replaces. */
 export const OVERSIZE_OPCODE = 0x4d4f5652;
 
 /** Longer paths are cut. */

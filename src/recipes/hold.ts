@@ -68,7 +68,7 @@ export class Hold implements AsyncDisposable {
 
   /** Aborted with a {@link LostError} when the hold may have been lost. Releasing the hold does not abort it. */
   get signal(): AbortSignal {
-    // Node.js is slow to create an AbortSignal, and many holders never ask for it. Together with the early list in
+    // Node.js is slow to create an AbortSignal, and many holders never read it. Together with the early list in
     // contention.ts, this saves about a fifth of the CPU time of a lock.
     this.#signal ??= lookingSignal(this.#controller.signal, () => this.#look());
     return this.#signal;

@@ -126,7 +126,7 @@ export class LeaderLatch implements AsyncDisposable {
   /** Gives up leadership and leaves the election. Resolves once the candidate's znode is deleted. */
   async close(): Promise<void> {
     this.#campaign.stop();
-    // The leader's work must hear of it before the next candidate takes over.
+    // The leader's work must be notified before the next candidate takes over.
     this.#hold?.lose("closed");
     await this.#running;
     this.#notify();

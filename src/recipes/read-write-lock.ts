@@ -74,7 +74,7 @@ export class ReadWriteLock {
     // It keeps the writer's fencing token too, because the tokens of those who wait must be higher.
     const read = new Hold(this.#client, place, { onSuspended }, write.fencingToken);
     try {
-      // If the writer's znode went before the reader's came, the next writer may already have the lock.
+      // If the writer's znode was deleted before the reader's was created, the next writer may already have the lock.
       const writer = await retry(() => this.#client.exists(write.path, deadline.options));
       if (writer === null) throw new LostError(write.path, "deleted");
       return read;

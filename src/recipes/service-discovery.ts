@@ -215,7 +215,7 @@ export class ServiceDiscovery implements AsyncDisposable {
     const registration = new Registration(instance, node, () => this.#registered.delete(registration));
     this.#registered.add(registration);
     await node.start(given);
-    // A persistent znode may be left from an earlier registration, with an address that is no longer true.
+    // A persistent znode may be left from an earlier registration, with a stale address.
     if (instance.serviceType !== "DYNAMIC") await node.setData(formatInstance(instance), given);
     return registration;
   }

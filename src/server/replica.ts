@@ -6,7 +6,7 @@ import { OutputPacer } from "./output-pacer.ts";
 export interface Machine<In = Input, Out extends Ready = Ready> {
   step(input: In | Tick, now: Instant): void;
   takeReady(): Out;
-  /** Gives back the buffer of an output that has been sent. */
+  /** Returns the buffer of a sent output to the machine, for reuse. */
   reuse(output: ConnectionOutput): void;
   /** The monotonic time in ms at which the next tick is due, or Infinity if there is no deadline. */
   readonly nextDeadline: number;
@@ -85,7 +85,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.step({ kind: "tick" });
   }
 
-  /** Tells the machine what happened. Its answer is performed at the end of the turn. */
+  /** Passes an input to the machine. Its output is performed at the end of the turn. */
   step(input: In | Tick): void {
     if (this.#isStopped) return;
     // The clock is read once per turn. That is exact enough, and a reading costs as much as decoding a small request.
@@ -130,7 +130,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
 
   #perform(ready: Out): void {
     const handlers = this.#handlers;
-    // Packets for other servers go first, because their answers take longest.
+    // Packets for other servers go first, because their replies take longest.
     handlers.performMember?.(ready);
     if (ready.append.length > 0) handlers.append(ready.append);
     this.#outputs.send(ready.output);

@@ -28,6 +28,6 @@ export interface RunningServer {
    * durable whether or not this is called.
    */
   close(): Promise<void>;
-  /** Releases all resources at once. Requests in progress get no answer. */
+  /** Releases all resources at once. Requests in progress get no reply. */
   abandon(): Promise<void>;
 }

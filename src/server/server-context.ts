@@ -24,6 +24,6 @@ export interface ServerContext {
   readonly fileDescriptors: () => { readonly open: number; readonly max: number } | null;
   /** Called when a reconfiguration changes this server's client address. */
   readonly clientsMoved: (to: ClientAddress) => void;
-  /** Ends the server because one of its services has failed. */
+  /** Stops the server because one of its services has failed. */
   readonly failed: (exitCode: ExitCode, what: string, error: unknown) => void;
 }

@@ -277,8 +277,8 @@ export class ServerRun implements RunningServer {
   }
 
   /**
-   * Ends a failed server at once, without answering anything that is not durable. {@link ended} resolves soon, even if
-   * the disk hangs.
+   * Stops a failed server at once, without acknowledging anything that is not durable. {@link ended} resolves soon,
+   * even if the disk hangs.
    */
   #fail(exitCode: ExitCode, what: string, error: unknown): void {
     if (this.#state === "ended") return;

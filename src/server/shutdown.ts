@@ -7,13 +7,13 @@ type ShutdownContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">
 const CLOSE_MAX_MS = 2_000;
 /** Clients are released in up to this many groups, so that they do not all reconnect at once. */
 const RELEASE_GROUPS_MAX = 100;
-/** The pause between two groups, and between two looks at the accepted requests. */
+/** The delay between two groups, and between two checks of the accepted requests. */
 const PAUSE_MS = 5;
 
 /**
  * Answers the accepted requests, hands over the leadership, and releases the clients. Reading must be paused. The
- * answers come first, so that they do not depend on the hand-over. They can delay it for only half of the limit, because
- * a client that does not read its replies would otherwise prevent it.
+ * replies come first, so that they do not depend on the hand-over. They can delay it for only half of the limit,
+ * because a client that does not read its replies would otherwise prevent it.
  *
  * @param limitMs the limit for the first two steps together
  */
@@ -29,7 +29,7 @@ export async function finishClients(context: ShutdownContext, timer: Timer, limi
     await within(timer, limitMs / 2, answered);
     if (!isOver) await context.ensemble?.resign();
     await answered;
-    // The last answers leave at the end of their turn.
+    // The last replies are sent at the end of their turn.
     await turnEnded(timer);
   };
   await within(timer, limitMs, finish());

@@ -109,7 +109,7 @@ class Standalone {
     // The metrics follow a request until it is answered or the machine has closed its connection.
     this.#machine.closeConnections();
     gateway.destroyAll();
-    // The zxid must not go back: a server refuses clients that have seen a higher one, and locks use it for fencing.
+    // The zxid must not decrease: a server rejects clients that have seen a higher one, and locks use it for fencing.
     const zxid = nextZxid(
       Math.max(database.lastProcessedZxid, this.#machine.database.lastProcessedZxid) as Zxid,
     );

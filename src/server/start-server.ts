@@ -45,7 +45,7 @@ export const SILENT_LOG: Log = { debug() {}, info() {}, warn() {}, error() {}, f
  *
  * The server installs no signal handlers, never exits the process, and writes only to its log.
  *
- * @throws ServerFailure with the exit code that a process should end with
+ * @throws ServerFailure with the code that the process should exit with
  */
 export async function startServer(config: Config, ports: ServerPorts = {}): Promise<RunningServer> {
   const { clock = nodeClock, timer = nodeTimer, rng = nodeRng, log = SILENT_LOG } = ports;

@@ -242,7 +242,7 @@ export function fileDescriptors(): { readonly open: number; readonly max: number
   }
 }
 
-/** The space on the file system that holds `directory`, or null if the system does not tell. */
+/** The space on the file system that holds `directory`, or null if the system does not report it. */
 export async function diskSpace(
   directory: string,
 ): Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null> {

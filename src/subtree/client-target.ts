@@ -76,7 +76,7 @@ function decode(write: ImportWrite): DecodedWrite {
   return { path, data: dataOf(write), acl: acl === undefined ? OPEN_ACL : aclFromEntries(acl), version };
 }
 
-/** Only the server knows its schemes, super users and quotas, so it is asked with a multi that cannot succeed. */
+/** Only the server knows its schemes, super users and quotas, so it is probed with a multi that cannot succeed. */
 async function trial(client: ImportClient, writes: readonly ImportWrite[]): Promise<RejectedWrite | null> {
   const operations = withRoomForTrial(writes.map(decode)).map(({ path, data, acl, version }) =>
     version === undefined ? op.create(path, { data, acl }) : op.set(path, data, { version }),

@@ -13,7 +13,7 @@ export interface Copied {
   readonly stat: Pick<Stat, "czxid" | "version" | "aversion">;
 }
 
-/** What became of one original. Without a reason it is gone. */
+/** The outcome for one original. Without a reason it is gone. */
 export interface Deletion {
   readonly path: string;
   readonly reason: string | undefined;

@@ -16,7 +16,7 @@ export function exportLines({ root, unreadable, znodes }: SubtreeExport): string
 }
 
 /**
- * Reads an export as UTF-8 or UTF-16. Any other file is taken for Windows-1252, and `isGuessed` says so. Throws an
+ * Reads an export as UTF-8 or UTF-16. Any other file is decoded as Windows-1252, and `isGuessed` is set. Throws an
  * error that says what is wrong and where.
  */
 export function readExport(bytes: Uint8Array, name: string): SubtreeExport & { readonly isGuessed: boolean } {

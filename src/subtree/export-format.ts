@@ -13,7 +13,7 @@ export interface ExportedZnode {
   readonly path: string;
   readonly data?: string | null | undefined;
   readonly dataBase64?: string | undefined;
-  /** The entries as `scheme:id:perms`. A file written by hand may omit them to ask for the open ACL. */
+  /** The entries as `scheme:id:perms`. A file written by hand may omit them to get the open ACL. */
   readonly acl?: readonly string[] | undefined;
 }
 
@@ -100,7 +100,7 @@ function issueOf(
   );
 }
 
-/** Says why the data fields of a znode cannot be decoded without loss, or returns undefined if they can. */
+/** Returns why the data fields of a znode cannot be decoded without loss, or undefined if they can. */
 export function dataIssue(data: unknown, dataBase64: unknown): string | undefined {
   if (typeof dataBase64 === "string") {
     // Node.js skips characters that it cannot decode, so other bytes would be written.

@@ -4,7 +4,7 @@ import { IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-
 
 /** The characters of paths, data and ACLs in one trial. Even as UTF-8 they stay far below the usual request limit. */
 const TRIAL_CHARS_MAX = 128 * 1024;
-/** A write with more new ancestors than this is tried below a stand-in, so that its trial fits into a request. */
+/** A write with more new ancestors than this is tried below a placeholder, so that its trial fits into a request. */
 const ANCESTORS_MAX = 32;
 
 /** A write as it is tried, and the path that a message names for it. */

@@ -1,6 +1,6 @@
 import type { ChildrenPage, ChildrenResult, PageOptions, WatchCallback } from "../client/index.ts";
 
-/** The calls that list children. A view of the past has no pages. */
+/** The calls that list children. A historical view has no pages. */
 export interface ChildLister {
   children(path: string, options?: { readonly watch?: WatchCallback }): Promise<ChildrenResult>;
   childrenPage?(path: string, options?: PageOptions): Promise<ChildrenPage>;

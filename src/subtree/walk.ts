@@ -26,7 +26,7 @@ export class Traversal {
     for (let paths = [this.#root]; paths.length > 0; paths = this.#nextPaths()) yield paths;
   }
 
-  /** Families take turns, so that one huge znode does not keep a search from the rest of the tree. */
+  /** Sibling groups take turns, so that one huge znode does not keep a search from the rest of the tree. */
   #nextPaths(): string[] {
     const paths: string[] = [];
     while (paths.length < BATCH_PATHS_MAX) {

@@ -19,7 +19,7 @@ export interface WayEnd {
 
 /**
  * Resets a connection, or closes it if its `end()` is still under way. A reset fails then, and Node.js never closes the
- * socket, so the process spins for ever when it should exit.
+ * socket, so the process spins forever when it should exit.
  */
 export function breakOff(socket: WayEnd): void {
   if (socket.writableEnded && !socket.writableFinished) socket.destroy?.();

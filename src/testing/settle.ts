@@ -18,7 +18,7 @@ export async function settle(
   let hasWritten = false;
   for (let round = 0; round < roundsMax; round++) {
     await time.turn();
-    // The clock is read a turn after the answer, because by then the server has set its timer.
+    // The clock is read a turn after the disk has completed, because by then the server has set its timer.
     if (hasWritten && afterWriteMs > 0) heldUntilMs = time.now().elapsedMs + afterWriteMs;
     const busy = disks.find(({ isIdle }) => !isIdle);
     hasWritten = busy !== undefined;

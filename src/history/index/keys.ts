@@ -6,8 +6,8 @@ import type { Scope } from "../history-types.ts";
 import { RECORD_BYTES_MAX } from "./read-records.ts";
 
 /**
- * The keys of the index are 32-bit FNV-1a hashes. A txn that changes `/a/b` is filed under `/a/b`, and under `/a/` and
- * `/`, which stand for "something below". A collision only makes a query read a block in vain.
+ * The keys of the index are 32-bit FNV-1a hashes. A txn that changes `/a/b` is indexed under `/a/b`, and under `/a/`
+ * and `/`, which mean "some descendant". A collision only makes a query read an unnecessary block.
  */
 
 /** Every txn that sets an ACL. */
@@ -15,13 +15,13 @@ export const ACL_KEY = 1;
 /** Every end of a session that does not list its ephemerals, and so may have deleted any of them. */
 const UNLISTED_KEY = 2;
 
-/** Whether this is one of the two keys above. Most questions ask for them, and few stretches have them. */
+/** Whether this is one of the two keys above. Most queries look them up, and few segments have them. */
 export function isRareKey(key: number): boolean {
   return key === ACL_KEY || key === UNLISTED_KEY;
 }
 
 /**
- * A txn is filed under at most this many of its ancestors, counted from the root. Otherwise each two bytes of a very
+ * A txn is indexed under at most this many of its ancestors, counted from the root. Otherwise each two bytes of a very
  * deep path would add an entry, and building the index would take many times the log's size in memory.
  */
 const ANCESTORS_MAX = 16;
@@ -32,7 +32,7 @@ const SLASH = 0x2f;
 
 type AddKey = (key: number) => void;
 
-/** The keys under which all txns that change something in the scope are filed. */
+/** The keys under which all txns that change something in the scope are indexed. */
 export function keysOfScope(scope: Scope): number[] {
   return [UNLISTED_KEY, ...keysOfPaths(scope)];
 }
@@ -60,7 +60,7 @@ export function addKeysOfTxn(payload: Buffer, add: AddKey): void {
   else addKeysOfOperation(type, payload, PAYLOAD_BYTES_MIN, add);
 }
 
-/** Whether a log record is filed under one of the keys. */
+/** Whether a log record is indexed under one of the keys. */
 export function hasKey(payload: Buffer, keys: readonly number[]): boolean {
   let isFound = false;
   addKeysOfTxn(payload, (key) => {

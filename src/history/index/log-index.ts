@@ -18,10 +18,10 @@ import { isRareKey } from "./keys.ts";
 import { endOf, readAt, readRecords } from "./read-records.ts";
 import { type Pace, SEGMENT_BYTES, SLICE_BYTES, scanSegment } from "./scan-segment.ts";
 
-/** A shorter stretch is scanned as quickly as its index is read, so it gets no file. */
+/** A shorter segment is scanned as quickly as its index is read, so it gets no index file. */
 const SAVED_BYTES_MIN = 32 * 1024;
 
-/** A stretch whose index has been compared with the log. */
+/** A segment whose index has been checked against the log. */
 export interface Segment extends SegmentSummary {
   readonly logName: string;
   readonly head: Buffer;
@@ -30,14 +30,14 @@ export interface Segment extends SegmentSummary {
 }
 
 /**
- * Finds and reads the parts of the log that concern a path. The index only says where to look: every answer is made of
+ * Finds and reads the parts of the log that concern a path. The index only says where to look: every result comes from
  * log records with verified checksums. An index is used only while the log has the same record at its end, so a log
  * that was truncated or replaced is scanned again.
  */
 export class LogIndex {
   readonly #files: HistoryFiles;
   readonly #store: IndexStore;
-  /** The finished log files that {@link update} has been through, with the names of their indexes. */
+  /** The finished log files that {@link update} has processed, with the names of their indexes. */
   readonly #updated = new Map<string, string[]>();
   readonly #settled = new Map<string, Segment[]>();
 
@@ -47,9 +47,9 @@ export class LogIndex {
   }
 
   /**
-   * The stretches of a log file, as far as it is intact. Missing indexes are built.
+   * The segments of the intact part of a log file. Missing indexes are built.
    *
-   * @param pace given by work in the background, which leaves out a stretch that is still growing
+   * @param pace passed by background work, which skips a segment that is still growing
    */
   async segments(logName: string, isNewest: boolean, pace?: Pace): Promise<Segment[]> {
     const log = await this.#open(logName);
@@ -73,8 +73,8 @@ export class LogIndex {
   }
 
   /**
-   * The stretches of a file whose successor begins with the committed txn `next`. No truncation can reach such a file,
-   * so it is compared with its index only once, if it leads right up to that txn.
+   * The segments of a file whose successor begins with the committed txn `next`. No truncation can reach such a file,
+   * so it is checked against its index only once, provided that it ends just before that txn.
    */
   async settledSegments(logName: string, next: Zxid): Promise<Segment[]> {
     const known = this.#settled.get(logName);
@@ -84,7 +84,7 @@ export class LogIndex {
     return found;
   }
 
-  /** Indexes every finished stretch, newest file first, and removes the indexes of purged logs. */
+  /** Indexes every finished segment, newest file first, and removes the indexes of purged logs. */
   async update(pace: Pace): Promise<void> {
     const { disk, directory } = this.#files;
     const names = logNames(await disk.list(directory.logDir)).map(({ name }) => name);
@@ -101,7 +101,7 @@ export class LogIndex {
     }
   }
 
-  /** The blocks of a stretch that may have txns with one of the keys. A damaged index is rebuilt. */
+  /** The blocks of a segment that may have txns with one of the keys. A damaged index is rebuilt. */
   async blocks(segment: Segment, wanted: readonly number[]): Promise<number[]> {
     const { logName, start, end, head, rareKeys } = segment;
     const keys = wanted.filter((key) => !isRareKey(key) || rareKeys.includes(key));
@@ -118,7 +118,7 @@ export class LogIndex {
     return (await findBlocks(index, async (at, length) => index.subarray(at, at + length), keys))!;
   }
 
-  /** Reads the given blocks of a stretch, or all of it. @throws HistoryUnavailableError if the log is damaged there */
+  /** Reads the given blocks of a segment, or all of it. @throws HistoryUnavailableError if the log is damaged there */
   async *read(segment: Segment, blocks?: readonly number[]): AsyncGenerator<LogRecord[]> {
     if (blocks?.length === 0) return;
     const log = await this.#open(segment.logName);
@@ -170,7 +170,7 @@ async function scan(
   });
 }
 
-/** Returns the stretch that a head describes, if the log still has its last record. */
+/** Returns the segment that an index header describes, if the log still has its last record. */
 async function verified(
   log: DiskReader,
   logName: string,

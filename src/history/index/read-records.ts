@@ -11,7 +11,7 @@ import {
 
 /** The longest record that is read. It is generous, because the `jute.maxbuffer` of the writer is not known. */
 export const RECORD_BYTES_MAX = 128 * 1024 * 1024;
-/** Reading this much more than was asked for usually completes the last record without a second read. */
+/** Reading this much more than was requested usually completes the last record without a second read. */
 const SLACK_BYTES = 2048;
 
 /** Reads `length` bytes, or fewer if the file ends. */
@@ -27,8 +27,8 @@ export async function readAt(reader: DiskReader, position: number, length: numbe
 }
 
 /**
- * Reads records that begin at offsets from `start` to before `end`. It may stop early, but it returns none only if the
- * first is not intact. Unlike the scanner of recovery, it begins anywhere and does not examine the rest of the file.
+ * Reads the records that begin at offsets in `[start, end)`. It may stop early, but it returns none only if the first
+ * is not intact. Unlike recovery's scanner, it can begin anywhere and does not examine the rest of the file.
  */
 export async function readRecords(reader: DiskReader, start: number, end: number): Promise<LogRecord[]> {
   return parseRecords(await readChunk(reader, start, end), start, end);

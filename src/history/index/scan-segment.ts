@@ -7,15 +7,15 @@ import { BLOCK_BYTES, crcOf, IndexWriter } from "./index-format.ts";
 import { addKeysOfTxn, isRareKey } from "./keys.ts";
 import { endOf, parseRecords, RECORD_BYTES_MAX, readChunk, timeOf } from "./read-records.ts";
 
-/** A stretch ends at about this size. It bounds what a query has to scan at the growing end of the log. */
+/** The approximate maximum size of a segment. It bounds what a query has to scan at the growing end of the log. */
 export const SEGMENT_BYTES = 32 * 1024 * 1024;
 /** How much of a log is handled between two turns of the event loop. */
 export const SLICE_BYTES = 128 * 1024;
 
-/** Runs one slice of a scan. It can slow the scan down, or end it by throwing. */
+/** Runs one slice of a scan. It can slow the scan down, or abort it by throwing. */
 export type Pace = <T>(work: () => T) => Promise<T>;
 
-/** Builds the index of the stretch that begins at `start`. Returns undefined if no intact record begins there. */
+/** Builds the index of the segment that begins at `start`. Returns undefined if no intact record begins there. */
 export async function scanSegment(
   log: DiskReader,
   start: number,
@@ -51,7 +51,7 @@ class SegmentScan {
     return this.#last === undefined ? this.#start : endOf(this.#last);
   }
 
-  /** Returns false if the stretch has ended. */
+  /** Returns false if the segment has ended. */
   take(records: readonly LogRecord[]): boolean {
     this.#first ??= records[0];
     for (const record of records) {

@@ -15,10 +15,10 @@ import { differenceLines, stateLines } from "./states.ts";
 import { focusOn } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
 
-/** Where a question is answered, and for whom. */
+/** Where a query runs, and for whom. */
 export interface AnswerOptions {
   readonly machine: HistoryReader;
-  /** Absent for somebody who reads the files directly, and so is not subject to ACLs. */
+  /** Absent for a caller that reads the files directly, and so is not subject to ACLs. */
   readonly viewer?: Viewer | undefined;
   readonly findActor: FindActor;
   readonly nowMs: number;
@@ -27,10 +27,10 @@ export interface AnswerOptions {
   readonly bytesMax?: number;
 }
 
-/** How many copies of its subtree each question holds. */
+/** How many copies of its subtree each kind of query holds. */
 const COPIES = { changes: 1, state: 1, diff: 2, undo: 3 };
 
-/** Answers a question about the past. Every way of asking leads here. @throws HistoryError, DiskError */
+/** Runs a history query. Every interface goes through this function. @throws HistoryError, DiskError */
 export async function* answer(given: HistoryQuery, options: AnswerOptions): AsyncGenerator<HistoryLine> {
   const query = checkQuery(given);
   const { ask, path, dataBytesMax, depth = ask === "diff" || ask === "undo" ? -1 : 0 } = query;
@@ -66,7 +66,7 @@ async function rangeOf(
     if ("timeMs" in point) {
       if (zxid !== undefined)
         throw new InvalidQueryError(`"${zxid}" is not a zxid. To undo what came after a time, use "from"`);
-      // A list names its gaps itself, so it may begin at a time of which nothing is known.
+      // A list reports its own gaps, so it may begin at a time for which there is no data.
       return zxidAtTime(archive, point.timeMs, ask === "changes" && side === "start");
     }
     rejectFuture(archive, point.zxid);

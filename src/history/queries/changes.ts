@@ -11,7 +11,7 @@ import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.
 import { heldFor, Replay } from "../replay/replay.ts";
 import { notAllowed, type QueryContext, znodeJson } from "./query-context.ts";
 
-/** Lists the changes in a scope, oldest first. Where the log has a gap, it says so and goes on at the next snapshot. */
+/** Lists the changes in a scope, oldest first. It reports a gap in the log and continues at the next snapshot. */
 export class ChangeList {
   readonly #queryContext: QueryContext;
   readonly #findActor: FindActor;
@@ -48,7 +48,7 @@ export class ChangeList {
       if (typeof change !== "string") zxids.push(change.zxid);
       if (zxids.length > last) dropped = zxids.shift();
     }
-    // A txn is listed whole, even if that makes the list longer than was asked.
+    // A txn is listed whole, even if that makes the list longer than requested.
     yield* this.#all(dropped === undefined ? start : (Math.min(dropped, zxids.peek()! - 1) as Zxid));
   }
 
@@ -91,7 +91,7 @@ export class ChangeList {
     }
   }
 
-  /** Returns what has kept the replay from reaching the end, if anything. */
+  /** Returns the reason why the replay did not reach the end, if any. */
   async *#follow(
     replay: Replay,
     from: Zxid,

@@ -16,7 +16,7 @@ const NUMBERS: Readonly<Record<string, readonly [number, number]>> = {
   dataBytesMax: [0, INT_MAX],
 };
 
-/** Validates a question from outside. Numbers may be given as text, as in a URL. @throws InvalidQueryError */
+/** Validates an untrusted query. Numbers may be given as text, as in a URL. @throws InvalidQueryError */
 export function checkQuery(given: object): HistoryQuery {
   const { ask, ...parameters } = given as HistoryQuery;
   if (typeof ask !== "string" || !Object.hasOwn(PARAMETERS, ask)) {

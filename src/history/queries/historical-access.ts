@@ -7,10 +7,10 @@ import { type HistoricalZnode, isInScope, type Scope } from "../history-types.ts
 import { aclChangesAfter } from "../replay/acl-changes.ts";
 import type { Archive } from "../replay/archive.ts";
 
-/** Somebody who asks a running server. */
+/** The caller of a query on a running server. */
 export type Viewer = ReadPolicy;
 
-/** Applies a viewer's {@link ReadPolicy} to one question, with the ACLs that the logs have for its scope. */
+/** Applies a viewer's {@link ReadPolicy} to one query, with the ACLs that the logs have for its scope. */
 export class HistoricalAccess {
   readonly #viewer: Viewer | undefined;
   readonly #later = new LastAcls();
@@ -19,7 +19,7 @@ export class HistoricalAccess {
     this.#viewer = viewer;
   }
 
-  /** Prepares for questions about the moments from `from` on. Without a viewer, everything may be read. */
+  /** Prepares for queries from `from` onwards. Without a viewer, everything may be read. */
   static async of(
     viewer: Viewer | undefined,
     archive: Archive,

@@ -7,7 +7,7 @@ import type { Archive } from "../replay/archive.ts";
 import type { HistoricalAccess } from "./historical-access.ts";
 import type { TxnFocus } from "./txn-focus.ts";
 
-/** What is needed to answer one question. */
+/** What is needed to run one query. */
 export interface QueryContext {
   readonly archive: Archive;
   readonly scope: Scope;
@@ -19,7 +19,7 @@ export interface QueryContext {
   readonly nextTurn: () => Promise<void>;
 }
 
-/** The error for a viewer who may not read the znode that was asked about. */
+/** The error for a viewer who may not read the queried znode. */
 export function notAllowed(): HistoryError {
   return new HistoryError(
     "NOAUTH",
@@ -27,7 +27,7 @@ export function notAllowed(): HistoryError {
   );
 }
 
-/** The error for a question that needs a redacted value. */
+/** The error for a query that needs a redacted value. */
 export function redactedError(path: string): HistoryError {
   return new HistoryError("NOAUTH", `The value that ${path} had then has been redacted`);
 }
@@ -39,7 +39,7 @@ export function znodeJson(
   znode: HistoricalZnode | undefined,
 ): HistoricalZnodeJson | null {
   if (znode === undefined) return null;
-  // Callers leave such znodes out. This check also covers a redaction that arrives during an answer.
+  // Callers leave such znodes out. This check also covers a redaction that arrives while the query runs.
   if (access.isRedacted(path, znode)) throw redactedError(path);
   const { data, acl, stat, ...kind } = znode;
   return {

@@ -11,16 +11,16 @@ import { notAllowed, type QueryContext, redactedError, znodeJson } from "./query
 
 const ZNODES_PER_TURN = 500;
 
-/** One path at several moments. */
+/** One path at several points in time. */
 export interface Compared {
   readonly path: string;
-  /** The znode at each of the moments. */
+  /** The znode at each point in time. */
   readonly znodes: readonly (HistoricalZnode | undefined)[];
   /** True if the viewer may not read one of them. The walk does not descend then. */
   readonly isHidden: boolean;
 }
 
-/** Walks the scope at several moments side by side, parents first. */
+/** Walks the scope at several points in time in lockstep, parents first. */
 export async function* walkZxids(
   queryContext: QueryContext,
   zxids: readonly Zxid[],
@@ -65,7 +65,7 @@ export async function* stateLines(queryContext: QueryContext, at: Zxid): AsyncGe
   }
 }
 
-/** The znodes that differ between two moments. The log between them may have gaps. */
+/** The znodes that differ between two points in time. The log between them may have gaps. */
 export async function* differenceLines(
   queryContext: QueryContext,
   from: Zxid,

@@ -29,7 +29,7 @@ interface Case {
   /** Whether its plan has to wait until the deletions are known. */
   isPostponed: boolean;
   hasCounterNote: boolean;
-  /** How many of its present children the walk has met. */
+  /** How many of its current children the walk has visited. */
   childrenMet: number;
   /** How many of those did not exist before the range. */
   childrenNew: number;
@@ -37,8 +37,8 @@ interface Case {
 }
 
 /**
- * Plans the operations that take back the changes after `from` up to `to`. Parents are created before their children
- * and deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
+ * Plans the operations that revert the changes after `from` up to `to`. Parents are created before their children and
+ * deleted after them. A step whose result would reveal data or a name to a new reader is a conflict.
  */
 export async function* undoLines(
   queryContext: QueryContext,
@@ -117,15 +117,15 @@ class UndoPlan {
     this.#from = from;
   }
 
-  /** Brings a znode back to what it was. Parents must come before their children. */
+  /** Restores a znode to its old state. Parents must come before their children. */
   async restore(each: Case, was: HistoricalZnode): Promise<HistoryLine[]> {
     const lines = await this.#restore(each, was);
     return lines.every(({ type }) => type === "step") ? [...lines, ...(await this.counters(each))] : lines;
   }
 
   /**
-   * The sequence counters that a znode needs once it is back: its own, and that of a parent which was created anew.
-   * They are also named if the znode is back already, so that an interrupted undo can finish them.
+   * The sequence counters that a restored znode needs: its own, and that of a recreated parent. They are also reported
+   * if the znode is already restored, so that an interrupted undo can finish them.
    */
   async counters(each: Case): Promise<HistoryLine[]> {
     const { path, was, became, now } = each;
@@ -233,7 +233,7 @@ class UndoPlan {
 
   #step(op: StepLine["op"], { path, was, now }: Case): StepLine {
     const before = znodeJson(this.#queryContext, path, now);
-    // With the pzxid, the client can tell that no child has appeared before it opens an ACL.
+    // With the pzxid, the client can check that no child has appeared before it widens an ACL.
     const children = op === "setACL" && { pzxid: zxidText(now!.stat.pzxid) };
     return {
       type: "step",
@@ -245,7 +245,7 @@ class UndoPlan {
   }
 }
 
-/** Names the old counter of a znode once, unless the znode has never been deleted and so still has it. */
+/** Reports the old counter of a znode once, unless the znode has never been deleted and so still has it. */
 function counterNote(each: Case, counter: number): HistoryLine[] {
   const { path, was, now, acl, hasCounterNote } = each;
   if (hasCounterNote || counter === 0 || acl === undefined || was?.stat.czxid === now?.stat.czxid) return [];
@@ -267,7 +267,7 @@ function hasData({ data }: HistoricalZnode): boolean {
   return data !== null && data.length > 0;
 }
 
-/** Whether the old ACL has readers that the present one has not. */
+/** Whether the old ACL has readers that the current one lacks. */
 function wouldOpen({ was, now }: Case): boolean {
   return was !== undefined && now !== undefined && exposes(now.acl, was.acl);
 }

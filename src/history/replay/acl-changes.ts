@@ -7,7 +7,7 @@ import type { Segment } from "../index/log-index.ts";
 import { RECORD_BYTES_MAX } from "../index/read-records.ts";
 import type { Archive } from "./archive.ts";
 
-/** Yields the setACL txns above `after` up to the present. It goes on after a gap in the log. */
+/** Yields the setACL txns above `after` up to the present. It continues after a gap in the log. */
 export async function* aclChangesAfter(archive: Archive, after: Zxid): AsyncGenerator<AclChange> {
   const segments: Segment[] = [];
   for await (const segment of archive.segmentsFrom(after)) segments.push(segment);

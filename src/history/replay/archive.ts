@@ -13,7 +13,9 @@ import { hasKey } from "../index/keys.ts";
 import type { LogIndex, Segment } from "../index/log-index.ts";
 import { EMPTY_SNAPSHOT, loadSnapshot } from "./load-snapshot.ts";
 
-/** So many files are read at once. Node has four threads for files, and a server needs one for writing its log. */
+/**
+ * The number of files read concurrently. Node has four threads for files, and a server needs one for writing its log.
+ */
 const FILES_AT_ONCE = 3;
 
 /** A zxid, and the digest of the tree after it if that is known. */
@@ -28,7 +30,7 @@ export interface LogSpan {
   readonly end: Zxid;
 }
 
-/** The snapshots and logs as they were listed for one question. It knows where the log has gaps. */
+/** The snapshots and logs as they were listed for one query. It knows where the log has gaps. */
 export class Archive {
   readonly files: HistoryFiles;
   readonly index: LogIndex;
@@ -36,7 +38,7 @@ export class Archive {
   readonly snapshots: readonly SnapshotName[];
   /** Oldest first. */
   readonly logs: readonly LogName[];
-  /** The last zxid that answers may show. */
+  /** The last zxid that results may show. */
   present: Zxid = ZXID_ZERO;
   /** The last zxid in the files. */
   stored: Zxid = ZXID_ZERO;
@@ -64,7 +66,7 @@ export class Archive {
     return archive;
   }
 
-  /** The stretches of one log file. */
+  /** The segments of one log file. */
   async segmentsOf(log: LogName): Promise<Segment[]> {
     const known = this.#segments.get(log.name);
     if (known !== undefined) return known;
@@ -78,7 +80,7 @@ export class Archive {
     return found;
   }
 
-  /** Yields the stretches of the log file that has `from`, and of all later files. */
+  /** Yields the segments of the log file that contains `from`, and of all later files. */
   async *segmentsFrom(from: Zxid): AsyncGenerator<Segment> {
     const logs = filesFrom(this.logs, from);
     for (let at = 0; at < logs.length; at += FILES_AT_ONCE) {
@@ -88,7 +90,7 @@ export class Archive {
     }
   }
 
-  /** The stretch that has this txn. */
+  /** The segment that contains this txn. */
   async segmentWith(zxid: Zxid): Promise<Segment | undefined> {
     const [log] = filesFrom(this.logs, zxid);
     return log && (await this.segmentsOf(log)).find(({ first, last }) => first <= zxid && zxid <= last);
@@ -98,7 +100,7 @@ export class Archive {
   async span(from: Mark, through: Zxid): Promise<LogSpan> {
     const segments: Segment[] = [];
     let end = from.zxid;
-    // A new epoch can only be joined to a zxid that a file vouches for. Any other may have had successors.
+    // A new epoch can only be joined to a zxid that a file confirms. Any other may have had successors.
     let mark = this.snapshots.some(({ zxid }) => zxid === end) ? from : undefined;
     for await (const segment of this.segmentsFrom(end)) {
       rejectReusedZxids(segments.at(-1), segment);
@@ -168,7 +170,7 @@ export class Archive {
   }
 }
 
-/** A learner may log the same txns twice. If the second ones are younger, they are different txns. */
+/** A learner may log the same txns twice. If the second ones have a later time, they are different txns. */
 function rejectReusedZxids(previous: Segment | undefined, next: Segment): void {
   if (previous === undefined || next.first > previous.last || next.firstTimeMs <= previous.timeMsMax) return;
   throw new HistoryUnavailableError(

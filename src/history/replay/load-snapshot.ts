@@ -13,7 +13,7 @@ import { SLICE_BYTES } from "../index/scan-segment.ts";
 import { NodeSkipper } from "./node-skipper.ts";
 import { type Held, PartialTree } from "./partial-tree.ts";
 
-/** Stands for the tree before the very first txn, which needs no file. */
+/** Represents the tree before the very first txn, which needs no file. */
 export const EMPTY_SNAPSHOT: SnapshotName = { name: "", zxid: ZXID_ZERO, compression: "" };
 
 /** A part of a snapshot. */

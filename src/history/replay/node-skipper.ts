@@ -5,11 +5,11 @@ import type { Scope } from "../history-types.ts";
 
 const SLASH = 0x2f;
 const CONFIG = Buffer.from(CONFIG_PATH);
-/** Offsets behind a znode's data, where the id of its ACL and its stat follow. */
+/** Offsets after a znode's data, where the id of its ACL and its stat follow. */
 const MZXID_AT = 16;
 const PZXID_AT = 60;
 
-/** Passes over the znodes of a snapshot that lie outside of a scope. Decoding them would be most of a question's time. */
+/** Skips the znodes of a snapshot that lie outside a scope. Decoding them would take most of a query's time. */
 export class NodeSkipper {
   /** The highest zxid of a skipped znode. */
   zxidMax = 0;

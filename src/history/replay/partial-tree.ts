@@ -37,13 +37,17 @@ export interface Held extends Scope {
   readonly keepsData?: (path: string) => boolean;
 }
 
-/** The part of the tree that a question is about. Txns are applied to it by the same code as on a server. */
+/** The part of the tree that a query covers. Txns are applied to it by the same code as on a server. */
 export class PartialTree {
   /** The znodes that are kept. */
   readonly held: Held;
-  /** The last txn that did not fit, such as the deletion of a missing znode. The tree was not exact before it. */
+  /**
+   * The last txn that could not be applied cleanly, such as the deletion of a missing znode. The tree was not exact
+   * before it.
+   */
   lastMisfit: Zxid = ZXID_NONE;
-  // The writer's settings are unknown. Without extended types no owner is refused, and `znode` recognizes a TTL itself.
+  // The writer's settings are unknown. Without extended types no owner is rejected, and `znode` recognizes a TTL
+  // itself.
   readonly #tree = new DataTree({ hasDigest: false, hasExtendedTypes: false, emulate353TTLNodes: false });
   readonly #bytesMax: number;
   #hasAncestors = false;
@@ -166,8 +170,8 @@ export class PartialTree {
   }
 
   /**
-   * The ancestors are placeholders that are never deleted, so that their own txns need not be read. Adding them takes
-   * the square of the depth, so it waits until the files show that the path is real.
+   * The ancestors are placeholders that are never deleted, so that their own txns need not be read. Adding them is
+   * quadratic in the depth, so it waits until the files show that the path exists.
    */
   #plantAncestors(): void {
     if (this.#hasAncestors) return;

@@ -67,9 +67,10 @@ export function rejectFuture({ present }: Archive, zxid: Zxid): void {
 }
 
 /**
- * Most numbers between two epochs were never a zxid. A mistyped zxid or a Unix time must not pass for a moment.
+ * Most numbers between two epochs were never a zxid. A mistyped zxid or a Unix time must not be accepted as a point in
+ * time.
  *
- * @throws HistoryUnavailableError if the log passes over this zxid without a gap
+ * @throws HistoryUnavailableError if the log skips this zxid without a gap
  */
 export async function rejectUnused(archive: Archive, zxid: Zxid): Promise<void> {
   const start = archive.snapshots.find((snapshot) => snapshot.zxid <= zxid);
@@ -80,7 +81,7 @@ export async function rejectUnused(archive: Archive, zxid: Zxid): Promise<void> 
   );
 }
 
-/** The error for a log that does not go on after `zxid`. */
+/** The error for a log that does not continue after `zxid`. */
 export function gapAfter(zxid: Zxid): HistoryUnavailableError {
   return new HistoryUnavailableError(
     `The txns after ${zxidText(zxid)} are missing from the log. They were purged or damaged, or the server received a snapshot in their place`,

@@ -71,7 +71,7 @@ export class Replay {
     return undefined;
   }
 
-  /** A txn whose effect is already in a snapshot does not fit it. So a trial replay finds the last such txn. */
+  /** A txn whose effect is already in a snapshot does not apply cleanly. So a trial replay finds the last such txn. */
   static async #findEndOfFuzziness(
     archive: Archive,
     file: SnapshotName,

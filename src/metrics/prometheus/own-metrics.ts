@@ -15,7 +15,7 @@ const MICROSECONDS: Buckets = {
   perUnit: 1e6,
 };
 
-/** What became of the clients that a member held during elections. */
+/** The outcomes for the clients that a member held during elections. */
 interface HoldReadings {
   readonly keptConnections: number;
   readonly resubmittedWrites: number;
@@ -23,7 +23,7 @@ interface HoldReadings {
   readonly durationMs: Summary;
 }
 
-/** What the metrics that Apache does not have are made from. */
+/** The sources of the metrics that Apache does not have. */
 export interface OwnReadings {
   readonly version: string;
   readonly serverId: number;

@@ -43,7 +43,9 @@ export function isHbasePath(path: string): boolean {
   return MESSAGES.some(([pattern]) => pattern.test(path));
 }
 
-/** The names and values of the fields. Unknown fields go by number. Undefined if this is no valid HBase value. */
+/**
+ * The names and values of the fields. Unknown fields are named by number. Undefined if this is not a valid HBase value.
+ */
 export function hbaseFields(path: string, data: Uint8Array): [name: string, value: string][] | undefined {
   if (data.length < MAGIC.length || data.length > BYTES_MAX) return undefined;
   // HBase puts 0xff, a length and an id of the writer in front of most values.

@@ -1,4 +1,4 @@
-/** A znode that stands in the queue of a lock or an election. */
+/** A znode in the queue of a lock or an election. */
 export interface Contender {
   readonly name: string;
   readonly sequence: number;

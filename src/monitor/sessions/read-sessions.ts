@@ -1,5 +1,5 @@
 /**
- * Reads the connections, ephemerals and watches of a member. Each result is undefined if the member does not tell it.
+ * Reads the connections, ephemerals and watches of a member. Each result is undefined if the member does not report it.
  */
 import { forEachPaced } from "../../base/pacing.ts";
 import { askCommand, askWord, hexOf, pairsOf } from "../commands.ts";

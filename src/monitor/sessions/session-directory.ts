@@ -29,7 +29,7 @@ const FRESH_MS = 2000;
 /** Names rarely change, so pages that only label sessions accept an older list. */
 const NAMES_FRESH_MS = 10_000;
 
-/** What the members have told about all sessions. */
+/** What the members have reported about all sessions. */
 interface SessionInventory extends Waits {
   readonly connections: ReadonlyMap<string, ConnectionSummary>;
   /** Whether every member has listed its connections. */

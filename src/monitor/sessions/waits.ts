@@ -3,7 +3,7 @@ import { nameOf, parentOf } from "../../protocol/path.ts";
 import { type Contender, contenderOf, splitQueue } from "./contenders.ts";
 import type { PathsBySession } from "./read-sessions.ts";
 
-/** A lock at which somebody waits, with the ids of the sessions. */
+/** A lock that has waiters, with the ids of the sessions. */
 export interface WaitQueue {
   readonly path: string;
   readonly holders: readonly string[];

@@ -1,4 +1,4 @@
-// The two ends of a SASL exchange. They only make and check tokens. The client protocol and the quorum protocol each
+// The two ends of a SASL exchange. They only create and check tokens. The client protocol and the quorum protocol each
 // carry those tokens in their own way.
 
 /** The server's reaction to a token. */
@@ -12,7 +12,7 @@ export type SaslStep =
 /** The server's side of one exchange. */
 export interface SaslAcceptor {
   /**
-   * Takes the client's next token; the first one is often empty. Tokens after the end of the exchange are refused.
+   * Takes the client's next token; the first one is often empty. Tokens after the end of the exchange are rejected.
    *
    * @param wallMs the time of day, for mechanisms whose proofs have a timestamp
    */
@@ -22,7 +22,7 @@ export interface SaslAcceptor {
 /** The result of verifying a Kerberos ticket, which is the only step of a server that needs I/O. */
 export interface TicketCheck {
   readonly answer: SaslStep;
-  /** Takes the remaining tokens of the exchange. It is absent after a refusal. */
+  /** Takes the remaining tokens of the exchange. It is absent after a rejection. */
   readonly rest?: SaslAcceptor;
 }
 

@@ -95,11 +95,11 @@ export class Contention {
   }
 
   /**
-   * Lists the contenders right behind our create, without waiting for its reply. A session's requests run in order, so
+   * Lists the contenders right after our create, without waiting for its reply. A session's requests run in order, so
    * the list normally has our znode, and a free lock costs one round trip instead of two.
    */
   #listEarly(deadline: Deadline): Promise<string[]> {
-    // An empty list makes `#blocker` ask again, which reports the error if it lasts.
+    // An empty list makes `#blocker` list again, which reports the error if it persists.
     return this.contenders(deadline).catch(() => []);
   }
 

@@ -20,7 +20,7 @@ import { isOvertaken, readCurrentMembers, submitEdit } from "./ensemble-session.
 /** How an operator's tool reaches an ensemble. */
 export interface MemberEditorPorts {
   readonly client: Client;
-  /** Resolves with a member's answer to `srvr`. */
+  /** Resolves with a member's response to `srvr`. */
   status(server: ServerSpec, members: Members): Promise<string>;
   /** Waits between two attempts. */
   pause(): Promise<void>;
@@ -36,7 +36,7 @@ export type MemberOutcome =
       readonly members: Members;
     };
 
-/** How often a serving member is probed before it counts as being behind. */
+/** How many times a serving member is probed before it counts as lagging. */
 const PROBES_MAX = 15;
 const ATTEMPTS_MAX = 50;
 

@@ -28,7 +28,7 @@ class Promotion {
   readonly #context: JoinContext;
   readonly #view: JoiningServer["view"];
   #wasListed = false;
-  /** The newest configuration from which this server has asked to leave, on its way to being the second voter. */
+  /** The newest configuration from which this server has requested to leave, on its way to being the second voter. */
   #leftVersion = -1;
   #servedAtMs: number;
 

@@ -24,7 +24,7 @@ export function cgroupLimitBytes(read: ReadText): number {
     if (!isVersion2 && !controllers.split(",").includes("memory")) continue;
     const root = isVersion2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory";
     const file = isVersion2 ? "memory.max" : "memory.limit_in_bytes";
-    // A container may see its own cgroup at the root, so the walk goes on past directories that do not exist.
+    // A container may see its own cgroup at the root, so the walk continues past directories that do not exist.
     for (let directory = group; ; directory = posix.dirname(directory)) {
       lowest = Math.min(lowest, Number(read(posix.join(root, directory, file))) || lowest);
       if (directory === "/") break;

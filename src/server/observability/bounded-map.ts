@@ -16,7 +16,7 @@ export class BoundedMap<Key, Value> {
     return this.#values.get(key);
   }
 
-  /** Returns the value that had to make room, if there is one. */
+  /** Returns the evicted value, if there is one. */
   set(key: Key, value: Value): Value | undefined {
     const replaced = this.#values.get(key);
     this.#values.set(key, value);

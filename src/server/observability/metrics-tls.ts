@@ -15,7 +15,7 @@ export async function openMetricsTls(
   if (config.provider !== "prometheus" || config.httpsPort === null) return undefined;
   const clientAuth = config.needsClientAuth ? "need" : config.wantsClientAuth ? "want" : "none";
   try {
-    // Otherwise a certificate of any public authority would be accepted.
+    // Otherwise a certificate of any public CA would be accepted.
     if (clientAuth === "need" && config.trustStoreLocation === null)
       throw new Error(
         "set metricsProvider.ssl.trustStore.location, or metricsProvider.ssl.need.client.auth=false",

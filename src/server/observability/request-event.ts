@@ -22,7 +22,7 @@ export interface RequestEvent {
   readonly sessionId: string;
   /** The number of the request in its session. */
   readonly xid: number;
-  /** ZooKeeper's name of the operation. Once a write is ordered, it is the name of the txn: `error` if refused. */
+  /** ZooKeeper's name of the operation. Once a write is ordered, it is the name of the txn: `error` if rejected. */
   readonly operation: string;
   /** The zxid in hexadecimal, once a write has one. */
   readonly zxid?: string;

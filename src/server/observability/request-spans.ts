@@ -19,7 +19,7 @@ interface TracedRequest {
   isEnded: boolean;
 }
 
-/** Makes one OpenTelemetry span for each request on this server, with one child span for each stage. */
+/** Creates one OpenTelemetry span for each request on this server, with one child span for each stage. */
 export class RequestSpans {
   readonly #tracer: Tracer;
   readonly #requests = new BoundedMap<string, TracedRequest>(TRACED_REQUESTS_MAX);
@@ -33,7 +33,7 @@ export class RequestSpans {
     const key = `${event.sessionId}:${event.xid}`;
     const known = this.#requests.get(key);
     if (stage === "disk" || stage === "acknowledge") {
-      // The disks of all servers work side by side, from the proposal on. The slowest ends after the reply.
+      // The disks of all servers work in parallel, from the proposal on. The slowest finishes after the reply.
       if (known !== undefined) this.#addStage(known, event, known.proposedAtMs);
       return;
     }

@@ -30,9 +30,7 @@ export class RequestTracing implements RequestObserver {
   readonly #serverId: number;
   readonly #spans: RequestSpans | undefined;
   readonly #times: StageTimes | undefined;
-  /**
-   * By zxid. Disks and followers only report "everything up to this zxid", and this tells which requests that means.
-   */
+  /** By zxid. Disks and followers only report "everything up to this zxid", and this maps that to requests. */
   readonly #proposals = new BoundedMap<number, Proposal>(TRACED_REQUESTS_MAX);
 
   constructor(serverId: number, tracer: Tracer | undefined, times: StageTimes | undefined) {
@@ -96,7 +94,7 @@ export class RequestTracing implements RequestObserver {
       isLast: false,
       ...more,
     };
-    // Listeners are foreign code. They run after the machine's step, so that they cannot interfere with it.
+    // Listeners are external code. They run after the machine's step, so that they cannot interfere with it.
     queueMicrotask(() => {
       requests.publish(event);
       this.#spans?.add(event);

@@ -13,10 +13,10 @@ import { startFailure } from "./start-failure.ts";
 
 /**
  * Throws what {@link startServer} would throw for this configuration, without starting anything. It does not check
- * whether the ports are free, the data is sound, or a missing directory can be created.
+ * whether the ports are free, the data is intact, or a missing directory can be created.
  *
  * @param log receives warnings
- * @throws ServerFailure with the exit code that the server would end with
+ * @throws ServerFailure with the code that the server would exit with
  */
 export async function checkStart(config: Config, log: Log): Promise<void> {
   const disk = createNodeDisk(log);

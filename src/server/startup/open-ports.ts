@@ -20,13 +20,13 @@ interface Endpoint {
   readonly host: string | null;
   readonly port: number | null | undefined;
   readonly encryption: Encryption;
-  /** Whether a TLS connection must show a certificate. */
+  /** Whether a TLS connection must present a certificate. */
   readonly needsCertificate?: boolean;
-  /** The login that is required on top, if any. */
+  /** The login that is required in addition, if any. */
   readonly login?: string | undefined;
 }
 
-/** The line of each start that says which ports are open to whom, encrypted or not, authenticated or not. */
+/** The startup log line that lists which ports are open to whom, and whether they are encrypted and authenticated. */
 export function openPortsLine(config: Config, bound: BoundPorts): string {
   const endpoints = [
     ...clientEndpoints(config, bound),

@@ -3,7 +3,7 @@ import { metricsPorts } from "../../config/metrics-ports.ts";
 import { isAnyAddress } from "../../config/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 
-/** A port that the configuration tells a server to open. */
+/** A port that the server is configured to open. */
 interface OwnPort {
   /** The configuration key to name in a message. */
   readonly key: string;

@@ -21,7 +21,7 @@ export interface DataDirectoryOptions {
   readonly disk: Disk;
   readonly dataDir: string;
   readonly dataLogDir?: string | undefined;
-  /** `zookeeper.datadir.autocreate` (default true): create missing version-2 directories instead of refusing. */
+  /** `zookeeper.datadir.autocreate` (default true): create missing version-2 directories instead of failing. */
   readonly isAutocreated?: boolean;
 }
 

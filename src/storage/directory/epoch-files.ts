@@ -9,7 +9,7 @@ import { pathIn } from "./file-names.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 
-/** Follows the number in `currentEpoch` while the data is damaged. Servers that cannot repair it refuse that file. */
+/** Follows the number in `currentEpoch` while the data is damaged. Servers that cannot repair it reject that file. */
 const FENCE = " damaged";
 
 /**

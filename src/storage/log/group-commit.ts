@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../../base/ports.ts";
 const WAIT_SHARE = 0.5;
 /** No wait is longer than this, however slow the disk is. */
 export const WAIT_MS_MAX = 20;
-/** A wait has paid off if this share of the expected records has come. A steady stream brings only WAIT_SHARE. */
+/** A wait has paid off if this share of the expected records has arrived. A steady stream brings only WAIT_SHARE. */
 const RETURN_SHARE_MIN = 0.75;
 /** After waits that did not pay off, at most this many writes go without one. */
 const SKIPS_MAX = 256;
@@ -51,7 +51,7 @@ export class GroupCommit {
     this.#waitUntilMs = endedMs + Math.min(waitMs, WAIT_MS_MAX);
   }
 
-  /** Returns undefined if the next write should start now, and otherwise a promise for that moment. */
+  /** Returns undefined if the next write should start now, and otherwise a promise that resolves when it should. */
   wait(): Promise<void> | undefined {
     if (this.#arrived >= this.#expected) return undefined;
     const waitMs = this.#waitUntilMs - this.#clock.now().elapsedMs;

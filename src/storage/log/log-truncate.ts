@@ -13,7 +13,7 @@ export interface TruncateOptions {
   readonly recordBytesMax?: number;
 }
 
-/** The log cannot be truncated as the leader asked, so this server needs the leader's entire state instead. */
+/** The log cannot be truncated as the leader requested, so this server needs the leader's entire state instead. */
 export class TruncationError extends Error {
   override readonly name = "CannotTruncate";
 }

@@ -10,8 +10,8 @@ export interface EpochGap {
 }
 
 /**
- * Finds txns that are missing between two epochs, as they are if a log file was deleted or cut between two records.
- * The first txn of an epoch can follow any other, so only the tree digest shows it: it stops matching there for good.
+ * Finds txns that are missing between two epochs, as they are if a log file was deleted or cut between two records. The
+ * first txn of an epoch can follow any other, so only the tree digest reveals it: from there on it never matches.
  */
 export class EpochGapFinder {
   readonly #judge: () => DigestVerdict;

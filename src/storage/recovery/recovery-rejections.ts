@@ -4,7 +4,7 @@ import { LOG_HEADER_BYTES, type LogEnd, type LogRecord } from "../log/log-format
 import { StartRejectedError } from "../start-rejected-error.ts";
 import type { SkippedSnapshot } from "./snapshot-load.ts";
 
-/** The recovery state that is included in the message when startup is refused. */
+/** The recovery state that is included in the message when startup is rejected. */
 export interface RejectionContext {
   /** The snapshot that was loaded, if any. */
   readonly snapshot: string | undefined;
@@ -24,7 +24,7 @@ function waysOut(...ways: readonly string[]): string {
   return `${NOTHING_CHANGED} What can be done: ${ways.map((way, at) => `(${at + 1}) ${way}`).join(" ")}`;
 }
 
-/** Returns the part of a refusal's message that says what is wrong, without the remedies. */
+/** Returns the part of a rejection's message that says what is wrong, without the remedies. */
 export function findingOf({ message }: StartRejectedError): string {
   return message.split(NOTHING_CHANGED)[0]!.trimEnd();
 }

@@ -64,7 +64,7 @@ export interface Recovered<T> {
   readonly recordsReplayed: number;
   /** The end of the log, to be passed to `new TxnLog` as `after`. */
   readonly logTail: LogTail;
-  /** Set if intact records were dropped behind zeroed sectors, which a bad disk can cause too. */
+  /** Set if intact records were dropped after zeroed sectors, which a bad disk can cause too. */
   readonly zeroed?: Replayed["zeroed"];
   /** Set if the tree digest suggests that txns are missing between two epochs. */
   readonly epochGap?: Replayed["epochGap"];

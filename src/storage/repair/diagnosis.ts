@@ -5,7 +5,7 @@ import type { Recovered } from "../recovery/recovery.ts";
 import { findingOf, rejectInaccessible } from "../recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 
-/** A loss that the other members of an ensemble can make good. */
+/** A loss that the other members of an ensemble can repair. */
 export interface Damage {
   /** What is damaged and where, in sentences for an operator. */
   readonly finding: string;
@@ -13,11 +13,11 @@ export interface Damage {
   readonly suspectAfter?: Zxid;
   /** The log file in which, or just before which, records are lost. `after` is the last txn before such a gap. */
   readonly log?: { readonly path: string; readonly isGapBefore: boolean; readonly after?: Zxid | undefined };
-  /** Set if a power failure could have left the same bytes. It tells how to drop them. */
+  /** Set if a power failure could have left the same bytes. It explains how to drop them. */
   readonly tornTail?: LogTail;
 }
 
-/** The outcome of a recovery. A server without peers goes on with `recovered` in spite of `damage`. */
+/** The outcome of a recovery. A server without peers continues with `recovered` in spite of `damage`. */
 export type Diagnosis<T> =
   | { readonly recovered: Recovered<T>; readonly damage: Damage | undefined }
   | { readonly recovered: undefined; readonly damage: Damage; readonly rejection: StartRejectedError };
@@ -62,7 +62,7 @@ function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {
   };
 }
 
-/** An older snapshot makes up for a damaged one only if the log reaches at least as far as the damaged one did. */
+/** An older snapshot can replace a damaged one only if the log reaches at least as far as the damaged one did. */
 function lostSnapshot({ skippedSnapshots, lastZxid }: Recovered<unknown>): Damage | undefined {
   const lost = skippedSnapshots.find(({ zxid, wasComplete }) => wasComplete && zxid > lastZxid);
   if (lost === undefined) return undefined;

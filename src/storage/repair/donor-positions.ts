@@ -2,7 +2,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { FramedRecord } from "./framed-records.ts";
 
 /**
- * How far each server's log has been read. Every lender is read on its own, because one with a gap or with txns that
+ * How far each server's log has been read. Every donor is read separately, because one with a gap or with txns that
  * were never committed would otherwise lead the others past the records that are needed.
  */
 export class DonorPositions {
@@ -10,7 +10,7 @@ export class DonorPositions {
   readonly #bytesMax: number;
   readonly #positions = new Map<number, { readonly zxid: Zxid; readonly bytes: number }>();
 
-  /** Reads the records above `start`, until a lender has sent `bytesMax`. */
+  /** Reads the records above `start`, until a donor has sent `bytesMax`. */
   constructor(start: Zxid, bytesMax: number) {
     this.#start = start;
     this.#bytesMax = bytesMax;

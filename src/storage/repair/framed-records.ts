@@ -31,7 +31,7 @@ export function framedRecordsIn(bytes: Buffer): FramedRecord[] {
   return records;
 }
 
-/** Reads the records above `after` until they make `wantedBytes`, or until the log ends or cannot be read. */
+/** Reads the records above `after` until they total `wantedBytes`, or until the log ends or cannot be read. */
 export async function readFramedRecords(files: DataFiles, after: Zxid, wantedBytes: number): Promise<Buffer> {
   const { disk, directory, recordBytesMax } = files;
   const range = { from: nextZxid(after), through: Number.MAX_SAFE_INTEGER as Zxid };

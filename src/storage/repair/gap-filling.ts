@@ -23,7 +23,7 @@ export class GapFilling {
   /** @param predecessors for the first txn of an epoch, the txn before it, as far as this server has recorded that */
   constructor(gap: LogGap, predecessors: ReadonlyMap<Zxid, Zxid> = new Map()) {
     this.gap = gap;
-    // The first request includes the txn before the gap, to see what follows it in the lender's log.
+    // The first request includes the txn before the gap, to see what follows it in the donor's log.
     const start = counterOf(gap.after) === 0 ? gap.after : ((gap.after - 1) as Zxid);
     this.donors = new DonorPositions(start, GAP_BYTES_MAX);
     this.#predecessors = new Map(predecessors);
@@ -47,7 +47,7 @@ export class GapFilling {
       const { zxid, frame } = record;
       const previous = this.donors.lastFrom(sid);
       if (!this.donors.advance(sid, record) || zxid > this.gap.before) continue;
-      // A lender with the same gap shows an earlier predecessor, so the latest one is right.
+      // A donor with the same gap shows an earlier predecessor, so the latest one is right.
       if (counterOf(zxid) === 1 && previous !== undefined && previous > (this.#predecessors.get(zxid) ?? -1))
         this.#predecessors.set(zxid, previous);
       if (!this.#copies.has(zxid)) this.#copies.set(zxid, frame);

@@ -19,7 +19,7 @@ const IDENTIFYING_FIELDS = [
   [RECORD_HEAD_BYTES + 20, RECORD_HEAD_BYTES + 28],
 ] as const;
 
-/** Garbage can end in zeros by chance, which makes a hole at the end of a file look so many bytes shorter. */
+/** Garbage can end in zeros by chance, which makes a hole at the end of a file look up to this many bytes shorter. */
 const ZEROS_AT_END_MAX = 4;
 
 /** A copy, and its offset in the remains of the hole. */
@@ -98,7 +98,10 @@ export class HoleFilling {
     return candidates.find(({ frame }) => this.#resembles(frame, at)) ?? candidates[0];
   }
 
-  /** Whether copies that end at `end` with the txn `last` close the hole exactly, and cover no intact record. */
+  /**
+   * Whether the fetched records, which end at `end` with the txn `last`, fill the hole exactly without overwriting an
+   * intact record.
+   */
   #fits(last: Zxid | undefined, end: number): boolean {
     const { remains, usedBytes, file } = this.hole;
     if (end === 0 || end > remains.length || countRecords(remains.subarray(0, end), end) > 0) return false;

@@ -3,7 +3,7 @@ import { logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { framedRecordAt } from "./framed-records.ts";
 import { type DataFiles, readRemains, readToEnd } from "./log-hole.ts";
 
-/** How far a damaged member's data reaches, whatever is lost on the way there. */
+/** How far a damaged member's data reaches, regardless of any holes before that point. */
 export interface LogExtent {
   /** The last txn of which the files have an intact record or a snapshot. */
   readonly lastZxid: Zxid;

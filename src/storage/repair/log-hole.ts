@@ -10,7 +10,7 @@ import { LogFileReader } from "../log/log-reader.ts";
 import type { Damage } from "./diagnosis.ts";
 import { fileChunks } from "./file-chunks.ts";
 
-/** How much of the file is held in memory. A larger hole is not mended; the server takes a snapshot instead. */
+/** How much of the file is held in memory. A larger hole is not filled; the server gets a snapshot instead. */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Txns that are missing between two log files, because a file was deleted or shortened. */
@@ -43,7 +43,9 @@ export interface DataFiles {
   readonly recordBytesMax: number;
 }
 
-/** Finds the hole behind a damage. There is none if a snapshot is damaged or a whole log file is missing. */
+/**
+ * Finds the hole that a damage report refers to. There is none if a snapshot is damaged or a whole log file is missing.
+ */
 export async function findHole(files: DataFiles, { log }: Damage): Promise<LogHole | undefined> {
   if (log === undefined) return undefined;
   const { disk, directory } = files;

@@ -149,7 +149,7 @@ export class SnapshotDecoder {
 
   /** Decodes all complete items in `input` and returns the number of bytes consumed. */
   #consume(input: Buffer): number {
-    // The whole chunk has gone into `#rest`. An attempt to decode would forget how much that item still needs.
+    // The chunk was buffered in `#rest`. Decoding now would reset the count of bytes that the partial item still needs.
     if (input.length === 0) return 0;
     this.#input = input;
     this.#reader.reset(input);

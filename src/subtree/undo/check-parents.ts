@@ -44,7 +44,9 @@ export async function* checkParents(
   }
 }
 
-/** Only the server knows its schemes and super users, so it is asked with a multi that is rolled back, once per ACL. */
+/**
+ * Only the server knows its schemes and super users, so it is probed with a multi that is rolled back, once per ACL.
+ */
 class CreatePermissions {
   readonly #client: UndoClient;
   readonly #byAcl = new Map<string, boolean>();
@@ -54,10 +56,10 @@ class CreatePermissions {
     this.#client = client;
   }
 
-  /** The parent's ACL is tried on a stand-in at the top of the missing subtree. */
+  /** The parent's ACL is tried on a placeholder at the top of the missing subtree. */
   async belowPlanned({ acl, top }: Planned): Promise<boolean> {
     const answer = await this.#ask(acl, [{ path: top, acl }, { path: childOf(top, "trial") }]);
-    // The stand-in fails if the undo has yet to restore the ACL above it. Then only the entries can tell.
+    // The placeholder fails if the undo has yet to restore the ACL above it. Then only the ACL's entries can decide.
     return answer ?? creatorsOf(acl).length > 0;
   }
 

@@ -7,7 +7,7 @@ import type { ImportClient } from "../client-target.ts";
 /** The calls that an undo needs. */
 export type UndoClient = ImportClient & Pick<Client, "setAcl"> & { sync(path: string): Promise<unknown> };
 
-/** The answer to an undo query, collected for the CLI or the dashboard to apply. */
+/** The result of an undo query, collected for the CLI or the dashboard to apply. */
 export interface UndoPlan {
   readonly steps: StepLine[];
   /** The old sequence counters of znodes that were deleted, by path. */
@@ -22,7 +22,7 @@ export function emptyPlan(): UndoPlan {
   return { steps: [], counters: new Map(), conflicts: 0, hasHidden: false };
 }
 
-/** Records one line of the answer. */
+/** Records one line of the result. */
 export function addToPlan(plan: UndoPlan, line: HistoryLine): void {
   if (line.type === "step") plan.steps.push(line);
   if (line.type === "conflict") plan.conflicts++;

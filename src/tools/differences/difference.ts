@@ -43,7 +43,7 @@ export interface Difference {
   readonly check: Detector | keyof typeof UNDETECTABLE;
 }
 
-/** Makes a detector whose findings all have one impact. `false` and `undefined` stand for no finding. */
+/** Creates a detector whose findings all have one impact. `false` and `undefined` mean no finding. */
 export function detector(
   id: string,
   impact: Impact,
@@ -60,12 +60,12 @@ export function matching({ values }: Setup, pattern: RegExp): string[] {
   return [...values].map(([key, value]) => `${key}=${value}`).filter((line) => pattern.test(line));
 }
 
-/** Makes a detector that notes the first setting that matches. */
+/** Creates a detector that notes the first setting that matches. */
 export function whenSet(id: string, pattern: RegExp): Detector {
   return detector(id, "note", (setup) => matching(setup, pattern)[0]);
 }
 
-/** Makes a detector for the errors of the configuration loader that match. */
+/** Creates a detector for the errors of the configuration loader that match. */
 export function whenRejected(id: string, pattern: RegExp): Detector {
   return detector(id, "refused", ({ loadErrors }) =>
     loadErrors.filter((text) => pattern.test(text)).map((text) => `Menagerie would refuse ${text}`),

@@ -1,7 +1,7 @@
 /** Environment variables, any of which may be unset. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Stands for a part of a value that only a shell could compute. */
+/** A placeholder for a part of a value that only a shell could compute. */
 export const UNKNOWN = "\0";
 
 const PART = String.raw`"(?:\\[^]|[^"\\])*"|'[^']*'|\$\([^)]*\)|\x60[^\x60]*\x60|\\[^]|[^\s;"'\\]`;

@@ -20,7 +20,7 @@ import { matching } from "./difference.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./environment-file.ts";
 import { type Setup, type StoresInUse, setupOf } from "./setup.ts";
 
-/** The surroundings of a zoo.cfg. */
+/** The environment of a zoo.cfg. */
 export interface SetupSources {
   readonly variables: Variables;
   readonly nowMs: number;
@@ -130,7 +130,7 @@ async function readAllStores(
     );
     if (absent) {
       gaps.push(`the certificates in ${absent}, which is not on this machine.`);
-      // Without the trust store, nobody can tell whether it holds a list.
+      // Without the trust store, it is unknown whether it holds a revocation list.
       found.push({ ...stores, hasRevocationList: true });
       continue;
     }

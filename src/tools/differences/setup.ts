@@ -45,7 +45,7 @@ export interface Setup {
   readonly gaps: readonly string[];
 }
 
-/** Makes a set-up from settings and JVM flags. It opens files only through `readFile`. */
+/** Builds a set-up from settings and JVM flags. It opens files only through `readFile`. */
 export function setupOf(
   settings: FileSettings,
   tokens: readonly string[] = [],
@@ -82,7 +82,7 @@ export function setupOf(
   };
 }
 
-/** The message of a problem without its place, so that a file and a running server give the same text. */
+/** The message of a problem without its location, so that a file and a running server give the same text. */
 export function problemText({ origin: _, ...problem }: ConfigProblem): string {
   return new ConfigError([problem]).message;
 }

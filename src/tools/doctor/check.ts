@@ -22,7 +22,7 @@ type Problem = string | false | undefined;
 
 /** A pure test of facts that were gathered before. */
 export interface Check<Facts> extends CheckText {
-  /** Returns one sentence for each place that has the fault. `false` and `undefined` stand for a healthy place. */
+  /** Returns one sentence for each place that has the problem. `false` and `undefined` mean a healthy place. */
   find(facts: Facts): Problem | readonly Problem[];
 }
 
@@ -34,7 +34,7 @@ export interface Finding extends Omit<CheckText, "when"> {
 /** The result of examining one target. */
 export interface Examination {
   readonly findings: readonly Finding[];
-  /** What could not be examined and why, so that nobody takes silence for health. */
+  /** What could not be examined and why, so that missing findings are not mistaken for health. */
   readonly gaps: readonly string[];
 }
 

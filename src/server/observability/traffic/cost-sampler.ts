@@ -18,7 +18,7 @@ export class CostSampler {
   #meanGap = 0;
   #gap = 0;
 
-  /** Returns how many such requests this one stands for, or 0 if it is skipped. */
+  /** Returns how many such requests this one represents, or 0 if it is skipped. */
   weightOf(cost: number, nowMs: number): number {
     this.#gap -= cost;
     return this.#gap > 0 && nowMs < this.#periodEndMs ? 0 : this.#sample(cost, nowMs);

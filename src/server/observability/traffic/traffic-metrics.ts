@@ -1,7 +1,7 @@
 import { leadersOf, sumBy, type TopTraffic, type TrafficUsage } from "../../../admin/top-traffic.ts";
 import type { ExportedMetric } from "../../../metrics/prometheus/text-format.ts";
 
-/** For each measure. So a metric has at most three times as many series. */
+/** The limit for each measure, so a metric has at most three times as many series. */
 const ENTRIES = 5;
 
 const MEASURES = [

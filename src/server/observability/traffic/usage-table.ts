@@ -5,7 +5,7 @@ import {
   type TrafficUsage,
 } from "../../../admin/top-traffic.ts";
 
-/** When a table has this many rows, it keeps only the leaders. */
+/** When a table has this many rows, it keeps only the top entries. */
 export const TABLE_ROWS_MAX = 512;
 const LEADERS_KEPT = 64;
 

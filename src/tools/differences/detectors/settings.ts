@@ -34,7 +34,7 @@ export const smallBuffer = detector("small-buffer", "note", (setup) =>
   matching(setup, /^jute\.maxbuffer=/).filter((line) => Number(line.split("=")[1]) < DEFAULT_MAX_BUFFER),
 );
 
-/** Only a running server tells its epoch. */
+/** Only a running server reports its epoch. */
 export const epochLimit = detector(
   "epoch-limit",
   "refused",

@@ -20,7 +20,7 @@ export const weakCertificate: Detector = {
     ),
 };
 
-/** The server starts with such an authority, but rejects its peers. */
+/** The server starts with such a CA, but rejects its peers. */
 export const constrainedAuthority = detector("constrained-authority", "breaks", ({ stores }) =>
   stores.flatMap((each) =>
     constrainedCas(each).map((text) => `${each.name}: ${text} Renew the CA and its certificates.`),
@@ -75,7 +75,7 @@ export const peerIdentity = detector("peer-identity", "note", (setup) => [
   ...matching(setup, /^quorum\.auth\.kerberos\.servicePrincipal=.*_HOST/),
 ]);
 
-/** The own quorum certificate, if members verify its host. */
+/** This server's quorum certificate, if members verify its host. */
 function quorumCertificates({ stores, memberHosts }: Setup) {
   return stores.flatMap(({ name, isForQuorum, settings, chain: [own] }) => {
     if (!isForQuorum || !settings.verifiesServerName || own === undefined || memberHosts.length === 0)

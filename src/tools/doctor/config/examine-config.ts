@@ -20,9 +20,9 @@ import { SETTING_CHECKS } from "./setting-checks.ts";
 
 /** How to examine a configuration. */
 export interface ConfigOptions {
-  /** The words of `SERVER_JVMFLAGS` and `JVMFLAGS`. */
+  /** The flags in `SERVER_JVMFLAGS` and `JVMFLAGS`. */
   readonly flags: readonly string[];
-  /** Whether to go on to the data directories that the file names. */
+  /** Whether to also examine the data directories that the file names. */
   readonly withData: boolean;
 }
 

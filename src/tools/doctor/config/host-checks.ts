@@ -7,7 +7,7 @@ import { sameMembers } from "../../../core/quorum/membership.ts";
 import type { Check } from "../check.ts";
 import { everybodyMay, type HostMachine } from "../machine.ts";
 
-/** A configuration that loads, and its surroundings. */
+/** A configuration that loads, and its environment. */
 export interface HostFacts {
   readonly file: string;
   readonly bytes: Buffer;
@@ -19,7 +19,7 @@ export interface HostFacts {
   readonly machine: HostMachine;
 }
 
-/** The checks that need the file itself, because a running server does not tell these things. */
+/** The checks that need the file itself, because a running server does not report these things. */
 export const HOST_CHECKS: readonly Check<HostFacts>[] = [
   {
     id: "config-encoding",

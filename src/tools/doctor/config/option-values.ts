@@ -4,7 +4,7 @@ import { schema } from "../../../config/schema.ts";
 /** The values of options. A `Config` has this shape, so the same checks serve a file and a running server. */
 export type OptionValues = ReturnType<typeof optionValues>;
 
-/** Parses the settings that a running server has told. The others get their defaults, which pass every check. */
+/** Parses the settings that a running server has reported. The others get their defaults, which pass every check. */
 export function optionValues(reader: OptionReader) {
   return {
     clients: reader.section(schema.clients),

@@ -10,8 +10,8 @@ const discarding = async (): Promise<DiskFile> => ({
 });
 
 /**
- * A view of a disk on which the server's own recovery can run without a trace, because every write is discarded. It
- * lists only the files in `lengths` and ends each one there, which hides what a running server writes meanwhile.
+ * A view of a disk on which the server's own recovery can run without side effects, because every write is discarded.
+ * It lists only the files in `lengths` and ends each one there, which hides what a running server writes meanwhile.
  */
 export function frozenDisk(
   disk: Pick<Disk, "size" | "readFile" | "openRead">,
