@@ -14,7 +14,7 @@ export interface Setting {
   readonly apacheValue?: string;
   /** True if the value has non-ASCII characters and the file's encoding had to be guessed. */
   readonly isGuess?: true;
-  /** Something to tell the operator about this setting. */
+  /** A notice for the operator about this setting. */
   readonly remark?: string;
   /** The last earlier line of the file that gave this key a different value. */
   readonly overriddenLine?: number;
@@ -95,11 +95,11 @@ function trim(text: string): string {
   return text.slice(start, end);
 }
 
-/** The parsed words of `JVMFLAGS` and `SERVER_JVMFLAGS`. */
+/** The parsed flags of `JVMFLAGS` and `SERVER_JVMFLAGS`. */
 export interface JvmFlags {
   /** The system properties. If one is repeated, the last one applies, as in the JVM. */
   readonly properties: ReadonlyMap<string, string>;
-  /** The words that do not start with `-D`. They only mean something to a JVM. */
+  /** The flags that do not start with `-D`. They only mean something to a JVM. */
   readonly ignored: readonly string[];
 }
 
@@ -108,7 +108,7 @@ export function splitFlags(text: string | undefined): string[] {
   return (text ?? "").split(/\s+/).filter((word) => word !== "");
 }
 
-/** Takes the `-Dname=value` words apart from the rest. */
+/** Separates the `-Dname=value` flags from the rest. */
 export function parseJvmFlags(tokens: readonly string[]): JvmFlags {
   const properties = new Map<string, string>();
   const ignored: string[] = [];

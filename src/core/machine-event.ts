@@ -65,7 +65,7 @@ export type ConnectionEvent =
       readonly peerAddress: string;
       readonly reason: string;
     }
-  /** The server gave a connection up: it got no session in time, its session is gone, or its replies are too large. */
+  /** The server closed a connection: it got no session in time, its session is gone, or its replies are too large. */
   | {
       readonly kind: "connectionExpired";
       readonly connection: ConnectionId;
@@ -108,7 +108,7 @@ export type ThrottleEvent =
   | { readonly kind: "largeRequestRejected"; readonly connection: ConnectionId; readonly reason: string }
   | { readonly kind: "staleRequestDropped"; readonly connection: ConnectionId; readonly reason: string };
 
-/** A write at `path` was refused with QUOTAEXCEEDED. Soft limits are reported by the tree itself (`TreeReport`). */
+/** A write at `path` was rejected with QUOTAEXCEEDED. Soft limits are reported by the tree itself (`TreeReport`). */
 export interface DataEvent {
   readonly kind: "quotaExceeded";
   readonly path: string;

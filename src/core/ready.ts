@@ -49,7 +49,7 @@ export interface Persisted {
   readonly zxid: Zxid;
 }
 
-/** The output that {@link Ready.reportTaken} asked about has been sent, so the client may get more. */
+/** The output listed in {@link Ready.reportTaken} has been sent, so the client may get more. */
 export interface OutputTaken {
   readonly kind: "outputTaken";
   readonly connection: ConnectionId;

@@ -59,7 +59,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Answers | keyof Pie
   "export",
 ]);
 
-/** The calls with one answer. */
+/** The calls with a single response. */
 export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Promise<Answers[Name]> } = {
   async about({ site: { isEmbedded, isReadOnly }, caller: { hasCertificate }, operator, isLocal }) {
     return { version: MENAGERIE_VERSION, isEmbedded, isReadOnly, hasCertificate, isLocal, operator };
@@ -166,7 +166,7 @@ export const CALLS: { readonly [Name in keyof Answers]: (call: PageCall) => Prom
     clientTarget(await client()).write(given(ARGUMENTS.importWrites).znodes),
 };
 
-/** The calls whose answer is sent in pieces. */
+/** The calls whose response is streamed. */
 export const STREAMS: {
   readonly [Name in keyof Pieces]: (call: PageCall, client: Client) => AsyncIterable<Pieces[Name]>;
 } = {

@@ -6,7 +6,7 @@ import type { Failure } from "./shared/api.ts";
 export { absence } from "../subtree/paced-walk.ts";
 
 /**
- * A call that the dashboard refuses. Outcomes that the pages expect have HTTP status 200, as the errors of Apache's
+ * A call that the dashboard rejects. Outcomes that the pages expect have HTTP status 200, as the errors of Apache's
  * admin commands have, because browsers report every other status as an error in their console.
  */
 export class CallRejectedError extends Error {
@@ -31,7 +31,7 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
   QUOTAEXCEEDED: (path) => `${path} would exceed a hard quota. Delete something or raise the quota.`,
 };
 
-/** What to tell the visitor. Undefined for an unexpected error, which belongs in the log. */
+/** The failure to report to the visitor. Undefined for an unexpected error, which belongs in the log. */
 export function failureOf(error: unknown): Failure | undefined {
   if (error instanceof CallRejectedError || error instanceof HistoryError)
     return { code: error.code, message: error.message };

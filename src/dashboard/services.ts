@@ -22,7 +22,7 @@ export interface Services {
   limitWalks<T>(walk: AsyncIterable<T>): AsyncIterable<T>;
 }
 
-/** Makes the services. None of them starts a timer or opens a connection before it is used. */
+/** Creates the services. None of them starts a timer or opens a connection before it is used. */
 export function createServices(site: Site): Services {
   const visitors = new Visitors();
   const ensemble = new EnsembleMonitor({

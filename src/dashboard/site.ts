@@ -11,11 +11,11 @@ export interface Caller {
   readonly address: string;
   /** Callers with the same key are the same to the ACLs, so they can share an anonymous session. */
   readonly key: string;
-  /** Whether the browser itself has shown a certificate that the server has verified. */
+  /** Whether the browser itself has presented a certificate that the server has verified. */
   readonly hasCertificate: boolean;
   /** Why this caller may not read the tree at all. */
   readonly rejection: string | undefined;
-  /** Makes a client that connects in the background. */
+  /** Creates a client that connects in the background. */
   connect(options: ConnectOptions): Client;
   /** Only inside a server. Resolves with undefined if this client's session lacks the permission. */
   transferLeadership?(client: Client, successor: number): Promise<TransferResult | undefined>;

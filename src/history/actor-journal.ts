@@ -9,7 +9,7 @@ import { historyDirectory, listIfThere } from "./history-files.ts";
 const PREFIX = "sessions.";
 const FILE_BYTES = 1024 * 1024;
 
-/** Finds who was behind the session that made a txn. */
+/** Finds the user of the session that made a txn. */
 export type FindActor = (session: string, zxid: Zxid) => Promise<Actor | undefined>;
 
 /**

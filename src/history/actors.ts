@@ -1,4 +1,4 @@
-/** Who was behind a session, according to the audit trail. */
+/** The user of a session, according to the audit trail. */
 export interface Actor {
   readonly users: string[];
   readonly addresses: string[];

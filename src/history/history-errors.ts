@@ -1,6 +1,6 @@
 import { HistoryError } from "../protocol/history.ts";
 
-/** The files cannot tell what happened at the moment that was asked for. The message says why. */
+/** The files cannot show what happened at the requested point in time. The message says why. */
 export class HistoryUnavailableError extends HistoryError {
   override readonly name = "HistoryUnavailableError";
 
@@ -9,7 +9,7 @@ export class HistoryUnavailableError extends HistoryError {
   }
 }
 
-/** A question about the past is malformed. The message says what to write instead. */
+/** A history query is malformed. The message says what to write instead. */
 export class InvalidQueryError extends HistoryError {
   override readonly name = "InvalidQueryError";
 

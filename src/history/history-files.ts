@@ -13,9 +13,9 @@ export interface HistoryFiles {
   readonly savesIndex?: boolean;
   /** The most memory for one copy of a subtree. By default there is no limit. */
   readonly copyBytesMax?: number;
-  /** Is told why a part of the index could not be saved. Answers stay right without it. */
+  /** Called with the reason why a part of the index could not be saved. Results stay correct without it. */
   readonly onSaveFailed?: (error: DiskError) => void;
-  /** Is told how many of the log files have been looked through. */
+  /** Called with the number of log files that have been scanned. */
   readonly onProgress?: (done: number, total: number) => void;
 }
 

@@ -24,8 +24,8 @@ export interface TimeMachineOptions extends HistoryFiles {
 const LOG_WAITS_MS = [5, 20, 100, 400, 1500, 3000];
 
 /**
- * Reconstructs the past from snapshots and logs, which a server may be writing meanwhile. It does not check ACLs. Every
- * method throws `HistoryUnavailableError` rather than give an answer that the files do not prove.
+ * Reconstructs history from snapshots and logs, which a server may be writing meanwhile. It does not check ACLs. Every
+ * method throws `HistoryUnavailableError` rather than return a result that the files do not prove.
  */
 export class HistoryReader {
   readonly index: LogIndex;

@@ -9,7 +9,7 @@ export interface Scope {
   readonly depth: number;
 }
 
-/** A znode as it was at one moment. */
+/** A znode as it was at one point in time. */
 export interface HistoricalZnode {
   readonly data: Uint8Array | null;
   readonly acl: readonly ACL[];
@@ -27,13 +27,13 @@ export interface HistoricalChange {
   readonly session: Int64;
   readonly path: string;
   readonly kind: "create" | "delete" | "setData" | "setACL";
-  /** Present unless a client asked for exactly this change. `expiry` is the removal of a container or a TTL znode. */
+  /** Present unless a client requested exactly this change. `expiry` is the removal of a container or a TTL znode. */
   readonly cause?: "sessionEnd" | "expiry" | "reconfig";
   /** Present with the cause `sessionEnd`. */
   readonly sessionEnd?: "expired" | "closed";
   readonly before: HistoricalZnode | undefined;
   readonly after: HistoricalZnode | undefined;
-  /** Those within the scope that was asked about are all there. */
+  /** Includes all of those within the queried scope. */
   readonly ancestorAcls: readonly AncestorAcl[];
 }
 

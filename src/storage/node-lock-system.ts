@@ -45,7 +45,7 @@ export function createNodeLockSystem(): LockSystem {
     beat: (path) => {
       const timer = setInterval(() => {
         const now = wallMs() / 1000;
-        // Ignore errors, so that deleting the claim by hand does not crash the server.
+        // Ignore errors, so that deleting the lock file by hand does not crash the server.
         fs.utimes(path, now, now, () => undefined);
       }, BEAT_MS);
       timer.unref();
@@ -63,7 +63,7 @@ async function listen(directory: string, name: string): Promise<(() => Promise<v
   try {
     await withSocketPath(directory, name, (path) => listening(server, path));
   } catch {
-    // Some file systems do not support sockets. If the directory is not writable, publishing the claim reports it.
+    // Some file systems do not support sockets. If the directory is not writable, publishing the lock file reports it.
     return undefined;
   }
   server.unref();
@@ -142,8 +142,8 @@ async function withSocketPath(
 
 /**
  * Identifies the running kernel on systems without /proc. On Windows the host name is enough, because it is unique and
- * pipes do not survive a reboot. Elsewhere the boot time in seconds is added. If a clock change shifts that time,
- * claims are judged by their heartbeat instead.
+ * pipes do not survive a reboot. Elsewhere the boot time in seconds is added. If a clock change shifts that time, lock
+ * files are judged by their heartbeat instead.
  */
 function kernelName(): string {
   const machine = `${process.platform} ${hostname()}`;

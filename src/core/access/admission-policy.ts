@@ -1,4 +1,4 @@
-// Who may reach the data at all. The client ports, the HTTP API and the dashboard all ask here.
+// Decides who may access the data at all. The client ports, the HTTP API and the dashboard all use it.
 import type { AuthId } from "../auth/auth-scheme.ts";
 
 const ADVICE = "or set admin.admitAllCallers=true to rely on ACLs alone";
@@ -37,8 +37,8 @@ export function hasRequiredLogin(
 }
 
 /**
- * Says why no client port would admit a caller of the AdminServer, or returns undefined if one would. Many servers rely
- * on TLS or on `clientPortAddress` instead of ACLs. The AdminServer must not be a way around them.
+ * Returns why no client port would admit a caller of the AdminServer, or undefined if one would. Many servers rely on
+ * TLS or on `clientPortAddress` instead of ACLs. The AdminServer must not be a way around them.
  */
 export function whyNotAdmitted({ localAddress, encryption }: Arrival, rules: PortRules): string | undefined {
   if (rules.admitsAllCallers) return undefined;

@@ -1,4 +1,4 @@
-// The ACLs that protect the past of a znode even after it, or an ancestor, has been deleted.
+// The ACLs that protect the history of a znode even after it, or an ancestor, has been deleted.
 import type { ACL } from "../../protocol/records/data.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import { Perms } from "../auth/perms.ts";
@@ -7,7 +7,7 @@ import { NO_NODE } from "../tree/tree-types.ts";
 
 /** The ACL of an ancestor of a znode. */
 export interface AncestorAcl {
-  /** The length of the ancestor's path, which tells whether it lies within a reader's subtree. */
+  /** The length of the ancestor's path, which shows whether it lies within a reader's subtree. */
   readonly pathLength: number;
   readonly acl: readonly ACL[];
 }
@@ -41,7 +41,7 @@ export interface AclChange {
 
 /**
  * For each path, the last ACL that was set on each of the znodes that have had this path. A znode that is created later
- * must not unlock the past of its predecessor.
+ * must not unlock the history of its predecessor.
  */
 export class LastAcls {
   readonly #byPath = new Map<string, AclChange[]>();
@@ -67,7 +67,9 @@ export class LastAcls {
     if (changes?.length === 0) this.#byPath.delete(path);
   }
 
-  /** The last txn that took a right away for good, or ZXID_NONE. What the path held up to then must stay hidden. */
+  /**
+   * The last txn that permanently revoked a permission, or ZXID_NONE. What the path held up to then must stay hidden.
+   */
   lockedAt(path: string, allows: (acl: readonly ACL[] | null) => boolean): Zxid {
     return this.#byPath.get(path)?.findLast(({ acl }) => !allows(acl))?.zxid ?? ZXID_NONE;
   }

@@ -8,15 +8,15 @@ import { NO_NODE } from "../tree/tree-types.ts";
 import type { LastAcls } from "./historical-acls.ts";
 import { redactedBefore } from "./redactions.ts";
 
-/** The running server, as far as it decides about access. */
+/** The parts of the running server that access decisions depend on. */
 export interface AccessSource {
   readonly authority: AclAuthority;
   readonly database: { readonly tree: DataTree };
 }
 
 /**
- * Decides what one client may see of the past. The feed, history, the HTTP API and the dashboard all ask here, and each
- * ACL is judged by the authority that also judges the requests on the client port.
+ * Decides what historical data one client may see. The feed, history, the HTTP API and the dashboard all use it, and
+ * each ACL is evaluated by the same code as the requests on the client port.
  */
 export class ReadPolicy {
   readonly #server: () => AccessSource;

@@ -30,8 +30,8 @@ export function redactedBefore(tree: DataTree, path: string): Zxid {
 }
 
 /**
- * Checks a create or a setData for which {@link isRedactionPath} holds. A redaction cannot be taken back, so it needs
- * ADMIN on the root and on the redacted znode, or on the nearest ancestor of one that is gone.
+ * Checks a create or a setData for which {@link isRedactionPath} holds. A redaction is irreversible, so it needs ADMIN
+ * on the root and on the redacted znode, or on the nearest ancestor of one that is gone.
  *
  * @param isPersistent false for a znode that would disappear by itself
  */

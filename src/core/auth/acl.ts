@@ -9,7 +9,7 @@ import { Perms, permsToText } from "./perms.ts";
  */
 const ACL_ENTRIES_MAX = 100_000;
 
-/** The result of checking a request's ACL: the list to store, or the reason to refuse it. */
+/** The result of checking a request's ACL: the list to store, or the reason to reject it. */
 export type FixedAcl = { readonly acl: readonly ACL[] } | { readonly err: ErrorCode };
 
 /** Makes access decisions from ACLs (client-protocol 6.2, 6.3, 6.8). It does not depend on the tree. */

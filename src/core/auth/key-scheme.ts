@@ -8,7 +8,7 @@ const JAVA_INT = /^[+-]?\d+$/;
 const INT_MAX = 2 ** 31 - 1;
 const INT_MIN = -(2 ** 31);
 
-/** What Java's `Integer.parseInt` makes of `text`; undefined where it throws. */
+/** The result of Java's `Integer.parseInt` for `text`; undefined where it throws. */
 function parseInteger(text: string): number | undefined {
   const value = JAVA_INT.test(text) ? Number(text) : Number.NaN;
   return value >= INT_MIN && value <= INT_MAX ? value : undefined;

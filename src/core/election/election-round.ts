@@ -90,7 +90,8 @@ export class ElectionRound {
 
   /** Counts a notification. `from` must be a voter. */
   count(from: number, vote: Vote): RoundResult {
-    // The sender may not know that a proposed configuration makes it a voter. It can only repeat a vote that it is told.
+    // The sender may not know that a proposed configuration makes it a voter. It can only repeat a vote that it has
+    // received.
     if (vote.leader === NO_VOTE && vote.state === "looking") return "beaten";
     if (!this.voters.has(vote.leader) || vote.state === "observing") return "nothing";
     return vote.state === "looking" ? this.#countLooking(from, vote) : this.#countServing(from, vote);
@@ -115,7 +116,7 @@ export class ElectionRound {
     if (vote.electionEpoch < this.#round) return "nothing";
     const isBetter = this.#beats(vote, this.#proposal);
     // Only a better candidate replaces a proposal that has a quorum. A newcomer with a later round learns the result
-    // from the answers that it gets.
+    // from the replies that it gets.
     const isBeaten = vote.electionEpoch === this.#round && this.#beats(this.#proposal, vote);
     if (this.#isBacked && !isBetter) {
       if (agree(this.vote, vote)) this.#votes.set(from, { ...vote, version: 0 });

@@ -76,7 +76,9 @@ export class FastLeaderElection {
   readonly #gone = new Set<number>();
   /** Peers to which the last notification could not be delivered. See {@link unreachable}. */
   readonly #unreached = new Set<number>();
-  /** Peers that have looked for a leader since {@link setEstablished}, and have not said since that they have one. */
+  /**
+   * Peers that have looked for a leader since {@link setEstablished}, and have not reported since that they have one.
+   */
   readonly #lookingPeers = new Set<number>();
   /** See {@link historyOf}. */
   readonly #histories = new Map<number, Candidate>();
@@ -125,9 +127,9 @@ export class FastLeaderElection {
   }
 
   /**
-   * Called when the leader serves in its new epoch (quorum-protocol 2.7). Every peer that has asked for a leader since
-   * the last call is notified, because the answer that it got may be out of date. An observer would otherwise learn of
-   * the leader only when it asks again, which can take a minute.
+   * Called when the leader serves in its new epoch (quorum-protocol 2.7). Every peer that has looked for a leader since
+   * the last call is notified, because the reply that it got may be out of date. An observer would otherwise learn of
+   * the leader only when it retries, which can take a minute.
    */
   setEstablished(state: PeerState, vote: Vote): void {
     this.setServing(state, vote);
@@ -137,8 +139,8 @@ export class FastLeaderElection {
   }
 
   /**
-   * Stops answering until {@link start} or {@link setServing}. This server has lost its leader and is not searching
-   * yet, so an answer would direct peers to a leader that is gone.
+   * Stops replying until {@link start} or {@link setServing}. This server has lost its leader and is not searching yet,
+   * so a reply would direct peers to a leader that is gone.
    */
   stop(): void {
     this.#endSearch();
@@ -146,7 +148,7 @@ export class FastLeaderElection {
     this.#send = [];
   }
 
-  /** The configuration has changed. A search goes on with the one that it was started with. */
+  /** The configuration has changed. A search continues with the one that it was started with. */
   setView(view: QuorumView): void {
     if (this.#self !== undefined) this.#adopt({ ...this.#self, view });
   }
@@ -160,7 +162,7 @@ export class FastLeaderElection {
     return this.#search !== null;
   }
 
-  /** A search is going on, and no quorum backs its proposal. */
+  /** A search is in progress, and no quorum backs its proposal. */
   get lacksQuorum(): boolean {
     return this.#search?.isBacked === false;
   }
@@ -180,7 +182,7 @@ export class FastLeaderElection {
     return this.#histories.get(sid);
   }
 
-  /** Ends the search with this server as the leader, because the oracle stands in for the missing vote. */
+  /** Ends the search with this server as the leader, because the oracle substitutes for the missing vote. */
   electSelf(): void {
     if (this.#search !== null) this.#decide(this.#search, this.#search.finishAlone());
   }
@@ -273,8 +275,7 @@ export class FastLeaderElection {
   }
 
   /**
-   * Servers without reconfig announce version 0, else peers would restart their election for ever
-   * (quorum-protocol 2.4).
+   * Servers without reconfig announce version 0, or peers would restart their election forever (quorum-protocol 2.4).
    */
   #adopt(self: ElectionSelf): void {
     this.#self = self;
@@ -321,7 +322,7 @@ export class FastLeaderElection {
     else if (this.#lookingPeers.size < LOOKING_PEERS_MAX) this.#lookingPeers.add(sid);
   }
 
-  /** Tells an observer or an unknown server this server's vote. Their own votes are not counted. */
+  /** Sends this server's vote to an observer or an unknown server. Their own votes are not counted. */
   #answerNonVoter(to: number, query: Notification, nowMs: number): void {
     if (query.state !== "looking") return;
     const vote = this.#search?.vote ?? this.#serving;

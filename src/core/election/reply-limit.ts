@@ -10,8 +10,8 @@ export interface ElectionReply {
 const PEERS_MAX = 1024;
 
 /**
- * Sends the same answer to the same question at most once per interval. Two servers that disagree about the voters or
- * the round would otherwise answer each other's answers in an endless loop.
+ * Sends the same reply to the same notification at most once per interval. Two servers that disagree about the voters
+ * or the round would otherwise reply to each other's replies in an endless loop.
  */
 export class ElectionReplyLimit {
   readonly #intervalMs: number;

@@ -4,7 +4,7 @@ import type { ElectionRound } from "./election-round.ts";
 import { agree, NO_VOTE, type Vote } from "./vote.ts";
 
 /**
- * Tells an operator why a search has found no leader: which quorums are missing, and what each voter has said.
+ * Explains to an operator why a search has found no leader: which quorums are missing, and how each voter has voted.
  *
  * @param heard the last vote of each voter that is not silent
  */

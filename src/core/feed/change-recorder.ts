@@ -10,7 +10,7 @@ export class ChangeRecorder {
   readonly #span: ChangeSpan;
   readonly #bytesMax: number;
   readonly #changed: () => void;
-  /** The txn that was applied last. An observer is not told when it is complete, so it joins the span later. */
+  /** The txn that was applied last. An observer is not notified when it is complete, so it joins the span later. */
   #newest: RecordedTxn | undefined;
   #endsSession = false;
   #count = 0;
@@ -77,7 +77,7 @@ export class ChangeRecorder {
     };
   };
 
-  /** A setACL fires no watch, so no sink hears of it. Its result is worked out before it is applied. */
+  /** A setACL fires no watch, so no sink is notified of it. Its result is computed before it is applied. */
   #aclChange(path: string, acl: readonly ACL[] | null, aversion: number): RecordedChange[] {
     const before = imageOf(this.database.tree, path);
     if (before === undefined) return [];

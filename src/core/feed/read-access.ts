@@ -6,7 +6,9 @@ import type { AuthId } from "../auth/auth-scheme.ts";
 import { NO_NODE } from "../tree/tree-types.ts";
 import type { RecordedChange, ZnodeImage } from "./change-span.ts";
 
-/** Applies a reader's {@link ReadPolicy} to the changes of a subtree. It remembers answers, so each page needs a new one. */
+/**
+ * Applies a reader's {@link ReadPolicy} to the changes of a subtree. It caches decisions, so each page needs a new one.
+ */
 export class ReadAccess {
   readonly policy: ReadPolicy;
   readonly #machine: AccessSource;

@@ -10,7 +10,7 @@ import { imageBytes, imageOf, type ZnodeImage } from "./change-span.ts";
 import type { ReadAccess } from "./read-access.ts";
 
 /**
- * Hands out a subtree exactly as it was at one zxid, in slices, while it goes on changing. A znode is copied only
+ * Yields a subtree exactly as it was at one zxid, in slices, while it continues to change. A znode is copied only
  * before its first change (copy on write), so the walk neither stops the server nor doubles its memory.
  */
 export class StateWalk {

@@ -9,7 +9,7 @@ export const FOUNDER_ID = 1;
 /** What a server without data knows while no seed serves. */
 export interface FoundingFacts {
   readonly id: number;
-  /** An operator has said that the ensemble does not exist yet. */
+  /** An operator has declared that the ensemble does not exist yet. */
   readonly isPermitted: boolean;
   /** This server is empty, and has seen no sign of an ensemble. */
   readonly isNew: boolean;
@@ -42,7 +42,7 @@ export function bootstrapBlocker({ id, isPermitted, isNew, seeds }: FoundingFact
   return `a new ensemble is created only when every seed has answered that it is empty.${unreachable}`;
 }
 
-/** Whether this answer proves that an ensemble has been created. */
+/** Whether this response proves that an ensemble has been created. */
 export function showsEnsemble({ state, joining }: MemberProbe): boolean {
   return state !== "unreachable" && joining === undefined;
 }

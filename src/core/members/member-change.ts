@@ -16,14 +16,14 @@ export interface MemberEdit {
   readonly leaving: readonly number[];
 }
 
-/** An ensemble's configuration, and how its members were found after `zxid` had been committed. */
+/** An ensemble's configuration, and the status of its members after `zxid` had been committed. */
 export interface MemberStates {
   readonly membership: Membership;
   readonly zxid: Zxid;
   readonly probes: ReadonlyMap<number, MemberProbe>;
 }
 
-/** What an operator asks for. `move` gives the id of a lost server to another machine. */
+/** An operator's request. `move` gives the id of a lost server to another machine. */
 export type MemberRequest =
   | { readonly kind: "add" | "move"; readonly server: ServerSpec }
   | { readonly kind: "promote"; readonly id: number }
@@ -213,7 +213,7 @@ export function voterIds({ servers }: Members): number[] {
   return servers.filter(({ peerType }) => peerType === "participant").map(({ id }) => id);
 }
 
-/** Whether the member serves, and has applied every txn that was committed when the survey began. */
+/** Whether the member serves, and has applied every txn that was committed when the inspection began. */
 export function isInSync(memberStates: MemberStates, id: number): boolean {
   const probe = probeOf(memberStates, id);
   return isServingMember(probe) && probe.zxid !== undefined && probe.zxid >= memberStates.zxid;

@@ -3,7 +3,7 @@ import { type Zxid, zxidFromHex } from "../../protocol/zxid.ts";
 /** What a server is doing, as seen from outside. */
 export type MemberActivity = "leader" | "follower" | "observer" | "not serving" | "unreachable";
 
-/** What a server's answer to `srvr` says about it. */
+/** A server's status according to its response to `srvr`. */
 export interface MemberProbe {
   readonly state: MemberActivity;
   /** The last txn that it has applied. Only a serving member reports it. */
@@ -14,12 +14,12 @@ export interface MemberProbe {
 
 export const UNREACHABLE: MemberProbe = Object.freeze({ state: "unreachable" });
 
-/** The line that a waiting server adds to its answer to `srvr`. */
+/** The line that a waiting server adds to its response to `srvr`. */
 export function joiningLine(isNew: boolean): string {
   return `Joining: ${isNew ? "new" : "returning"}\n`;
 }
 
-/** Reads an answer to `srvr`. A standalone or read-only server does not serve as a member. */
+/** Parses a response to `srvr`. A standalone or read-only server does not serve as a member. */
 export function parseProbe(answer: string): MemberProbe {
   if (answer === "") return UNREACHABLE;
   const mode = /^Mode: (leader|follower|observer)$/m.exec(answer)?.[1] as MemberActivity | undefined;

@@ -10,7 +10,7 @@ export interface TreeMemory {
   readonly structureFullness: number;
 }
 
-/** The memory that the host grants to a database. The core asks for it, because it knows nothing of the machine. */
+/** The memory that the host grants to a database. The core queries it, because it knows nothing of the machine. */
 export interface MemoryBudget {
   /** The limit of the tree's {@link footprintOf}, or Infinity. It may change when other servers share the process. */
   treeBytesMax(): number;

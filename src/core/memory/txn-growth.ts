@@ -7,8 +7,8 @@ import { EXTENSION_BYTES, OWNED_ZNODE_BYTES, payloadBytes, ZNODE_BYTES } from ".
 import type { MemoryGuard } from "./memory-guard.ts";
 
 /**
- * The error of a write that does not fit. QUOTAEXCEEDED would say more, but clients before 3.7 fail to decode it. Every
- * client knows this code and takes it as final, and the server returns it in no other case.
+ * The error of a write that does not fit. QUOTAEXCEEDED would be more informative, but clients before 3.7 fail to
+ * decode it. Every client knows this code and treats it as final, and the server returns it in no other case.
  */
 export const TREE_FULL: ErrorCode = ErrorCode.APIERROR;
 
@@ -20,7 +20,7 @@ export class TxnGrowth {
   readonly #guard: MemoryGuard;
   readonly #tree: DataTree;
   #bytes = 0;
-  /** Growth that the client did not ask for: the first change of a znode extends its row. */
+  /** Growth that the client did not request: the first change of a znode extends its row. */
   #extensionBytes = 0;
   #isInMulti = false;
 

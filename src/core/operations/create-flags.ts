@@ -2,7 +2,7 @@ import { TTL_MS_MAX } from "../../protocol/ephemeral-owner.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 
-/** The flags of a create request: which kind of znode it makes (client-protocol 4.4). */
+/** The flags of a create request: which kind of znode it creates (client-protocol 4.4). */
 export const CreateFlags = {
   persistent: 0,
   ephemeral: 1,

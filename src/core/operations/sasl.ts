@@ -9,8 +9,8 @@ import type { ConnectionOutcome } from "./operation.ts";
 const SCHEME = "sasl";
 
 /**
- * A step of a SASL exchange. A server without a SASL login answers with a null token and stays open, and the client
- * goes on unauthenticated (client-protocol 6.6).
+ * A step of a SASL exchange. A server without a SASL login replies with a null token and keeps the connection open, and
+ * the client continues unauthenticated (client-protocol 6.6).
  */
 export const sasl = connectionOperation("sasl", (context, reader) => {
   const { token } = GetSASLRequest.read(reader);

@@ -30,7 +30,7 @@ export class Context {
   readonly role: ServerRole;
   /** Whether this server creates txns. If so, it assigns zxids and times, and expires global sessions. */
   readonly makesTxns: boolean;
-  /** Whether the leader knows the bulk writes. A learner assumes that it does not until it is told. */
+  /** Whether the leader knows the bulk writes. A learner assumes that it does not until the leader announces them. */
   offersBulkWrites: boolean;
   readonly options: ServerOptions;
   /** The machine's constructor options. In an ensemble they include the access to the other servers. */

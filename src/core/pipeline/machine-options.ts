@@ -46,7 +46,7 @@ export interface MachineOptions {
   readonly epochs?: EpochGuard;
   /** Leader only: handles reconfig requests. */
   readonly reconfigHandler?: ReconfigHandler;
-  /** Leader only: tells whether a quorum still follows. */
+  /** Leader only: reports whether a quorum still follows. */
   readonly quorum?: QuorumAccess;
   /** Leader only: calls `confirmed` when a sync that arrives now may be answered. Callbacks run in order. */
   readonly confirmSync?: (confirmed: () => void) => void;

@@ -194,7 +194,7 @@ export class ServerMachine {
     this.#goOn();
   }
 
-  /** On a learner: the leader has said whether the session of a reconnecting client is still valid. */
+  /** On a learner: the leader has replied whether the session of a reconnecting client is still valid. */
   revalidated(session: SessionId, isValid: boolean): void {
     this.#handshakes.revalidated(session, isValid);
     this.#goOn();
@@ -239,7 +239,7 @@ export class ServerMachine {
     return this.#context.outbox.take();
   }
 
-  /** Gives back the buffer of an output that has been sent, for reuse. Call it at most once for each output. */
+  /** Returns the buffer of a sent output to the pool. Call it at most once for each output. */
   reuse(output: ConnectionOutput): void {
     this.#context.outbox.reuse(output);
   }

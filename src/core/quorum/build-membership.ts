@@ -22,8 +22,8 @@ type Group = Hierarchy["groups"][number];
 type Weight = Hierarchy["weights"][number];
 
 /**
- * Builds a membership from ensemble lines. Each mistake goes to `refuse`, with its line or with null if it concerns all
- * lines. After a mistake the result must not be used.
+ * Builds a membership from ensemble lines. Each error goes to `reject`, with its line or with null if it concerns all
+ * lines. After an error the result must not be used.
  */
 export function buildMembership<Line extends MemberLine>(
   lines: readonly Line[],
@@ -112,7 +112,7 @@ function parseId(text: string): number {
   return id;
 }
 
-/** Negative weights are refused. Apache accepts them, although two quorums then need not overlap. */
+/** Negative weights are rejected. Apache accepts them, although two quorums then need not overlap. */
 function parseWeight(text: string): number {
   const weight = parseId(text);
   if (weight < 0) throw new MembershipError(`A weight must not be negative: ${text}`);

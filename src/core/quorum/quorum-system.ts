@@ -6,7 +6,10 @@ import {
   weightInHierarchy,
 } from "./membership.ts";
 
-/** Which sets of servers decide, by one configuration (quorum-protocol 2.8). Any two quorums have a voter in common. */
+/**
+ * Decides whether a set of servers is a quorum of one configuration (quorum-protocol 2.8). Any two quorums have a voter
+ * in common.
+ */
 export interface QuorumSystem {
   readonly voters: ReadonlySet<number>;
   /** Ids that are not in `voters` are ignored. */
@@ -56,7 +59,7 @@ function majorityOf(voters: ReadonlySet<number>): QuorumSystem {
   };
 }
 
-/** More than half of the weight in more than half of the groups that weigh anything. */
+/** A quorum has more than half of the weight in more than half of the groups with a non-zero weight. */
 function hierarchicalOf(voters: ReadonlySet<number>, hierarchy: Hierarchy): QuorumSystem {
   const weights = new Map<number, number>();
   for (const sid of hierarchy.groups.flatMap(({ members }) => members)) {

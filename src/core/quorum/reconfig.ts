@@ -8,7 +8,7 @@ import type { QuorumView } from "./quorum-view.ts";
 import { parseServerLine } from "./server-line.ts";
 import { sharedAddress } from "./shared-address.ts";
 
-/** What a client asks for (op 16, quorum-protocol 5.3). */
+/** A client's reconfig request (op 16, quorum-protocol 5.3). */
 export interface ReconfigChange {
   /** Comma-separated `server.N=…` entries to add or change. */
   readonly joining: string | null;
@@ -76,7 +76,7 @@ function newMembersOf(
   return { servers, hierarchy };
 }
 
-/** Leaving servers go first, so that an id may leave and join anew in one request. */
+/** Leaving servers go first, so that an id may leave and rejoin in one request. */
 function changedMembers(joining: string, leaving: string, current: Members, rules: ReconfigRules): Members {
   if (current.hierarchy !== null) {
     throw new MembershipError("an incremental reconfiguration needs a majority quorum system");

@@ -16,7 +16,7 @@ export interface TicketPresented {
   readonly token: Uint8Array;
 }
 
-/** The host's answer to {@link TicketPresented}. It is ignored if the connection has closed in the meantime. */
+/** The host's response to {@link TicketPresented}. It is ignored if the connection has closed in the meantime. */
 export interface TicketChecked {
   readonly kind: "ticketChecked";
   readonly connection: ConnectionId;

@@ -23,7 +23,7 @@ export interface SaslPlace {
   exchange: SaslAcceptor | null;
 }
 
-/** Takes the place of the exchange while a ticket is being verified, and after it was refused. */
+/** Takes the place of the exchange while a ticket is being verified, and after it was rejected. */
 const WITHOUT_TICKET: SaslAcceptor = {
   answer: () => ({
     kind: "refused",

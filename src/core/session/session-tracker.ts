@@ -180,7 +180,7 @@ export class SessionTracker {
     this.global.postpone(untilMs, nowMs);
   }
 
-  /** A learner's global sessions that were touched since the last call, for the answer to the leader's PING. */
+  /** A learner's global sessions that were touched since the last call, for the reply to the leader's PING. */
   takeTouched(): Iterable<TrackedSession> {
     const touched = this.#touched;
     this.#touched = new Set();

@@ -2,7 +2,7 @@ import type { TrackedSession } from "./session-tracker.ts";
 
 /**
  * What to do before running a request that may need a global session (client-protocol 7.4): nothing, upgrade the
- * session by first proposing a createSession with the same id, or refuse with EPHEMERALONLOCALSESSION.
+ * session by first proposing a createSession with the same id, or reject with EPHEMERALONLOCALSESSION.
  */
 export type UpgradeDecision = "none" | "upgrade" | "refuse";
 

@@ -16,7 +16,10 @@ export interface CommittedTxn {
  */
 export class CommittedLog {
   readonly #payloads: Uint8Array[] = [];
-  /** Apart from the payloads, because reading the zxid from the oldest object would miss the cache at every append. */
+  /**
+   * Kept separately from the payloads, because reading the zxid from the oldest object would miss the cache at every
+   * append.
+   */
   readonly #zxids: Float64Array;
   readonly #sizes: Int32Array;
   #before: Zxid | undefined;

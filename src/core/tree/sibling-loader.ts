@@ -59,7 +59,7 @@ export class SiblingLoader {
     return at;
   }
 
-  /** Lets go of the last input. */
+  /** Drops the reference to the last input. */
   release(): void {
     this.#open(NO_BYTES);
   }

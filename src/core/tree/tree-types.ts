@@ -27,7 +27,7 @@ export interface DigestMismatch {
 
 /** A condition that an operator should know about. The host logs one line for each. */
 export type TreeReport =
-  /** A quota is or would be exceeded; only a hard one refuses the request (client-protocol 9). */
+  /** A quota is or would be exceeded; only a hard one rejects the request (client-protocol 9). */
   | {
       readonly kind: "quotaExceeded";
       readonly isHard: boolean;

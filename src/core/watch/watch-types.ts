@@ -12,7 +12,7 @@ export type WatchEventCode = (typeof WatchEventCode)[keyof typeof WatchEventCode
 /** The only KeeperState on the wire in a notification. */
 export const KEEPER_STATE_SYNC_CONNECTED = 3;
 
-/** Type numbers of checkWatches and removeWatches (client-protocol 5.7); others are refused with MARSHALLINGERROR. */
+/** Type numbers of checkWatches and removeWatches (client-protocol 5.7); others are rejected with MARSHALLINGERROR. */
 export const WatcherType = { children: 1, data: 2, any: 3, persistent: 4, persistentRecursive: 5 } as const;
 export type WatcherType = (typeof WatcherType)[keyof typeof WatcherType];
 
@@ -20,7 +20,7 @@ export function isWatcherType(type: number): type is WatcherType {
   return type >= WatcherType.children && type <= WatcherType.persistentRecursive && Number.isInteger(type);
 }
 
-/** Modes of addWatch (client-protocol 3.2); others are refused with MARSHALLINGERROR. */
+/** Modes of addWatch (client-protocol 3.2); others are rejected with MARSHALLINGERROR. */
 export const AddWatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
 /**

@@ -22,7 +22,7 @@ export interface HoldingMember {
   notice(level: "info" | "warn", message: string): void;
 }
 
-/** One leader's time in office. It can span several epochs, because a leader can begin one without an election. */
+/** One leader's term. It can span several epochs, because a leader can begin one without an election. */
 export interface Term {
   readonly leaderSid: number;
   readonly epoch: number;
@@ -43,7 +43,7 @@ export class ClientHold {
   /** The server of the role that has just ended. It may be in the middle of a step, so {@link settle} takes it over. */
   #retired: ServerMachine | undefined;
   #clients: HeldClients | undefined;
-  /** The last txn that the held clients have been through. */
+  /** The last txn that was applied through the held clients. */
   #zxid: Zxid = ZXID_ZERO;
   /** Txns that are logged and not applied, because the next leader may truncate them. Oldest first. */
   #undecided: readonly LogEntry[] = [];
@@ -84,7 +84,7 @@ export class ClientHold {
     this.#startedMs = this.#member.now.elapsedMs;
   }
 
-  /** Takes over from a retired server, and lets go of a replaced database. Call it after each input. */
+  /** Takes over from a retired server, and releases a replaced database. Call it after each input. */
   settle(): void {
     const member = this.#member;
     const retired = this.#retired;
@@ -139,7 +139,10 @@ export class ClientHold {
     return true;
   }
 
-  /** Whether clients are held, and have been through every txn in the tree. If they have missed one, it closes them. */
+  /**
+   * Whether clients are held, and every txn in the tree was applied through them. If they have missed one, it closes
+   * them.
+   */
   #isConsistent(): boolean {
     if (!this.isActive) return false;
     this.settle();

@@ -1,4 +1,4 @@
-// A learner reports how large a tree it can hold with each answer to a PING. The report has the form of an active
+// A learner reports how large a tree it can hold with each reply to a PING. The report has the form of an active
 // session with the id 0, which never exists, so earlier versions ignore it. In place of the timeout it has KiB.
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";

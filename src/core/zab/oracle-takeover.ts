@@ -8,8 +8,9 @@ import type { Role } from "./role.ts";
 const ACCEPT_THE_LOSS = "If its data is lost for good, restart this server to go on without those writes";
 
 /**
- * Decides whether a server that is looking for a leader may elect itself on the oracle's word. The oracle knows which
- * machine is alive, but not which one has all writes. So the server refuses when it has evidence that it is behind.
+ * Decides whether a server that is looking for a leader may elect itself with the oracle's grant. The oracle knows
+ * which machine is alive, but not which one has all writes. So the server declines when it has evidence that it is
+ * behind.
  */
 export class OracleTakeover {
   readonly #context: PeerContext;

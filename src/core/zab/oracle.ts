@@ -14,12 +14,12 @@ export interface OracleMember {
   notice(level: "info" | "warn", message: string): void;
 }
 
-/** The moment at which the host was asked to read the oracle's file. */
+/** The time at which the host was asked to read the oracle's file. */
 interface Query {
   /** Counts from 1. */
   readonly number: number;
   readonly queriedAtMs: number;
-  /** How far this server's log was on disk at that moment. */
+  /** How far this server's log was on disk at that time. */
   readonly durable: Zxid;
 }
 
@@ -28,13 +28,13 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /**
  * The failure detector of an ensemble with two voters (`oraclePath`, quorum-protocol 2.9). While the other voter, the
- * partner, is absent, a grant of the oracle stands in for its vote. The host reads the file; this class decides when
- * to ask and what an answer is worth. `docs/two-servers.md` explains the rules and the risks that remain.
+ * partner, is absent, a grant of the oracle substitutes for its vote. The host reads the file; this class decides when
+ * to query it and whether a result counts. `docs/two-servers.md` explains the rules and the risks that remain.
  */
 export class Oracle {
   readonly #member: OracleMember;
   #unanswered: Query | undefined;
-  /** The last question, if its answer was a grant. */
+  /** The last query, if its result was a grant. */
   #granted: Query | undefined;
   #queryAtMs = 0;
   #queries = 0;
@@ -47,7 +47,7 @@ export class Oracle {
     this.#member = member;
   }
 
-  /** The other voter. Undefined unless this server is one of exactly two voters; the oracle has no say then. */
+  /** The other voter. Undefined unless this server is one of exactly two voters; otherwise the oracle is not used. */
   get partner(): number | undefined {
     const { sid, view } = this.#member;
     const { voters } = quorumSystemOf(view.committed);
@@ -118,7 +118,7 @@ export class Oracle {
   /**
    * Whether a proposal may be committed without the partner. That takes a grant which was read after the proposal
    * reached this server's disk, so no write is acknowledged that began after the grant was withdrawn. If only such a
-   * reading is missing, it is asked for.
+   * reading is missing, it is requested.
    */
   confirms(zxid: Zxid, systems: readonly QuorumSystem[], acked: ReadonlySet<number>): boolean {
     if (!this.isStandingIn || !this.#lacksOnlyPartner(systems, acked)) return false;

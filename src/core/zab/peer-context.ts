@@ -222,7 +222,7 @@ export class PeerContext {
     if (zxid !== undefined) this.#appended = this.#durable = zxid;
   }
 
-  /** The damaged data has been mended or replaced on disk, so this server counts again. */
+  /** The damaged data has been repaired or replaced on disk, so this server counts again. */
   repaired(currentEpoch: number): void {
     this.isDamaged = false;
     this.extent = undefined;

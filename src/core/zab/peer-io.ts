@@ -76,7 +76,7 @@ export interface EpochsStored {
   readonly current: number | undefined;
 }
 
-/** The answer to a {@link StorageJob}: they are answered in the order in which they were given. */
+/** The result of a {@link StorageJob}. Results arrive in the order in which the jobs were issued. */
 export type JobDone =
   | { readonly kind: "snapshotInstalled"; readonly zxid: Zxid }
   /** `lastZxid` is that of the last durable record or snapshot, or -1 if this server must not vote. */
@@ -93,13 +93,13 @@ export type JobDone =
   | { readonly kind: "truncateRefused"; readonly reason: string };
 
 /**
- * The answer to {@link PeerReady.surveys}: whether the log on disk covers the gap between `zxid` and the committed log
- * in memory.
+ * The result of {@link PeerReady.inspections}: whether the log on disk covers the gap between `zxid` and the committed
+ * log in memory.
  */
 export interface LogInspected {
   readonly kind: "logInspected";
   readonly link: LinkId;
-  /** The zxid that was asked about. */
+  /** The zxid that was queried. */
   readonly zxid: Zxid;
   /** The greatest record at or below `zxid`; undefined when there is none. */
   readonly atOrBelow: Zxid | undefined;
@@ -129,7 +129,7 @@ export interface LinkProgress {
   readonly link: LinkId;
 }
 
-/** The answer to {@link PeerReady.usesOracle}. */
+/** The result of {@link PeerReady.usesOracle}. */
 export interface OracleAnswered {
   readonly kind: "oracleAnswered";
   /** The oracle allows this server to work without the other voter. */
@@ -196,7 +196,7 @@ export interface Stopping {
   readonly kind: "stopping";
 }
 
-/** The host can mend the damaged log in the next `reload` job. It repeats this input until that has happened. */
+/** The host can repair the damaged log in the next `reload` job. It repeats this input until that has happened. */
 export interface RepairReady {
   readonly kind: "repairReady";
 }

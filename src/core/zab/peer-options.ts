@@ -51,7 +51,7 @@ export interface EnsembleOptions {
   readonly holdTimeMs: number;
   /** The last counter of an epoch, by default 0xfffffffe. Only tests lower it. */
   readonly counterMax?: number;
-  /** `readonlymode.enabled`: while there is no leader, clients that ask for it are served read-only. */
+  /** `readonlymode.enabled`: while there is no leader, clients that allow it are served read-only. */
   readonly hasReadOnlyMode: boolean;
 }
 
@@ -76,7 +76,7 @@ export interface PeerOptions {
   /** Creates an empty database with the same options, to receive a leader's snapshot. */
   readonly createDatabase: () => Database;
   readonly rng: Rng;
-  /** How clients log in by SASL; without it they go on unauthenticated. */
+  /** How clients log in by SASL; without it they continue unauthenticated. */
   readonly sasl?: SaslLogin | undefined;
   readonly startedAt: Instant;
   readonly stats?: ServerStats;

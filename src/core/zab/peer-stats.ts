@@ -40,7 +40,7 @@ export class PeerStats {
     /** From proposing a txn to a quorum of acknowledgements. */
     quorum_ack_latency: new Summary(),
   };
-  /** What became of the clients that were held during elections. Apache has no such metrics. */
+  /** The outcomes for the clients that were held during elections. Apache has no such metrics. */
   readonly holds = {
     keptConnections: 0,
     resubmittedWrites: 0,

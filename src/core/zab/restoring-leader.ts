@@ -8,7 +8,7 @@ import type { PeerContext } from "./peer-context.ts";
 import type { LinkAccepted } from "./peer-io.ts";
 import type { Role } from "./role.ts";
 
-/** Says why a member cannot restore a snapshot at the moment, or returns undefined if it can. */
+/** Returns why a member cannot restore a snapshot now, or undefined if it can. */
 export function restoreBlocker(role: Role | null, view: QuorumView): string | undefined {
   if (role === null || !role.isServing) return "The ensemble has no leader: try again when it has one";
   if (!(role instanceof Leader)) {

@@ -14,13 +14,13 @@ export function encodeProbe(sid: number): Packet {
   return encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes());
 }
 
-/** Encodes the answer to a probe: session 0 is not valid. */
+/** Encodes the reply to a probe: session 0 is not valid. */
 export function encodeProbeReply(): Packet {
   return encodeWithData(PacketType.REVALIDATE, ZXID_NONE, new Uint8Array(9));
 }
 
 /**
- * Whether the data of a REVALIDATE belongs to a probe or to its answer.
+ * Whether the data of a REVALIDATE belongs to a probe or to its reply.
  * @throws JuteError if the data is too short
  */
 export function isProbe(data: Uint8Array): boolean {

@@ -3,8 +3,8 @@ import type { ConnectionOpened } from "../ready.ts";
 
 /**
  * Tracks client connections that open while this member is not serving. They stay open because they may send a
- * four-letter word, which the host answers itself. They are closed if they stay silent, or ask for a session
- * that this member can neither give nor hold.
+ * four-letter word, which the host answers itself. They are closed if they stay silent, or request a session that this
+ * member can neither grant nor hold.
  */
 export class UnservedClients {
   readonly #silenceMaxMs: number;

@@ -9,11 +9,11 @@ export type Proof = "right" | "wrong" | "unknown";
 const ALGORITHMS = ["sha1", "sha256", "sha3-256"];
 
 /**
- * Looks for evidence about a digest password. ZooKeeper accepts every digest password and only derives an identity
- * from it. A password is right if that identity is the super user, or if the ACL of one of `paths` names it.
+ * Looks for evidence about a digest password. ZooKeeper accepts every digest password and only derives an identity from
+ * it. A password is right if that identity is the super user, or if the ACL of one of `paths` names it.
  *
  * @param client has sent the credentials
- * @param isForbiddenWithout whether the same caller is refused a znode's ACL without the credentials
+ * @param isForbiddenWithout whether the same caller is denied a znode's ACL without the credentials
  */
 export async function proveDigest(
   client: Client,

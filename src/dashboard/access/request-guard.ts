@@ -5,7 +5,7 @@ import { TOKEN_HEADER } from "../shared/api.ts";
 import type { Site } from "../site.ts";
 
 /**
- * Refuses calls that a page of another site makes through an operator's browser. Such a page cannot add our header,
+ * Rejects calls that a page of another site makes through an operator's browser. Such a page cannot add our header,
  * because we answer no CORS preflight. It could point its own host name at our address (DNS rebinding), so the name
  * must be one of ours. With HTTPS the browser has already checked the name against our certificate.
  */

@@ -85,7 +85,7 @@ export class SignIn {
     });
   }
 
-  /** Counts an attempt before it runs, so that parallel attempts count too. The result takes it back. */
+  /** Counts an attempt before it runs, so that parallel attempts count too. The returned function undoes the count. */
   #count(address: string): () => void {
     if (performance.now() >= this.#minuteEndsMs) {
       this.#attempts = new Map();

@@ -48,12 +48,12 @@ export class Visitors {
     const visit = this.#anonymous.get(caller.key);
     if (visit === undefined)
       return add(this.#anonymous, caller.key, caller, null, () => caller.connect(CLIENT_OPTIONS));
-    // A client that the server has turned away stays until its timer ends, so that polling opens no more sessions.
+    // A client that the server has rejected stays until its timer ends, so that polling opens no more sessions.
     if (!hasEnded(visit.client)) visit.idleTimer.refresh();
     return visit;
   }
 
-  /** Keeps an operator's client, and returns the token that stands for it. */
+  /** Keeps an operator's client, and returns the token that identifies it. */
   admit(caller: Caller, operator: Operator, client: Client): string {
     const token = randomBytes(32).toString("base64url");
     add(this.#byToken, token, caller, operator, () => client);

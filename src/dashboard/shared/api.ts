@@ -118,7 +118,7 @@ export interface Changes {
   readonly hasGap: boolean;
 }
 
-/** The answer of each `POST api/NAME`. The arguments are in `call-arguments.ts`. */
+/** The response of each `POST api/NAME`. The arguments are in `call-arguments.ts`. */
 export interface Answers extends TreeAnswers {
   about: About;
   history: { readonly stops: readonly Stop[]; readonly notes: readonly string[] };
@@ -154,7 +154,7 @@ export interface Answers extends TreeAnswers {
   importWrite: readonly string[];
 }
 
-/** The calls whose answer arrives in pieces, one line of JSON each. */
+/** The calls whose response is streamed in pieces, one line of JSON each. */
 export interface Pieces extends TreePieces {
   children: readonly string[];
   search: WalkStep<string>;
@@ -162,5 +162,5 @@ export interface Pieces extends TreePieces {
   delete: number;
 }
 
-/** An answer, or one line of an answer in pieces. */
+/** A response, or one line of a streamed response. */
 export type Envelope<T> = { readonly value: T } | { readonly error: Failure };

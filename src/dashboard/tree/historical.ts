@@ -10,7 +10,7 @@ const PREVIEW_BYTES = 120;
 const COMPARED_BYTES = 64 * 1024;
 const COMPARED_CHANGES_MAX = 20;
 
-/** The stops of the slider: the newest txns that changed a subtree up to `to`, and the moment before them. */
+/** The stops of the slider: the newest txns that changed a subtree up to `to`, and the point just before them. */
 export async function readStops(client: Client, path: string, to: string): Promise<Answers["history"]> {
   const stops: Stop[] = [];
   const notes: string[] = [];

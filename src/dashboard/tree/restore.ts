@@ -36,7 +36,7 @@ export async function* previewRestore(
   yield { ...preview, fromTime: deletion?.time ?? preview.fromTime };
 }
 
-/** Applies the plan that was previewed. It is made again, so that the dashboard holds nothing between the calls. */
+/** Applies the plan that was previewed. It is computed again, so that the dashboard holds nothing between the calls. */
 export async function* restore(
   client: Client,
   request: Target & Pick<RestorePreview, "from" | "to" | "fingerprint">,

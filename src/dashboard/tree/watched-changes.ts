@@ -4,18 +4,18 @@ import { zxidText } from "../../protocol/zxid.ts";
 import { LIMITS } from "../limits.ts";
 import type { Changes, ZnodeChange } from "../shared/api.ts";
 
-/** A watch on the whole tree costs the server one event for each write, so it ends soon after the last look. */
+/** A watch on the whole tree costs the server one event for each write, so it ends soon after the last poll. */
 const IDLE_MS = 10_000;
 
 interface Recording {
   /** Null marks a place at which changes may be missing. */
   readonly entries: (ZnodeChange | null)[];
-  /** The cursor behind the last entry. */
+  /** The cursor after the last entry. */
   end: number;
   readonly idleTimer: NodeJS.Timeout;
 }
 
-/** Learns of changes through a recursive watch on the root. Watch events tell neither the author nor ACL changes. */
+/** Learns of changes through a recursive watch on the root. Watch events report neither the author nor ACL changes. */
 export class WatchedChanges {
   readonly #recordings = new WeakMap<Client, Promise<Recording>>();
 

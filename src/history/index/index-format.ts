@@ -3,11 +3,11 @@ import { crc32OfBytes } from "../../core/tree/crc32.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
 /**
- * The index of one stretch of a log file. All numbers are little-endian.
+ * The index of one segment of a log file. All numbers are little-endian.
  *
  *     head      "MHI1" | CRC-32 of the rest of the head | summary as JSON, padded with spaces | 128 * bucket row
  *     row       int offset of the bucket | int length | CRC-32 of the bucket
- *     bucket    (int key | int offset of a block, from the start of the stretch) ...
+ *     bucket    (int key | int offset of a block, from the start of the segment) ...
  *
  * A query reads the head and one bucket for each key, and verifies just those.
  */
@@ -22,7 +22,7 @@ export const HEAD_BYTES = ROWS_AT + BUCKETS * ROW_BYTES;
 /** A block is the records that begin less than this many bytes after its first one. */
 export const BLOCK_BYTES = 8 * 1024;
 
-/** Describes a stretch: records with consecutive zxids that follow each other in one log file. */
+/** Describes a segment: records with consecutive zxids that follow each other in one log file. */
 export interface SegmentSummary {
   /** The offsets in the log file. */
   readonly start: number;
@@ -58,7 +58,7 @@ function bucketOf(key: number): number {
 export class IndexWriter {
   readonly #buckets: number[][] = Array.from({ length: BUCKETS }, () => []);
 
-  /** Files a block under a key. An immediate repetition is left out, which is the usual case for parent paths. */
+  /** Indexes a block under a key. An immediate repetition is left out, which is the usual case for parent paths. */
   add(key: number, block: number): void {
     const bucket = this.#buckets[bucketOf(key)]!;
     const { length } = bucket;
@@ -102,7 +102,7 @@ function isPlausible({ start, end, first, last, lastOffset, rareKeys }: SegmentS
   return areWhole && start >= 0 && start <= lastOffset && lastOffset < end;
 }
 
-/** Finds the blocks that are filed under any of the keys, in ascending order. Undefined if a bucket is damaged. */
+/** Finds the blocks that are indexed under any of the keys, in ascending order. Undefined if a bucket is damaged. */
 export async function findBlocks(
   head: Buffer,
   read: ReadIndex,

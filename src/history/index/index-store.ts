@@ -5,10 +5,10 @@ import { type HistoryFiles, historyDirectory, listIfThere } from "../history-fil
 import { findBlocks, HEAD_BYTES, type ReadIndex } from "./index-format.ts";
 import { readAt } from "./read-records.ts";
 
-/** The most memory for indexes that are not on disk. Beyond it, a stretch is scanned again when it is needed. */
+/** The most memory for indexes that are not on disk. Beyond it, a segment is scanned again when it is needed. */
 const UNSAVED_BYTES_MAX = 128 * 1024 * 1024;
 
-/** The name of the index of the stretch that begins at offset `start` of a log file. */
+/** The name of the index of the segment that begins at offset `start` of a log file. */
 export function indexName(logName: string, start: number): string {
   return `index.${logName}.${start}`;
 }

@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import type { Deadline } from "./deadline.ts";
 
 /**
- * Wakes a loop that waits for a condition. A `ring` is remembered until the next `wait`, so an event between checking
+ * Wakes a loop that waits for a condition. A `notify` is remembered until the next `wait`, so an event between checking
  * the condition and waiting is not missed.
  */
 export class Wakeup {
@@ -11,7 +11,7 @@ export class Wakeup {
   #isRung = false;
   #answer: (() => void) | undefined;
 
-  /** Returns a watch callback that rings, and records `path` for the cleanup function of {@link notifyOnEnd}. */
+  /** Returns a watch callback that notifies, and records `path` for the cleanup function of {@link notifyOnEnd}. */
   at(path: string): () => void {
     this.#paths.add(path);
     return this.notify;
@@ -22,7 +22,7 @@ export class Wakeup {
     this.#answer?.();
   };
 
-  /** Resolves at the next ring, or at once if it has rung since the last wait. */
+  /** Resolves at the next notification, or immediately if there has been one since the last wait. */
   async wait(deadline: Deadline): Promise<void> {
     if (!this.#isRung) {
       try {
@@ -39,8 +39,8 @@ export class Wakeup {
   }
 
   /**
-   * Also rings when the session or the client ends, because the awaited event may then never arrive. Returns a cleanup
-   * function that removes this listener and all watches that have not fired.
+   * Also notifies when the session or the client ends, because the awaited event may then never arrive. Returns a
+   * cleanup function that removes this listener and all watches that have not fired.
    */
   notifyOnEnd(client: Client): () => void {
     const off = client.on("state", (state) => {

@@ -1,8 +1,8 @@
 import { holderIn, isLockFile, type LockHolder, type LockSystem, socketOf } from "./directory-lock.ts";
 
 /**
- * Returns the server that has locked `directory`, or undefined if no claim's socket accepts a connection. It neither
- * waits for heartbeats nor changes anything, so commands can use it to detect and report a running server.
+ * Returns the server that has locked `directory`, or undefined if no lock file's socket accepts a connection. It
+ * neither waits for heartbeats nor changes anything, so commands can use it to detect and report a running server.
  */
 export async function holderOf(
   system: Pick<LockSystem, "list" | "read" | "isAnswered">,

@@ -4,15 +4,15 @@ import { DiskError, type DiskLock, type Log } from "../../base/ports.ts";
  * A lock that keeps two servers from using the same directory. Apache has no such lock, so ours must not get in its way
  * if it opens the directory later. The lock must also not survive a `kill -9`.
  *
- * Each process writes its own claim file into the directory and then examines the other claims. It deletes those whose
- * process is dead. Claim names are unique to a process, so this can never remove a live claim. If two processes start
- * at the same time, at least one sees the other, and the one with the smaller claim name has priority.
+ * Each process writes its own lock file into the directory and then examines the other lock files. It deletes those
+ * whose process is dead. Their names are unique to a process, so this can never remove a live one. If two processes
+ * start at the same time, at least one sees the other, and the one with the smaller file name has priority.
  *
- * To show that it is alive, a process listens on a socket next to its claim. No other process can take that socket
+ * To show that it is alive, a process listens on a socket next to its lock file. No other process can take that socket
  * over, and the kernel closes it when the process dies. `docs/decisions/0042` explains this choice and its limits.
  */
 
-/** What a claim says about the process that made it. */
+/** What a lock file records about the process that created it. */
 export interface LockHolder {
   readonly pid: number;
   /** The process's start time in kernel ticks since boot, used to detect a reused pid. "" if unknown. */
@@ -27,7 +27,7 @@ export interface LockHolder {
 /** The operating system services that directory locking needs. */
 export interface LockSystem {
   readonly self: LockHolder;
-  /** Returns a suffix that makes a claim's file name unique. */
+  /** Returns a suffix that makes a lock file's name unique. */
   uniqueSuffix(): string;
   list(directory: string): Promise<string[]>;
   /** Reads a file. Resolves with undefined if it no longer exists. */
@@ -50,17 +50,21 @@ export interface LockSystem {
 }
 
 const PREFIX = "menagerie.lock.";
-/** Sockets need their own prefix, because versions without socket support treat any {@link PREFIX} file as a claim. */
+/**
+ * Sockets need their own prefix, because versions without socket support treat any {@link PREFIX} file as a lock file.
+ */
 const SOCKET_PREFIX = "menagerie.alive.";
-/** The heartbeat interval. Processes that can check neither our socket nor our pid watch the claim's mtime instead. */
+/**
+ * The heartbeat interval. Processes that can check neither our socket nor our pid watch the lock file's mtime instead.
+ */
 export const BEAT_MS = 2_000;
-/** A claim is considered dead after we have watched it for this long without seeing a heartbeat. */
+/** A lock file is considered dead after we have watched it for this long without seeing a heartbeat. */
 const SILENCE_MS = 3 * BEAT_MS + 500;
-/** When two processes start together, the one with priority waits this long for the other to withdraw its claim. */
+/** When two processes start together, the one with priority waits this long for the other to remove its lock file. */
 const STEP_BACK_MS = 1_000;
 const POLL_MS = 50;
 
-/** A claim file found in the directory. */
+/** A lock file found in the directory. */
 interface LockFile {
   readonly name: string;
   /** The file's contents, or undefined if they cannot be parsed. */
@@ -68,7 +72,7 @@ interface LockFile {
 }
 
 interface LockState {
-  /** The file system of the claim's socket (see {@link LockSystem.deviceOf}), or "" if it has no socket. */
+  /** The file system of the lock file's socket (see {@link LockSystem.deviceOf}), or "" if it has no socket. */
   readonly device: string;
   /** Whether the process has acquired the lock, and so will not withdraw in favour of another. */
   readonly isHeld: boolean;
@@ -82,7 +86,7 @@ export async function lockDirectory(
 ): Promise<DiskLock> {
   const name = `${PREFIX}${system.self.pid}.${system.uniqueSuffix()}`;
   const path = `${directory}/${name}`;
-  // Listen before publishing the claim, or another process could see the claim and take it for dead.
+  // Listen before publishing the lock file, or another process could see the file and consider it dead.
   const stopListening = await system.listen(directory, socketOf(name));
   const device = stopListening === undefined ? "" : await system.deviceOf(directory);
   let stopBeating = (): void => {};
@@ -105,13 +109,13 @@ export async function lockDirectory(
   return { release };
 }
 
-/** Examines the claims that compete with ours for a directory. */
+/** Examines the lock files that compete with ours for a directory. */
 class Rivals {
   readonly #system: LockSystem;
   readonly #directory: string;
   readonly #own: string;
   readonly #log: Pick<Log, "info">;
-  /** Claims already found to be alive. Checking again could take seconds, and a released claim's file disappears. */
+  /** Lock files already found to be alive. Checking again could take seconds, and a released lock's file disappears. */
   readonly #living = new Map<string, LockFile>();
 
   constructor(system: LockSystem, directory: string, own: string, log: Pick<Log, "info">) {
@@ -121,13 +125,13 @@ class Rivals {
     this.#log = log;
   }
 
-  /** Removes dead claims and resolves once ours is the only one. Throws if a live process keeps its claim. */
+  /** Removes dead lock files and resolves once ours is the only one. Throws if a live process keeps its lock. */
   async expel(): Promise<void> {
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
       const living = await this.#removeDead();
       if (living === undefined) return;
-      // If the other process is also just starting, it will see our claim and withdraw. Only the process with the
-      // smaller claim name waits for that.
+      // If the other process is also just starting, it will see our lock file and withdraw. Only the process with the
+      // smaller file name waits for that.
       const mayStepBack = this.#own < living.name && living.holder?.isHeld !== true;
       if (!mayStepBack || waitedMs >= STEP_BACK_MS) throw this.#inUse(living);
       if (waitedMs === 0)
@@ -136,7 +140,7 @@ class Rivals {
     }
   }
 
-  /** Deletes all dead claims. Resolves with one live claim, if there is any. */
+  /** Deletes all dead lock files. Resolves with one live one, if there is any. */
   async #removeDead(): Promise<LockFile | undefined> {
     const names = await this.#system.list(this.#directory);
     const others = names.filter((name) => isLockFile(name) && name !== this.#own);
@@ -146,7 +150,7 @@ class Rivals {
     return living;
   }
 
-  /** Returns the claim if its process is alive. Otherwise deletes it, if it still exists, and returns undefined. */
+  /** Returns the lock file if its process is alive. Otherwise deletes it, if it still exists, and returns undefined. */
   async #judge(name: string): Promise<LockFile | undefined> {
     const known = this.#living.get(name);
     if (known !== undefined) return known;
@@ -184,7 +188,7 @@ class Rivals {
     return device !== "" && device === (await this.#system.deviceOf(this.#directory));
   }
 
-  /** Watches for a claim's heartbeat. This is the fallback for claims from another host, boot or version. */
+  /** Watches for a lock file's heartbeat. This is the fallback for locks from another host, boot or version. */
   async #isBeating(lockFile: LockFile): Promise<boolean> {
     const path = this.#path(lockFile.name);
     const before = await this.#system.modifiedAt(path);
@@ -202,12 +206,12 @@ class Rivals {
     return false;
   }
 
-  /** Removes dead sockets whose claim was deleted manually or by a version without socket support. */
+  /** Removes dead sockets whose lock file was deleted manually or by a version without socket support. */
   async #removeStraySockets(names: readonly string[]): Promise<void> {
     const locked = new Set(names.filter(isLockFile).map(socketOf));
     for (const name of names) {
       if (!name.startsWith(SOCKET_PREFIX) || locked.has(name)) continue;
-      // Keep a socket that accepts connections, because its process is about to publish its claim.
+      // Keep a socket that accepts connections, because its process is about to publish its lock file.
       if ((await this.#system.isAnswered(this.#directory, name)) === false) {
         await this.#system.remove(this.#path(name));
       }
@@ -235,12 +239,12 @@ class Rivals {
   }
 }
 
-/** Whether a file of a data directory is a claim. */
+/** Whether a file of a data directory is a lock file. */
 export function isLockFile(name: string): boolean {
   return name.startsWith(PREFIX) && !name.endsWith(".tmp");
 }
 
-/** The file name of the socket that belongs to a claim. */
+/** The file name of the socket that belongs to a lock file. */
 export function socketOf(lockFile: string): string {
   return `${SOCKET_PREFIX}${lockFile.slice(PREFIX.length)}`;
 }
@@ -249,7 +253,7 @@ function describeHolder({ holder }: LockFile): string {
   return holder === undefined ? "another process" : `process ${holder.pid} on host ${holder.host}`;
 }
 
-/** Parses a claim file. Returns undefined if it is malformed. */
+/** Parses a lock file. Returns undefined if it is malformed. */
 export function holderIn(text: string): LockFile["holder"] {
   try {
     const value = JSON.parse(text) as Partial<NonNullable<LockFile["holder"]>>;

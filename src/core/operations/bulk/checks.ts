@@ -68,7 +68,7 @@ export function prepareBulkCheck(context: PrepareContext, check: Check): TxnBody
   return err === ErrorCode.OK ? noEffect(check.path) : err;
 }
 
-/** The txn of an operation in a multi that changes nothing. Every server applies a check as nothing. */
+/** The txn of an operation in a multi that changes nothing. Every server applies a check as a no-op. */
 export function noEffect(path: string | null): TxnBody {
   return { type: OpCode.check, path, version: ANY };
 }

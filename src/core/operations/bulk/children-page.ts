@@ -36,7 +36,7 @@ export const getChildrenPaginated = readOperation("getChildrenPaginated", (conte
     offset++;
     return true;
   });
-  // An empty page would make the client ask for the same position for ever.
+  // An empty page would make the client request the same position forever.
   if (count === 0 && !isLast) throw new JuteError("a name that does not fit into a page");
   body.setInt(countAt, count);
   context.countRead(path!, body.length - countAt - 4 * (count + 1));

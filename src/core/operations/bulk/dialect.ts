@@ -1,7 +1,7 @@
 /** The largest reply to a multiRead or a bulk read. No client accepts a packet of even a fraction of that size. */
 export const BULK_REPLY_BYTES_MAX: number = 64 * 1024 * 1024;
 
-/** What a client has revealed about itself by asking for the server's operations (`discovery.ts`). */
+/** What a client has revealed about itself by querying the server's operations (`discovery.ts`). */
 export interface Dialect {
   /** `keeper` is ClickHouse's client, which expects Keeper's form of multiRead. The two forms exclude each other. */
   readonly kind: "apache" | "keeper";

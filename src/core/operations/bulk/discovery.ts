@@ -56,7 +56,10 @@ export function answerKeeperDiscovery(context: ReadContext, path: string): boole
   }
 }
 
-/** Answers the getData with which our own client asks. Returns false, and writes nothing, for any other path. */
+/**
+ * Answers the getData with which our own client queries the operations. Returns false, and writes nothing, for any
+ * other path.
+ */
 export function answerOffer(context: ReadContext, path: string): boolean {
   if (!path.startsWith(OFFER_PATH_PREFIX)) return false;
   const accepted = Number(path.slice(OFFER_PATH_PREFIX.length));

@@ -14,7 +14,7 @@ import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts
 /** What the audit log calls an operation; undefined for one that is not in it. */
 const auditedOf = byOpcode(({ audit }) => audit);
 
-/** Makes the audit log's events of applied txns (operations 4.1). Reads are never audited. */
+/** Creates the audit log's events for applied txns (operations 4.1). Reads are never audited. */
 export class AuditTrail {
   readonly #isEnabled: boolean;
   readonly #ca: AclAuthority;

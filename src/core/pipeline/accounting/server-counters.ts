@@ -1,6 +1,6 @@
 import { operationCounters } from "../../../protocol/operations/counters.ts";
 
-/** Counters that the machine feeds; names are those of `mntr`. */
+/** Counters that the machine updates; names are those of `mntr`. */
 export function newCounters() {
   return {
     connection_request_count: 0,

@@ -5,8 +5,8 @@ import { newCounters, type ServerCounterName } from "./server-counters.ts";
 import type { UsageObserver } from "./usage-observer.ts";
 
 /**
- * The machine's own numbers, under ZooKeeper's metric names (operations 3). Plain fields that are counted up on the
- * hot path; the metrics registry reads them when it is asked.
+ * The machine's own statistics, under ZooKeeper's metric names (operations 3). They are plain fields that are
+ * incremented on the hot path; the metrics registry reads them on demand.
  */
 export class ServerStats {
   /**
@@ -24,7 +24,7 @@ export class ServerStats {
   packetsSent = 0;
   readonly latency = new Summary();
   authFailedCount = 0;
-  /** Bytes of answers and watch events without the frame's length, as Apache counts; -1 before the first. */
+  /** Bytes of replies and watch events without the frame's length, as Apache counts; -1 before the first. */
   lastResponseBytes = -1;
   minResponseBytes = -1;
   maxResponseBytes = -1;
@@ -34,7 +34,7 @@ export class ServerStats {
   /** Bytes per write and read, by the first component of the path. */
   readonly writePerNamespace = new NamespaceSummaries(0);
   readonly readPerNamespace = new NamespaceSummaries(STAT_BYTES);
-  /** Requests refused by a hard quota, by the first component of the path. */
+  /** Requests rejected by a hard quota, by the first component of the path. */
   readonly quotaExceededPerNamespace = new Map<string, number>();
 
   get readLatency(): Summary {
@@ -45,7 +45,7 @@ export class ServerStats {
     return this.summaries.updatelatency;
   }
 
-  /** Counts a request that was not refused. A read counts even if its reply is an error. */
+  /** Counts a request that was not rejected. A read counts even if its reply is an error. */
   countOperation({ counter }: { readonly counter: ServerCounterName | undefined }): void {
     const { counters } = this;
     counters.op_count_total++;
@@ -134,7 +134,7 @@ export function namespaceOf(path: string): string {
 
 function newSummaries() {
   return {
-    /** ms from arrival to answer. */
+    /** ms from arrival to reply. */
     readlatency: new Summary(),
     updatelatency: new Summary(),
     /** ms from the txn's time stamp to its apply. */

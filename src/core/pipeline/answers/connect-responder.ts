@@ -14,7 +14,7 @@ export interface ConnectResponderDeps {
   readonly isReadOnly: boolean;
 }
 
-/** Writes the ConnectResponse that either gives a connection its session or refuses it. */
+/** Writes the ConnectResponse that either gives a connection its session or rejects it. */
 export class ConnectResponder {
   readonly #parts: ConnectResponderDeps;
 
@@ -22,7 +22,7 @@ export class ConnectResponder {
     this.#parts = parts;
   }
 
-  /** Marks the connection as open and tells the client that its session is established. */
+  /** Marks the connection as open and notifies the client that its session is established. */
   opened(connection: Connection, session: TrackedSession, kind: "sessionCreated" | "sessionRenewed"): void {
     const { connections, outbox, isReadOnly } = this.#parts;
     connection.phase = "open";
@@ -43,7 +43,7 @@ export class ConnectResponder {
     });
   }
 
-  /** Tells the client that the session it asked for is expired or invalid. */
+  /** Notifies the client that the session it requested is expired or invalid. */
   refused(connection: Connection): void {
     this.#respond(connection, refusedConnectResponse(this.#parts.isReadOnly));
   }

@@ -48,7 +48,7 @@ export class Outbox {
   /** The outputs of this turn from before {@link withhold}, by connection. */
   readonly #completed = new Map<ConnectionId, BorrowedOutput>();
 
-  /** The bytes of this turn's outputs that reads have brought to {@link OUTPUT_BYTES_LARGE} or more. */
+  /** The total bytes queued in this turn for connections whose read replies have reached {@link OUTPUT_BYTES_LARGE}. */
   get largeBytes(): number {
     return this.#largeBytes;
   }
@@ -96,7 +96,7 @@ export class Outbox {
     return this.#connections.reduce((sum, { output }) => sum + (output?.length ?? 0), 0);
   }
 
-  /** Lets the withheld output go. */
+  /** Releases the withheld output. */
   release(): void {
     this.#connections = this.#connections.filter(({ output }) => output !== null);
     this.#events = this.#events.concat(this.#withheldEvents ?? []);
@@ -185,7 +185,7 @@ export class Outbox {
     return waiting;
   }
 
-  /** Lists only the connections whose paused state differs from what the host was last told. */
+  /** Lists only the connections whose paused state differs from what was last reported to the host. */
   #takeReading(): Pick<Ready, "pauseReading" | "resumeReading"> {
     if (this.#readingChanged.length === 0) return READING_UNCHANGED;
     const pauseReading: ConnectionId[] = [];
@@ -203,7 +203,7 @@ export class Outbox {
   reuse(output: ConnectionOutput): void {
     const borrowed = output as BorrowedOutput;
     const { writer } = borrowed;
-    // The host may also have sent an output of its own making.
+    // The host may also have sent an output that it created itself.
     if (!writer) return;
     borrowed.writer = null;
     if (this.#keptBytes + writer.capacity > BYTES_KEPT_MAX || this.#writers.length >= WRITERS_KEPT_MAX)

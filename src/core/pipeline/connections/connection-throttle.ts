@@ -1,7 +1,7 @@
 import type { Rng } from "../../../base/ports.ts";
 import type { ConnectionThrottleOptions } from "../server-options.ts";
 
-/** The kind of session that a ConnectRequest asks for. Each kind has its own cost in tokens. */
+/** The kind of session that a ConnectRequest requests. Each kind has its own cost in tokens. */
 export type ConnectKind = "global" | "renew" | "local";
 
 /**

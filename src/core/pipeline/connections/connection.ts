@@ -41,7 +41,7 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   readonly share = new Share();
 
   phase: ConnectionPhase = "handshake";
-  /** Whether its ConnectRequest had the readOnly byte, so that the answer has it too. */
+  /** Whether its ConnectRequest had the readOnly byte, so that the response has it too. */
   hasReadOnlyByte = true;
   dialect: Dialect = APACHE_DIALECT;
   session: TrackedSession | null = null;
@@ -95,7 +95,7 @@ export class Connection implements Expiring, AuthPeer, SaslPlace {
   }
 }
 
-/** Bytes of xid and type in front of a request's record. */
+/** Bytes of xid and type before a request's record. */
 export const REQUEST_HEADER_BYTES = 8;
 
 /** A request in the pipeline. Admission reuses one instance for all requests that can be answered immediately. */
@@ -115,7 +115,7 @@ export class Request {
   receivedAtMs: number;
   /** On a learner: the last known proposal when the request was forwarded. The request's txn has a later zxid. */
   askedBehind: Zxid = ZXID_ZERO;
-  /** Whether it waits for its txn or for the leader's answer to a sync. Later requests of its session wait too. */
+  /** Whether it waits for its txn or for the leader's reply to a sync. Later requests of its session wait too. */
   isPending = false;
   /** The queue that holds it, or null if it is answered immediately. */
   queue: Fifo<Request> | null = null;

@@ -24,7 +24,7 @@ export class Allowance {
     this.#filledAtMs = nowMs;
   }
 
-  /** Whether it is as good as new, so that it can be forgotten. */
+  /** Whether it is back in its initial state, so that it can be forgotten. */
   get isUnused(): boolean {
     const { requests, bytes } = this.rule.max;
     return (

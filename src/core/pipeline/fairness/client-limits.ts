@@ -10,7 +10,7 @@ import { Allowance } from "./allowance.ts";
 import type { LimitedResource, LimitRule } from "./limit-rules.ts";
 import { partsOfRequest, type RequestPart } from "./request-paths.ts";
 
-/** How often what closed connections have left behind is removed. */
+/** How often the leftovers of closed connections are removed. */
 const SWEEP_MS = 1000;
 
 /** What a request takes from one allowance. */
@@ -97,7 +97,7 @@ export class ClientLimits {
     return allowance;
   }
 
-  /** Takes what a kept request needs and returns undefined, or takes nothing and returns what is short. */
+  /** Takes what a kept request needs and returns undefined, or takes nothing and returns the limit that it exceeds. */
   admit(request: Request, connection: Connection): Shortage | undefined {
     this.#sweep();
     const charges = this.#waiting.get(request) ?? this.#chargesOf(request, connection);

@@ -54,7 +54,7 @@ function changesOf(body: TxnBody): number {
   return body.type === OpCode.closeSession ? 1 + (body.paths2Delete?.length ?? 0) : 1;
 }
 
-/** Estimates the cost of a read before it runs. Infinity if only running it would tell. */
+/** Estimates the cost of a read before it runs. Infinity if that cannot be known without running it. */
 export function expectedCost(request: Request, tree: DataTree): number {
   switch (request.operation.type) {
     case OpCode.getData:

@@ -48,7 +48,7 @@ interface Pipeline {
 
 /**
  * Keeps a member's clients while it has no leader (decision 45). Each txn that the member applies meanwhile takes its
- * usual way: it fires watches, answers its write and releases the reads queued after that. So the withheld output is
+ * usual path: it fires watches, answers its write and releases the reads queued after that. So the withheld output is
  * exactly what a slow server would have sent.
  */
 export class HeldClients {
@@ -221,7 +221,7 @@ function isExpiry({ connection, operation }: Request): boolean {
 }
 
 /**
- * The old leader's answer to a sync may be lost although a later write of the session survives. That write is ordered
+ * The old leader's reply to a sync may be lost although a later write of the session survives. That write is ordered
  * after everything that the sync had to wait for, so the sync is complete.
  */
 function releaseSyncsBefore({ queue }: Connection, txn: LoggedTxn): void {

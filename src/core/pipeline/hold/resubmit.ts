@@ -35,7 +35,9 @@ export function resubmit(context: Context, state: KeptClients, next: Stage): num
   return writes;
 }
 
-/** ClickHouse asks for the bulk operations once for each connection, so it must reconnect to learn that they are gone. */
+/**
+ * ClickHouse queries the bulk operations once for each connection, so it must reconnect to learn that they are gone.
+ */
 function reliesOnMissingFeature({ offersBulkWrites }: Context, { dialect }: Connection): boolean {
   return dialect.kind === "keeper" && !offersBulkWrites;
 }

@@ -1,5 +1,5 @@
-// Input: frames from client connections, passed in by the host.
-// Requests go to the stages. Frames that concern only the connection are answered or refused here.
+// Input: frames from client connections, passed in by the host. Requests go to the stages. Frames that concern only the
+// connection are answered or rejected here.
 import { Buffer } from "node:buffer";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { FEED_OPCODE } from "../../../protocol/feed.ts";
@@ -23,7 +23,7 @@ import type { Handshakes } from "./handshakes.ts";
 /** The most frames held back for one connection while its session is created. No real client sends more. */
 const HELD_FRAMES_MAX = 10_000;
 
-/** Classifies the frames of clients, and refuses invalid ones before they enter the pipeline. */
+/** Classifies the frames of clients, and rejects invalid ones before they enter the pipeline. */
 export class Admission {
   readonly #context: Context;
   readonly #handshakes: Handshakes;
@@ -220,7 +220,7 @@ export class Admission {
     connections.close(connection);
   }
 
-  /** Goes around all queues, so it may overtake earlier replies (client-protocol 3.2). */
+  /** Bypasses all queues, so it may overtake earlier replies (client-protocol 3.2). */
   #rejectUnknown(connection: Connection, xid: number, type: number): void {
     const { replies, connections, outbox } = this.#context;
     replies.headerOnly(connection, xid, ZXID_NONE, ErrorCode.UNIMPLEMENTED);

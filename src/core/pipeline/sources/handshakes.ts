@@ -28,7 +28,7 @@ interface Revalidation {
   readonly askedMs: number;
 }
 
-/** Handles ConnectRequests by creating a session, resuming one, or refusing the client (client-protocol 2.2). */
+/** Handles ConnectRequests by creating a session, resuming one, or rejecting the client (client-protocol 2.2). */
 export class Handshakes {
   readonly #context: Context;
   readonly #throttle: ConnectionThrottle;
@@ -98,7 +98,7 @@ export class Handshakes {
   }
 
   /**
-   * Whether a zxid that is ahead of this server belongs to a txn that was discarded for good. This happens when a
+   * Whether a zxid that is ahead of this server belongs to a txn that was permanently discarded. This happens when a
    * read-only server exposes txns that it logged but never committed, and a leader without them is elected later. Its
    * clients must be accepted: if they are the only clients, no write would ever advance the zxid far enough to let them
    * in.

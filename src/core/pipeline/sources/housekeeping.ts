@@ -83,7 +83,8 @@ export class Housekeeping {
 
   #close(session: TrackedSession): void {
     const { connections, turn } = this.#context;
-    // Reads that wait for a client that does not read would all have to run before the closeSession, for nobody.
+    // Otherwise, the reads queued for a client that is not reading its replies would all run before the closeSession,
+    // to no purpose.
     const connection = connections.byId.get(session.connection);
     if (connection?.isOutputFull) connections.close(connection);
     if (session.isLocal) this.#context.endSession(session);

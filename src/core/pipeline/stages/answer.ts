@@ -92,7 +92,7 @@ export class Answer implements Stage {
     answerCounts.answered(request, connection, isRejected);
   }
 
-  /** Replies to a request that an earlier stage rejected, with the error code in `request.refusal`. */
+  /** Replies to a request that an earlier stage rejected, with the error code in `request.rejection`. */
   #reject(request: Request, connection: Connection): void {
     const { answerCounts, database, replies, stats } = this.#context;
     const { rejection, xid } = request;

@@ -6,7 +6,7 @@ import type { Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { Stage } from "../stage.ts";
 
-/** Writes and syncs are refused while there is no leader (quorum-protocol 4.8). */
+/** Writes and syncs are rejected while there is no leader (quorum-protocol 4.8). */
 export class RejectWrites implements Stage {
   readonly #next: Stage;
 

@@ -22,12 +22,12 @@ interface Parts {
 
 /**
  * Chooses the leader's epoch (quorum-protocol 3.2). It must be higher than any that a quorum has accepted, and a quorum
- * must acknowledge it. Learners that connect later are told the same epoch.
+ * must acknowledge it. Learners that connect later are sent the same epoch.
  */
 export class EpochChoice {
   readonly #context: PeerContext;
   readonly #parts: Parts;
-  /** Participants that have told their accepted epoch, and those that have acknowledged the new one. */
+  /** Participants that have reported their accepted epoch, and those that have acknowledged the new one. */
   readonly #connecting = new Set<number>();
   readonly #electing = new Set<number>();
   /** Those among them that may have had this ensemble's data, and now have none. */
@@ -154,7 +154,7 @@ export class EpochChoice {
     this.#context.out.sendDurable(learner.link, encodeLeaderInfo(epoch, offer));
   }
 
-  /** Handles ACKEPOCH, the answer to LEADERINFO. @throws JuteError if it is too short */
+  /** Handles ACKEPOCH, the reply to LEADERINFO. @throws JuteError if it is too short */
   acknowledged(learner: ServedLearner, { type, zxid, data }: QuorumPacket): void {
     const context = this.#context;
     const { learners, epochAgreed } = this.#parts;
@@ -214,8 +214,8 @@ export class EpochChoice {
   }
 
   /**
-   * A member without data may have lost txns that only an absent voter still has. If the quorum needs such a member,
-   * or is known to have lost a txn, the epoch is marked, and voters that are starting get a moment to object.
+   * A member without data may have lost txns that only an absent voter still has. If the quorum needs such a member, or
+   * is known to have lost a txn, the epoch is marked, and voters that are starting get a short time to object.
    */
   #awaitsAbsentVoters(): boolean {
     const context = this.#context;

@@ -34,7 +34,7 @@ export class EpochRoll implements EpochGuard {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
   readonly #events: EpochRollEvents;
-  /** Voters, this server included, that have done what the stage asks for. */
+  /** Voters, this server included, that have completed the current stage. */
   readonly #acked = new Set<number>();
   /** The learners that were sent the new epoch, those that have accepted it, and those that follow in it. */
   readonly #requested = new Set<ServedLearner>();
@@ -115,7 +115,8 @@ export class EpochRoll implements EpochGuard {
     this.#epoch = oracle?.ownEpochFrom(epoch) ?? epoch;
     this.#deadlineMs = nowMs + ensemble.initLimitTicks * tickMs;
     for (const learner of [...this.#learners]) {
-      // A learner that has not finished the previous change is closed too, because its answers would be ambiguous.
+      // Also disconnect a learner that is still in the previous epoch change: we could not tell which change its ACK is
+      // for.
       if (learner.phase !== "serving" || learner.followedEpoch !== this.#events.epoch)
         this.#learners.close(learner, "the epoch is changing; it can join again afterwards");
     }

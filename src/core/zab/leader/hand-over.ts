@@ -5,14 +5,14 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import { encodeHandOver, SUCCESSION_OFFER } from "../transfer/transfer-packets.ts";
 
-/** How long followers may take to answer the offer. Writes go on meanwhile. */
+/** How long followers may take to reply to the offer. Writes continue meanwhile. */
 export const OFFER_MAX_MS = 2000;
 /** How long writes may be held for a hand-over. */
 export const DRAIN_MAX_MS = 1000;
 
 /** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
 export interface HandOverListener {
-  /** The attempt was not begun, or was aborted. The leader goes on. */
+  /** The attempt was not begun, or was aborted. The leader continues. */
   declined(outcome: "rejected" | "failed", reason: string): void;
   /** The learners have been sent the successor's id. The leader's role must end now. */
   directed(successor: number): void;
@@ -175,7 +175,7 @@ export class HandOver {
     }
   }
 
-  /** The successor is told first, because the others connect to it. */
+  /** The successor is notified first, because the others connect to it. */
   #direct(successor: ServedLearner, listener: HandOverListener): void {
     const { lastZxid, out } = this.#context;
     const packet = encodeHandOver(lastZxid, successor.sid);

@@ -6,14 +6,14 @@ import type { ServedLearners } from "../serving-learners/served-learners.ts";
 
 /**
  * How far a learner's accepted epoch may be above the leader's. The leader has to move beyond it, and epochs are
- * finite. Failed leaders use them up one at a time, but a damaged file or a lie could use up all at once.
+ * finite. Failed leaders use them up one at a time, but a damaged file or a forged packet could use up all at once.
  */
 const EPOCH_LEAP_MAX = 65_536;
 
 /** How many learners outside of the configuration may be connected. New members join this way, without a vote. */
 const NON_MEMBERS_MAX = 64;
 
-/** Returns why the leader refuses a learner with this introduction, or undefined if it accepts it. */
+/** Returns why the leader rejects a learner with this introduction, or undefined if it accepts it. */
 export function rejectionOf(
   { sid, protocolVersion, configVersion }: LearnerIntroduction,
   acceptedEpoch: number,

@@ -32,7 +32,7 @@ export class LearnerRequests {
   readonly #quorum: QuorumAccess;
   readonly #syncs: SyncRounds;
   readonly #holdsWrites: () => boolean;
-  /** Syncs and revalidations wait with the writes, because a learner expects its answers in order. */
+  /** Syncs and revalidations wait with the writes, because a learner expects its replies in order. */
   readonly #held = new Fifo<{ readonly learner: ServedLearner; readonly handle: () => void }>();
 
   constructor(context: PeerContext, { leadership, learners, quorum, syncs, holdsWrites }: RequestParts) {
@@ -44,7 +44,7 @@ export class LearnerRequests {
     this.#leadership = leadership;
   }
 
-  /** Handles the answer to a PING, which lists the sessions that were active at the learner. */
+  /** Handles the reply to a PING, which lists the sessions that were active at the learner. */
   touched(data: Uint8Array | null): void {
     const { server } = this.#context;
     if (data === null || server === null) return;
@@ -81,8 +81,8 @@ export class LearnerRequests {
   }
 
   /**
-   * Handles a REVALIDATE, which is a probe (`session-probe.ts`) or asks about a session. Both wait for contact with a
-   * quorum, because a leader that has been replaced cannot vouch for any session.
+   * Handles a REVALIDATE, which is either a probe (`session-probe.ts`) or a query about a session. Both wait for
+   * contact with a quorum, because a leader that has been replaced cannot confirm any session.
    *
    * @throws JuteError if the data is too short
    */
@@ -105,8 +105,8 @@ export class LearnerRequests {
   }
 
   /**
-   * A learner's own probe does not wait for commits, so that a slow disk disconnects no client. A probe that an observer
-   * master has forwarded keeps its place, because that master matches answers to requests by their order.
+   * A learner's own probe does not wait for commits, so that a slow disk disconnects no client. A probe that an
+   * observer master has forwarded keeps its place, because that master matches replies to requests by their order.
    */
   #answerProbe(learner: ServedLearner, senderSid: number): void {
     if (senderSid === (learner.sid | 0)) this.#context.out.send(learner.link, encodeProbeReply());
@@ -114,9 +114,9 @@ export class LearnerRequests {
   }
 
   /**
-   * Tells a learner whether a session is alive, and makes the learner its owner. The answer waits for all earlier
+   * Reports to a learner whether a session is alive, and makes the learner its owner. The reply waits for all earlier
    * proposals. A learner matches txns to requests by session and cxid, and a program that resumes a session counts its
-   * cxids from the start, so an old txn could be taken for a new one.
+   * cxids from the start, so an old txn could be mistaken for a new one.
    */
   #answerRevalidation(learner: ServedLearner, session: SessionId, timeoutMs: number): void {
     const { peerStats, server } = this.#context;

@@ -59,7 +59,7 @@ export class Proposals implements Broadcast {
   readonly #learners: Iterable<ServedLearner>;
   readonly #hooks: CommitHooks;
   readonly #outstanding = new Fifo<Outstanding>();
-  /** Answers that wait for the commit of a proposal. */
+  /** Replies that wait for the commit of a proposal. */
   readonly #answers = new Map<Zxid, PendingPacket[]>();
   #systems: readonly QuorumSystem[] = [];
   #systemsOf: QuorumView | undefined;
@@ -129,7 +129,7 @@ export class Proposals implements Broadcast {
     this.advance();
   }
 
-  /** Sends an answer once all earlier proposals are committed, so that answers keep the order of the requests. */
+  /** Sends a reply once all earlier proposals are committed, so that replies keep the order of the requests. */
   answer(learner: ServedLearner, packet: Packet): void {
     if (this.#outstanding.length === 0) {
       this.#context.out.send(learner.link, packet);
@@ -230,7 +230,7 @@ export class Proposals implements Broadcast {
     else heldCommits.push(commit);
   }
 
-  /** Drops the pending answers of a learner that has disconnected. */
+  /** Drops the pending replies of a learner that has disconnected. */
   forget(learner: ServedLearner): void {
     for (const [zxid, waiting] of this.#answers) {
       const left = waiting.filter((answer) => answer.learner !== learner);

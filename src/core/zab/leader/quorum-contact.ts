@@ -10,8 +10,8 @@ interface Waiter {
 }
 
 /**
- * Tells whether a quorum still followed this leader at a given time. If so, any other leader starts later, and gives
- * every session its full timeout from then on.
+ * Determines whether a quorum still followed this leader at a given time. If so, any other leader starts later, and
+ * gives every session its full timeout from then on.
  */
 export class QuorumContact implements QuorumAccess {
   readonly #context: PeerContext;

@@ -70,7 +70,7 @@ export class SyncRounds {
 
   /**
    * Called before `zxid` is committed. Its acknowledgements confirm every sync that arrived before it was proposed.
-   * Those must be answered now, because a learner expects its answers in the order of its requests.
+   * Those must be answered now, because a learner expects its replies in the order of its requests.
    */
   willCommit(zxid: Zxid): void {
     while (this.#waiting.length > 0 && this.#waiting.peek()!.proposed < zxid) this.#answerOldest();

@@ -29,7 +29,7 @@ export class ClientRelay implements LeaderAccess {
   /** The origin of each unanswered request, oldest first: an observer, or null for a local client. */
   readonly #syncRequesters = new Fifo<ServedLearner | null>();
   readonly #revalidationRequesters = new Fifo<ServedLearner | null>();
-  /** The callback of each unanswered probe, oldest first. Their answers may overtake those of revalidations. */
+  /** The callback of each unanswered probe, oldest first. Their replies may overtake those of revalidations. */
   readonly #probes = new Fifo<() => void>();
   #pingedZxid: Zxid = ZXID_ZERO;
   #master: ObserverMaster | undefined;

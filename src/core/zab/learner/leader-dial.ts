@@ -175,7 +175,8 @@ class DialLane {
     this.lastReason = reason;
     const { nowMs, ensemble } = this.#context;
     const eagerPauseMs = EAGER_PAUSES_MS[this.#eagerTries];
-    // Retry quickly only after a quick refusal. A host that does not respond at all is not about to open its port.
+    // Retry quickly only if the connection was refused quickly. A host that does not respond at all is not about to
+    // open its port.
     const isRejected = nowMs - this.#triedAtMs < ensemble.connectRetryDelayMs;
     if (isRejected && eagerPauseMs !== undefined && eagerPauseMs < ensemble.connectRetryDelayMs) {
       this.#eagerTries++;

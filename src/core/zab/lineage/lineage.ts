@@ -3,7 +3,7 @@ import { counterOf, makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../p
 /** How an epoch began. */
 export interface EpochStart {
   readonly epoch: number;
-  /** The leader's last txn before the epoch, or -1 if the leader did not say. */
+  /** The leader's last txn before the epoch, or -1 if the leader did not report it. */
   readonly base: Zxid;
   /** Distinguishes two epochs of one number, which members that lost their disks can create. 0 if unknown. */
   readonly id: number;
@@ -19,7 +19,7 @@ export interface Lineage {
   readonly joined: readonly number[];
 }
 
-/** What a leader tells a learner before it synchronizes it. */
+/** What a leader sends to a learner before it synchronizes it. */
 export interface LineageOffer extends Lineage {
   readonly lastProposed: Zxid;
 }

@@ -16,7 +16,7 @@ export class LearnerSync {
   readonly #context: PeerContext;
   readonly #isHistorySafeWith: (learner: ServedLearner) => boolean;
 
-  /** @param isHistorySafeWith tells whether the history will be durable on a quorum once this learner has it */
+  /** @param isHistorySafeWith returns whether the history will be durable on a quorum once this learner has it */
   constructor(context: PeerContext, isHistorySafeWith: (learner: ServedLearner) => boolean) {
     this.#context = context;
     this.#isHistorySafeWith = isHistorySafeWith;
@@ -24,7 +24,7 @@ export class LearnerSync {
 
   /**
    * Sends the learner the committed state that it lacks. Returns false if nothing was sent, which has three causes:
-   * - The log on disk must be examined first (phase `surveying`). Call again with the survey.
+   * - The log on disk must be inspected first (phase `surveying`). Call again with the result.
    * - A quorum must have the history first (phase `waiting`). Call again when more learners have it.
    * - Too many learners are being synchronized. The link has been closed.
    */
@@ -75,8 +75,8 @@ export class LearnerSync {
   }
 
   /**
-   * Returns the reason to refuse a sync because too many are running, or undefined. Participants are needed for the
-   * quorum, so only observers are refused (quorum-protocol 3.11).
+   * Returns the reason to reject a sync because too many are running, or undefined. Participants are needed for the
+   * quorum, so only observers are rejected (quorum-protocol 3.11).
    */
   #rejectionOf({ isObserver }: ServedLearner, mode: SyncMode, inFlight: number): string | undefined {
     const { snapSyncsMax, diffSyncsMax } = this.#context.ensemble;

@@ -238,7 +238,8 @@ export class ObserverMaster {
    */
   offerEpoch(epoch: number): void {
     for (const learner of [...this.#learners]) {
-      // An observer that has not finished the previous change is closed too, because its answers would be ambiguous.
+      // Also disconnect an observer that is still in the previous epoch change: we could not tell which change its ACK
+      // is for.
       const comesAlong =
         learner.isOurs && learner.phase === "serving" && learner.followedEpoch === this.#epoch;
       if (comesAlong) {

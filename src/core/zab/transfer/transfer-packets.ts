@@ -8,7 +8,7 @@ import type { DurablePacket, Packet } from "../peer-io.ts";
 /** Asks a follower whether it is ready for a change of leader. */
 export const SUCCESSION_OFFER: Packet = encodeBare(PacketType.SUCCESSION, ZXID_NONE);
 
-/** Encodes the answer to the offer. It waits for the follower's log, so a follower with a backlog answers late. */
+/** Encodes the reply to the offer. It waits for the follower's log, so a follower with a backlog replies late. */
 export function encodeSuccessionReply(isWilling: boolean): DurablePacket {
   const data = Uint8Array.of(isWilling ? 1 : 0);
   return encodeWithData(PacketType.SUCCESSION, ZXID_NONE, data) as unknown as DurablePacket;
@@ -44,7 +44,7 @@ export function decodeTransferRequest(data: Uint8Array | null): number | undefin
   return successor < 0 ? undefined : successor;
 }
 
-/** The leader's answer to that request, if no HANDOVER follows. With `elected` it steps down, otherwise it goes on. */
+/** The leader's reply to that request, if no HANDOVER follows. With `elected` it steps down, otherwise it continues. */
 export interface TransferReply {
   readonly outcome: (typeof ANSWER_OUTCOMES)[number];
   readonly reason: string;
