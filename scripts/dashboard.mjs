@@ -1,6 +1,6 @@
-// Drives the built dashboard in Chromium, on an ensemble of three that it starts. Run `npm run build` first.
+// Starts an ensemble of three and drives the built dashboard in Chromium. Run `npm run build` first.
 //
-//   node scripts/dashboard.mjs pictures            makes the three pictures in docs/images anew
+//   node scripts/dashboard.mjs pictures            regenerates the three screenshots in docs/images
 //   node scripts/dashboard.mjs gallery [FILTER]    saves every page and state in .cache/dashboard/gallery, for review
 //   node scripts/dashboard.mjs measure [ZNODES]    measures first views, scrolling, a search, and the delay for clients
 import { join } from "node:path";

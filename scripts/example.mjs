@@ -1,7 +1,7 @@
 // Runs an example: npm run example -- NAME [--servers HOST:PORT[,…]] [arguments]
 //
-// It gets a server of its own, in this process and in memory, unless it is told where one is; there it works in
-// /examples/NAME. The example is bundled from its TypeScript with the sources of this checkout: no build is needed.
+// By default it gets its own in-process, in-memory server. With --servers it works in /examples/NAME on those servers.
+// The example is bundled with the sources of this checkout, so no build is needed.
 
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

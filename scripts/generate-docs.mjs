@@ -1,9 +1,9 @@
-// Writes the tables of docs/configuration.md from the table of options in src/config/schema.ts: what an option means is
-// the comment above its row. Also writes those of docs/compatibility.md from src/tools/differences/table.ts. The
-// text around the tables is written by hand.
+// Generates the tables of docs/configuration.md from the options in src/config/schema.ts, where the comment above each
+// row describes the option, and those of docs/compatibility.md from src/tools/differences/table.ts. The text around the
+// tables is not generated.
 //
 //   node scripts/generate-docs.mjs            writes the files
-//   node scripts/generate-docs.mjs --check    changes nothing; exit code 1 when a file is not what it should be
+//   node scripts/generate-docs.mjs --check    changes nothing; exits with code 1 if a file is out of date
 
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -1,9 +1,9 @@
-// Runs the tests against real peers: Apache ZooKeeper 3.8 and 3.9 and the clients people use.
+// Runs the tests against real peers: Apache ZooKeeper 3.8 and 3.9, and the common clients.
 //
 //   node scripts/interop.mjs [--no-build] [--install-only] [--json FILE] [vitest filters and options...]
 //
 // Peers are installed into .cache/interop (Debian packages into the system, which needs root) and kept for the next
-// run. A peer that cannot be installed ends the run with exit code 1 and its name: nothing is skipped.
+// run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped.
 
 import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";

@@ -23,7 +23,7 @@ process.on("exit", () => {
 });
 setTimeout(() => assert.fail(`the smoke test took more than ${TIMEOUT_MS} ms`), TIMEOUT_MS).unref();
 
-/** Starts the server, runs `check` against it, ends it with `signal`, and returns its exit code. */
+/** Starts the server, runs `check` against it, stops it with `signal`, and returns its exit code. */
 async function withServer(signal, check) {
   const args = ["server", "--quickstart", "--port", "0", "--admin-port", "0"];
   server = spawn(process.execPath, [join(ROOT, "dist/bin/menagerie.js"), ...args], { cwd: directory });

@@ -1,8 +1,8 @@
-// Makes a new input of known ones.
+// Mutates known inputs into a new one.
 import type { Rng } from "../../src/base/ports.ts";
 import { joinRecords, splitRecords, texts } from "./target.ts";
 
-/** No input is longer, so that a large allocation is never justified by the size of its input. */
+/** The maximum input length, so that a large allocation is never justified by the size of its input. */
 export const INPUT_BYTES_MAX = 16 * 1024;
 
 const NUMBERS = [

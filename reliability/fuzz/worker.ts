@@ -1,4 +1,4 @@
-// The thread that fuzzes one target. It shows its current input in shared memory, in case it never returns from it.
+// The thread that fuzzes one target. It keeps its current input in shared memory, in case that input makes it hang.
 import { parentPort, workerData } from "node:worker_threads";
 import { crc32 } from "node:zlib";
 import { createPrng } from "../../src/base/prng.ts";
@@ -25,7 +25,7 @@ async function run(inputs: readonly Buffer[]): Promise<number[]> {
     job.current.set(input);
     job.currentLength[0] = input.length;
     Atomics.add(job.steps, 0, 1);
-    // Most inputs are refused with an error, whose stack trace would cost more than the reading.
+    // Most inputs are rejected with an error, whose stack trace would cost more than the parsing.
     Error.stackTraceLimit = 0;
     const untraced = await check(target, input);
     Error.stackTraceLimit = 6;
@@ -42,7 +42,10 @@ async function run(inputs: readonly Buffer[]): Promise<number[]> {
   return coverage?.takeNew() ?? [];
 }
 
-/** Reading the coverage costs far more than an input does. So it is read per batch, and a batch with news is halved. */
+/**
+ * Reading the coverage costs far more than running an input. So it is read per batch, and a batch with new coverage is
+ * bisected.
+ */
 async function keepNewCoverage(inputs: readonly Buffer[]): Promise<boolean> {
   const places = await run(inputs);
   if (places.length === 0) return false;
@@ -57,7 +60,7 @@ async function keepNewCoverage(inputs: readonly Buffer[]): Promise<boolean> {
   return true;
 }
 
-/** An input that this run has not made before, so that the count is one of different inputs. */
+/** An input that this run has not generated before, so that only distinct inputs are counted. */
 function newInput(): Buffer {
   for (;;) {
     const input = vary(corpus, rng);

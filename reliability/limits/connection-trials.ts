@@ -11,7 +11,7 @@ const EPHEMERAL = 1;
 const SNAP_COUNT = 200;
 const REJECTION_MS_MAX = 5_000;
 
-/** While the connections are open, the server must start new log files and snapshots, for which it needs files. */
+/** While the connections are open, the server must start new logs and snapshots, which needs file descriptors. */
 async function staySilent(
   { port, client, logs }: Target,
   connections: number,
@@ -41,7 +41,7 @@ async function halfFrames({ port, size, logs }: Target): Promise<string> {
     connections.push(connection);
     connection.send(part(i));
   });
-  // A byte now and then must not keep a connection alive.
+  // An occasional byte must not keep a connection alive.
   const drip = setInterval(() => connections.at(-1)!.send(Buffer.of(0)), 200);
   await Promise.all(connections.map(({ closed }) => closed)).finally(() => clearInterval(drip));
   await logs(/nothing was received for more than/);
@@ -60,7 +60,7 @@ async function deafReaders({ port, client, size, reaches }: Target): Promise<str
   return `${sessions.length} clients ask for 10 GB each and read nothing; their sessions expire`;
 }
 
-/** No timeout helps here, because the sessions are long. Only the limit on the sum keeps the server small. */
+/** No timeout helps here, because the sessions are long. Only the limit on the total bounds the server's memory. */
 async function stuckHerd({ port, client, size, logs }: Target): Promise<string> {
   await client.create("/large", { data: Buffer.alloc(1_000_000) });
   const requests = [reads("/large", false, 100), frame(Buffer.alloc(FRAME_BYTES_MAX)).subarray(0, -1)];

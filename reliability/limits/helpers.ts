@@ -8,9 +8,9 @@ import { connect } from "../../src/client/index.ts";
 /** The first argument that makes this program a helper process. */
 export const AS_HELPER = "--as-helper";
 
-/** Work that needs its own event loop or its own open files. Each job starts, and returns the function that ends it. */
+/** Work that needs its own event loop or file descriptors. Each job starts, and returns the function that stops it. */
 const JOBS = {
-  /** A client that behaves well. It writes and reads until it is asked for its result. */
+  /** A well-behaved client. It writes and reads until its result is requested. */
   async bystander(port: number) {
     const client = await connect(`127.0.0.1:${port}`, {
       sessionTimeoutMs: 10_000,

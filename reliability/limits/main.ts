@@ -1,4 +1,4 @@
-// Overloads a server process in one way after another. docs/reliability/limits.md is the manual.
+// Overloads a server process in several ways, one at a time. See docs/reliability/limits.md.
 import { Option } from "commander";
 import { inParallel } from "../../bench/load/populate.ts";
 import { proofCommand } from "../reports/command.ts";

@@ -6,7 +6,7 @@ import { count } from "../reports/report.ts";
 import type { Target, Trial } from "./trial.ts";
 import { SHORT_MS } from "./wire-sessions.ts";
 
-/** So many creates fill a request of `jute.maxbuffer` bytes to 99 %. */
+/** This many creates fill 99 % of a request of `jute.maxbuffer` bytes. */
 const MULTI_CREATES = 19_000;
 const CHUNK = 1_000;
 

@@ -14,7 +14,7 @@ import { saveText } from "../reports/files.ts";
 import { count, MIB, type Verdict } from "../reports/report.ts";
 import { startHelper } from "./helpers.ts";
 
-/** What a trial works with. */
+/** The context of a trial. */
 export interface Target {
   readonly port: number;
   readonly client: Client;
@@ -26,15 +26,15 @@ export interface Target {
   logs(pattern: RegExp): Promise<unknown>;
 }
 
-/** One way to overload a server. `run` cleans up after itself, throws on a wrong answer, and tells what happened. */
+/** One way to overload a server. `run` cleans up after itself, throws on a wrong reply, and returns a summary. */
 export interface Trial extends Pick<SubjectOptions, "config" | "systemProperties" | "launcher"> {
   readonly name: string;
-  /** The most resident memory that the server may have at any time. */
+  /** The limit on the server's peak resident memory. */
   readonly peakMibMax?: number;
   run(target: Target): Promise<string>;
 }
 
-/** What a server may keep: 12 MiB of pooled output buffers, the buffers of the log, and compiled code. */
+/** The memory that a server may retain: 12 MiB of pooled output buffers, the log's buffers, and compiled code. */
 const KEPT_MIB_MAX = 24;
 const TIMEOUT_MS = 60_000;
 const TRIAL_DEADLINE_MS = 600_000;
@@ -105,7 +105,7 @@ async function attempt(trial: Trial, target: Target): Promise<{ scope: string; f
   try {
     const scope = await Promise.race([trial.run(target), deadline]);
     await target.reaches("global_sessions", RESIDENTS);
-    // The question itself comes on a connection.
+    // The `mntr` query itself uses a connection.
     await target.reaches("num_alive_connections", RESIDENTS + 1);
     for (const metric of ["watch_count", "ephemerals_count"]) await target.reaches(metric, 0);
     return { scope, findings: [] };

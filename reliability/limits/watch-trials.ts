@@ -9,7 +9,7 @@ import { LONG_MS, openSessions, reads } from "./wire-sessions.ts";
 
 const RECURSIVE = 1;
 
-/** A server keeps one watch per connection and znode, however often the connection asks for it. */
+/** A server keeps one watch per connection and znode, however often the connection sets it. */
 async function oneZnode({ port, client, size, reaches }: Target): Promise<string> {
   await client.create("/hot");
   const requests = reads("/hot", true, 100);
@@ -44,7 +44,7 @@ async function oneConnection({ port, client, size, reaches }: Target): Promise<s
   return `one connection watches ${count(watches)} paths and then closes`;
 }
 
-/** Events are not replies, so the server cannot avoid them by no longer reading from the client. */
+/** Events are not replies, so the server cannot stop them by pausing its reads from the client. */
 async function deafWatcher({ port, client, logs, reaches }: Target): Promise<string> {
   const { path } = await client.create(`/${"x".repeat(100_000)}`);
   const session = await WireClient.connect(port, { timeoutMs: LONG_MS });

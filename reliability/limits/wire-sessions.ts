@@ -24,7 +24,7 @@ export async function openSessions(
   return sessions;
 }
 
-/** Returns the frames of `times` equal getData requests. */
+/** Returns the frames of `times` identical getData requests. */
 export function reads(path: string, watch: boolean, times: number): Buffer {
   const one = frame(requestBytes(1, OpCode.getData, GetDataRequest, { path, watch }));
   return Buffer.alloc(one.length * times, one);

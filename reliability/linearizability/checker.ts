@@ -7,7 +7,7 @@ import { count, type Verdict } from "../reports/report.ts";
 const PROGRAM = resolve(".cache/reliability/porcupine");
 let isBuilt = false;
 
-/** Returns the machine's Go. Where there is none, it installs the one of conda-forge. */
+/** Returns the machine's Go. If there is none, it installs Go from conda-forge. */
 function findGo(): string {
   if (spawnSync("go", ["version"]).status === 0) return "go";
   const prefix = resolve(".cache/reliability/go");
@@ -16,7 +16,7 @@ function findGo(): string {
   return `${prefix}/bin/go`;
 }
 
-/** Compiles the checker, once. A long run calls it first, so that it does not fail at its end for lack of Go. */
+/** Compiles the checker once. A long run calls this first, so that a missing Go does not fail it at the end. */
 export function buildChecker(): void {
   if (isBuilt) return;
   const words = ["build", "-buildvcs=false", "-o", PROGRAM];
@@ -27,7 +27,7 @@ export function buildChecker(): void {
     throw new Error("cannot build the linearizability checker: it needs Go 1.21 or later, or micromamba");
 }
 
-/** Returns Porcupine's verdict by object. "Unknown" means that it ran out of time. Failures are drawn into `folder`. */
+/** Returns Porcupine's verdict for each object. "Unknown" means a timeout. Failures are visualized in `folder`. */
 export function checkObjects(
   operations: readonly ObjectOperation[],
   folder?: string,

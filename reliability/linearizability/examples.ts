@@ -2,7 +2,7 @@ import type { Model, ObjectOperation } from "../../sim/objects/object-history.ts
 import type { Verdict } from "../reports/report.ts";
 import { checkObjects } from "./checker.ts";
 
-/** In a history, ";" separates operations that follow each other and "|" those that overlap. "=" gives the answer. */
+/** In a history, ";" separates sequential operations and "|" concurrent ones. "=" gives the result. */
 type Example = readonly [model: Model, anomaly: string, illegal: string, legal: string];
 
 /** Each anomaly has a history that shows it, and a similar history that is legal. */
@@ -58,7 +58,7 @@ function parse(model: Model, object: string, history: string): ObjectOperation[]
   );
 }
 
-/** Verifies that the checker rejects each known anomaly and accepts its legal twin. */
+/** Verifies that the checker rejects each known anomaly and accepts its legal counterpart. */
 export function checkExamples(): Verdict {
   const findings = EXAMPLES.flatMap(([model, anomaly, illegal, legal]) => {
     const verdicts = checkObjects([...parse(model, "illegal", illegal), ...parse(model, "legal", legal)]);

@@ -9,9 +9,9 @@ export interface ObjectLoad {
   readonly servers: readonly string[];
   readonly history: ObjectHistory;
   readonly rng: Rng;
-  /** How the clients read that stay with one server. */
+  /** The read mode of the clients that are pinned to one server. */
   readonly reads: Reads;
-  /** All clients start an operation on the same object once per beat. So they overlap even under a light load. */
+  /** All clients start an operation on the same object once per period, so they overlap even under a light load. */
   readonly beatMs: number;
   readonly signal: AbortSignal;
 }
@@ -20,7 +20,7 @@ export interface ObjectLoad {
 export async function useObjects(load: ObjectLoad): Promise<void> {
   const { servers, signal } = load;
   const clients = [...servers, ...servers].map(async (home, index) => {
-    // One of the two stays with its server, so it sees what an isolated server answers. The other one moves on.
+    // One of the two is pinned to its server, so it sees an isolated server's replies. The other fails over.
     const others = index < servers.length ? [] : servers.filter((server) => server !== home);
     const reads = others.length === 0 ? load.reads : "fenced";
     while (!signal.aborted) await runSession([home, ...others].join(","), { ...load, reads });

@@ -10,7 +10,7 @@ import { linearizability } from "./checker.ts";
 import { mustReject } from "./controls.ts";
 import { useObjects } from "./object-clients.ts";
 
-/** Restarted followers elect a leader at once, while the old one serves on until its syncLimit is over. */
+/** Restarted followers elect a leader immediately, while the old one keeps serving until its syncLimit expires. */
 const DEPOSED: Fault = {
   kind: "partition",
   name: "leader replaced before it notices",
@@ -41,7 +41,9 @@ export async function checkProcesses(count: number, seed: number, folder: string
   return linearizability("processes", operations, folder);
 }
 
-/** An isolated follower answers plain reads with stale data until it notices. The checker must see that. */
+/**
+ * An isolated follower serves stale data to plain reads until it detects the partition. The checker must catch that.
+ */
 export async function checkStaleReads(seed: number): Promise<Verdict> {
   const isolation = FAULTS.find(({ name }) => name === "follower isolated")!;
   const operations: ObjectOperation[] = [];

@@ -10,7 +10,7 @@ const CONTROL_SEEDS_MIN = 10;
 
 const STALE_SYNC_SEEDS_MAX = 100;
 
-/** Plants a leader that answers a sync without a quorum, as Apache's does. Porcupine alone must notice. */
+/** Injects a bug: the leader answers a sync without a quorum, as Apache's does. Porcupine alone must detect it. */
 export async function checkUnconfirmedSync(firstSeed: number): Promise<Verdict> {
   const check = "the checker rejects a sync that no quorum has confirmed";
   const bug = PLANTED_BUGS.get("sync-without-quorum")!;

@@ -1,23 +1,23 @@
-// Tries mutants against the tests that reach them: the nearest and cheapest first.
+// Runs mutants against the tests that cover them, the nearest and cheapest first.
 import type { Mutant } from "./mutants.ts";
 import type { Coverage } from "./reach.ts";
 import { notice, type Trial, type TrialRunner } from "./trial.ts";
 
 /** What is known so far about the mutants of a run. */
 export interface Progress {
-  /** By mutant: the test that noticed it. */
+  /** By mutant: the test that killed it. */
   readonly noticed: Record<string, string>;
   /** By mutant: the batches that passed with it. */
   readonly tried: Record<string, string[]>;
-  /** The mutants that the first complete run noticed. A resumed run never adds to them. */
+  /** The mutants that the first complete run killed. A resumed run never adds to them. */
   firstPass?: readonly string[];
 }
 
-/** What a campaign works with. */
+/** The context of a campaign. */
 export interface Campaign {
   readonly runner: TrialRunner;
   readonly progress: Progress;
-  /** The processor time of the tests that one mutant may get from one circle of files. */
+  /** The CPU time budget of one mutant in one tier of test files. */
   readonly budgetMs: number;
   save(): void;
 }
@@ -29,7 +29,7 @@ interface Batch {
 }
 
 const BATCH_MS = 300;
-/** A test hangs if it needs this many times its usual time, and the margin on top. */
+/** A test counts as hung if it needs this many times its usual time, plus the margin. */
 const HANG_FACTOR = 10;
 const HANG_MARGIN_MS = 4000;
 

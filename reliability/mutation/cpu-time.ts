@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 const MS_PER_TICK = 10;
 
-/** The processor time of a process on Linux, or 0 if it has ended. A busy machine does not add to it. */
+/** The CPU time of a process on Linux, or 0 if it has exited. Load on the machine does not increase it. */
 export function cpuMsOf(pid: number): number {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1)!.split(" ");

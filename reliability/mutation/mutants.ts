@@ -1,11 +1,11 @@
-// Finds the places where the production code can be broken, draws some of them by seed, and plants them.
+// Finds the mutation sites in the production code, samples them by seed, and applies the mutants.
 import { createHash } from "node:crypto";
 import { parseAst } from "rolldown/parseAst";
 import { OPERATORS, type OperatorName, type SyntaxNode } from "./operators.ts";
 
 /** One deliberate fault: `original`, from `start` to `end` of `file`, becomes `replacement`. */
 export interface Mutant {
-  /** Depends on the text of the place and not on its line, so that it outlives edits elsewhere in the file. */
+  /** Depends on the site's text rather than its line, so that it survives edits elsewhere in the file. */
   readonly id: string;
   readonly operator: OperatorName;
   readonly file: string;
@@ -25,7 +25,7 @@ function walk(value: unknown, visit: (node: SyntaxNode) => void): void {
   for (const child of Object.values(value)) walk(child, visit);
 }
 
-/** Every mutant that the operators can make of `source`. */
+/** Every mutant that the operators can generate from `source`. */
 export function findMutants(file: string, source: string): Mutant[] {
   const mutants: Mutant[] = [];
   const textOf = (node: SyntaxNode): string => source.slice(node.start, node.end);
@@ -44,7 +44,7 @@ export function findMutants(file: string, source: string): Mutant[] {
   return mutants;
 }
 
-/** Draws `count` mutants. Each operator gets its share, as far as it has places. */
+/** Samples `count` mutants. Each operator gets its share, as far as it has sites. */
 export function drawMutants(all: readonly Mutant[], seed: number, count: number): Mutant[] {
   const shuffled = all
     .map((mutant) => ({ mutant, rank: Number.parseInt(hashOf(`${seed} ${mutant.id}`), 16) }))
@@ -59,8 +59,8 @@ export function drawMutants(all: readonly Mutant[], seed: number, count: number)
 }
 
 /**
- * Returns the code before and after a place. A removed check asks its switch only where the check decides otherwise,
- * so the many tests that merely pass it do not count as reaching it.
+ * Returns the code to insert before and after a site. A removed check reads its switch only when the mutant would
+ * change the result, so the many tests that merely pass the check do not count as covering it.
  */
 function switchAround(replacement: string, isOn: string): [string, string] {
   if (replacement === "false") return ["((", `) && !${isOn})`];
@@ -69,8 +69,8 @@ function switchAround(replacement: string, isOn: string): [string, string] {
 }
 
 /**
- * Puts each mutant of `file` behind a switch, so that one process can try them all without loading the code again.
- * A switch is named by the mutant's index in `all`, which is cheap in hot loops. One place may lie inside another.
+ * Puts each mutant of `file` behind a switch, so that one process can try them all without reloading the code. A switch
+ * is named by the mutant's index in `all`, which is cheap in hot loops. Sites may be nested.
  */
 export function plantMutants(file: string, source: string, all: readonly Mutant[]): string {
   const insertions = all.flatMap((mutant, index) => {
@@ -83,7 +83,7 @@ export function plantMutants(file: string, source: string, all: readonly Mutant[
     ];
   });
   let planted = source;
-  // Going backwards keeps the offsets valid. An outer place has the lower index, and must end up outside.
+  // Going backwards keeps the offsets valid. An outer site has the lower index, and must end up outside.
   for (const { at, text } of insertions.sort((a, b) => b.at - a.at || a.order - b.order))
     planted = planted.slice(0, at) + text + planted.slice(at);
   return planted;

@@ -1,4 +1,4 @@
-// The ways in which the production code is broken.
+// The mutation operators.
 
 /** The parts of an ESTree node that the operators read. */
 export interface SyntaxNode {
@@ -43,7 +43,7 @@ function leaveOutSync(node: SyntaxNode, textOf: TextOf): Edit {
   return undefined;
 }
 
-/** A guard that leaves never leaves, and any other branch is always taken. */
+/** Makes an early-exit guard never trigger, and any other branch always run. */
 function removeEpochCheck(node: SyntaxNode, textOf: TextOf): Edit {
   if (node.type !== "IfStatement" || !/epoch/i.test(textOf(node.test!))) return undefined;
   const branch = node.consequent!;
@@ -57,7 +57,7 @@ function turnComparison(node: SyntaxNode, textOf: TextOf): Edit {
   return compares ? { node, replacement: `!(${textOf(node)})` } : undefined;
 }
 
-/** `share` is an operator's part of a draw. Comparisons, which far outnumber the others, fill what is left. */
+/** `share` is an operator's fraction of a sample. Comparisons, which far outnumber the others, fill the rest. */
 export const OPERATORS = {
   "watch event swapped": { edit: swapWatchEvent, share: 1 / 12 },
   "sync left out": { edit: leaveOutSync, share: 1 / 8 },

@@ -1,4 +1,4 @@
-// Records which test runs through the place of which mutant. This costs more than most trials, so it can be kept.
+// Records which tests cover which mutants. This costs more than most trials, so it can be cached.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { hashOf } from "./mutants.ts";
 import type { PassedTest, TrialRunner } from "./trial.ts";
@@ -11,15 +11,18 @@ export interface Coverage {
   readonly passed: readonly PassedTest[];
 }
 
-/** What a recording works with. */
+/** The context of a coverage recording. */
 export interface Recorder {
   readonly runner: TrialRunner;
   readonly tree: string;
-  /** Where the surveys are kept. An outdated one can hide a test from a mutant, but it never makes a mutant count. */
+  /**
+   * Where the coverage is cached. Outdated coverage can hide a test from a mutant, but never makes a mutant count as
+   * killed.
+   */
   readonly directory: string;
 }
 
-/** Returns the kept survey of the test file, or runs the file to make one. */
+/** Returns the cached coverage of the test file, or runs the file to record it. */
 export async function coverageOf({ runner, tree, directory }: Recorder, file: string): Promise<Coverage> {
   const version = hashOf(file + readFileSync(`${tree}/${file}`, "utf8"));
   const path = `${directory}/${version}.json`;

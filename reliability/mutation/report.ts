@@ -18,7 +18,7 @@ function scoreOf(mutants: readonly Mutant[], { noticed, firstPass }: Progress): 
   return parts.join(", ");
 }
 
-/** Prints the places that none of the surveyed tests runs through. */
+/** Prints the mutation sites that no recorded test covers. */
 export function reportUnreached(places: readonly Mutant[], coverages: readonly Coverage[]): void {
   const reached = new Set(coverages.flatMap(({ passed }) => passed.flatMap((test) => test.reached)));
   const unreached = places.filter(({ id }) => !reached.has(id));

@@ -1,18 +1,20 @@
-// Which code is broken, and which tests get the chance to notice it.
+// Which code is mutated, and which tests run against the mutants.
 import { readdirSync, readFileSync } from "node:fs";
 import { findMutants, type Mutant } from "./mutants.ts";
 
 const GUARDS_OF_DATA =
   /^src\/(core\/|storage\/|server\/(ensemble\/|replica|disk\/(log-worker|snapshot-(worker|interval))))/;
 
-/** The test files, from near to far. Only the survivors of one circle meet the next. CI runs all of them. */
+/**
+ * The test files in tiers, from near to far. Only the survivors of one tier run against the next. CI runs all of them.
+ */
 export const CIRCLES = [
   /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
   /^test\/scenario\/(ensemble\/(election|foreign-peers)|data\/(change-feed|feed-of)|client\/suite|security\/quorum-security|admin\/(ensemble|backup))/,
   /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|doctor)\/|simulation\/(repair|damage|disk|doubtful))/,
 ];
 
-/** The sorted paths of the files below `directory` whose names have this ending. */
+/** The sorted paths of the files below `directory` whose names have this suffix. */
 export function filesUnder(directory: string, ending: string): string[] {
   const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
   return names

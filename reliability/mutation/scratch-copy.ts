@@ -15,7 +15,7 @@ const COPIED = [
   "tsconfig.json",
 ];
 
-/** Copies the checkout to a temporary directory, plants `mutants` there, and returns its path. */
+/** Copies the checkout to a temporary directory, applies `mutants` there, and returns its path. */
 export function makeScratchCopy(mutants: readonly Mutant[]): string {
   const tree = mkdtempSync(join(tmpdir(), "mutation-"));
   for (const name of COPIED) cpSync(name, join(tree, name), { recursive: true });

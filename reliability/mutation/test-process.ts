@@ -38,7 +38,7 @@ async function startWorker(tree: string): Promise<Worker> {
   return { pid, socket, lines, loadedFiles: new Set(), end };
 }
 
-/** Runs trials in the scratch copy `tree`, and replaces the process when a mutant has ended it or made it spin. */
+/** Runs trials in the scratch copy `tree`, and replaces the process when a mutant has crashed it or made it spin. */
 export class TestProcess implements TrialRunner {
   readonly #tree: string;
   #worker: Worker | undefined;
@@ -51,7 +51,7 @@ export class TestProcess implements TrialRunner {
 
   async run(trial: Trial): Promise<Outcome> {
     const worker = (this.#worker ??= await startWorker(this.#tree));
-    // Modules are loaded with no mutant on, so that none leaves a trace in them or is blamed for the time.
+    // Modules are loaded with all mutants off, so that no mutant affects their state or is charged for the load time.
     if (trial.tests !== undefined && !worker.loadedFiles.has(trial.file))
       await this.#ask(worker, { ...trial, tests: [], mutant: undefined, cpuMsMax: 60_000 });
     worker.loadedFiles.add(trial.file);

@@ -1,9 +1,9 @@
-// What the proof asks of its test process, and the rule by which a mutant counts as noticed.
+// The requests to the test process, and the rule by which a mutant counts as killed.
 
-/** One run of a test file. It ends at the first failure if `tests` is given. */
+/** One run of a test file. It stops at the first failure if `tests` is given. */
 export interface Trial {
   readonly file: string;
-  /** Vitest's ids of the tests to run. Without them, the whole file is surveyed. */
+  /** Vitest's ids of the tests to run. Without them, the coverage of the whole file is recorded. */
   readonly tests?: readonly string[] | undefined;
   readonly mutant?: string | undefined;
   /** The limits for a hang. Neither of them counts the time in which the process waits for a core. */
@@ -11,7 +11,7 @@ export interface Trial {
   readonly idleMsMax: number;
 }
 
-/** A test that has passed, what it cost, and the mutants whose places it ran through. */
+/** A passed test, its cost, and the mutants that it covers. */
 export interface PassedTest {
   readonly id: string;
   readonly cpuMs: number;
@@ -19,7 +19,7 @@ export interface PassedTest {
   readonly reached: readonly string[];
 }
 
-/** A failed test. `id` is missing if the file failed outside of a test or the process had to be ended. */
+/** A failed test. `id` is missing if the file failed outside a test or the process had to be killed. */
 export interface Failure {
   readonly id?: string | undefined;
   readonly text: string;
@@ -41,9 +41,9 @@ const counts = (failure: Failure | undefined): failure is Failure =>
   failure !== undefined && !/(Test|Hook) timed out/.test(failure.text);
 
 /**
- * Returns the failure by which the tests notice the trial's mutant. A test must fail with the mutant, pass twice
- * without it, and fail with it again. This guards against flaky tests, tests that fail on every second run, and the
- * leftovers of other mutants. A timeout of Vitest never counts.
+ * Returns the failure that kills the trial's mutant. A test must fail with the mutant, pass twice without it, and fail
+ * with it again. This guards against flaky tests, tests that fail on every second run, and the leftovers of other
+ * mutants. A Vitest timeout never counts.
  */
 export async function notice(runner: TrialRunner, trial: Trial): Promise<Failure | undefined> {
   const { failure } = await runner.run(trial);

@@ -25,7 +25,7 @@ globalThis.isMutantOn = (index) => {
   return index === indexOn;
 };
 
-/** Returns the ids of the mutants whose places have run since the last call. */
+/** Returns the ids of the mutants whose sites have run since the last call. */
 function takeReached() {
   const ids = IDS.filter((_, index) => isReached[index] === 1);
   isReached.fill(0);

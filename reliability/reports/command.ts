@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError } from "commander";
 
-/** Makes the command line of a proof that writes a report. Wrong arguments end the process with exit code 2. */
+/** Creates the command line of a proof that writes a report. Invalid args exit with code 2. */
 export function proofCommand(name: string): Command {
   return new Command(`npm run prove -- ${name}`)
     .option("--quick", "a small run of less than a minute")
@@ -8,7 +8,7 @@ export function proofCommand(name: string): Command {
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 }
 
-/** Makes the parser of an option that is a whole number. */
+/** Creates the parser for an integer option. */
 export function wholeNumber(least: number): (text: string) => number {
   return (text) => {
     if (/^\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);

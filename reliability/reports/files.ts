@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Writes a file into the folder of a run, and makes the folder if it is missing. */
+/** Writes a file into the folder of a run, and creates the folder if it is missing. */
 export function saveText(folder: string, name: string, text: string): void {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, name), text);

@@ -4,7 +4,7 @@ import { saveText } from "./files.ts";
 /** The result of one check. It has passed if it has no findings. */
 export interface Verdict {
   readonly check: string;
-  /** What the check demands, or how much it looked at. */
+  /** What the check requires, or how much it examined. */
   readonly scope: string;
   readonly findings: readonly string[];
 }
@@ -12,10 +12,10 @@ export interface Verdict {
 export const MIB = 1024 * 1024;
 const FINDINGS_SHOWN = 10;
 
-/** Rounds a number and separates its thousands. */
+/** Rounds a number and adds thousands separators. */
 export const count = (value: number): string => Math.round(value).toLocaleString("en-US");
 
-/** Makes a Markdown table. */
+/** Formats a Markdown table. */
 export function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }

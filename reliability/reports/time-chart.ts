@@ -1,13 +1,13 @@
 import { STYLE, text } from "../../bench/stored/chart.ts";
 import { count } from "./report.ts";
 
-/** A stretch of time, counted from the start of the load. */
+/** A time interval, relative to the start of the load. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** Curves over time. Below them, each lane marks when something was the case. */
+/** Curves over time. Below them, each lane marks the intervals in which a condition held. */
 export interface TimeChart {
   readonly title: string;
   readonly subtitle: string;

@@ -5,8 +5,8 @@ const ZNODES_PER_VISIT = 20;
 const ignore = (): void => undefined;
 
 /**
- * One visit of a client that leaves nothing behind. Every path, ACL and identity is new, so a table that never
- * forgets them grows. Every fourth client vanishes and lets its session expire. Returns the number of requests.
+ * One short-lived client that leaves nothing behind. Every path, ACL and identity is new, so a table that never evicts
+ * them grows. Every fourth client vanishes and lets its session expire. Returns the number of requests.
  */
 export async function visit(server: string, resident: Client, number: number): Promise<number> {
   const client = await connect(server, { sessionTimeoutMs: 10_000, afterExpiry: "end" });

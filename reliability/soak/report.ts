@@ -5,7 +5,7 @@ import { earlyAndLate, isFlat } from "./growth.ts";
 import type { Soak } from "./soak-run.ts";
 
 const SERVERS = ["server 1", "server 2", "server 3"];
-/** In a shorter run the heap and the compiled code still grow towards their working size. */
+/** In a shorter run the heap and the compiled code have not reached their steady size. */
 const JUDGED_FROM_MINUTES = 30;
 
 /** Writes the report and the chart of a stored soak. Returns the exit code. */

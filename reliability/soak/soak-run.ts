@@ -8,10 +8,10 @@ import { until } from "../../test/support/until.ts";
 import { saveJson, saveText } from "../reports/files.ts";
 import { visit } from "./churn.ts";
 
-/** The state of the servers at one moment. */
+/** The state of the servers at one point in time. */
 export interface Sample {
   readonly atMs: number;
-  /** Answered since the start. */
+  /** The requests completed since the start. */
   readonly requests: number;
   readonly servers: readonly { readonly rssBytes: number; readonly files: number }[];
 }
@@ -27,7 +27,7 @@ const NOT_RUN = "the check did not run";
 const SAMPLES = 360;
 const COUNTS = ["zk_znode_count", "zk_ephemerals_count", "zk_watch_count", "zk_global_sessions"];
 
-/** Sends one visiting client per beat to three server processes, and stores the measurements in the folder. */
+/** Runs one short-lived client per period against three server processes, and stores the measurements in the folder. */
 export async function runSoak(durationMs: number, beatMs: number, folder: string): Promise<void> {
   const soak: Soak = {
     samples: [],
@@ -85,7 +85,7 @@ async function churn(
 }
 
 async function measure(member: Member): Promise<Sample["servers"][number]> {
-  // A monitoring system would ask too, so a leak in the metrics counts.
+  // A monitoring system would scrape too, so a leak in the metrics counts.
   await member.ask("mntr", 60_000);
   return {
     rssBytes: processMemory(member.pid).rssBytes,

@@ -29,7 +29,7 @@ export const LIBRARIES = {
   testing: "src/testing/index.ts",
 };
 
-/** Stands for `import.meta.url`. `__filename` is missing if a user bundles the package into an ES module. */
+/** Replaces `import.meta.url`. `__filename` is missing if a user bundles the package into an ES module. */
 const OWN_URL = `process.getBuiltinModule("node:url")
   .pathToFileURL(typeof __filename === "string" ? __filename : process.argv[1]).href`;
 
@@ -82,7 +82,7 @@ async function bundle(root, define) {
       strict: true,
       keepNames: true,
       esModule: true,
-      // Test frameworks that run CommonJS refuse `import()`.
+      // Test frameworks that run CommonJS reject `import()`.
       dynamicImportInCjs: false,
       entryFileNames: ({ name }) => (name in PROGRAMS ? `bin/${name}` : `lib/${name}.cjs`),
       chunkFileNames: "lib/[name].cjs",

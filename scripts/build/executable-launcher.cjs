@@ -8,7 +8,7 @@ const { fileURLToPath } = require("node:url");
 const { compileFunction } = require("node:vm");
 const threads = require("node:worker_threads");
 
-/** Where the embedded files seem to be. The executable takes the place of the scripts in bin/, next to dist/. */
+/** The virtual location of the embedded files. The executable replaces the scripts in bin/, next to dist/. */
 const DIST = join(dirname(process.execPath), "..", "dist");
 const HEAP_FLAG = /^--max-old-space-size=\d+$/;
 const WORKER_FILE = "menagerieWorkerFile";

@@ -2,8 +2,9 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 /**
- * Writes a CycloneDX SBOM of the bundled `packages`. `npm sbom` cannot make it: it describes node_modules, where they
- * are mixed with the build tools. The file has no timestamp, serial number or download URL, so builds are reproducible.
+ * Writes a CycloneDX SBOM of the bundled `packages`. `npm sbom` cannot generate it: it describes node_modules, where
+ * they are mixed with the build tools. The file has no timestamp, serial number or download URL, so builds are
+ * reproducible.
  */
 export async function writeSbom(root, packages, target) {
   const own = componentOf(JSON.parse(await readFile(join(root, "package.json"), "utf8")));

@@ -13,7 +13,7 @@ export function topLevelAwait(sources) {
         for (const { type, start, end } of this.parse(code, { lang: "ts" }).body) {
           (/^(Import|Export)/.test(type) ? outside : inside).push(code.slice(start, end));
         }
-        // As in an ES module, a program whose await never settles ends with code 13 and does not look successful.
+        // As in an ES module, a program whose await never settles exits with code 13 instead of appearing to succeed.
         return `${outside.join("\n")}
           const markUnfinished = () => { process.exitCode ??= 13; };
           process.on("beforeExit", markUnfinished);

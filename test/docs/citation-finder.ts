@@ -11,7 +11,7 @@ export const CITED_PAGES = [
 export interface Citation {
   readonly line: number;
   readonly page: string;
-  /** Sections (`4.4`), rows of a section's table and lines of its list (`15 #4`, `14 G1`). */
+  /** Sections (`4.4`), and rows of a section's table or items of its list (`15 #4`, `14 G1`). */
   readonly places: readonly string[];
 }
 
@@ -20,13 +20,13 @@ const SECTION = "\\d+(?:\\.\\d+)*";
 const ROW = "(?:#|[GT])\\d+";
 const LIST = `${SECTION}(?: ${ROW})?(?:(?:,| and| to) (?:${SECTION}(?: ${ROW})?|${ROW}))*`;
 const CITATION = new RegExp(`${PAGE} (${LIST})`, "g");
-/** Other ways to name a section: a search for the one spelling would not find them. */
+/** Other ways to cite a section, which a search for the standard form would miss. */
 const MISSPELT = new RegExp(
   `${PAGE}(?:\\.md|,|:| §| sections?| chapters?)+ ?\\d[\\d.]*|${PAGE} ${LIST} ?(?:\\.\\.|–|-|§|step|rule) ?#?\\d+`,
   "g",
 );
 
-/** Line by line, but with a blank for each line end and the mark of a comment behind it: a citation may go on there. */
+/** The lines, with each line break and following comment marker replaced by a space, because a citation may wrap. */
 function find<Found>(
   source: string,
   pattern: RegExp,
@@ -52,7 +52,7 @@ export const citationsIn = (source: string): Citation[] =>
     };
   });
 
-/** Citations in another spelling than `client-protocol 4.6`, with their lines. */
+/** Citations that are not in the form `client-protocol 4.6`, with their lines. */
 export const misspeltIn = (source: string): string[] =>
   find(source, MISSPELT, ([text], line) => `${line}: ${text}`);
 

@@ -18,25 +18,25 @@ const files = FOLDERS.flatMap((folder) =>
 );
 const pages = new Map(CITED_PAGES.map((page) => [page as string, placesOf(readDocs(`protocol/${page}.md`))]));
 
-/** Citations that lead nowhere. */
+/** Citations whose target does not exist. */
 const lostIn = (source: string): string[] =>
   citationsIn(source).flatMap(({ line, page, places }) =>
     places.filter((place) => !pages.get(page)!.has(place)).map((place) => `${line}: ${page} ${place}`),
   );
 
 describe("citations of docs/protocol", () => {
-  it("lead to a heading, a numbered row or a numbered line", () => {
+  it("refer to a heading, a numbered row or a numbered line", () => {
     expect(files.flatMap(({ source }) => citationsIn(source)).length).toBeGreaterThan(400);
     expect(files.flatMap(({ name, source }) => lostIn(source).map((lost) => `${name}:${lost}`))).toEqual([]);
   });
 
-  it("have one spelling", () => {
+  it("use the standard form", () => {
     expect(
       files.flatMap(({ name, source }) => misspeltIn(source).map((found) => `${name}:${found}`)),
     ).toEqual([]);
   });
 
-  it("are looked for over the end of a line, and in lists", () => {
+  it("are found across line breaks and in lists", () => {
     const comment =
       "/**\n * As it is there (client-protocol 4.6, 4.99, 15 #2 to #98,\n * 5.1 and 14 G99; configuration\n * 77).\n */";
     expect(lostIn(comment)).toEqual([
@@ -54,7 +54,7 @@ describe("citations of docs/protocol", () => {
 describe("client-protocol", () => {
   const places = pages.get("client-protocol")!;
 
-  it("has each case of section 12 that a test has in its title", () => {
+  it("has every case of section 12 that a test title cites", () => {
     const titles = files
       .filter(({ name }) => name.startsWith("test/unit/core/pipeline/edge-cases-"))
       .flatMap(({ source }) => [...source.matchAll(/\("(\d+(?:, \d+)*): /g)].map(([, numbers]) => numbers!));

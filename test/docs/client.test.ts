@@ -10,7 +10,7 @@ const SECTIONS: Record<string, string> = {
   "create options": optionTable("client/call-options.ts", "CREATE", CREATE),
 };
 
-it("docs/client.md has a row for every option (write it anew with: npx vitest run test/docs -u)", async () => {
+it("docs/client.md has a row for every option (regenerate with: npx vitest run test/docs -u)", async () => {
   let document = readDocs("client.md");
   for (const [name, table] of Object.entries(SECTIONS)) document = withSection(document, name, table);
   await expect(document).toMatchFileSnapshot(docsPath("client.md"));

@@ -12,7 +12,7 @@ const ROOT = join(import.meta.dirname, "..", "..");
 const page = readFileSync(join(ROOT, "docs/configuration.md"), "utf8");
 
 describe("docs/configuration.md", () => {
-  test("has the tables that the schema gives, and docs/compatibility.md those of the differences", async () => {
+  test("has the tables generated from the schema, and docs/compatibility.md those from the differences", async () => {
     await promisify(execFile)(process.execPath, ["scripts/generate-docs.mjs", "--check"], { cwd: ROOT });
   });
 
@@ -21,7 +21,7 @@ describe("docs/configuration.md", () => {
     expect(rows.length).toBe(1);
   });
 
-  test("shows the messages that a wrong file really gets", () => {
+  test("shows the actual messages for an invalid file", () => {
     const shown = page.split("\n").filter((text) => text.startsWith("/etc/zk/zoo.cfg line "));
     expect(shown.length).toBeGreaterThan(1);
     for (const message of shown) {
@@ -39,7 +39,7 @@ describe("docs/configuration.md", () => {
 describe("conf/zoo_sample.cfg", () => {
   const sample = join(ROOT, "conf/zoo_sample.cfg");
 
-  test("is a configuration without a flaw", () => {
+  test("is a valid configuration", () => {
     const config = loadConfig(sample);
     expect(config.notices).toEqual([]);
     expect([config.clients.port, config.sessions.tickTimeMs, config.files.dataDir]).toEqual([
@@ -50,7 +50,7 @@ describe("conf/zoo_sample.cfg", () => {
     expect([config.ensemble.initLimitTicks, config.ensemble.syncLimitTicks]).toEqual([10, 5]);
   });
 
-  test("names only options there are, in its comments too", () => {
+  test("names only existing options, including in its comments", () => {
     const keys = [...readFileSync(sample, "utf8").matchAll(/^#?([a-zA-Z][\w.]*)=/gm)].map(
       (match) => match[1],
     );

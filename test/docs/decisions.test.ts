@@ -11,7 +11,7 @@ const records = readdirSync(docsPath("decisions"))
     heading: readDocs(`decisions/${name}`).split("\n")[0]!,
   }));
 
-it("every decision record has a number of its own, and the heading `# NNNN: Title`", () => {
+it("every decision record has a unique number, and the heading `# NNNN: Title`", () => {
   expect(records.length).toBeGreaterThan(20);
   expect(new Set(records.map(({ number }) => number)).size).toBe(records.length);
   for (const { name, number, heading } of records) {

@@ -19,7 +19,7 @@ describe("docs/errors.md", () => {
     expect(rows.map(({ name, code }) => [name, code])).toEqual(Object.entries(ErrorCode));
   });
 
-  it("gives every error of the server's core a cause of its own, and other advice than for success", () => {
+  it("gives every error of the server's core a distinct cause, and advice that differs from that for success", () => {
     const source = readdirSync(CORE, { recursive: true, encoding: "utf8" })
       .filter((name) => name.endsWith(".ts"))
       .map((name) => readFileSync(new URL(name, CORE), "utf8"))

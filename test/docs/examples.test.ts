@@ -16,8 +16,8 @@ async function outputOf(name: string): Promise<string> {
   return await playExample(name, zk.connectString);
 }
 
-// `npx vitest run test/docs/examples.test.ts -u` writes the sections anew.
-describe("the page of each example shows the program as it is, and what it prints", () => {
+// `npx vitest run test/docs/examples.test.ts -u` regenerates the sections.
+describe("each example's page shows its current source and output", () => {
   it.each(Object.entries(EXAMPLES))("%s", async (name, files) => {
     const page = `examples/${name}.md`;
     const program = files.map((file) => `\`examples/${file}\`\n\n${fenced("ts", source(file))}`).join("\n");
@@ -27,7 +27,7 @@ describe("the page of each example shows the program as it is, and what it print
   });
 });
 
-describe("an example can be run again on the same server, and prints the same", () => {
+describe("an example can be rerun on the same server, with the same output", () => {
   it.each(Object.keys(EXAMPLES))("%s", async (name) => {
     await using zk = await startTestServer();
     const play = async () => playExample(name, await emptyPlace(zk.connectString, name));

@@ -11,8 +11,8 @@ export function readDocs(name: string): string {
 }
 
 /**
- * `document` with the text between `<!-- begin <name> -->` and `<!-- end <name> -->` replaced: compare the result with
- * the file itself, and the section is proven to be up to date.
+ * Returns `document` with the text between `<!-- begin <name> -->` and `<!-- end <name> -->` replaced. If the result
+ * equals the file, the section is up to date.
  */
 export function withSection(document: string, name: string, text: string): string {
   const begin = `<!-- begin ${name} -->\n`;
@@ -30,7 +30,7 @@ export function tableOf(head: readonly string[], rows: readonly (readonly string
   return lineOf(head) + lineOf(head.map(() => "---")) + rows.map(lineOf).join("");
 }
 
-/** The rows of all Markdown tables in `text`, as lists of trimmed cells; heads and rules are left out. */
+/** The rows of all Markdown tables in `text`, as lists of trimmed cells, without header and separator rows. */
 export function tableRows(text: string): string[][] {
   const rows = text.split("\n").filter((line) => line.startsWith("|"));
   return rows

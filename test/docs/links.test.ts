@@ -14,7 +14,7 @@ function pages(): string[] {
   );
 }
 
-/** As GitHub makes them. */
+/** The anchors that GitHub generates. */
 function anchorsOf(page: string): Set<string> {
   const headings = readFileSync(page, "utf8").matchAll(/^#+ (.+)$/gm);
   return new Set(
@@ -27,7 +27,7 @@ function anchorsOf(page: string): Set<string> {
   );
 }
 
-it("every link from page to page leads somewhere", () => {
+it("every link between pages resolves", () => {
   const broken: string[] = [];
   for (const page of pages()) {
     const text = readFileSync(join(ROOT, page), "utf8").replace(/^```.*?^```/gms, "");
@@ -61,7 +61,7 @@ it("the README and the manual in the package link only to files that it contains
   expect(broken).toEqual([]);
 });
 
-it("every source file that a page names is there", () => {
+it("every source file that a page names exists", () => {
   const files = ["src", "sim", "test", "bench", "reliability", "scripts", "examples", "dashboard-ui"].flatMap(
     (folder) =>
       (readdirSync(join(ROOT, folder), { recursive: true }) as string[]).map((name) => `/${folder}/${name}`),

@@ -7,7 +7,7 @@ import { readDocs, tableWith } from "./generated-section.ts";
 const page = readDocs("monitoring.md");
 
 describe("docs/monitoring.md", () => {
-  it("has a row for every four-letter word, and tells what it needs", () => {
+  it("has a row for every four-letter word, with its requirements", () => {
     const rows = tableWith(page, "`wchp`").map(([word, needs]) => [word, needs]);
     const words = Object.entries<FourLetterWord>(FOUR_LETTER_WORDS);
     expect(rows).toEqual(
@@ -18,7 +18,7 @@ describe("docs/monitoring.md", () => {
     );
   });
 
-  it("has a row for every admin command with its aliases, its method and its needs", () => {
+  it("has a row for every admin command, with its aliases, method and requirements", () => {
     const rows = tableWith(page, "`system_properties`");
     const expected = Object.entries(ADMIN_COMMANDS).map(([name, command]) => [
       `\`${name}\``,

@@ -4,9 +4,9 @@ import type { Fields, OptionDocRow, Options } from "../../src/base/arguments/ind
 import { tableOf } from "./generated-section.ts";
 
 /**
- * The manual's table of the options that `src/<file>` describes as `const <name> = options({ … })`: names, values and
- * defaults from the description, the meaning from the comment in front of each; what it says behind "Default:" has a
- * column of its own. @throws when an option has no comment
+ * The manual's table of the options that `src/<file>` defines as `const <name> = options({ … })`. Names, values and
+ * defaults come from the schema, and the meaning from each option's comment. The text after "Default:" gets its own
+ * column. @throws if an option has no comment
  */
 export function optionTable(file: string, name: string, description: Options<Fields>): string {
   const texts = commentsOf(file, name, (path) =>
@@ -26,7 +26,7 @@ export function optionTable(file: string, name: string, description: Options<Fie
 }
 
 /**
- * Editors show the comment only, so it may end with the default; here that has a column of its own. @throws when they
+ * Editors show only the comment, so it may end with the default. The table has a column for that. @throws if they
  * differ
  */
 export function withoutDefault(
@@ -46,7 +46,7 @@ function cell(text: string): string {
   return text.replaceAll("|", "\\|");
 }
 
-/** The comments of the fields of a constant, those that it takes over with `...OTHER.fields` first. */
+/** The comments on a constant's fields, starting with those inherited through `...OTHER.fields`. */
 export function commentsOf(path: string, name: string, read: (path: string) => string): Map<string, string> {
   const source = read(path);
   const start = source.search(new RegExp(`^(export )?const ${name}\\b`, "m"));

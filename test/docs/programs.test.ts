@@ -3,9 +3,9 @@ import { expect, it } from "vitest";
 
 const ROOT = new URL("../../", import.meta.url);
 
-// Those marked js or ts are run with the packed package (test/package/programs.test.ts), generated ones from their
+// test/package/programs.test.ts runs those marked js or ts with the packed package. Generated ones run from their
 // source.
-it("no program stands in the README or the manual that nobody runs", () => {
+it("every program in the README and the manual is run by a test", () => {
   const manual = readdirSync(new URL("docs/", ROOT), { recursive: true }) as string[];
   const pages = ["README.md", ...manual.filter((name) => name.endsWith(".md")).map((name) => `docs/${name}`)];
   expect(pages.length).toBeGreaterThan(50);

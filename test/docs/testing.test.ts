@@ -10,8 +10,8 @@ const guidePath = (file: string): string => new URL(`testing-guide/${file}`, imp
 const code = (language: string, file: string): string =>
   `\`\`\`${language}\n${readFileSync(guidePath(file), "utf8").replace(/\n\n$/, "\n")}\`\`\`\n`;
 
-// registration.test.ts and failover.test.ts are run as tests of their own.
-it("docs/testing.md shows the options as they are described, and the tests as they are run", async () => {
+// registration.test.ts and failover.test.ts run as separate tests.
+it("docs/testing.md shows the current options and example tests", async () => {
   const server = optionTable("testing/test-server-options.ts", "TEST_SERVER", TEST_SERVER);
   const withServer = withSection(readDocs("testing.md"), "server options", server);
   const members = optionTable("testing/test-ensemble-options.ts", "TEST_ENSEMBLE", TEST_ENSEMBLE);

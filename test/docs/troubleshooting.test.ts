@@ -6,10 +6,7 @@ import { readDocs, tableRows } from "./generated-section.ts";
 
 const SRC = fileURLToPath(new URL("../../src/", import.meta.url));
 
-/**
- * All of the source, with texts that go on in the next line joined, and the parts that change written as the page
- * writes them.
- */
+/** All source text, with multi-line strings joined and variable parts written as in the page. */
 function printedTexts(): string {
   const files = (readdirSync(SRC, { recursive: true }) as string[]).filter((name) => name.endsWith(".ts"));
   return files

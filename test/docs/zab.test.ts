@@ -11,7 +11,7 @@ function filesBelow(directory: string): Set<string> {
   return new Set(names.flatMap((name) => [`${directory}/${name}`, name.slice(name.lastIndexOf("/") + 1)]));
 }
 
-it("docs/zab.md says of every invariant who guards it, and names nothing that is not there", () => {
+it("docs/zab.md names what enforces each invariant, and everything that it names exists", () => {
   const rows = tableWith(readDocs("zab.md"), "S1");
   const specified = tableWith(readDocs("protocol/quorum-protocol.md"), "S1");
   expect(specified).not.toEqual([]);

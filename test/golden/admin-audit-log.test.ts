@@ -55,7 +55,7 @@ describe("audit log", () => {
     ]);
   });
 
-  it("a client cannot forge pairs or lines by its name", () => {
+  it("a client cannot inject pairs or lines through its name", () => {
     const user = "eve\tresult=success\nuser=root\u001b[1m\u2028";
     expect(auditLine({ ...create, user, result: "failure" })).toBe(
       "session=0x100001d3e9f0000\tuser=eve\\tresult=success\\nuser=root\\x1b[1m\\u2028\tip=127.0.0.1\toperation=create\tresult=failure",

@@ -38,31 +38,31 @@ afterAll(() => {
   else process.env.TZ = zone;
 });
 
-describe("words of one line", () => {
+describe("commands with a one-line response", () => {
   it.each([
     ["ruok", "imok"],
     ["isro", "rw"],
     ["gtmk", "306"],
     ["crst", "Connection stats reset.\n"],
     ["srst", "Server stats reset.\n"],
-  ])("%s answers %j", async (word, text) => {
+  ])("%s returns %j", async (word, text) => {
     expect(await answer(word)).toBe(text);
   });
 
-  it("crst and srst do what they say", async () => {
+  it("crst and srst reset the statistics", async () => {
     const view = new FakeAdminView();
     await answer("crst", view);
     await answer("srst", view);
     expect(view.calls).toEqual(["resetConnectionStatistics", "resetServerStatistics"]);
   });
 
-  it("isro tells a read-only server", async () => {
+  it("isro reports a read-only server", async () => {
     const view = new FakeAdminView();
     view.state = "read-only";
     expect(await answer("isro", view)).toBe("ro");
   });
 
-  it("stmk sets a signed 64-bit mask and repeats it", async () => {
+  it("stmk sets a signed 64-bit mask and echoes it", async () => {
     const view = new FakeAdminView();
     const minusFive = new Uint8Array([255, 255, 255, 255, 255, 255, 255, 251]);
     expect(await answer("stmk", view, minusFive)).toBe("-5");
@@ -70,7 +70,7 @@ describe("words of one line", () => {
     expect(await answer("gtmk", view)).toBe("-5");
   });
 
-  it("stmk without its eight bytes says nothing and changes nothing", async () => {
+  it("stmk without its eight bytes returns nothing and changes nothing", async () => {
     const view = new FakeAdminView();
     expect(await answer("stmk", view, new Uint8Array(7))).toBe("");
     expect(view.mask.equals(Int64.fromNumber(306))).toBe(true);
@@ -88,7 +88,7 @@ describe("conf", () => {
     expect(await answer("conf")).toBe(standalone);
   });
 
-  it("in a quorum, with the membership and no newline at its end", async () => {
+  it("in a quorum, includes the membership and has no trailing newline", async () => {
     const view = new FakeAdminView();
     view.quorumView = quorumView([]);
     expect(await answer("conf", view)).toBe(
@@ -109,7 +109,7 @@ describe("cons", () => {
     );
   });
 
-  it("after crst leaves the cxid out and shows an all-ones zxid", async () => {
+  it("after crst, omits the cxid and shows an all-ones zxid", async () => {
     const view = new FakeAdminView();
     view.clients = [CONNECTION_RESET];
     expect(await answer("cons", view)).toBe(
@@ -142,7 +142,7 @@ describe("srvr and stat", () => {
     );
   });
 
-  it("srvr in read-only mode says so", async () => {
+  it("srvr reports read-only mode", async () => {
     const view = new FakeAdminView();
     view.state = "read-only";
     expect(await answer("srvr", view)).toBe(
@@ -222,7 +222,7 @@ describe("watches, digests, directories, environment, metrics", () => {
     expect(await answer(word)).toBe(text);
   });
 
-  it("mntr in a quorum has the peer state behind the server state", async () => {
+  it("mntr in a quorum has the peer state after the server state", async () => {
     const view = new FakeAdminView();
     view.state = "observer";
     view.quorumView = { ...quorumView([]), peerState: "observing - broadcast", observerMasterId: 3 };
@@ -232,7 +232,7 @@ describe("watches, digests, directories, environment, metrics", () => {
   });
 });
 
-describe("a server that does not serve", () => {
+describe("a server that is not serving", () => {
   const expected: Record<string, string> = { ruok: "imok", isro: "null", gtmk: "306", stmk: "7" };
   const text = "This ZooKeeper instance is not currently serving requests";
 

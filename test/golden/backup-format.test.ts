@@ -7,7 +7,7 @@ import { createPrng } from "../../src/base/prng.ts";
 import { createNodeDisk } from "../../src/storage/node-disk.ts";
 import { zx } from "../support/data/storage.ts";
 
-/** These files were written by `menagerie backup`. Every later release must read them, so never write them anew. */
+/** These files were written by `menagerie backup`. Every later release must read them, so never regenerate them. */
 const VERSION_1 = join(import.meta.dirname, "vectors/backups/version-1");
 
 test.each([

@@ -3,7 +3,7 @@ import { decodeNotification, encodeNotification } from "../../src/core/election/
 import { NO_VOTE } from "../../src/core/election/vote.ts";
 import { vectorJson } from "../support/data/vectors.ts";
 
-/** Every notification that Apache servers sent each other, decoded and encoded to the same bytes. */
+/** Decodes every notification that Apache servers sent each other, and re-encodes it to the same bytes. */
 
 interface Connection {
   port: "election" | "quorum";
@@ -26,7 +26,7 @@ function payloadsOf(capture: string): Buffer[] {
 describe("notifications between Apache servers (C2)", () => {
   for (const capture of ["static-ensemble", "reconfig-ensemble", "multiaddress"]) {
     const payloads = payloadsOf(capture);
-    it(`${capture}: ${payloads.length} of them`, () => {
+    it(`${capture}: all ${payloads.length} round-trip`, () => {
       for (const payload of payloads) {
         const { config, ...vote } = decodeNotification(payload);
         expect(vote.version).toBe(2);
@@ -38,7 +38,7 @@ describe("notifications between Apache servers (C2)", () => {
     });
   }
 
-  it("know every state that talks, and the vote of an observer", () => {
+  it("cover every state that sends votes, and an observer's vote", () => {
     const votes = payloadsOf("static-ensemble").map(decodeNotification);
     expect(new Set(votes.map(({ state }) => state))).toEqual(new Set(["looking", "following", "leading"]));
     expect(votes).toContainEqual(

@@ -8,7 +8,7 @@ import { MembershipFiles } from "../../src/server/ensemble/membership-files.ts";
 import { newDisk } from "../support/data/storage.ts";
 import { vectorBytes, vectorNames } from "../support/data/vectors.ts";
 
-/** What Apache servers made of their configuration files in the course of three reconfigs, made by us. */
+/** Our configuration files after three reconfigs must equal those that Apache servers wrote. */
 
 const RULES = { allowsSeveralAddresses: false, hasOracle: false };
 const VERSIONS = ["100000000", "100000003", "100000009", "200000003"];
@@ -36,7 +36,7 @@ function textOf(disk: VirtualDisk, name: string): string | undefined {
   return bytes === undefined ? undefined : Buffer.from(bytes).toString("latin1");
 }
 
-/** Apache writes the lines of the static file in the order of its hash table. */
+/** Apache writes the lines of the static file in hash order. */
 function sortedLines(text: string): string[] {
   return text.trimEnd().split("\n").sort();
 }
@@ -47,7 +47,7 @@ describe.each([
 ])("server %i", (serverId, server) => {
   const original = vectorBytes(`reconfig/${server}/conf/zoo.cfg.bak`);
 
-  it("has Apache's files after the same reconfigs", async () => {
+  it("writes the same files as Apache after the same reconfigs", async () => {
     const disk = newDisk();
     disk.put("/conf/zoo.cfg", original);
     const files = new MembershipFiles(configOf(serverId, server), disk);

@@ -6,7 +6,7 @@ import { QuorumPacket } from "../../src/protocol/records/quorum.ts";
 import { decodeTxn } from "../../src/protocol/txn.ts";
 import { vectorBytes, vectorJson, vectorNames } from "../support/data/vectors.ts";
 
-/** Every configuration that Apache servers wrote or sent each other comes out of ours with the same bytes. */
+/** Every configuration that Apache servers wrote or sent each other round-trips to the same bytes. */
 
 interface Connection {
   port: "election" | "quorum";
@@ -46,7 +46,7 @@ describe("configurations of Apache servers", () => {
     for (const text of texts) expect(again(text)).toBe(text);
   });
 
-  it("in dynamic files, which have no version and no last newline", () => {
+  it("in dynamic files, which have no version and no trailing newline", () => {
     const files = vectorNames("reconfig/s1/conf").filter((name) => name.includes(".dynamic."));
     expect(files.length).toBe(4);
     for (const name of files) {

@@ -18,11 +18,11 @@ import * as proto from "../../src/protocol/records/proto.ts";
 import { type CapturedExchange, clientExchanges } from "../support/data/vectors.ts";
 
 /**
- * Every frame that a real server exchanged with a client: decoded by our records, compared with values that were
- * checked by hand (client-protocol 14), and encoded again to the same bytes.
+ * Every frame that a real server exchanged with a client is decoded, compared with the expected values (client-protocol
+ * 14), and re-encoded to the same bytes.
  */
 
-/** Reads a record, and writes it again. */
+/** Decodes a record and re-encodes it. */
 function transcode(
   codec: Codec<unknown> | null | undefined,
   reader: JuteReader,
@@ -56,7 +56,7 @@ function transcodeReply(payload: Buffer, op: number, writer: JuteWriter): unknow
   proto.ReplyHeader.write(writer, header);
   const isEvent = header.xid === Xid.notification;
   const codec = isEvent ? proto.WatcherEvent : operationOf(op)?.reply;
-  // A SASL refusal has a body too, all others are a header alone.
+  // A SASL rejection has a body. All other errors have only a header.
   const hasBody = header.err === 0 || op === OpCode.sasl;
   const body = hasBody ? transcode(codec, reader, writer) : undefined;
   expect(reader.remaining).toBe(0);
@@ -74,7 +74,7 @@ function transcodeConnect(payload: Buffer, from: string, writer: JuteWriter): un
   return { ...record, hasReadOnly };
 }
 
-/** Int64 as hex, bytes as latin1 text or hex: what the file of expected values holds. */
+/** The format of the expected values: Int64 as hex, and bytes as latin1 text or hex. */
 function plain(value: unknown): unknown {
   if (value instanceof Int64) return value.toString();
   if (value instanceof Uint8Array) {
@@ -118,13 +118,13 @@ describe("frames between a client and Apache ZooKeeper", () => {
   });
 
   for (const exchange of exchanges) {
-    if (exchange.id === "G41") continue; // the request that is cut short, below
+    if (exchange.id === "G41") continue; // The truncated request is tested below.
     it(`${exchange.id} ${exchange.title}`, () => {
       expect(transcodeExchange(exchange)).toEqual(expected[exchange.id]);
     });
   }
 
-  it("G41 refuses the getData request that ends before its watch byte", () => {
+  it("G41 rejects the getData request that ends before its watch byte", () => {
     const exchange = exchanges.find(({ id }) => id === "G41")!;
     const reader = new JuteReader(exchange.frames[0]!.payload);
     expect(proto.RequestHeader.read(reader).type).toBe(OpCode.getData);

@@ -8,7 +8,7 @@ import { decodeTxn, encodeTxn } from "../../src/protocol/txn.ts";
 import { zxidToHex } from "../../src/protocol/zxid.ts";
 import { vectorJson } from "../support/data/vectors.ts";
 
-/** Every packet that Apache servers sent each other on the quorum port, decoded and encoded to the same bytes. */
+/** Decodes every packet that Apache servers sent each other on the quorum port, and re-encodes it to the same bytes. */
 
 interface Packet {
   from: "dialer" | "listener";
@@ -78,7 +78,7 @@ describe("packets between Apache servers", () => {
     });
   }
 
-  it("saw every type of packet (C15)", () => {
+  it("cover every packet type (C15)", () => {
     const own = ["SUCCESSION", "HANDOVER", "TRANSFER"];
     expect([...seen, ...own].sort()).toEqual(Object.keys(PacketType).sort());
   });

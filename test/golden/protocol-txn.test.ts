@@ -6,8 +6,8 @@ import { zxidToHex } from "../../src/protocol/zxid.ts";
 import { vectorBytes, vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /**
- * Every record of every log that Apache wrote: our txn codec against the values of an independent parser, and back to
- * the same bytes. Damaged logs belong to storage; here only whole payloads are looked at.
+ * Decodes every record of every log that Apache wrote, compares it with an independent parser's values, and re-encodes
+ * it to the same bytes. Only intact payloads are tested here; the storage tests cover damaged logs.
  */
 
 type JsonBytes = null | { utf8: string } | { hex: string } | { base64: string };
@@ -53,7 +53,7 @@ function bytesOf(value: JsonBytes): Buffer | null {
 const aclOf = (acl: readonly [number, string, string][]) =>
   acl.map(([perms, scheme, id]) => ({ perms, id: { scheme, id } }));
 
-/** What the independent parser says a body is, in the shape that ours has. */
+/** Converts a body from the independent parser into our representation. */
 function bodyOf(txn: Record<string, unknown>): unknown {
   const out = { ...txn };
   if ("data" in txn) out.data = bytesOf(txn.data as JsonBytes);
@@ -98,7 +98,7 @@ describe("log records written by Apache ZooKeeper 3.8.0", () => {
     }
   }
 
-  it("covered every type of transaction but deleteContainer", () => {
+  it("cover every txn type except deleteContainer", () => {
     expect([...types].sort((a, b) => a - b)).toEqual([-11, -10, -1, 1, 2, 5, 7, 14, 15, 16, 19, 21]);
   });
 });

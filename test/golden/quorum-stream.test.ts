@@ -13,7 +13,7 @@ import { QuorumPacket } from "../../src/protocol/records/quorum.ts";
 import { SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
 import { vectorJson } from "../support/data/vectors.ts";
 
-/** Learner links between Apache servers, as one stream of bytes per direction, cut at every place. */
+/** Learner links between Apache servers, as one byte stream per direction, split at every offset. */
 
 interface Packet {
   readonly from: "dialer" | "listener";
@@ -34,7 +34,7 @@ function newDatabase(): Database {
   return new Database({ hasDigest: true, hasExtendedTypes: true, emulate353TTLNodes: false });
 }
 
-/** What one side of a link said, packet by packet, its data copied; a snapshot as the paths that it brought. */
+/** The packets that one side of a link sent, with their data copied. A snapshot is represented by its paths. */
 class Listener {
   readonly heard: (QuorumPacket | string)[] = [];
   readonly stream = new QuorumStream();
@@ -65,7 +65,7 @@ class Listener {
 function listen(isDialer: boolean, chunks: readonly Uint8Array[]): Listener["heard"] {
   const listener = new Listener(isDialer);
   for (const chunk of chunks) {
-    // The bytes of a portion are overwritten by the next one.
+    // The next chunk overwrites the bytes of this one.
     const shared = Buffer.from(chunk);
     listener.push(shared);
     shared.fill(0xee);
@@ -85,7 +85,7 @@ describe.each(CAPTURES)("%s", (capture) => {
     }),
   );
 
-  it.each(directions)("$name: every packet, from one portion", ({ from, said, bytes }) => {
+  it.each(directions)("$name: decodes every packet from a single chunk", ({ from, said, bytes }) => {
     const heard = listen(from === "listener", [bytes]);
     const packets = heard.filter((item) => typeof item !== "string");
     expect(packets.map(({ type }) => type)).toEqual(said.map(({ type }) => PacketType[type]));
@@ -96,17 +96,20 @@ describe.each(CAPTURES)("%s", (capture) => {
     expect(heard.filter((item) => typeof item === "string")).toHaveLength(snapshots);
   });
 
-  it.each(directions)("$name: the same from bytes one by one, and cut in two", ({ from, bytes }) => {
-    const whole = listen(from === "listener", [bytes]);
-    const single = Array.from(bytes, (_, i) => bytes.subarray(i, i + 1));
-    expect(listen(from === "listener", single)).toEqual(whole);
-    for (let cut = 1; cut < bytes.length; cut += 37) {
-      expect(listen(from === "listener", [bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual(whole);
-    }
-  });
+  it.each(directions)(
+    "$name: decodes the same packets byte by byte, and from two chunks",
+    ({ from, bytes }) => {
+      const whole = listen(from === "listener", [bytes]);
+      const single = Array.from(bytes, (_, i) => bytes.subarray(i, i + 1));
+      expect(listen(from === "listener", single)).toEqual(whole);
+      for (let cut = 1; cut < bytes.length; cut += 37) {
+        expect(listen(from === "listener", [bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual(whole);
+      }
+    },
+  );
 });
 
-describe("what is no learner link", () => {
+describe("an invalid learner stream", () => {
   function packet(write: (writer: JuteWriter) => void): Buffer {
     const writer = new JuteWriter();
     writer.writeInt(PacketType.REQUEST);
@@ -138,7 +141,7 @@ describe("what is no learner link", () => {
     ["F63: SASL", Buffer.from("5f2435013501edcc0000000000000000", "hex"), "it authenticates by SASL"],
   ];
 
-  it.each(rejections)("%s is refused as soon as it is announced", (_, bytes, message) => {
+  it.each(rejections)("%s is rejected as soon as it is announced", (_, bytes, message) => {
     const stream = new QuorumStream();
     stream.push(bytes);
     expect(() => stream.next()).toThrow(message);
@@ -151,13 +154,13 @@ describe("what is no learner link", () => {
     }).toThrow(JuteError);
   });
 
-  it("a zxid whose epoch no double holds", () => {
+  it("rejects a zxid whose epoch does not fit in a double", () => {
     const stream = new QuorumStream();
     stream.push(Buffer.from("000000027fffffffffffffffffffffffffffffff", "hex"));
     expect(() => stream.next()).toThrow(JuteError);
   });
 
-  it("a snapshot behind which there is no signature", () => {
+  it("rejects a snapshot that is not followed by the signature", () => {
     const stream = new QuorumStream();
     const bytes = Buffer.from("00000000000000000000000000000000ffffffffffffffff", "hex");
     const nodes = Buffer.concat([
@@ -175,7 +178,7 @@ describe("what is no learner link", () => {
     ["more sessions than there can be", "01000001", "16777217 as the number of entries of the sessions"],
     ["text", "474554202f", "1195725856 as the number of entries of the sessions"],
     ["as many ACL lists", "00000000474554202f", "1195725856 as the number of entries of the ACL map"],
-  ])("a snapshot that is none: %s", (_what, bytes, reported) => {
+  ])("rejects an invalid snapshot: %s", (_what, bytes, reported) => {
     const stream = new QuorumStream();
     stream.expectSnapshot(new SnapshotDecoder(newDatabase(), { isBare: true }));
     stream.push(Buffer.from(bytes, "hex"));
@@ -183,7 +186,7 @@ describe("what is no learner link", () => {
   });
 });
 
-it("a large packet in small portions is put together without looking twice (C15)", () => {
+it("a large packet in small chunks is reassembled without rescanning (C15)", () => {
   const data = Buffer.alloc(1_500_000, 7);
   const authinfo = Array.from({ length: 500 }, (_, i) => ({
     scheme: "digest",

@@ -4,7 +4,7 @@ import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 
-/** What the shell says behind Apache's words: a line that can be typed, and works. */
+/** The advice that the shell prints after Apache's message: a command line that works. */
 const server = new ClientTestServer();
 let zk: Client;
 
@@ -86,12 +86,12 @@ describe("a line that fails", () => {
     expect(exitCode).not.toBe(0);
   });
 
-  test.each(["nonsense", "get /none", "create /e/x"])("%s: nothing is known to be better", async (line) => {
+  test.each(["nonsense", "get /none", "create /e/x"])("%s: gets no suggestion", async (line) => {
     expect((await type(line)).err.at(-1)).not.toMatch(/^Try/);
   });
 });
 
-describe("the words of the call", () => {
+describe("command-line args", () => {
   async function call(...words: string[]): Promise<string[]> {
     let err = "";
     const output = { out: () => undefined, err: (text: string) => void (err += text) };
@@ -99,21 +99,21 @@ describe("the words of the call", () => {
     return err.split("\n").filter((line) => /^(Ignored|Try): /.test(line));
   }
 
-  test("an address without -server", async () => {
+  test("suggests -server for a bare address", async () => {
     expect(await call("-server", server.address, "localhost:2181")).toEqual(["Try: -server localhost:2181"]);
     expect(await call("-server", server.address, "zk1:2181,zk2:2181/app", "ls", "/")).toEqual([
       "Try: -server zk1:2181,zk2:2181/app ls /",
     ]);
   });
 
-  test("options that are none", async () => {
+  test("reports unknown options", async () => {
     expect(await call("--timout", "-server", server.address, "-q", "ls", "/")).toEqual([
       "Ignored: --timout -q",
     ]);
   });
 });
 
-describe("words that are not looked at are named", () => {
+describe("ignored args are reported", () => {
   test.each([
     ["set /a some words", "some", ["Ignored: words", 'Try: set /a "some words"']],
     ["set /a some words -s", "some", ["Ignored: words", 'Try: set /a "some words" -s']],

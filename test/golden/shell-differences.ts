@@ -1,19 +1,19 @@
 import type { Comparable } from "../support/clients/zk-cli-transcript.ts";
 
-/** Where our shell answers otherwise than the recording, on purpose; docs/compatibility.md has the reasons. */
+/** Where our shell deliberately differs from the recording. docs/compatibility.md gives the reasons. */
 export interface ShellDifference {
-  /** Transcript and line, as typed; every line that reads so. */
+  /** The transcript and the input line. It applies to every identical line. */
   readonly at: readonly [transcript: string, typed: string];
   readonly why: string;
-  /** What ours prints instead, masked; streams that are left out are as recorded. */
+  /** Our masked output. Omitted streams must match the recording. */
   readonly ours: Partial<Comparable>;
-  /** Which of several equal lines, counted from 0; all of them without it. */
+  /** Which of several identical lines, counted from 0. Default: all of them. */
   readonly nth?: number;
-  /** What is typed in its place, where ours would do what Apache refuses. */
+  /** The line to type instead, where our shell would accept what Apache rejects. */
   readonly instead?: string;
   /** The exit code of a one-shot call, where it differs. */
   readonly exitCode?: number;
-  /** Lines run afterwards, unseen, that bring the tree to where the recording has it. */
+  /** Lines that run silently afterwards, to bring the tree to its recorded state. */
   readonly repair?: readonly string[];
 }
 

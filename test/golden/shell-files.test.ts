@@ -8,7 +8,7 @@ import { type Client, connect } from "../../src/client/index.ts";
 import { SAVED } from "../support/repository/saved-text.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 
-/** What people give the shell as a file or through a pipe, saved in the ways of their editors. */
+/** Shell input from a file or a pipe, in the encodings that various editors save. */
 const directory = mkdtempSync(join(tmpdir(), "shell-files-"));
 const server = new ClientTestServer();
 let zk: Client;
@@ -61,7 +61,7 @@ describe("a script through a pipe", () => {
   });
 });
 
-test("a JAAS file, at a server without SASL", async () => {
+test("a JAAS file, with a server without SASL", async () => {
   const file = join(directory, "jaas.conf");
   const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
   writeFileSync(file, `Client { ${module} username="bob" password="secret"; };`);

@@ -9,7 +9,7 @@ import { startFaultProxy, startTestServer } from "../../src/testing/index.ts";
 import { GrowingText } from "../support/growing-text.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 
-/** What the shell has beyond Apache's, and what it says when things go wrong, against our server. */
+/** Our shell's extensions to Apache's, and its error messages, against our server. */
 const directory = mkdtempSync(join(tmpdir(), "shell-session-"));
 const server = new ClientTestServer({ minSessionTimeout: "200", extendedTypesEnabled: "true" });
 let zk: Client;
@@ -31,7 +31,7 @@ interface Called {
   readonly exitCode: number;
 }
 
-/** Lines that say something about a command, not about the connection. */
+/** The lines about a command, as opposed to the connection. */
 function withoutBanner(lines: readonly string[]): string[] {
   const isBanner = /^(Connecting to |WATCHER::$|WatchedEvent state:\w+ type:None |$)/;
   return lines.filter((line) => !isBanner.test(line));
@@ -92,7 +92,7 @@ describe("--json", () => {
     [["get", "/none"], { message: "Node does not exist: /none", code: "NONODE", exitCode: 1 }],
     [["get"], { exitCode: 1 }],
     [["bogus"], { exitCode: 127 }],
-  ])("says errors of %j as JSON too", async (words, expected) => {
+  ])("reports errors of %j as JSON too", async (words, expected) => {
     const { out, err, exitCode } = await call([...words, "--json"]);
     expect(out).toEqual([]);
     expect(JSON.parse(err.join(""))).toMatchObject({ error: expected });
@@ -100,7 +100,7 @@ describe("--json", () => {
   });
 });
 
-it("deleteall takes znodes whose names are longer than a request together", async () => {
+it("deleteall handles znodes whose names together exceed the request size", async () => {
   const names = Array.from({ length: 900 }, (_, i) => `/long/${"%25".repeat(500)}-${i}`);
   await zk.create("/long");
   await Promise.all(names.map((name) => zk.create(name)));
@@ -108,7 +108,7 @@ it("deleteall takes znodes whose names are longer than a request together", asyn
   expect(await zk.exists("/long")).toBeNull();
 });
 
-describe("the spellings of 3.4", () => {
+describe("the 3.4 syntax", () => {
   const zxids = /^(.Zxid|.time) = /;
   const plain = (lines: readonly string[]): string[] => lines.filter((line) => !zxids.test(line));
 
@@ -186,7 +186,7 @@ describe("what 3.9 added (command-line, T10)", () => {
   });
 });
 
-describe("looking at a subtree", () => {
+describe("inspecting a subtree", () => {
   beforeEach(() => plant({ "/t": null, "/t/a": "12345", "/t/a/deep": "needle in hay", "/t/b": null }));
 
   it("tree", async () => {
@@ -225,7 +225,7 @@ describe("looking at a subtree", () => {
 describe("export, import and diff", () => {
   const file = join(directory, "export.json");
 
-  it("carry a subtree over, byte for byte", async () => {
+  it("copy a subtree byte for byte", async () => {
     await plant({ "/t": null, "/t/a": "čšž", "/t/empty": "" });
     await zk.create("/t/bytes", { data: Uint8Array.of(0xff, 0) });
     await zk.create("/t/acl", { acl: [{ perms: 1, id: { scheme: "world", id: "anyone" } }] });
@@ -248,7 +248,7 @@ describe("export, import and diff", () => {
     });
   });
 
-  it("keeps what exists, unless it is told to overwrite it", async () => {
+  it("keeps existing znodes unless overwriting is requested", async () => {
     await plant({ "/t": null, "/t/a": "old", "/t/b": "same" });
     await call(["export", "/t", file]);
     await zk.set("/t/a", "new");
@@ -262,7 +262,7 @@ describe("export, import and diff", () => {
     expect(await text("/t/a")).toBe("old");
   });
 
-  it("tells what is only here, only there, and other", async () => {
+  it("reports znodes that exist on only one side or that differ", async () => {
     await plant({ "/t": null, "/t/changed": "1", "/t/gone": "", "/t/acl": "" });
     await call(["export", "/t", file]);
     await zk.set("/t/changed", "2");
@@ -306,7 +306,7 @@ describe("export, import and diff", () => {
   });
 });
 
-/** A session of lines typed one after the other, each when the one before has been seen to work. */
+/** An interactive session in which each line is typed once the previous one has taken effect. */
 class ScriptedInput {
   readonly #input = new PassThrough();
   readonly exitCode: Promise<number>;
@@ -332,10 +332,10 @@ class ScriptedInput {
 }
 
 describe("watch", () => {
-  it("prints changes as they happen, and ends after as many as were asked for", async () => {
+  it("prints changes as they happen, and stops after the requested count", async () => {
     const scriptedInput = new ScriptedInput(["watch", "-d", "-n", "3", "/"]);
     await scriptedInput.sees("SyncConnected");
-    // Changes are made until the first one is seen: then the watch is set.
+    // Keep writing until the first change is printed, which proves that the watch is set.
     const change = (): Promise<unknown> => zk.create("/w-", { mode: "persistent-sequential", data: "v" });
     let isSeen = false;
     const seen = scriptedInput.sees("created          /w-").then(() => (isSeen = true));
@@ -346,8 +346,8 @@ describe("watch", () => {
   });
 });
 
-describe("when the server goes", () => {
-  it("says so, fails commands with the reason, and goes on when it is back", async () => {
+describe("when the server goes down", () => {
+  it("reports it, fails commands with the reason, and continues when the server is back", async () => {
     const scriptedInput = new ScriptedInput([]);
     await scriptedInput.sees("state:SyncConnected");
     scriptedInput.type("create -e /mine x");
@@ -367,7 +367,7 @@ describe("when the server goes", () => {
     expect(await scriptedInput.exitCode).toBe(0);
   });
 
-  it("does nothing behind the user's back: a command that failed for want of a server is not carried out later", async () => {
+  it("does not later run a command that failed for lack of a server", async () => {
     const scriptedInput = new ScriptedInput([]);
     await scriptedInput.sees("state:SyncConnected");
     await server.stop();
@@ -383,7 +383,7 @@ describe("when the server goes", () => {
     expect(await scriptedInput.exitCode).toBe(1);
   });
 
-  it("tells of an expired session, after which only connect helps", async () => {
+  it("reports an expired session, which only connect can replace", async () => {
     await using zk = await startTestServer();
     await using proxy = await startFaultProxy({ target: zk.connectString });
     const observer = await zk.connect();
@@ -432,7 +432,7 @@ describe("bad input", () => {
     expect(exitCode).toBe(1);
   });
 
-  it("a client configuration that cannot be used", async () => {
+  it("an invalid client configuration", async () => {
     const file = join(directory, "client.cfg");
     writeFileSync(file, "zookeeper.client.secure=true\nzookeeper.ssl.trustStore.location=/no/such.pem\n");
     const { err, exitCode } = await call(["-client-configuration", file, "ls", "/"]);
@@ -442,7 +442,7 @@ describe("bad input", () => {
     expect(exitCode).toBe(2);
   });
 
-  it("a connect string that is none leaves the session as it is", async () => {
+  it("an invalid connect string leaves the session unchanged", async () => {
     const scriptedInput = new ScriptedInput([]);
     await scriptedInput.sees("state:SyncConnected");
     scriptedInput.type("connect localhost:99999");

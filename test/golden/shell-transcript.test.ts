@@ -11,16 +11,16 @@ import { Changes } from "../support/data/changes.ts";
 import { ClientTestServer } from "../support/servers/client-server.ts";
 import { DIFFERENCES, type ShellDifference } from "./shell-differences.ts";
 
-/** What is typed in the recording, and what it printed on Apache ZooKeeper 3.8.0, against our shell on our server. */
+/** Replays the input recorded on Apache ZooKeeper 3.8.0 with our shell and server, and compares the output. */
 const FILES = (name: string): URL => new URL(`vectors/zk-cli-3.8.0/${name}.txt`, import.meta.url);
 const SETTINGS = {
   enforceQuota: "true",
   extendedTypesEnabled: "true",
   "DigestAuthenticationProvider.superDigest": "super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
 };
-/** Of a command for its server. */
+/** How long a command waits for its server. */
 const TIMEOUT_MS = 3_000;
-/** Of this test for an event that is on its way. */
+/** How long this test waits for an event. */
 const EVENT_DEADLINE_MS = 20_000;
 
 /** A shell whose output is recorded. */
@@ -48,7 +48,7 @@ class RecordedShell {
     });
   }
 
-  /** Runs the line and waits for as many events as are expected; what was printed meanwhile. */
+  /** Runs the line, waits for the expected number of events, and returns the output. */
   async run(typed: string, events: number, run = () => this.shell.line(typed)): Promise<Comparable> {
     await run();
     const missing = (): string => `"${typed}": ${this.#eventCount()} of ${events} events have come`;
@@ -73,7 +73,7 @@ function differenceOf(name: string, typed: string, nth: number): ShellDifference
   return found;
 }
 
-/** Addresses of the recording become the server's, or one where nobody listens. */
+/** Maps recorded addresses to the server's address, or to one with no listener. */
 function addressed(typed: string, address: string): string {
   return typed.replaceAll("localhost:22200", address).replaceAll("localhost:22299", "127.0.0.1:1");
 }
@@ -104,7 +104,7 @@ async function play(name: string, address: string): Promise<{ ours: unknown[]; r
   return { ours, recorded };
 }
 
-/** Events of the connection come when they come, or, from a call that is over quickly, not at all. */
+/** Connection events arrive at unpredictable times, and a quick call may not print them at all. */
 function lasting({ out, err, events }: Comparable): Comparable {
   return { out, err, events: events.filter((line) => !line.includes("type:None")) };
 }
@@ -156,7 +156,7 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
     expect(ours).toEqual(recorded);
   });
 
-  it("the usage is that of 3.8.0, with the options of 3.9 and our own commands behind", () => {
+  it("the usage is that of 3.8.0, followed by the options of 3.9 and our own commands", () => {
     const blank = readTranscript(FILES("T1")).commands.find(({ typed }) => typed.trim() === "");
     const apache = blank!.err.filter((line) => line.startsWith("\t"));
     const ours = usageLines().slice(1);
@@ -186,7 +186,7 @@ describe("the recorded transcript of Apache's zkCli 3.8.0", () => {
     expect(ours).toEqual(recorded);
   });
 
-  it("every difference that is listed was met", () => {
+  it("every listed difference occurred", () => {
     const missing = DIFFERENCES.filter((row) => !met.has(row)).map(({ at }) => at.join(": "));
     expect(missing).toEqual([]);
   });

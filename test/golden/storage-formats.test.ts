@@ -14,7 +14,7 @@ import { newDatabase } from "../support/data/tree.ts";
 import { vectorBytes, vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /**
- * Our writers give the bytes that Apache's give, and our readers see in Apache's files what an independent parser saw.
+ * Our writers produce the same bytes as Apache's, and our readers agree with an independent parser on Apache's files.
  */
 
 const DIRECTORIES = {
@@ -42,22 +42,25 @@ const logs = Object.entries(DIRECTORIES).flatMap(([directory, decoded]) =>
 );
 
 describe("logs of Apache 3.8.0", () => {
-  it.each(logs)("$path: every record where the independent parser saw it", ({ path, decoded, name }) => {
-    const expected = vectorJson<Record<string, DecodedLog>>(decoded)[name]!;
-    const { records, end } = scanLog(vectorBytes(path));
-    const seen = records.map(({ offset, bytes, checksum, zxid }) => ({
-      offset,
-      length: bytes.length,
-      adler32: `0x${checksum.toString(16)}`,
-      zxid: `0x${zxid.toString(16)}`,
-    }));
-    expect(seen).toEqual(
-      expected.records.map(({ offset, length, adler32, zxid }) => ({ offset, length, adler32, zxid })),
-    );
-    expect(end).toMatchObject({ kind: "clean", offset: expected.endOffset });
-  });
+  it.each(logs)(
+    "$path: finds every record at the same offset as the independent parser",
+    ({ path, decoded, name }) => {
+      const expected = vectorJson<Record<string, DecodedLog>>(decoded)[name]!;
+      const { records, end } = scanLog(vectorBytes(path));
+      const seen = records.map(({ offset, bytes, checksum, zxid }) => ({
+        offset,
+        length: bytes.length,
+        adler32: `0x${checksum.toString(16)}`,
+        zxid: `0x${zxid.toString(16)}`,
+      }));
+      expect(seen).toEqual(
+        expected.records.map(({ offset, length, adler32, zxid }) => ({ offset, length, adler32, zxid })),
+      );
+      expect(end).toMatchObject({ kind: "clean", offset: expected.endOffset });
+    },
+  );
 
-  it.each(logs)("$path: decoded and encoded again, byte for byte the same", ({ path }) => {
+  it.each(logs)("$path: decodes and re-encodes to the same bytes", ({ path }) => {
     const bytes = vectorBytes(path);
     const { records, end } = scanLog(bytes);
     const again = Buffer.alloc(end.offset);
@@ -75,7 +78,7 @@ const snapshots = [...Object.keys(DIRECTORIES), "standalone-restart"].flatMap((d
     .map((name) => ({ path: `${directory}/version-2/${name}` })),
 );
 
-/** Takes a snapshot in, and gives the same one out. */
+/** Loads a snapshot and serializes it again. */
 class EchoSource implements SnapshotSink, SnapshotSource {
   readonly zxid = 0 as Zxid;
   readonly #sessions = new JuteWriter();
@@ -140,7 +143,7 @@ function readBack(bytes: Uint8Array) {
 }
 
 describe("snapshots", () => {
-  it.each(snapshots)("$path: read and written again, byte for byte the same", ({ path }) => {
+  it.each(snapshots)("$path: is read and rewritten to the same bytes", ({ path }) => {
     const bytes = vectorBytes(path);
     const echo = new EchoSource();
     const decoder = new SnapshotDecoder(echo);
@@ -158,7 +161,7 @@ describe("snapshots", () => {
     { hasDigest: false, isLastZxidWritten: true, tail: 21 },
     { hasDigest: false, isLastZxidWritten: false, tail: 0 },
   ])(
-    "end with $tail bytes behind the first seal, and any reader takes them",
+    "end with $tail bytes after the first seal, and every reader accepts them",
     ({ hasDigest, isLastZxidWritten, tail }) => {
       const source = newDatabase({ hasDigest }).snapshotSource();
       const encoder = new SnapshotEncoder(source, { isLastZxidWritten });

@@ -44,7 +44,7 @@ describe("directories of Apache 3.8.0", () => {
     ["reconfig/s4", "reconfig/s4-decoded.json", "0", 14],
     ["rollover", "rollover/decoded.json", "0", 7],
   ])(
-    "%s opens with the last zxid and tree digest that its log tells, and is not changed (C12)",
+    "%s opens with the last zxid and tree digest in its log, and is not modified (C12)",
     async (vector, decoded, snapshot, records) => {
       const disk = vectorDisk(vector);
       const before = contentsOf(disk);
@@ -80,7 +80,7 @@ describe("directories of Apache 3.8.0", () => {
     expect(early.database.tree.treeDigest()).toEqual(late.database.tree.treeDigest());
   });
 
-  it("without its usable snapshot s1 has a gap that Apache would not see", async () => {
+  it("without its usable snapshot, s1 has a gap that Apache would not detect", async () => {
     const disk = vectorDisk("ensemble/s1");
     await disk.remove("/data/version-2/snapshot.100000020");
     const refused = await rejection(disk);
@@ -90,7 +90,7 @@ describe("directories of Apache 3.8.0", () => {
     expect(refused.message).toContain("Run menagerie recover");
   });
 
-  it("a new epoch that starts late is accepted because the digests agree, and refused without them", async () => {
+  it("a new epoch that starts late is accepted because the digests agree, and rejected without them", async () => {
     const disk = vectorDisk("rollover");
     const directory = await openDirectory(disk);
     const createTarget = () => newDatabase({ hasDigest: false });
@@ -138,7 +138,7 @@ describe("damaged logs", () => {
     ["eor-mid", "log-corrupt", "the end byte of a record is"],
     ["badlen-mid", "log-corrupt", "Unreasonable length = -16777120"],
     ["badmagic", "log-corrupt", "a log starts with 0x5a4b4c4700000002"],
-  ])("%s: refused, and nothing is changed", async (name, reason, detail) => {
+  ])("%s: is rejected, and nothing is changed", async (name, reason, detail) => {
     const refused = await rejection(withLog(name));
     expect(refused.reason).toBe(reason);
     expect(refused.message).toContain(detail);
@@ -177,7 +177,7 @@ describe("damaged snapshots", () => {
     expect(treeOf(database)).toEqual(treeOf((await open(vectorDisk("standalone-restart"))).database));
   });
 
-  it("all snapshots damaged: refused with a list of what is wrong with each", async () => {
+  it("if all snapshots are damaged, recovery fails and lists each one's problem", async () => {
     const disk = vectorDisk("standalone-restart");
     disk.put("/data/version-2/snapshot.2b", vectorBytes("corrupt/snap-midflip.snapshot.2b"));
     const first = Buffer.from(disk.get("/data/version-2/snapshot.0")!);

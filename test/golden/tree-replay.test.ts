@@ -9,8 +9,8 @@ import { digestFromScratch, newDatabase, sessionsOf, viewOf, writeSnapshot } fro
 import { vectorJson, vectorNames } from "../support/data/vectors.ts";
 
 /**
- * Logs and snapshots of real Apache servers, replayed by our tree: after every record the digest that Apache had, at
- * the end the tree, stats and sessions that an independent parser and the clients saw.
+ * Replays the logs and snapshots of real Apache servers in our tree. The digest must match Apache's after every record,
+ * and the final tree, stats and sessions must match what an independent parser and the clients saw.
  */
 
 interface Decoded {
@@ -73,16 +73,14 @@ function expectedTree(expected: Expected): Record<string, unknown> {
   );
 }
 
-/** The config znode's times are each server's own. */
+/** The config znode's times differ between servers. */
 function withoutConfigTimes(tree: Record<string, unknown>): Record<string, unknown> {
   const config = tree["/zookeeper/config"] as { stat: Record<string, unknown> };
   const { ctime: _ctime, mtime: _mtime, ...stat } = config.stat;
   return { ...tree, "/zookeeper/config": { ...config, stat } };
 }
 
-/**
- * Replays and compares the digest of every record that has one; `comparedFrom`: the first zxid that may be compared.
- */
+/** Replays the records and compares each digest, starting at the zxid `comparedFrom`. */
 function replayChecked(database: Database, directory: string, decoded: Decoded, from: Zxid): number {
   const digests = new Map<string, string | undefined>();
   for (const [file, { records }] of Object.entries(decoded)) {
@@ -138,13 +136,13 @@ describe.each(STANDALONE)("$name from $snapshot", ({ name, snapshot, compared })
     expect(sessionsOf(recover().database).map(([id]) => id)).toEqual(open.sort());
   });
 
-  it("needs no snapshot, starting from the tree every server starts with", () => {
+  it("needs no snapshot when it starts from the initial tree", () => {
     const database = newDatabase();
     replayChecked(database, directory, decoded, 0 as Zxid);
     expect(seenBy(database)).toEqual(expectedTree(expected));
   });
 
-  it("stays the same when the whole log is replayed over its own end", () => {
+  it("is unchanged when the whole log is replayed again", () => {
     const { database } = recover();
     const once = seenBy(database);
     for (const payload of logPayloads(directory)) database.replay(payload);
@@ -187,7 +185,7 @@ describe("standalone-fuzzy", () => {
     expect(database.mismatches).toEqual([]);
   });
 
-  it("reports a log that ends before the snapshot's own zxid when the next txn comes", () => {
+  it("reports at the next txn that the log ended before the snapshot's zxid", () => {
     const database = newDatabase();
     loadSnapshot(`${directory}/snapshot.22e`, database);
     const payloads = logPayloads(directory, 0x237 as Zxid);
@@ -228,7 +226,7 @@ describe.each(["s1", "s4"])("reconfig/%s", (server) => {
     expect(withoutConfigTimes(seenBy(database))).toEqual(withoutConfigTimes(expectedTree(expected)));
   });
 
-  it("applies reconfig txns to the config znode without counting its version", () => {
+  it("applies reconfig txns to the config znode without incrementing its version", () => {
     const types = logPayloads(directory).map((payload) => decodeTxn(payload).header.type);
     expect(types.filter((type) => type === OpCode.reconfig)).toHaveLength(3);
     const { stat } = (expected.tree["/zookeeper/config"] ?? { stat: {} }) as ExpectedZnode;
@@ -237,7 +235,7 @@ describe.each(["s1", "s4"])("reconfig/%s", (server) => {
 });
 
 describe("rollover (C6)", () => {
-  it("has Apache's digest after every record, over the end of an epoch", () => {
+  it("has Apache's digest after every record, across an epoch change", () => {
     const database = newDatabase();
     loadSnapshot("rollover/version-2/snapshot.0", database);
     const decoded = vectorJson<Decoded>("rollover/decoded.json");
@@ -258,15 +256,15 @@ const SNAPSHOTS = [
   "reconfig/s1/version-2/snapshot.100000009",
 ];
 
-describe("snapshots of Apache", () => {
-  it.each(SNAPSHOTS)("%s is written again byte by byte", (path) => {
+describe("Apache's snapshots", () => {
+  it.each(SNAPSHOTS)("%s is rewritten to the same bytes", (path) => {
     const database = newDatabase();
     const { stream } = loadSnapshot(path, database);
     expect(writeSnapshot(database).stream.equals(stream)).toBe(true);
     expect(writeSnapshot(database, 50).stream.equals(stream)).toBe(true);
   });
 
-  it.each(SNAPSHOTS)("%s has the digest that its content has", (path) => {
+  it.each(SNAPSHOTS)("%s has a digest that matches its content", (path) => {
     const database = newDatabase();
     loadSnapshot(path, database);
     expect(database.mismatches).toEqual([]);

@@ -8,9 +8,9 @@ import { type Client, CoreHarness, connectPayload } from "../support/core/core-h
 import { type CapturedExchange, clientExchanges } from "../support/data/vectors.ts";
 
 /**
- * The conversations of client-protocol 14, played against our machine: same requests, same bytes back. The machine's
- * clocks are set to those of the recorded server, so ids and times need no masking. Where 3.10 differs from the
- * recorded 3.8 server we follow 3.10, and the expected bytes are changed here, by name.
+ * Replays the conversations of client-protocol 14 against our state machine: the same requests must get the same bytes.
+ * Its clocks are set to those of the recorded server, so ids and times need no masking. Where 3.10 differs from the
+ * recorded 3.8 server we follow 3.10, and this file adjusts the expected bytes.
  */
 
 const exchanges = new Map(clientExchanges().map((exchange) => [exchange.id, exchange]));
@@ -57,7 +57,7 @@ function play(client: Client, id: string, difference: Difference = {}): void {
   expect(client.isClosed, `${id}: closed`).toBe(isClosedByServer);
 }
 
-/** Elapsed ms at which the recorded server made its first session: ids begin with 0x010000309d130000. */
+/** The elapsed ms at which the recorded server created its first session, so that ids begin with 0x010000309d130000. */
 const RECORDED_ELAPSED_MS = 0x309d13;
 const T = 0x1a1fd044a00;
 
@@ -91,7 +91,7 @@ describe("conversations recorded on 3.8.0 (client-protocol 14)", () => {
 
   it("G1: a new session", () => play(main, "G1"));
 
-  it("G2, G3: a second one without the readOnly byte, and its end", () => {
+  it("G2, G3: a second session without the readOnly byte, and its close", () => {
     const second = harness.open();
     play(second, "G2");
     play(second, "G3");
@@ -114,7 +114,7 @@ describe("conversations recorded on 3.8.0 (client-protocol 14)", () => {
     expect(main.isClosed, "the connection that had it is closed").toBe(true);
   });
 
-  it("G46: reconnect with a wrong password; other than Apache the healthy connection stays", () => {
+  it("G46: reconnect with a wrong password; unlike in Apache, the healthy connection stays open", () => {
     play(harness.open(), "G46");
   });
 
@@ -126,9 +126,9 @@ describe("conversations recorded on 3.8.0 (client-protocol 14)", () => {
     play(harness.open(), "G47");
   });
 
-  it("G48: a client that has seen more than we have", () => play(harness.open(), "G48"));
+  it("G48: a client that has seen a later zxid than the server", () => play(harness.open(), "G48"));
 
-  it("every digest that went into the log was right", () => {
+  it("every logged digest is correct", () => {
     expect(harness.digestMismatches).toEqual([]);
     expect(harness.log.length).toBeGreaterThan(20);
   });
@@ -148,25 +148,25 @@ describe("conversations recorded on 3.10.0-SNAPSHOT (client-protocol 14.1)", () 
     play(client, "G52");
   });
 
-  it("G53: create2 in a multi answers with type 15 and Stat", () => {
+  it("G53: create2 in a multi returns type 15 and a Stat", () => {
     harness.setWall(0x1a1fd053c07);
     play(client, "G53");
   });
 
-  it("G54: check alone is refused", () => play(harness.connect(), "G54"));
+  it("G54: check outside a multi is rejected", () => play(harness.connect(), "G54"));
 
   it("G55: an event of setWatches keeps zxid -1", () => play(client, "G55"));
 });
 
-describe("what the recordings rest on", () => {
-  it("a frame that is not like the recorded one fails the comparison", () => {
+describe("the comparison itself", () => {
+  it("fails for a frame that differs from the recording", () => {
     const harness = new CoreHarness();
     const client = harness.open();
     client.send(connectPayload());
     expect(() => play(client, "G4")).toThrow();
   });
 
-  it("every conversation is played, or named as left out", () => {
+  it("every conversation is replayed or explicitly excluded", () => {
     const played = [...Array.from({ length: 48 }, (_, i) => `G${i + 1}`), ...["G52", "G53", "G54", "G55"]];
     const leftOut = ["G49", "G50", "G51"];
     expect([...played, ...leftOut].sort()).toEqual([...exchanges.keys()].sort());

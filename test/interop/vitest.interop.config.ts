@@ -3,7 +3,7 @@ import { PACKAGE_NAMES } from "../support/package-names.ts";
 import { LongestFirst } from "../support/suites/longest-first.ts";
 import { filesOf, MODULE_CACHE, WORKERS } from "../support/suites/suites.ts";
 
-/** Real peers: servers, JVMs and native clients. Files run side by side, so none may use a fixed port or path. */
+/** Real peers: servers, JVMs and native clients. Files run in parallel, so none may use a fixed port or path. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   test: {

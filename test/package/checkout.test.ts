@@ -10,11 +10,11 @@ const { clone, nodes } = inject("place");
 
 const status = () => run("git", ["status", "--porcelain"], { cwd: clone });
 
-/** What npm says that somebody should look into. */
+/** The npm messages that need attention. */
 const warnings = (output: string): string[] =>
   output.split("\n").filter((line) => /^npm (warn|error)/i.test(line));
 
-test("npm install on the oldest Node warns of nothing, and a clean clone stays clean", async () => {
+test("npm install on the oldest Node prints no warning, and a clean clone stays clean", async () => {
   const messages = inject("installation");
   expect(messages).toContain("added ");
   expect(warnings(messages)).toEqual([]);

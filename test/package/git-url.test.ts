@@ -42,7 +42,7 @@ async function contents(directory: string): Promise<string[]> {
   return (await Promise.all(lines)).sort();
 }
 
-test("a git URL installs what the packed file does, in silence", async () => {
+test("a git URL installs the same files as the tarball, without warnings", async () => {
   expect(messages.trim()).toMatch(/^added 1 package in .*$/);
   const other = await Project.create();
   try {

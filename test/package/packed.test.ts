@@ -26,7 +26,7 @@ const inProject = (...words: string[]) => run(process.execPath, words, { cwd: pr
 const packed = (name: string): string => join(project.directory, "node_modules/menagerie", name);
 
 describe("the package", () => {
-  test("installs alone and in silence", () => {
+  test("installs without dependencies or warnings", () => {
     expect(output.trim()).toMatch(/^added 1 package in .*$/);
   });
 
@@ -34,7 +34,7 @@ describe("the package", () => {
     expect((await stat(tarball)).size).toBeLessThan(1_900_000);
   });
 
-  test("has the whole licence text of everything in it", async () => {
+  test("includes the full licence text of everything that it bundles", async () => {
     const text = await readFile(packed("dist/THIRD-PARTY-LICENCES.txt"), "utf8");
     const [, ...licences] = text.split(/\n-{80}\n/);
     const names = licences.map((licence) => /^\S+/m.exec(licence)?.[0]);
@@ -72,13 +72,13 @@ describe("the package", () => {
     expect(text).not.toContain("://");
   });
 
-  test("has nothing that publint finds fault with", async () => {
+  test("passes publint", async () => {
     const { publint } = await import(toolsRequire.resolve("publint"));
     const { messages } = await publint({ pkgDir: packed("."), strict: true, pack: false });
     expect(messages).toEqual([]);
   });
 
-  test("has types that every way to resolve them finds, in the format of the code", async () => {
+  test("has types that every module resolution finds, in the same format as the code", async () => {
     const attw = tool("@arethetypeswrong/cli/dist/index.js");
     expect(await inProject(attw, tarball, "--format", "ascii")).toContain("No problems found");
   });
@@ -115,8 +115,8 @@ describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
     expect(await run(node, ["-e", loadAll], options)).toBe("");
   });
 
-  // Node shows the line of the source that has thrown it.
-  test("an error that nobody catches can be read", async () => {
+  // Node prints the source line that threw it.
+  test("an uncaught error is readable", async () => {
     await project.write(
       "wrong.mjs",
       'import { connect } from "menagerie";\nawait connect("127.0.0.1:port");\n',
@@ -150,7 +150,7 @@ describe("types", () => {
     expect(await inProject(compiler, "-p", directory)).toBe("");
   });
 
-  test("tell an editor what each option means", async () => {
+  test("document each option for editors", async () => {
     const fields = ["options.sessionTimeoutMs", "options.afterExpiry", "clients.port", "auth.superDigest"];
     const script = join(import.meta.dirname, "support/hover.cjs");
     const shown = (await inProject(script, tools, "fields.ts", ...fields)).trimEnd().split("\n");

@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([project.remove(), server.close()]));
 
-/** The hand-written programs of the README and the manual in one language, by page and number. */
+/** The non-generated programs of the README and the manual in one language, by page and number. */
 async function programs(language: "js" | "ts"): Promise<Map<string, string>> {
   const manual = (await readdir(join(ROOT, "docs"), { recursive: true })).map((name) => join("docs", name));
   const found = new Map<string, string>();
@@ -36,8 +36,8 @@ async function programs(language: "js" | "ts"): Promise<Map<string, string>> {
 }
 
 /**
- * Runs programs one after the other in one process, each of them twice: what one leaves behind must not disturb the
- * next run. It ends with the first that fails: the next ones could wait for ever for what that one has not done.
+ * Runs programs sequentially in one process, each twice, because one run's leftovers must not disturb the next. It
+ * stops at the first failure, since later programs could wait forever for its effects.
  */
 const PLAY = `
 for (const name of process.argv.slice(2)) {
@@ -96,7 +96,7 @@ describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, 
       outfile: join(project.directory, "examples.mjs"),
       bundle: true,
       packages: "external",
-      // This checkout's own says that "menagerie" is its sources.
+      // This checkout's own file maps "menagerie" to the sources.
       tsconfigRaw: {},
       format: "esm",
       platform: "node",

@@ -9,7 +9,7 @@ import { Project } from "./support/stranger.ts";
 const { platform, arch } = process;
 const SUFFIX = platform === "win32" ? ".exe" : "";
 
-/** The makers' own packages, which hold the executables. */
+/** The vendors' official packages, which contain the executables. */
 const RUNTIMES = {
   Bun: {
     name: `@oven/bun-${platform === "win32" ? "windows" : platform}-${arch === "arm64" ? "aarch64" : arch}`,

@@ -111,7 +111,7 @@ describe.each(RELEASES)("what $commit stored", (release) => {
     expect(parsed(output.trimEnd().split("\n"))).toMatchObject(parsed(recorded("tools/history.jsonl")));
   });
 
-  it("a password file admits its user, with the right password only", async () => {
+  it("a password file accepts its user only with the right password", async () => {
     const settings = {
       "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
       "sasl.passwordFile": join(newDirectory(), "users"),

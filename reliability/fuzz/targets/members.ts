@@ -1,4 +1,4 @@
-// The core of an ensemble member, with the fuzzer in the place of its peer.
+// The core of an ensemble member, with the fuzzer acting as its peer.
 import { formatMembership } from "../../../src/core/quorum/membership-text.ts";
 import { PacketType } from "../../../src/core/zab/packets.ts";
 import { JuteError } from "../../../src/protocol/jute-reader.ts";
@@ -30,7 +30,7 @@ function packet(type: keyof typeof PacketType, zxid: number, data: Uint8Array | 
   return QuorumPacket.encode({ type: PacketType[type], zxid: zxid as Zxid, data, authinfo: null });
 }
 
-/** The packets up to the first malformed one, at which the link would end. */
+/** The packets up to the first malformed one, which would close the link. */
 function packetsIn(input: Buffer): QuorumPacket[] {
   const packets: QuorumPacket[] = [];
   try {
@@ -90,7 +90,7 @@ export function learnerPackets(): Target {
   };
 }
 
-/** What a member reads while it looks for a leader. */
+/** What a member reads during leader election. */
 export function votes(): Target {
   return {
     seeds: votesWith(CONFIG).map((vote) => joinRecords([vote, vote])),

@@ -1,4 +1,4 @@
-// A whole server in this process, on a disk in memory and on loopback ports that the system chooses.
+// A complete in-process server, with an in-memory disk and ephemeral loopback ports.
 import { Agent, request } from "node:http";
 import { connect as dial } from "node:net";
 import { connect } from "../../../src/client/connect.ts";
@@ -21,13 +21,13 @@ const ENTRIES = {
   "admin.rateLimiterIntervalInMS": "0",
 };
 
-/** The server survives an error of its own code in a request, but such words in a warning give it away. */
+/** The server survives an internal error in a request, but a warning that matches this reveals it. */
 const ENGINE_ERROR =
   /Cannot read prop|is not a function|is not iterable|Invalid time value|Maximum call stack/;
 
-/** The ways into the server. */
+/** The server's endpoints. */
 export interface Ports {
-  /** Sends `bytes` to the client port and waits until the connection ends, or until `isDone` accepts the answer. */
+  /** Sends `bytes` to the client port and waits until the connection closes, or until `isDone` accepts the response. */
   exchange(bytes: Buffer, isDone?: (answer: Buffer) => boolean): Promise<void>;
   /** Sends the records method, path, Authorization and body to the AdminServer. */
   http(prefix: string, input: Buffer): Promise<void>;
@@ -59,7 +59,7 @@ function http(agent: Agent, port: number, prefix: string, input: Buffer, fixedHe
   };
   return new Promise((resolve, reject) => {
     const sent = request({ host: "127.0.0.1", port, agent, method, path, headers }, (response) => {
-      // 500 is the documented answer to the restore of a damaged snapshot.
+      // 500 is the documented response to restoring a damaged snapshot.
       if (response.statusCode === 500 && !path.startsWith("/commands/rest"))
         reject(new Error(`status 500 for ${method} ${path}`));
       response.on("close", resolve).resume();
@@ -69,7 +69,7 @@ function http(agent: Agent, port: number, prefix: string, input: Buffer, fixedHe
   });
 }
 
-/** A target whose inputs `send` gives to a new server. An error in that server's log counts as a crash. */
+/** A target whose inputs `send` delivers to a new server. An error in that server's log counts as a crash. */
 export async function serverTarget(
   seeds: readonly Uint8Array[],
   send: (ports: Ports, input: Buffer) => Promise<void>,

@@ -1,4 +1,4 @@
-// The decoders of what the members of an ensemble send each other.
+// The decoders of the messages between ensemble members.
 import { doesNotThrow } from "node:assert";
 import { decodeNotification } from "../../../src/core/election/notification.ts";
 import { MembershipError } from "../../../src/core/quorum/membership.ts";
@@ -103,7 +103,7 @@ export function txns(): Target {
   return { seeds: recordedTxns(), rejections: [JuteError], read: (input) => decodeTxn(input) };
 }
 
-/** A dynamic configuration. What is accepted gets stored and sent on, so it must be readable again. */
+/** A dynamic configuration. An accepted one is stored and forwarded, so it must be readable again. */
 export function membership(): Target {
   const rules = { allowsSeveralAddresses: true, hasOracle: false };
   const rewrite = (text: string): string => formatMembership(parseMembershipText(text, rules));

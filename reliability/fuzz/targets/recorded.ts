@@ -14,7 +14,7 @@ export function recordedTxns(): Buffer[] {
 /** The snapshot that those txns start from. */
 export const firstSnapshot = (): Buffer => vectorBytes("standalone-basic/version-2/snapshot.0");
 
-/** A log file with correct checksums, whatever `txns` hold. */
+/** A log file with correct checksums, whatever `txns` contain. */
 export const logOf = (txns: readonly Buffer[]): Buffer => logBytes([...txns.keys()], (at) => txns[at]!);
 
 /** A dynamic configuration with each form of a line. */

@@ -34,7 +34,7 @@ const SCRIPTS: readonly ((client: Client) => Promise<unknown>[])[] = [
   ],
 ];
 
-/** Starts the calls of a script. Returns a function that closes the client and gives their outcomes. */
+/** Starts the calls of a script. Returns a function that closes the client and returns their outcomes. */
 function startScript(number: number, ports: ManualPorts): () => Promise<PromiseSettledResult<unknown>[]> {
   const client = new Client(
     { servers: [{ host: "in-memory", port: 1 }], chroot: "" },
@@ -50,7 +50,7 @@ function startScript(number: number, ports: ManualPorts): () => Promise<PromiseS
     const closed = client.close({ session: "keep" });
     ports.turn();
     await closed;
-    // A call that retries after the loss fails only in the next turn.
+    // A call that retries after the connection loss fails only in the next turn.
     ports.turn();
     return outcomes;
   };
@@ -85,7 +85,9 @@ async function recordReplies(number: number): Promise<Buffer> {
   return joinRecords([Uint8Array.of(number), ...ports.connection.frames]);
 }
 
-/** The handshake, replies and events for a whole client. Each call must end, with a result or an error of ours. */
+/**
+ * The handshake, replies and events for a complete client. Each call must settle, with a result or one of our errors.
+ */
 export async function serverReplies(): Promise<Target> {
   return {
     seeds: await Promise.all(SCRIPTS.map((_, number) => recordReplies(number))),

@@ -1,4 +1,4 @@
-// Tokens of logins, certificates and stores.
+// Login tokens, certificates, key stores and trust stores.
 import { hash, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createPrng } from "../../../src/base/prng.ts";

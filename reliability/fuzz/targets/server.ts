@@ -1,4 +1,4 @@
-// Requests that only a whole server reads.
+// Requests that only a complete server parses.
 import { FOUR_LETTER_WORDS } from "../../../src/admin/four-letter-words/word-table.ts";
 import { ADMIN_COMMANDS } from "../../../src/admin/http/command-table.ts";
 import { FEED_OPCODE } from "../../../src/protocol/feed.ts";
@@ -10,7 +10,7 @@ import { joinRecords, type Target, texts } from "../target.ts";
 import { serverTarget } from "./own-server.ts";
 import { FEED_REQUESTS, HISTORY_REQUESTS } from "./recorded.ts";
 
-/** Not a password that the tests watch for leaks: inputs move it into paths, which error messages repeat. */
+/** Not one of the passwords that the tests check for leaks: inputs move it into paths, which error messages quote. */
 const SUPER = "digest super:fuzzer";
 
 function call(line: string, body?: object, login = ""): Buffer {

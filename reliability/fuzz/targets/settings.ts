@@ -1,4 +1,4 @@
-// The text files of operators.
+// The text files that operators write.
 import { decodeText } from "../../../src/base/decode-text.ts";
 import { ConfigError } from "../../../src/config/config-error.ts";
 import { JaasSyntaxError, parseJaas } from "../../../src/config/jaas.ts";

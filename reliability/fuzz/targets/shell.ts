@@ -32,7 +32,7 @@ const SEEDS = texts(
   "export /a file\nimport file /b -f -n\ndiff /a file -d\nwatch -1 -n 2 /a\nreconfig -file file",
 );
 
-/** Whether a command could open a file of this machine, or waits until it is interrupted. */
+/** Whether a command could open a local file, or blocks until it is interrupted. */
 function isOnlyParsed(name: string, words: readonly string[]): boolean {
   if (name === "reconfig") return words.some((word) => /^-.*f/s.test(word));
   if (name === "diff") return !isHistorical(name, words);

@@ -7,7 +7,7 @@ export interface Application {
   readonly registry: string;
   /** Every JVM started so far. The scenario kills them at its end. */
   readonly processes: readonly JavaProcess[];
-  /** Resolves when both nodes serve. */
+  /** Resolves when both nodes are serving. */
   start(connectString: string, directory: string): Promise<void>;
   create(store: string): Promise<void>;
   /** Resolves only if the application acknowledged every record. */

@@ -11,13 +11,13 @@ const JVM_FLAGS = [
   "-XX:TieredStopAtLevel=1",
   "-Djava.net.preferIPv4Stack=true",
 ];
-/** Ends the JVM when the test run is killed, where the system can do that. */
+/** Kills the JVM if the test run is killed, on systems that support this. */
 const LAUNCHER = existsSync("/usr/bin/setpriv") ? ["/usr/bin/setpriv", "--pdeathsig", "KILL"] : [];
 
 /** For each step of an application. Generous, because JVMs are slow on a busy machine. */
 export const DEADLINE_MS = 180_000;
 
-/** A JVM on the class path that install.mjs made for an application. */
+/** A JVM on the class path that install.mjs built for an application. */
 export class JavaProcess {
   readonly #child: ChildProcess;
   readonly #logFile: string;

@@ -51,7 +51,7 @@ export class Records {
     ]);
   }
 
-  /** Every store has each acknowledged record, nothing twice, and nothing that was not sent. */
+  /** Every store has each acknowledged record, no duplicates, and nothing that was not sent. */
   async verify(): Promise<void> {
     for (const [store, { sent, acknowledged }] of this.#stores) {
       const found = await this.#application.read(store);

@@ -12,7 +12,7 @@ import { Records } from "./records.ts";
 
 /** Takes the application through a leader failure, a rolling restart and a failover of its own. */
 export async function runScenario(application: Application): Promise<void> {
-  // The tick of a production ensemble: starting JVMs must not cause elections of their own.
+  // A production tickTime, so that the load of starting JVMs causes no elections.
   await using ensemble = await EnsembleProcesses.start({
     members: ["menagerie", "menagerie", "menagerie"],
     config: { tickTime: 2000 },
@@ -46,7 +46,7 @@ async function runFaults(application: Application, ensemble: EnsembleProcesses):
   const sessions = await registeredSessions();
   expect(sessions).toHaveLength(2);
 
-  /** Runs a fault under writes. Creating a store then needs writes and watches of the ensemble as it is now. */
+  /** Injects a fault under writes. Creating a store afterwards needs working writes and watches in the ensemble. */
   const survive = async (store: string, fault: () => Promise<void>): Promise<void> => {
     await records.writeDuring("before", async () => {
       await fault();

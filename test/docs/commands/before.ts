@@ -1,8 +1,8 @@
-/** What a page takes for granted. */
+/** The prerequisites of a page. */
 interface Before {
-  /** Done before the page is read; written like a page. */
+  /** Setup that runs before the page, in the same format as a page. */
   readonly text: string;
-  /** Machines of the page: what stands for them here. */
+  /** Maps the page's hosts to local addresses. */
   readonly hosts?: Readonly<Record<string, string>>;
 }
 
@@ -20,7 +20,7 @@ zkServer start /etc/${name}/zoo.cfg
 \`\`\`
 `;
 
-/** Of the pages that begin with more than a machine with the commands of the package. */
+/** The pages that need more than the installed package. */
 export const BEFORE: Readonly<Record<string, Before>> = {
   "docs/migration.md": {
     text: `

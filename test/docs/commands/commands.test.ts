@@ -6,13 +6,13 @@ import { bare, stepsOf } from "./page-steps.ts";
 import { PAGES, pagesWithCommands, readPage } from "./pages.ts";
 
 it.each(pagesWithCommands("quick"))(
-  "%s: its commands work, from top to bottom, and print what stands there",
+  "%s: its commands work in order and print the documented output",
   async (page) => {
     await expect(follow(page)).resolves.toBeUndefined();
   },
 );
 
-it("every exception is a command that stands on its page, and has one row", () => {
+it("every exception is a command that appears on its page, and is listed once", () => {
   const written = PAGES.flatMap((page) =>
     stepsOf(readPage(page)).flatMap((step) =>
       step.kind === "command" ? [`${page}: ${bare(step.command)}`] : [],
@@ -24,8 +24,8 @@ it("every exception is a command that stands on its page, and has one row", () =
   expect(Object.keys(BEFORE).filter((page) => !PAGES.includes(page))).toEqual([]);
 });
 
-// docs/protocol/ tells what Apache's programs do; the tests of examples write what theirs print.
-it("no command stands in a block that is not marked as sh or console", () => {
+// docs/protocol/ describes Apache's programs, and the example tests generate the output on their pages.
+it("every command is in a block marked sh or console", () => {
   const pages = PAGES.filter((page) => !/^docs\/(protocol|examples)\//.test(page));
   const COMMAND =
     /^(\$ |\[zk: |(sudo|npm|npx|node|docker|systemctl|menagerie|zkServer|zkCli|curl|echo|openssl|\S*bin\/\w+\.sh) )/m;

@@ -1,11 +1,11 @@
-/** A command of the manual that the tests do not run as it stands there. */
+/** A command in the manual that the tests do not run as written. */
 export interface Exception {
-  /** From the root of the repository. */
+  /** Relative to the repository root. */
   readonly page: string;
-  /** The whole command, without the comment behind it. */
+  /** The whole command, without its trailing comment. */
   readonly command: string;
   readonly why: string;
-  /** What is run in its place: as much of it as every machine can do, in little time. */
+  /** The substitute: as much of the command as every machine can run quickly. */
   readonly instead?: string;
 }
 
@@ -15,7 +15,7 @@ const CLUSTER = "needs a cluster; test/kubernetes runs such commands";
 const CHANGES_THE_MACHINE = "changes the machine for all its users";
 const FOR_HOURS = "takes minutes to hours";
 
-/** All of them. A row whose command no longer stands on its page fails the tests. */
+/** All exceptions. A row whose command no longer appears on its page fails the tests. */
 export const EXCEPTIONS: readonly Exception[] = [
   {
     page: "README.md",

@@ -3,10 +3,7 @@ import { stepsOf } from "./page-steps.ts";
 import { stepsToFollow } from "./pages.ts";
 import { Reader } from "./reader.ts";
 
-/**
- * Does what a page says, from top to bottom, in a checkout of its own. @throws at the first thing that is not as the
- * page says.
- */
+/** Runs a page's steps in order, in a separate checkout. @throws at the first result that differs from the page. */
 export async function follow(page: string, node: string = process.execPath): Promise<void> {
   const { text = "", hosts = {} } = BEFORE[page] ?? {};
   await using reader = await Reader.create(hosts, node);

@@ -1,13 +1,11 @@
-/**
- * A file that a page tells its reader to write: its name stands in front of the block, as in "Save this as `zoo.cfg`:".
- */
+/** A file that a page tells its reader to write. Its name precedes the block, as in "Save this as `zoo.cfg`:". */
 export interface FileStep {
   readonly kind: "file";
   readonly path: string;
   readonly text: string;
 }
 
-/** A command, with what is typed into it and the lines that the page shows as its output. */
+/** A command, with its input and the output lines that the page shows. */
 export interface CommandStep {
   readonly kind: "command";
   readonly command: string;
@@ -22,9 +20,8 @@ const FILE_KINDS = new Set(["properties", "ini", "dockerfile", "yaml", "json", "
 const PROMPT = /^\[zk: [^\]]*\] /;
 
 /**
- * What a reader does who follows a page from top to bottom. Blocks of the kind `sh` are commands; `console` shows
- * commands behind `$`, with what they print; all others are files, where the line above ends with the file's name and a
- * colon.
+ * The steps of a page, in order. `sh` blocks are commands, and `console` blocks show commands after `$` with their
+ * output. Any other block is a file if the line above it ends with the file's name and a colon.
  */
 export function stepsOf(page: string): Step[] {
   const steps: Step[] = [];
@@ -37,12 +34,12 @@ export function stepsOf(page: string): Step[] {
   return steps;
 }
 
-/** Without the comment behind it. */
+/** Without its trailing comment. */
 export function bare(command: string): string {
   return command.replace(/\s+# .*$/, "");
 }
 
-/** One command a line, unless the line before ends with a backslash. */
+/** One command per line, unless the previous line ends with a backslash. */
 function commandsOf(text: string): CommandStep[] {
   const lines = text.replaceAll(/\\\n/g, "\\\0").split("\n");
   return lines

@@ -5,7 +5,7 @@ import { bare, type Step, stepsOf } from "./page-steps.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** Pages whose commands take long: test/package follows them, with the others, on the oldest and the newest Node. */
+/** Pages with slow commands. test/package runs them, with the others, on the oldest and the newest Node. */
 const SLOW = new Set([
   "docs/backup.md",
   "docs/benchmarks.md",
@@ -14,7 +14,7 @@ const SLOW = new Set([
   "docs/simulation.md",
 ]);
 
-/** The README and the manual, from the root of the repository. */
+/** The README and the manual, relative to the repository root. */
 export const PAGES: readonly string[] = [
   "README.md",
   ...(readdirSync(join(ROOT, "docs"), { recursive: true }) as string[])
@@ -34,7 +34,7 @@ export function pagesWithCommands(which: "quick" | "all"): readonly string[] {
   );
 }
 
-/** What a reader of the page does, but for the exceptions. */
+/** The steps of a page, with the exceptions applied. */
 export function stepsToFollow(page: string): Step[] {
   return stepsOf(readPage(page)).flatMap((step): Step[] => {
     if (step.kind === "file") return [step];

@@ -3,8 +3,8 @@ import { dirname, join } from "node:path";
 const REPOSITORY = join(import.meta.dirname, "../../..");
 
 /**
- * Programs of others that the pages use and that not every machine has, as small as the pages need them. `sudo` is a
- * reader who may do everything.
+ * Minimal stand-ins for third-party programs that the pages use and that not every machine has. `sudo` assumes that the
+ * reader already has the permissions.
  */
 export const otherPrograms = (node: string): Readonly<Record<string, string>> => ({
   sudo: '#!/bin/sh\nexec "$@"\n',
@@ -41,8 +41,8 @@ console.log(path.split(".").filter(Boolean).reduce((object, key) => object[key],
 });
 
 /**
- * The commands of the package, as after `npm install --global`. What has a port by default gets the one that stands for
- * it here. `npm` installs nothing, because test/package does that; `npm run` is the real one, in the repository itself.
+ * The package's commands, as after `npm install --global`. Default ports are replaced by this run's ports. `npm`
+ * installs nothing, because test/package covers that; `npm run` is the real one, in the repository itself.
  */
 export function ownPrograms(
   root: string,

@@ -10,12 +10,12 @@ import type { CommandStep, Step } from "./page-steps.ts";
 import { otherPrograms, ownPrograms } from "./programs.ts";
 
 /**
- * Commands that go on until Ctrl-C: the reader goes on in another window, and presses Ctrl-C before the next one of
- * them.
+ * Commands that run until Ctrl-C. The reader continues in another terminal, and presses Ctrl-C before the next such
+ * command.
  */
 const SERVES = /^(npm install && )?(npm start|menagerie (server|ensemble)|zkServer start-foreground)\b/;
 
-/** A line in which `menagerie ensemble` tells what one of its servers has become. */
+/** A line in which `menagerie ensemble` reports a server's new role. */
 const EVENT_OF_A_SERVER = /^\d\d:\d\d:\d\d server \d+: /;
 
 /** The ports that pages name. */
@@ -35,16 +35,15 @@ const PORTS = [
   "8080",
 ];
 
-/** For a server that does not say what the page shows. */
+/** The timeout for a server that does not print what the page shows. */
 const TIMEOUT_MS = 30_000;
 
-/** Absolute paths of the pages. They are made in the reader's own directory. */
+/** Absolute paths in the pages. They are mapped into the reader's own directory. */
 const SYSTEM_PATHS = /(?<![\w.])\/(?=(?:etc|var\/lib|var\/log|opt|srv|tmp)\/)/g;
 
 /**
- * Somebody who follows a page: types its commands, one after the other, in one shell of a new checkout, and compares
- * what comes with what the page shows. The ports and absolute paths of the page are others here, so that pages can be
- * read at the same time.
+ * Simulates a reader of a page: runs its commands in order in one shell of a new checkout, and compares the output with
+ * the page. Ports and absolute paths are remapped, so that pages can run concurrently.
  */
 export class Reader implements AsyncDisposable {
   readonly #checkout: Checkout;
@@ -63,7 +62,7 @@ export class Reader implements AsyncDisposable {
     this.#checkout = checkout;
     this.#ports = ports;
     this.#hosts = hosts;
-    // The shell of the built package is a program of its own, which starts sooner.
+    // The built package's shell is a separate program, which starts faster.
     checkout.write("dist/bin/zk-cli.cjs", 'process.argv.splice(2, 0, "cli");\nimport("./menagerie.js");\n');
     const home = checkout.path("home");
     const programs = checkout.path("home/.programs");
@@ -84,11 +83,11 @@ export class Reader implements AsyncDisposable {
       stdio: ["pipe", "pipe", "inherit"],
     });
     this.#answers = createInterface(this.#shell.stdout!);
-    // Each program that stays gets a process group of its own, with all that it starts.
+    // Each long-running program gets its own process group, which includes its children.
     this.#shell.stdin!.write("set -m\n");
   }
 
-  /** With what stands for the machines of the page: `{ "zk1:2181": "localhost:2181" }`. `node` runs all commands. */
+  /** Takes the local addresses of the page's hosts: `{ "zk1:2181": "localhost:2181" }`. `node` runs all commands. */
   static async create(hosts: Readonly<Record<string, string>>, node: string): Promise<Reader> {
     const checkout = await Checkout.create();
     const ports = new Map<string, string>();
@@ -100,7 +99,7 @@ export class Reader implements AsyncDisposable {
     return new Reader(checkout, ports, hosts, node);
   }
 
-  /** The address that stands here for one of the page, such as `localhost:2181`. */
+  /** The local address that replaces one in the page, such as `localhost:2181`. */
   address(inPage: string): string {
     return this.#here(inPage);
   }
@@ -110,7 +109,7 @@ export class Reader implements AsyncDisposable {
     return this.#checkout.read(path);
   }
 
-  /** @throws when a command fails, or prints something else than the page shows. */
+  /** @throws if a command fails, or its output differs from the page. */
   async follow(steps: readonly Step[]): Promise<void> {
     for (const step of steps) {
       if (step.kind === "command") await this.#type(step);
@@ -141,7 +140,7 @@ export class Reader implements AsyncDisposable {
     const isShown = (): boolean => messages() !== "" && this.#firstMissing(step, messages()) === undefined;
     const hasEnded = async (): Promise<boolean> =>
       (await this.#ask(`kill -0 ${pid} 2>/dev/null; echo $?`)) !== "0";
-    // The error below says more than a timeout would.
+    // The error below is more informative than a timeout.
     await until("the output", () => isShown() || hasEnded(), TIMEOUT_MS).catch(() => {});
     if (!isShown())
       throw new Error(
@@ -149,13 +148,13 @@ export class Reader implements AsyncDisposable {
       );
   }
 
-  /** The first line of the page that does not come, in the page's order. More may be printed than is shown. */
+  /** The first expected line that is missing, in the page's order. Extra output is allowed. */
   #firstMissing({ shown }: CommandStep, messages: string): string | undefined {
     const lines = this.#asInPages(messages).split("\n").map(withoutFigures);
     let from = 0;
     return shown.find((line) => {
       const at = lines.indexOf(withoutFigures(line), from);
-      // Several servers report at the same time, so their lines have no order. Each still has to come once.
+      // Several servers report concurrently, so their lines are unordered. Each must still appear once.
       if (EVENT_OF_A_SERVER.test(line)) lines.splice(at, 1);
       else from = at + 1;
       return at === -1;
@@ -174,7 +173,7 @@ export class Reader implements AsyncDisposable {
     writeFileSync(whole, text);
   }
 
-  /** The machines, ports and paths of a page as they are here. */
+  /** Replaces a page's hosts, ports and paths with the local ones. */
   #here(text: string): string {
     let moved = text.replaceAll(SYSTEM_PATHS, `${this.#checkout.path("system")}/`);
     for (const [there, here] of Object.entries(this.#hosts)) moved = moved.replaceAll(there, here);
@@ -192,7 +191,7 @@ export class Reader implements AsyncDisposable {
     await this.#ask('for job in $(jobs -p); do kill -INT -- "-$job"; done; wait; echo');
   }
 
-  /** Ends whatever the page has started and left running. */
+  /** Stops whatever the page has left running. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pressCtrlC();
     this.#shell.stdin!.end();
@@ -201,14 +200,14 @@ export class Reader implements AsyncDisposable {
       try {
         process.kill(Number(this.#checkout.read(file)), "SIGKILL");
       } catch {
-        // It has ended.
+        // It has already exited.
       }
     }
     this.#checkout.remove();
   }
 }
 
-/** Process ids, times and sizes are others at each run. */
+/** Process ids, times and sizes differ between runs. */
 function withoutFigures(line: string): string {
   return line.trim().replaceAll(/0x[0-9a-f]+|\d[\d:.,]*/g, "0");
 }

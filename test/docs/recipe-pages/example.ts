@@ -8,7 +8,7 @@ import { bundle } from "../../support/repository/bundle.ts";
 /** What the pages' programs connect to. */
 const ADDRESS = "127.0.0.1:2181";
 
-/** The programs of several pages, with the sources as the package and another server than the one that they name. */
+/** The programs of several pages, built against the sources instead of the package and pointed at a test server. */
 export class Examples implements Disposable {
   readonly #directory = mkdtempSync(join(tmpdir(), "menagerie-pages-"));
 
@@ -21,11 +21,11 @@ export class Examples implements Disposable {
       writeFileSync(join(written, `${name}.mjs`), program.replaceAll(ADDRESS, server));
     }
     const files = Object.keys(programs).map((name) => join(written, `${name}.mjs`));
-    // As it stands in the page: it must be nothing that the oldest Node does not know.
+    // Runs as written in the page, so it may use only what the oldest Node supports.
     await bundle(files, this.#directory, { asWritten: true });
   }
 
-  /** What it prints until it ends by itself. @throws when it fails */
+  /** Returns its output once it exits. @throws if it fails */
   async run(name: string): Promise<string> {
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [
       join(this.#directory, `${name}.mjs`),
@@ -39,7 +39,7 @@ export class Examples implements Disposable {
   }
 }
 
-/** The first block of a page that is in this language, without its fence; of "" the first one without a language. */
+/** A page's first code block in this language, without its fence. "" selects the first block without a language. */
 export function blockOf(page: string, language: string): string {
   const blocks = [...page.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm)];
   const found = blocks.find(([, name]) => name === language);

@@ -18,29 +18,26 @@ it("the pages have five sections in common", () => {
   expect(HEADINGS.length, HEADINGS.join(", ")).toBeGreaterThanOrEqual(5);
 });
 
-it("every page has its tables, and is on the list", () => {
+it("every page has its tables, and is listed", () => {
   const files = readdirSync(docsPath("recipes")).map((file) => file.replace(/\.md$/, ""));
   expect(files.sort()).toEqual(Object.keys(TABLES).sort());
   const listed = [...readPage("README").matchAll(/\]\(([\w-]+)\.md\)/g)].map(([, page]) => page);
   expect([...new Set(listed)].sort()).toEqual([...PAGES].sort());
 });
 
-// `npx vitest run test/docs/recipe-pages -u` writes them anew.
-it.each(Object.entries(TABLES))(
-  "%s: the tables of options are those of the descriptions",
-  async (page, tables) => {
-    const text = tables
-      .map(([calls, file, name, description]) => {
-        const heading = calls === "" ? "" : `\`${calls}\`\n\n`;
-        return heading + optionTable(`recipes/${file}.ts`, name, description);
-      })
-      .join("\n");
-    const whole = tables.length === 0 ? readPage(page) : withSection(readPage(page), "options", text);
-    await expect(whole).toMatchFileSnapshot(docsPath(`recipes/${page}.md`));
-  },
-);
+// `npx vitest run test/docs/recipe-pages -u` regenerates them.
+it.each(Object.entries(TABLES))("%s: the option tables match the schemas", async (page, tables) => {
+  const text = tables
+    .map(([calls, file, name, description]) => {
+      const heading = calls === "" ? "" : `\`${calls}\`\n\n`;
+      return heading + optionTable(`recipes/${file}.ts`, name, description);
+    })
+    .join("\n");
+  const whole = tables.length === 0 ? readPage(page) : withSection(readPage(page), "options", text);
+  await expect(whole).toMatchFileSnapshot(docsPath(`recipes/${page}.md`));
+});
 
-/** A znode in the words of a page, `<path>/<uuid>-<seq>`, as a pattern. `paths` are those of the program. */
+/** Converts a znode in a page's notation, `<path>/<uuid>-<seq>`, to a pattern. `paths` are those of the program. */
 function patternOf(words: string, paths: readonly string[]): RegExp {
   const parts: Readonly<Record<string, string>> = {
     path: `(${paths.join("|")})`,
@@ -69,7 +66,7 @@ describe("the example of each page", () => {
     examples[Symbol.dispose]();
   });
 
-  it.each(PAGES)("%s: prints what stands there, and creates what stands there", async (page) => {
+  it.each(PAGES)("%s: prints the documented output and creates the documented znodes", async (page) => {
     const text = readPage(page);
 
     const created: string[] = [];
@@ -78,7 +75,7 @@ describe("the example of each page", () => {
       if (event.type === "created") created.push(event.path);
     });
     expect(await examples.run(page)).toBe(blockOf(text, ""));
-    // What was told before this answer has been heard.
+    // Every event sent before this reply has now been received.
     await observer.sync("/");
     await watch.close();
 
@@ -89,7 +86,7 @@ describe("the example of each page", () => {
     const patterns = rows.flatMap(([znodes]) =>
       znodes!.split(", ").map((znode) => patternOf(znode.replaceAll("`", ""), paths)),
     );
-    // What stands above the path is made as needed.
+    // The path's ancestors are created as needed.
     const own = [...blockOf(text, "js").matchAll(/zk\.create\w*\("([^"]+)"/g)].map(([, path]) => path);
     const isKnown = (path: string): boolean =>
       own.includes(path) ||

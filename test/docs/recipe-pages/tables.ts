@@ -23,14 +23,12 @@ import { SET_PARTITIONER } from "../../../src/recipes/set-partitioner.ts";
 import { TREE_CACHE } from "../../../src/recipes/tree-cache.ts";
 import { UNIQUE_IDS, WORKER_IDS } from "../../../src/recipes/unique-ids.ts";
 
-/** The calls that take the options, the file in src/recipes that describes them, and the constant there. */
+/** The calls that take the options, the file in src/recipes that defines them, and the constant's name. */
 export type Table = readonly [calls: string, file: string, name: string, description: Options<Fields>];
 
 const LOCK_TABLE: Table = ["new Lock(client, path, options)", "lock", "LOCK", LOCK];
 
-/**
- * The tables of each page of docs/recipes. Calls that are not there take `signal` and `deadlineMs` only, or nothing.
- */
+/** The tables of each page of docs/recipes. Unlisted calls take only `signal` and `deadlineMs`, or no options. */
 export const TABLES: Readonly<Record<string, readonly Table[]>> = {
   README: [["", "internal/deadline", "WAIT", WAIT]],
   barrier: [["close(options)", "barrier", "BARRIER_CLOSE", BARRIER_CLOSE]],

@@ -2,7 +2,7 @@ import { startTestEnsemble } from "menagerie/testing";
 import { expect, it } from "vitest";
 import { keepRegistered } from "./registration.ts";
 
-it("a registration outlives the leader", async () => {
+it("a registration survives a leader failure", async () => {
   await using zk = await startTestEnsemble({ size: 3 });
   const program = await zk.connect();
   await keepRegistered(program, "/printer", "10.0.0.7:631");
@@ -12,7 +12,7 @@ it("a registration outlives the leader", async () => {
   expect((await observer.exists("/printer"))!.ephemeralOwner.equals(program.session!.id)).toBe(true);
 });
 
-it("a write to a leader that is cut off is not acknowledged, and not there afterwards", async () => {
+it("a write to an isolated leader is neither acknowledged nor applied", async () => {
   await using zk = await startTestEnsemble({ size: 3 });
   const old = await zk.leader();
   const program = await zk.server(old).connect();

@@ -3,7 +3,7 @@ import { startFaultProxy, startTestServer } from "menagerie/testing";
 import { expect, it } from "vitest";
 import { keepRegistered } from "./registration.ts";
 
-it("a registration comes back when the session has expired", async () => {
+it("a registration is restored after the session expires", async () => {
   await using zk = await startTestServer();
   const [program, observer] = await Promise.all([zk.connect(), zk.connect()]);
   await keepRegistered(program, "/printer", "10.0.0.7:631");
@@ -15,7 +15,7 @@ it("a registration comes back when the session has expired", async () => {
   expect((await observer.exists("/printer"))!.ephemeralOwner.equals(before)).toBe(false);
 });
 
-it("a registration outlives a restart of the server", async () => {
+it("a registration survives a server restart", async () => {
   await using zk = await startTestServer({ storage: "disk" });
   const program = await zk.connect();
   await keepRegistered(program, "/printer", "10.0.0.7:631");
@@ -23,7 +23,7 @@ it("a registration outlives a restart of the server", async () => {
   expect(await program.exists("/printer")).not.toBeNull();
 });
 
-it("a registration goes with a program that is silent for too long", async () => {
+it("a registration is removed when its program is silent for too long", async () => {
   await using zk = await startTestServer();
   await using proxy = await startFaultProxy({ target: zk.connectString });
   const observer = await zk.connect({ sessionTimeoutMs: 60_000 });

@@ -5,7 +5,7 @@ import { walkTree } from "../support/tree-walk.ts";
 import { menagerie, scratch, serve } from "./backup-world.ts";
 
 test.each(["apache-3.8", "apache-3.9"] as const)(
-  "%s is backed up while it runs, and opens the restore",
+  "%s is backed up while running, and opens the restored data",
   async (kind) => {
     const [dataDir, newDir, file] = [scratch(), scratch(), join(scratch(), "zk.backup")];
     const options = {

@@ -28,7 +28,7 @@ export function scratch(): string {
   return directory;
 }
 
-/** A server process that ends with the test, and a client of it. */
+/** A server process that is stopped after the test, and a client for it. */
 export async function serve(kind: SubjectKind, options: SubjectOptions) {
   const server = await startSubject(kind, options);
   onTestFinished(() => server.dispose());
@@ -37,7 +37,7 @@ export async function serve(kind: SubjectKind, options: SubjectOptions) {
   return { port: server.port, zk };
 }
 
-/** Our server with an AdminServer, and the options that name it. */
+/** Our server with an AdminServer, and the options that point to it. */
 export async function serveWithAdmin() {
   const port = await freePort();
   const config = {

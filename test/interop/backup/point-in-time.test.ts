@@ -79,7 +79,7 @@ async function expectData(dataDir: string, writes: readonly Write[]): Promise<vo
   expect(found).toBe(model.writtenBy.filter((number) => number !== ABSENT).length);
 }
 
-test(`backups of ${ZNODES} changing znodes restore to ${POINTS_IN_TIME} random moments`, {
+test(`backups of ${ZNODES} changing znodes restore to ${POINTS_IN_TIME} random points in time`, {
   timeout: 3_600_000,
 }, async () => {
   const [backups, target] = [scratch(), scratch()];

@@ -71,13 +71,13 @@ async function startStrictProxy(endpoint: string) {
   return { state, endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` };
 }
 
-test("encrypted backups go to an S3 server and back", async () => {
+test("encrypted backups round-trip through an S3 server", async () => {
   const [root, home] = [scratch(), scratch()];
   mkdirSync(join(root, "bucket"));
   writeFileSync(join(home, "password"), "for S3\n");
   const { state, endpoint } = await startStrictProxy(await startS3(root));
   const store = ["s3://bucket/zk/prod", "--s3-endpoint", endpoint, "--password-file", join(home, "password")];
-  // With these, the client reads no settings of this machine and asks no other host.
+  // With these, the client reads no local settings and contacts no other host.
   const env = {
     HOME: home,
     NODE_PATH: peers.modules,
@@ -96,7 +96,7 @@ test("encrypted backups go to an S3 server and back", async () => {
   expect(await run("backup", ...admin)).toContain("Wrote the incremental");
   expect(await run("restore", "--at", `${mzxid}`, "--yes", ...admin)).toContain("create /big0");
   expect(String((await until("the client is back", () => zk.get("/big0"), 60_000)).data)).toBe("wanted");
-  // The refusal comes while the upload is still going on.
+  // The rejection arrives while the upload is still in progress.
   await expect(run("restore", "--yes", ...admin)).rejects.toThrow("admin.rateLimiterIntervalInMS");
   expect(state.resumed).toBeGreaterThan(0);
   state.isLocked = true;

@@ -6,7 +6,7 @@ import { type ClientState, connect } from "../../../src/client/index.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
 
-/** One server of an Apache ensemble whose other two do not exist: it has no quorum and goes read-only. */
+/** One server of an Apache ensemble whose other two do not exist, so it has no quorum and becomes read-only. */
 describe("read-only mode, on Apache 3.8", () => {
   const dataDir = mkdtempSync(join(tmpdir(), "client-read-only-"));
   let minority: Subject;
@@ -33,13 +33,13 @@ describe("read-only mode, on Apache 3.8", () => {
     rmSync(dataDir, { recursive: true, force: true });
   });
 
-  it("a client that does not allow it is turned away with a reason", async () => {
+  it("a client that does not allow it is rejected with a reason", async () => {
     const error = await connect(minority.address, { connectDeadlineMs: 1000 }).catch((e) => e);
     expect(error).toMatchObject({ name: "ConnectionError", kind: "rejected" });
     expect(error.message).toMatch(/readOnly: "allowed"/);
   });
 
-  it("a client that allows it reads, may not write, and moves to a server with a quorum when one appears", async () => {
+  it("a client that allows it can read but not write, and moves to a server with a quorum when one appears", async () => {
     const other = await new ClientTestServer().start();
     await other.stop();
     const servers = `${minority.address},${other.address}`;

@@ -9,7 +9,7 @@ import { connect, type TlsOptions } from "../../../src/client/index.ts";
 import { freePort, type Subject, startSubject } from "../../support/servers/apache.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
-/** Certificates and stores that the Java server and our client both take, made by openssl. */
+/** Certificates and stores, created by openssl, that both the Java server and our client accept. */
 class Certificates {
   readonly directory = mkdtempSync(join(tmpdir(), "client-tls-"));
 
@@ -30,7 +30,7 @@ class Certificates {
     );
   }
 
-  /** The client's certificate and the authority's, in stores as keytool makes them. */
+  /** The client's and the CA's certificates, in stores created by keytool. */
   javaStores(type: "JKS" | "PKCS12"): { keyStore: Buffer; trustStore: Buffer } {
     const [own, trust] = [this.path(`own.${type}`), this.path(`trust.${type}`)];
     for (const path of [own, trust]) rmSync(path, { force: true });
@@ -167,7 +167,7 @@ describe("TLS to Apache 3.9 (Netty)", () => {
     });
   });
 
-  it("from the shell, with the properties that Java's client takes", () => {
+  it("from the shell, with the Java client's properties", () => {
     certificates.javaStores("JKS");
     const stores = [
       ...[
@@ -183,7 +183,7 @@ describe("TLS to Apache 3.9 (Netty)", () => {
     expect(execFileSync(process.execPath, words, { env, encoding: "utf8" })).toContain("[zookeeper]");
   });
 
-  it("refuses a server of an unknown authority, and one with another name", async () => {
+  it("rejects a server with an unknown CA or the wrong name", async () => {
     const pfx = { pfx: certificates.read("client.p12"), passphrase: "secret" };
     await expect(secure(pfx)).rejects.toMatchObject({ kind: "tls" });
     const wrongName = { ...pfx, ca: certificates.read("ca.pem"), servername: "other.test" };
@@ -192,12 +192,12 @@ describe("TLS to Apache 3.9 (Netty)", () => {
     expect(zk.state).toBe("connected");
   });
 
-  it("says so when the server wants a certificate and there is none", async () => {
+  it("reports that the server requires a client certificate", async () => {
     const error = await secure({ ca: certificates.read("ca.pem") }).catch((e) => e);
     expect(error).toMatchObject({ name: "ConnectionError" });
   });
 
-  it("says so when it speaks plainly to the secure port", async () => {
+  it("reports a plaintext connection to the secure port", async () => {
     const error = await connect(`127.0.0.1:${securePort}`, { connectDeadlineMs: 2000 }).catch((e) => e);
     expect(error).toMatchObject({ name: "ConnectionError" });
     expect(error.message).toMatch(/TLS/);
@@ -243,7 +243,7 @@ describe("SASL DIGEST-MD5 to Apache 3.8", () => {
     expect((await zk.get("/bobs")).stat.version).toBe(0);
   });
 
-  it("lets the shell in with a JAAS file, as Apache's zkCli", async () => {
+  it("authenticates the shell with a JAAS file, like Apache's zkCli", async () => {
     const jaas = join(directory, "client.conf");
     const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
     const whoami = async (password: string) => {
@@ -265,7 +265,7 @@ describe("SASL DIGEST-MD5 to Apache 3.8", () => {
     });
   });
 
-  it("ends with a reason when the password is wrong", async () => {
+  it("fails with a reason if the password is wrong", async () => {
     await expect(as("bob", "wrong")).rejects.toMatchObject({ name: "AuthFailedError", retryable: false });
   });
 });

@@ -9,7 +9,7 @@ import { sessionsSuite } from "./suite/sessions.ts";
 import type { SuiteOptions, SuiteServer, SuiteWorld } from "./suite/suite-world.ts";
 import { watchesSuite } from "./suite/watches.ts";
 
-/** What a program sees of this client, whatever server is behind it. */
+/** The client's observable behaviour, which must be the same on every server. */
 export function clientSuite(name: string, options: SuiteOptions): void {
   describe(name, () => {
     let server: SuiteServer;

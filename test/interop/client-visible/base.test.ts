@@ -26,7 +26,7 @@ const SCENARIOS = [
 const met = defineDifferentialSuite("client-visible behaviour", {}, SCENARIOS);
 
 describe("the table of divergences", () => {
-  test("every row names a scenario that exists, and two texts that differ", () => {
+  test("every row names an existing scenario and two different texts", () => {
     for (const { scenario, ours, theirs } of DIVERGENCES) {
       const isKnown = (name: string): boolean =>
         typeof scenario === "string" ? name === scenario : scenario.test(name);
@@ -38,7 +38,7 @@ describe("the table of divergences", () => {
     }
   });
 
-  test("every general divergence was really met", () => {
+  test("every general divergence occurred", () => {
     expect([...met].sort()).toEqual(GENERAL_DIVERGENCES.map((rule) => rule.id).sort());
   });
 });

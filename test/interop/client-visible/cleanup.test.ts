@@ -11,9 +11,7 @@ import {
 import { scenario } from "../support/scenario.ts";
 import { defineDifferentialSuite } from "../support/suite.ts";
 
-/**
- * Containers and TTL nodes go by themselves (client-protocol 4.5); every scenario waits for the event, not for time.
- */
+/** The server deletes containers and TTL nodes itself (client-protocol 4.5). Every scenario waits for the event. */
 defineDifferentialSuite(
   "containers and TTL nodes",
   {

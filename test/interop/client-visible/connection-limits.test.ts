@@ -26,7 +26,7 @@ async function onEach<T>(
   return seen;
 }
 
-/** A connection, or undefined when the server reset it while it was being made. */
+/** A connection, or undefined if the server reset it while connecting. */
 async function enter(port: number): Promise<RawConnection | undefined> {
   try {
     return await RawConnection.open(port);
@@ -44,7 +44,7 @@ async function greet(connection: RawConnection | undefined): Promise<string> {
   return typeof answer === "string" ? answer : "welcome";
 }
 
-/** Opens connections one after the other; for each, whether the handshake was answered. */
+/** Opens connections sequentially, and returns for each whether the handshake got a response. */
 async function knock(port: number, count: number): Promise<string[]> {
   const connections: RawConnection[] = [];
   const answers: string[] = [];
@@ -61,7 +61,7 @@ async function knock(port: number, count: number): Promise<string[]> {
   return answers;
 }
 
-/** The server learns of a closed socket in its own loop; a ping on another connection gives it that turn. */
+/** The server detects a closed socket in its event loop. A ping on another connection waits for that turn. */
 async function settleUntilGone(other: RawConnection): Promise<void> {
   for (let i = 0; i < 5; i++) {
     other.send(Buffer.from("00000008fffffffe0000000b", "hex"));
@@ -71,7 +71,7 @@ async function settleUntilGone(other: RawConnection): Promise<void> {
 }
 
 describe("limits on connections (client-protocol 7.5)", () => {
-  test("maxClientCnxns: one too many is closed at accept, room is given back", async () => {
+  test("maxClientCnxns: an excess connection is closed on accept, and closing one frees its slot", async () => {
     const seen = await onEach({ config: { maxClientCnxns: 3 } }, (subject) => knock(subject.port, 5));
     for (const answers of seen.values()) {
       expect(answers).toEqual(["welcome", "welcome", "welcome", "closed", "closed", "later: welcome"]);
@@ -98,7 +98,7 @@ describe("limits on connections (client-protocol 7.5)", () => {
     }
   });
 
-  test("the token bucket refuses a connect without an answer", async () => {
+  test("the token bucket rejects a connection without a response", async () => {
     const config = { connection_throttle_tokens: 2, connection_throttle_fill_time: 1_000_000 };
     const seen = await onEach({ config }, (subject) => knock(subject.port, 4));
     for (const answers of seen.values()) {

@@ -29,8 +29,8 @@ function pattern(text: string | undefined, source: string | undefined): string |
 }
 
 /**
- * The one table of differences at single steps: divergences.json, grouped by reason. Add to it what
- * INTEROP_RECORD=FILE recorded, once the reason is known.
+ * The differences in single steps: divergences.json, grouped by reason. Add what INTEROP_RECORD=FILE recorded, once the
+ * reason is known.
  */
 export const DIVERGENCES: readonly Divergence[] = TABLE.flatMap(({ peer, reason, differences }) =>
   differences.map((row: Row) => ({

@@ -13,14 +13,14 @@ import { addWatch, create, exists, getChildren, getData } from "../support/reque
 import { SUBJECT } from "../support/suite.ts";
 import { Transcript } from "../support/transcript.ts";
 
-/** Summaries without a value yet, and sets without a key, are not shown; learners have keys on a leader only. */
+/** Empty summaries and sets without a key are omitted. Only a leader has keys for learners. */
 const APACHE_SHOWS_ONCE_USED = new Set<string>([
   "dead_watchers_cleaner_latency",
   "learner_handler_qp_size",
   "learner_handler_qp_time_ms",
 ]);
 
-/** The metric behind a key: `zk_avg_x`, `zk_p99_x` … are all of `x`. */
+/** The metric that a key belongs to: `zk_avg_x`, `zk_p99_x` and so on all belong to `x`. */
 function metricOf(key: string): string {
   return key.replace(/^zk_(?:(?:avg|min|max|cnt|sum|p50|p95|p99|p999)_)?/, "");
 }
@@ -34,8 +34,8 @@ const PEERS: readonly SubjectKind[] = (["apache-3.8", "apache-3.9"] as const).fi
 );
 
 /**
- * Clients with ephemerals and watches of every kind, one that does nothing, one whose last write is refused, and one
- * whose only watch has fired; the same on every subject.
+ * Clients with ephemerals and watches of every kind, an idle one, one whose last write is rejected, and one whose only
+ * watch has fired. They are the same on every subject.
  */
 async function populate(subject: Subject): Promise<Actor[]> {
   const transcript = new Transcript(0n);
@@ -117,23 +117,26 @@ describe("four-letter words", () => {
     await compareAnswers("gtmk", (answer) => answer);
   });
 
-  test("what follows a word is ignored, and the word may come in pieces", async () => {
+  test("bytes after a four-letter word are ignored, and the word may arrive in pieces", async () => {
     await compareAnswers("ruok\nmore", (answer) => answer);
     for (const subject of subjects) {
       const connection = await RawConnection.open(subject.port);
       connection.send(Buffer.from("ru"));
       await new Promise((next) => setTimeout(next, 20));
       connection.send(Buffer.from("ok"));
-      // "imok" reads as a frame length here; that it came shows in the end of the connection behind it.
+      // "imok" is parsed as a frame length here, so the test observes only the close that follows it.
       expect(await connection.next()).toBe("closed");
     }
   });
 
-  test.each(["RUOK", "xxxx", "reqs", "kill"])("%s is unknown: an end without a byte", async (word) => {
-    expect(await compareAnswers(word, (answer) => answer)).toBe("");
-  });
+  test.each(["RUOK", "xxxx", "reqs", "kill"])(
+    "%s is unknown: the connection closes without a response",
+    async (word) => {
+      expect(await compareAnswers(word, (answer) => answer)).toBe("");
+    },
+  );
 
-  test("crst and srst reset what they say", async () => {
+  test("crst and srst reset the statistics", async () => {
     await compareAnswers("crst", (answer) => answer);
     await compareAnswers("cons", mask);
     await compareAnswers("srst", (answer) => answer);
@@ -148,18 +151,18 @@ describe("four-letter words", () => {
     });
   }
 
-  test("mntr has every key of Apache's with a value of the same kind, but what docs/metrics.md leaves out", async () => {
+  test("mntr has each of Apache's keys with the same value type, except those that docs/metrics.md excludes", async () => {
     const [ours, ...others] = await monitors();
     const kindOf = (value: string | undefined): string => (Number.isNaN(Number(value)) ? "text" : "number");
     for (const [index, theirs] of others.entries()) {
-      // jvm_*: what only a Java virtual machine has.
+      // The jvm_* metrics exist only in a JVM.
       const keys = [...theirs.keys()].filter((key) => !key.startsWith("zk_jvm_") && !isOmitted(key));
       const missing = keys.filter((key) => kindOf(ours!.get(key)) !== kindOf(theirs.get(key)));
       expect(missing, `keys of ${subjects[index + 1]!.kind} that we lack`).toEqual([]);
     }
   });
 
-  test("metrics that are left out exist in Apache, and not here", async () => {
+  test("the excluded metrics exist in Apache, but not here", async () => {
     const [ours, theirs38] = await monitors();
     for (const name of Object.keys(OMITTED_METRICS)) {
       const isOf = (keys: Iterable<string>): boolean => [...keys].some((key) => metricOf(key) === name);
@@ -203,7 +206,7 @@ describe("four-letter words", () => {
 });
 
 describe("four-letter words that are not on the whitelist", () => {
-  test("are refused with Apache's text; srvr always works", async () => {
+  test("are rejected with Apache's text; srvr always works", async () => {
     const kinds = [SUBJECT, ...PEERS];
     const config = { "4lw.commands.whitelist": "ruok, conf" };
     const subjects = await Promise.all(kinds.map((kind) => startSubject(kind, { config })));

@@ -10,7 +10,7 @@ import { Transcript } from "../support/transcript.ts";
 const CONFIG = { localSessionsEnabled: true, extendedTypesEnabled: true };
 const EPHEMERAL = { flags: 1 };
 
-/** What a client with a local session sees at one server; zxids are the ensemble's, and left out. */
+/** What a client with a local session sees on one server. Zxids depend on the ensemble, so they are omitted. */
 async function seenAt(port: number): Promise<readonly string[]> {
   const transcript = new Transcript(0n);
   const a = new Actor("a", transcript, port, await RawConnection.open(port));
@@ -38,9 +38,9 @@ async function seenIn(kind: SubjectKind, role: "leader" | "follower"): Promise<r
   return await seenAt(ensemble.member(role === "leader" ? 2 : 1).clientPort);
 }
 
-describe.each(APACHE_KINDS)("local sessions that may not be upgraded, as at %s", (apache) => {
+describe.each(APACHE_KINDS)("local sessions that may not be upgraded, compared with %s", (apache) => {
   test.each(["leader", "follower"] as const)(
-    "at a %s",
+    "on a %s",
     async (role) => {
       const [ours, theirs] = [await seenIn(SUBJECT, role), await seenIn(apache, role)];
       expect(theirs[0]).toContain("connected");

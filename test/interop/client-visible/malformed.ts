@@ -4,7 +4,7 @@ import { frame } from "../support/raw-connection.ts";
 import { check, create, exists, getChildren, getData, ping, request, setData } from "../support/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
-/** Bodies that end too early or lie about their lengths, for requests that are answered -5. */
+/** Truncated bodies and wrong lengths, for requests that get error -5. */
 const BAD_BODIES: readonly (readonly [string, Buffer])[] = [
   ["no body", Buffer.alloc(0)],
   ["two bytes", Buffer.from([0, 0])],
@@ -32,7 +32,7 @@ const WRITE_OPS = {
   createTTL: 21,
 };
 
-/** Everything that is not a request as it should be (client-protocol 1.1, 3.2, 15). */
+/** Malformed requests (client-protocol 1.1, 3.2, 15). */
 export const MALFORMED: readonly Scenario[] = [
   ...Object.entries({ ...READ_OPS, ...OTHER_READ_OPS }).map(([name, op]) =>
     scenario(`${name}: bodies that cannot be read`, async (t) => {
@@ -66,7 +66,7 @@ export const MALFORMED: readonly Scenario[] = [
   ),
   scenario("check outside a multi", async (t) => {
     const a = await t.connect("a");
-    // Apache refuses past the queue and may answer the ping before it gets to closing the connection.
+    // Apache's rejection bypasses the queue, and it may answer the ping before it closes the connection.
     const mask = (seen: string): string => seen.replace(/(err=-6) \|.*/, "$1 | the connection ends");
     await a.sendThenPing(frameOf(check("/t"), 1), "check, then ping", { mask });
   }),

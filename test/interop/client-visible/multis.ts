@@ -18,7 +18,7 @@ import {
 } from "../support/requests.ts";
 import { type Scenario, scenario } from "../support/scenario.ts";
 
-/** Each alone on the stage: the versions of Apache differ in the zxids that these spend. */
+/** Each runs in its own scenario, because Apache's versions differ in the zxids that these use. */
 const REJECTED_MULTIS = [
   multi(create("/t/n1f99", { flags: 99 })),
   multi(create("/t/ok"), create("/t/n1f99", { flags: 99 })),
@@ -33,7 +33,7 @@ const REJECTED_MULTIS = [
   multi(setData("/t", "x", 5), check(null)),
 ];
 
-/** multi and multiRead: which parts they take, and what each is answered (client-protocol 3.3). */
+/** multi and multiRead: the operations that they accept, and the result of each (client-protocol 3.3). */
 export const MULTIS: readonly Scenario[] = [
   ...REJECTED_MULTIS.map((refused) =>
     scenario(`refused: ${refused.label}`, async (t) => {

@@ -3,7 +3,7 @@ import { type Scenario, scenario } from "../support/scenario.ts";
 
 const SCHEMES = ["auth", "world", "digest", "ip", "x509", "sasl", "ensemble", "super", "nope", ""];
 
-/** ACLs that leave ids out: kazoo writes `auth` so. */
+/** ACLs without ids, which is how kazoo writes `auth`. */
 const LISTS: readonly (readonly [string, readonly WireAcl[]])[] = [
   ...SCHEMES.map((scheme): readonly [string, readonly WireAcl[]] => [
     `${scheme}:null`,

@@ -33,7 +33,9 @@ import { type Scenario, type Stage, scenario } from "../support/scenario.ts";
 const NAMES = ["a", "b", "c"];
 const ACTORS = ["one", "two", "three"];
 
-/** Draws requests that mostly succeed, often fail, and now and then are absurd; the same ones for the same seed. */
+/**
+ * Generates requests that mostly succeed, often fail, and are occasionally nonsensical. A seed gives the same requests.
+ */
 class SeededRandom {
   readonly #rng: Rng;
 
@@ -132,7 +134,7 @@ class SeededRandom {
       case 5:
         return getChildren2(this.path(), watch);
       case 6:
-        // Not with any path: Apache miscounts the empty path (see the table of divergences).
+        // Not with an arbitrary path: Apache miscounts the empty path (see the table of divergences).
         return this.pick([getAcl(this.path()), getAllChildrenNumber(`/t/${this.pick(NAMES)}`)]);
       case 7:
         return this.pick([getEphemerals("/t"), sync(this.path()), whoAmI]);
@@ -166,8 +168,8 @@ class SeededRandom {
 const SET_ACL = 7;
 
 /**
- * Several requests in one segment: their replies and the events between them come in one order. No setACL among them:
- * Apache checks the requests behind it against the old ACL for as long as it is not applied, we against the new one.
+ * Several requests in one segment, whose replies and events have a fixed order. setACL is excluded: Apache checks later
+ * requests against the old ACL until it is applied, whereas we use the new one.
  */
 function batch(rng: SeededRandom): WireRequest[] {
   const length = 2 + rng.below(8);
@@ -175,7 +177,7 @@ function batch(rng: SeededRandom): WireRequest[] {
   return [...drawn.filter((request) => request.op !== SET_ACL), getData(rng.path())];
 }
 
-/** What one step may also be: things that happen to connections and sessions. */
+/** The other kinds of step: connection and session events. */
 async function upheaval(t: Stage, rng: SeededRandom, actors: Actor[], index: number): Promise<void> {
   const actor = actors[index]!;
   switch (rng.below(4)) {
@@ -187,7 +189,7 @@ async function upheaval(t: Stage, rng: SeededRandom, actors: Actor[], index: num
       await actor.reconnect();
       break;
     case 2:
-      // Ephemerals go in no particular order, and so do the events about them.
+      // Ephemerals are deleted in no particular order, so their events are unordered too.
       await actor.call(
         { op: -11, label: "closeSession", body: Buffer.alloc(0) },
         { areEventsUnordered: true },
@@ -202,7 +204,7 @@ async function upheaval(t: Stage, rng: SeededRandom, actors: Actor[], index: num
   }
 }
 
-/** Three clients that do `steps` random things in turn; everything they see is compared. */
+/** Three clients that take turns to perform `steps` random actions. Everything that they see is compared. */
 export function randomScenario(seed: number, steps: number): Scenario {
   return scenario(`seed ${seed}, ${steps} steps`, async (t) => {
     const rng = new SeededRandom(seed);

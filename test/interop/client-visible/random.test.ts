@@ -1,7 +1,7 @@
 import { defineDifferentialSuite } from "../support/suite.ts";
 import { randomScenario } from "./random-scenario.ts";
 
-/** More with INTEROP_SEEDS=N, others with INTEROP_SEED=first. */
+/** INTEROP_SEEDS=N sets the number of seeds, and INTEROP_SEED the first one. */
 const FIRST = Number(process.env.INTEROP_SEED ?? 1);
 const COUNT = Number(process.env.INTEROP_SEEDS ?? 25);
 const STEPS = 250;

@@ -36,7 +36,7 @@ export const READS_AND_WRITES: readonly Scenario[] = [
   scenario("reads: odd paths", async (t) => {
     const a = await t.connect("a");
     for (const path of ODD_PATHS) {
-      // The root's own Stat depends on what went before.
+      // The root's own Stat depends on earlier scenarios.
       const isRoot = path === "" || path === "/";
       await a.call(exists(path === "" || path === "/" ? "/none" : path));
       if (isRoot) continue;

@@ -100,7 +100,7 @@ export const SESSIONS: readonly Scenario[] = [
     await b.call(exists("/t/e1", true));
     await b.call(exists("/t/e2", true));
     const behind = Buffer.concat([frameOf(closeSession, 90), frameOf(getData("/t"), 91), frameOf(ping, -2)]);
-    // Apache drops what follows, or answers it -112 when it was already being prepared: both are legal.
+    // Apache drops the following requests, or replies with -112 if they were already being prepared. Both are legal.
     a.connection.send(behind);
     await a.untilClosed("closeSession + getData + ping", (seen) =>
       seen.replace(/ \| xid=(91|-2) \S+ err=-112/g, ""),
@@ -116,7 +116,7 @@ export const SESSIONS: readonly Scenario[] = [
     for (let i = 0; i < 5; i++) await b.call(exists(`/t/e${i}`, true));
     await b.call(getChildren("/t", true));
     await a.untilClosed("falls silent");
-    // A silent connection may be closed a little before its session expires, so the events are waited for.
+    // A silent connection may be closed shortly before its session expires, so wait for the events.
     await b.receive(6, "receives the events", { areEventsUnordered: true });
     await b.call(getChildren2("/t"));
     await a.reconnect();

@@ -17,13 +17,13 @@ import { peers, REPOSITORY } from "../support/peers.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "interop-certificates-"));
 
-/** `menagerie certs`, as it is built. */
+/** The built `menagerie certs`. */
 function certs(...words: string[]): string {
   const program = join(REPOSITORY, "dist/bin/menagerie.js");
   return execFileSync(process.execPath, [program, "certs", ...words], { cwd: directory, encoding: "utf8" });
 }
 
-/** What stands under a heading in the output, up to the next blank line. */
+/** The output under a heading, up to the next blank line. */
 function printedUnder(heading: RegExp, output: string): string {
   const [, after] = output.split(heading);
   return after!.trimStart().split("\n\n")[0]!;
@@ -44,7 +44,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** All that a program prints; it must end well. */
+/** Returns a program's output. The program must succeed. */
 async function run(
   command: string,
   args: readonly string[],
@@ -56,7 +56,7 @@ async function run(
 }
 
 describe.each<SubjectKind>(["menagerie", "apache-3.8", "apache-3.9"])(
-  "what is printed works with %s",
+  "the printed settings work with %s",
   (kind) => {
     let server: Subject;
     let client: string;
@@ -86,7 +86,7 @@ describe.each<SubjectKind>(["menagerie", "apache-3.8", "apache-3.9"])(
       writeFileSync(file, printedUnder(/^Java.*:$/m, client));
       const [, address] = /"(localhost:\d+)"/.exec(client)!;
       const words = ["-server", address!, "-client-configuration", file, "ls", "/"];
-      // Of two Apache versions, the newer speaks TLS 1.3 only, and the older one only 1.2.
+      // The newer Apache version supports only TLS 1.3, and the older one only 1.2.
       for (const version of ["apache-3.8", "apache-3.9"] as const) {
         if (kind !== "menagerie" && kind !== version) continue;
         const java = ["-cp", classPath(version), "org.apache.zookeeper.ZooKeeperMain"];
@@ -189,7 +189,7 @@ describe("the stores that are not PEM", () => {
   });
 });
 
-it("Apache's servers speak with each other over them", async () => {
+it("Apache's servers communicate with each other using them", async () => {
   const ports = await Promise.all(Array.from({ length: 9 }, freePort));
   const member = (id: number) => ports.slice(3 * id - 3, 3 * id);
   const list = [1, 2, 3].map((id) => [`server.${id}`, `localhost:${member(id)[0]}:${member(id)[1]}`]);

@@ -10,7 +10,7 @@ import { searchForSecrets } from "../../support/security/secret-search.ts";
 import { type Kdc, startKdc } from "../support/kdc.ts";
 import { PROGRAMS, peers, REPOSITORY } from "../support/peers.ts";
 
-/** The tests mostly wait, so they run in this many parts at once, each with its own servers. */
+/** The tests mostly wait, so they run in this many parallel shards, each with its own servers. */
 const SHARDS = 3;
 const PYTEST =
   "-m pytest -q -ra --disable-warnings -p kazoo_servers -p no:cacheprovider --timeout=120 --tb=short --show-capture=no";
@@ -26,10 +26,10 @@ beforeAll(async () => {
 
 afterAll(() => kdc.stop());
 
-/** Runs one part of the tests and returns pytest's report. */
+/** Runs one shard of the tests and returns pytest's report. */
 async function runShard(servers: number, shard: number): Promise<{ code: number | null; report: string }> {
   const { pythonPath } = peers();
-  // kazoo's harness counts the ports of its servers from one number.
+  // kazoo's harness derives its servers' ports from one base port.
   const firstPort = await freeBasePort(Array.from({ length: 30 }, (_, offset) => offset));
   const logs = mkdtempSync(join(tmpdir(), "interop-kazoo-"));
   const child = spawn("python3", [...PYTEST.split(" "), join(pythonPath, "kazoo/tests")], {

@@ -18,8 +18,8 @@ function node(script: string): (address: string) => readonly string[] {
   return (address) => [process.execPath, join(PROGRAMS, "npm", script), address];
 }
 
-/** Each program asserts nothing by itself but prints what it sees; it must see the same on us and on Apache. */
-describe("real clients see the same on our server and on Apache 3.8", () => {
+/** The programs assert nothing. Each prints what it sees, which must be the same on our server and on Apache. */
+describe("real clients get the same results on our server and on Apache 3.8", () => {
   test("Apache's Java client 3.8: every synchronous call, restart", async () => {
     const lines = await expectSameRun(java(peers().javaPrograms38, "ClientTour"));
     expect(lines).toContain("after restart: 'kept'");

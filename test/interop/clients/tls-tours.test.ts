@@ -37,7 +37,7 @@ function java(path: string, program: string, keyStore = alice): string[] {
       "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
     ],
     "-Dzookeeper.client.secure=true",
-    // Apache 3.8 speaks only TLS 1.2, and the client of 3.9 offers only 1.3 unless it is told otherwise.
+    // Apache 3.8 supports only TLS 1.2, and the 3.9 client offers only 1.3 by default.
     "-Dzookeeper.ssl.enabledProtocols=TLSv1.3,TLSv1.2",
     "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
     `-Dzookeeper.ssl.keyStore.location=${keyStore}`,
@@ -78,7 +78,7 @@ async function buildSecureTutorial(): Promise<string> {
   return `trap "" PIPE; exec ${program} "$0"`;
 }
 
-describe("over TLS, real clients see the same on our server and on Apache 3.8", () => {
+describe("over TLS, real clients get the same results on our server and on Apache 3.8", () => {
   test("Apache's Java client 3.9: every synchronous call, restart", async () => {
     const lines = await tour(java(peers().javaPrograms39, "ClientTour"));
     expect(lines).toContain("after restart: 'kept'");
@@ -102,7 +102,7 @@ describe("over TLS, real clients see the same on our server and on Apache 3.8", 
   });
 });
 
-describe("an expired certificate is named when the other side is Apache's", () => {
+describe("an expired certificate of an Apache peer is reported", () => {
   const { pem } = badKeyStores(issuer).expired;
   const expired = file("expired.pem", pem);
 

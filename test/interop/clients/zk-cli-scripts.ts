@@ -1,8 +1,8 @@
 import type { CliStep } from "../support/zk-cli.ts";
 
-/** What is typed into Apache's zkCli; the servers are fresh, so even the zxids must be the same. */
+/** The input for Apache's zkCli. The servers are fresh, so even the zxids must match. */
 
-/** What a beginner types, and everything near it (command-line 3 T1). */
+/** Basic commands and their variants (command-line 3 T1). */
 const TUTORIAL: readonly CliStep[] = [
   "ls /",
   "create /a",
@@ -101,7 +101,7 @@ const WATCHES: readonly CliStep[] = [
   "printwatches off",
   "printwatches on",
   "config -w",
-  // Last: nobody is told when this event has come, and printing it must not be on again by then.
+  // This comes last: nothing signals this event's arrival, and printing must still be off by then.
   "printwatches off",
   "get -w /a/b",
   "set /a/b silent",
@@ -222,7 +222,7 @@ const QUOTAS_AND_MISC: readonly CliStep[] = [
   "create -s /again x",
 ];
 
-/** All of them, by name. */
+/** All scripts, by name. */
 export const CLI_SCRIPTS: readonly (readonly [string, readonly CliStep[]])[] = [
   ["tutorial", TUTORIAL],
   ["watches", WATCHES],

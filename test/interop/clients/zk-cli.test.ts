@@ -21,7 +21,7 @@ async function playOn(kind: SubjectKind, steps: readonly CliStep[]): Promise<Cli
   }
 }
 
-describe("Apache's zkCli 3.8 shows the same on our server and on Apache 3.8", () => {
+describe("Apache's zkCli 3.8 prints the same output on our server and on Apache 3.8", () => {
   test.each(CLI_SCRIPTS)("%s", async (_name, steps) => {
     const [ours, theirs] = await Promise.all(KINDS.map((kind) => playOn(kind, steps)));
     expect(ours).toEqual(theirs);

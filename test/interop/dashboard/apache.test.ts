@@ -53,7 +53,7 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
   expect([...(await tab.violations()), ...tab.complaints]).toEqual([]);
 });
 
-test("an operator edits, sets a quota, and sees the leader and then the quorum go", async () => {
+test("an operator edits, sets a quota, and sees the loss of the leader and then of the quorum", async () => {
   await using tab = await Tab.open(browser, await stage.standalone());
   await tab.go("tree/vault", "Permission denied");
   await tab.signIn(ALICE);

@@ -18,7 +18,7 @@ beforeAll(async () => {
   tab = await Tab.open(browser, stage.urlOf(1));
 }, 240_000);
 
-// A violation of the content security policy is a complaint too.
+// A content security policy violation counts as an error too.
 afterEach(() => expect(tab.complaints.splice(0)).toEqual([]));
 
 afterAll(async () => {
@@ -122,7 +122,7 @@ test("an ACL is applied to children, and a subtree is copied and moved", async (
   expect([await stored("/moved/a/b"), await stored("/moved/a-copy/b")]).toEqual(["deep", "deep"]);
 });
 
-test("the table of children sorts, filters and pages, and says what a sort covers", async () => {
+test("the table of children sorts, filters and pages, and shows what a sort covers", async () => {
   await zk.multi([
     op.create("/few"),
     op.create("/few/z-lock-0000000001", { data: HTML }),

@@ -75,7 +75,7 @@ describe("reading", () => {
     expect(await tab.violations()).toEqual([]);
   });
 
-  test("the keyboard and the scroll bar reach all of 100,000 children, of which few are drawn", async () => {
+  test("the keyboard and the scroll bar reach all 100,000 children, though few are rendered", async () => {
     const tab = await open("tree/jobs");
     await tab.page.getByRole("treeitem", { name: "jobs", expanded: false }).click();
     await tab.page.getByRole("treeitem", { name: "job-000003" }).waitFor();
@@ -104,7 +104,7 @@ describe("reading", () => {
     await tab.see("EUR", "Data");
   });
 
-  test("data is shown in the form that fits it", async () => {
+  test("data is shown in a suitable format", async () => {
     const tab = await open("tree");
     const expected = {
       "logging.xml": '<root level="info"/>',
@@ -134,7 +134,7 @@ describe("reading", () => {
     }
   });
 
-  test("links lead from a lock to its holder, to a client that it holds up, and back", async () => {
+  test("links lead from a lock to its holder, to a client that it blocks, and back", async () => {
     const tab = await open("tree/locks/billing");
     const [holder, waiter] = cast.workers.map(({ session }) => String(session!.id));
     await tab.page.getByRole("row", { name: "Holder" }).getByRole("link").first().click();
@@ -185,7 +185,7 @@ describe("reading", () => {
       .toMatch(line);
   });
 
-  test("odd names and data stay text everywhere", async () => {
+  test("unusual names and data are always rendered as text", async () => {
     const tab = await open("live", { viewport: NARROW });
     const check = async (route: string, text: string): Promise<void> => {
       await tab.go(route, text);
@@ -247,7 +247,7 @@ describe("changing", () => {
     expect(await tab.page.content()).not.toContain("for Alice only");
   });
 
-  test("an edit loses against a newer version, shows that version, and keeps its text", async () => {
+  test("an edit that conflicts with a newer version fails, shows that version, and keeps its text", async () => {
     await cast.alice.create("/contested", { data: "a=1\r\nb=1\r\n" });
     const tab = await open("tree/contested");
     await tab.signIn(ALICE);
@@ -310,7 +310,7 @@ describe("changing", () => {
 });
 
 describe("faults", () => {
-  test("a partition can be seen, even from the server that is cut off", async () => {
+  test("a partition is visible, even from the isolated server", async () => {
     const leader = await stage.ensemble.leader();
     const lonely = (leader.sid % 3) + 1;
     const tab = await open("overview", {}, lonely);
@@ -323,7 +323,7 @@ describe("faults", () => {
     await tab.see("Leads, with 2 followers in sync");
   });
 
-  test("the leader is killed while one looks", async () => {
+  test("an open page shows that the leader was killed", async () => {
     const leader = await stage.ensemble.leader();
     const tab = await open("tree/vault", {}, (leader.sid % 3) + 1);
     await tab.signIn(ALICE);

@@ -6,7 +6,7 @@ import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { ALICE } from "../../support/dashboard/sample-tree.ts";
 import { Stage } from "../../support/dashboard/stage.ts";
 
-/** The dashboard must not alter, omit or misplace data without saying so, and must refuse texts that stall a server. */
+/** The dashboard must not silently alter, omit or misplace data, and must reject input that would stall a server. */
 let stage: Stage;
 let browser: Browser;
 let client: Client;
@@ -48,7 +48,7 @@ test.each([
   expect([saved.stat.version, saved.data && Buffer.from(saved.data)]).toEqual([1, data]);
 });
 
-test("the preview warns if an import goes to another path than it came from", async () => {
+test("the preview warns if an import's target path differs from its source", async () => {
   await using tab = await signedInAt("/");
   const file = { format: "menagerie-znodes/1", root: "/app", znodes: [{ path: "", data: "x" }] };
   const buffer = Buffer.from(JSON.stringify(file));
@@ -100,8 +100,8 @@ test("an operator can write as much as the server's jute.maxbuffer allows", asyn
   expect((await client.exists("/large"))?.dataLength).toBe(1_500_000);
 });
 
-// This test ends the quorum, so it comes last.
-test("without a quorum the Sessions page says why it is empty", async () => {
+// This test breaks the quorum, so it comes last.
+test("without a quorum the Sessions page explains why it is empty", async () => {
   for (const sid of [2, 3]) await stage.ensemble.kill(sid);
   await using tab = await Tab.open(browser, stage.urlOf(1));
   await tab.go("sessions", "No server is serving clients");

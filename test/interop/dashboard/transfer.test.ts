@@ -11,7 +11,7 @@ test("an operator makes a follower the leader, after a confirmation", { timeout:
   onTestFinished(() => browser.close());
   const leader = await stage.ensemble.leader();
   const successor = (leader.sid % 3) + 1;
-  // The write goes through the dashboard's server, which has therefore applied it when it is answered.
+  // The write goes through the dashboard's server, so that server has applied it by the time it replies.
   await using admin = await connect(stage.ensemble.member(successor).address);
   const setRootAcl = (acl: string) => admin.setAcl("/", parseAcl(acl));
   await using tab = await Tab.open(browser, stage.urlOf(successor));

@@ -17,7 +17,7 @@ const WRITERS = 4;
 const DEPTH = 16;
 
 /**
- * Sets `path` again and again, `DEPTH` requests at a time, until the connection ends; returns how many were answered.
+ * Sets `path` repeatedly, `DEPTH` requests at a time, until the connection closes. Returns how many were acknowledged.
  */
 async function writeUntilTheEnd(port: number, path: string): Promise<number> {
   const session = await WireSession.open(port);
@@ -35,7 +35,7 @@ async function writeUntilTheEnd(port: number, path: string): Promise<number> {
   }
 }
 
-/** The oldest, the newest and some between them: each costs a Java virtual machine. */
+/** Only the oldest, the newest and a few in between, because each needs a JVM. */
 function sample(names: readonly string[]): string[] {
   const stride = Math.max(1, Math.floor(names.length / 4));
   return names.filter((_, index) => index % stride === 0 || index === names.length - 1);
@@ -46,7 +46,7 @@ async function apacheTool(...words: string[]): Promise<string> {
   return (await promisify(execFile)("java", java, { maxBuffer: 1 << 28 })).stdout;
 }
 
-describe("kill -9 under load: everything that was acknowledged is there", () => {
+describe("kill -9 under load loses no acknowledged write", () => {
   const dataDir = mkdtempSync(join(tmpdir(), "interop-crash-"));
   const acknowledged = new Map<string, number>();
 
@@ -65,7 +65,7 @@ describe("kill -9 under load: everything that was acknowledged is there", () => 
 
   afterAll(() => rmSync(dataDir, { recursive: true, force: true }));
 
-  test("we find every acknowledged write again, and Apache finds the same tree", async () => {
+  test("we recover every acknowledged write, and Apache recovers the same tree", async () => {
     const ours = await startSubject(SUBJECT, { config: CONFIG, dataDir });
     const session = await WireSession.open(ours.port);
     for (const [path, count] of acknowledged) {
@@ -74,7 +74,7 @@ describe("kill -9 under load: everything that was acknowledged is there", () => 
       const version = stat.int();
       expect(count, path).toBeGreaterThan(DEPTH);
       expect(version, path).toBeGreaterThanOrEqual(count);
-      // The last batch may have been written without an answer, and nothing beyond it.
+      // The last batch may have been written without a reply, but nothing beyond it.
       expect(version, path).toBeLessThanOrEqual(count + DEPTH);
     }
     session.drop();
@@ -86,7 +86,7 @@ describe("kill -9 under load: everything that was acknowledged is there", () => 
     await theirs.dispose();
   });
 
-  test("Apache's own tools read our logs and snapshots without a complaint", async () => {
+  test("Apache's own tools read our logs and snapshots without errors", async () => {
     for (const name of sample(logNames(dataDir))) {
       const tool = "org.apache.zookeeper.server.persistence.TxnLogToolkit";
       const printed = await apacheTool(tool, "-d", join(dataDir, "version-2", name));

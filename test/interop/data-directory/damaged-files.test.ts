@@ -33,7 +33,7 @@ class Files {
     return join(this.#directory, name!);
   }
 
-  /** `bytes` in place of what stands `offset` bytes behind the start of a record of the newest log. */
+  /** Writes `bytes` at `offset` from the start of a record in the newest log. */
   patch(record: number, offset: number | "end", bytes: readonly number[]): void {
     const path = this.#path(this.#logs.at(-1));
     const content = readFileSync(path);
@@ -73,7 +73,7 @@ function recordAt(log: Buffer, index: number): { start: number; length: number }
   return { start, length: log.readInt32BE(start + 8) };
 }
 
-/** "refused", or how many znodes of each round are there. */
+/** "refused", or how many znodes of each round exist. */
 async function outcome(kind: SubjectKind, dataDir: string): Promise<string> {
   let subject: Awaited<ReturnType<typeof startSubject>>;
   try {
@@ -95,7 +95,7 @@ interface Damage {
   readonly apache39: string;
 }
 
-/** What docs/compatibility.md says of Apache's servers and of ours, and where they agree. */
+/** What docs/compatibility.md states about Apache's servers and ours, and the cases in which they agree. */
 const DAMAGES: readonly Damage[] = [
   {
     name: "wrong end byte in the middle of the newest log",

@@ -25,8 +25,8 @@ interface Leg {
 const CONFIG = { ...COMMON_CONFIG, snapCount: 60, preAllocSize: 256, maxSessionTimeout: 600_000 };
 
 /**
- * The digest in every snapshot must be the one that was logged with the transaction that it names, whoever wrote
- * either. A snapshot that a crash cut short has none.
+ * The digest in every snapshot must equal the one logged with the txn that it names, whichever server wrote them. A
+ * snapshot truncated by a crash has none.
  */
 function expectSameDigests(dataDir: string, records: readonly LoggedRecord[]): void {
   const digests = records.filter((record) => record.digest !== undefined);
@@ -64,20 +64,20 @@ class Relay {
   #session: { readonly home: string; readonly key: SessionKey } | undefined;
   #leg = 0;
   #writer: SubjectKind | undefined;
-  /** The files as the one before left them. */
+  /** The files as the previous server left them. */
   readonly #copy = mkdtempSync(join(tmpdir(), "interop-copy-"));
 
   constructor(config: Config) {
     this.#config = config;
   }
 
-  /** One server opens what the one before left, shows the same tree, writes, and ends. */
+  /** One server opens the previous server's files, shows the same tree, writes, and stops. */
   async run(leg: Leg): Promise<void> {
     const isDigesting = this.#config["digest.enabled"] !== false;
     const isReadable = this.#config["snapshot.compression.method"] !== "snappy";
     const before = this.#leg === 0 ? [] : loggedTxns(this.#dataDir);
     rmSync(this.#copy, { recursive: true, force: true });
-    // A killed server leaves its socket, which cpSync() takes for an error.
+    // A killed server leaves its socket file, on which cpSync() fails.
     cpSync(this.#dataDir, this.#copy, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
     const subject = await startSubject(leg.kind, { config: this.#config, dataDir: this.#dataDir });
     try {
@@ -104,9 +104,9 @@ class Relay {
   }
 
   /**
-   * Apache's snapshots may hold a part of the transaction behind the one that their digest is of: it is applied by
-   * another thread. Who reads them sees a mismatch there, which is over with the next transaction. So what Apache left
-   * may be wrong, but no more than Apache itself finds; what we left never.
+   * An Apache snapshot may contain part of the txn after the one that its digest covers, because another thread applies
+   * it. A reader then sees a mismatch, which the next txn resolves. So Apache's files may have as many mismatches as
+   * Apache itself finds, and ours must have none.
    */
   async #expectNoMismatch(subject: Subject): Promise<void> {
     const seen = await mntr(subject, "zk_digest_mismatches_count");
@@ -144,7 +144,7 @@ const SHORT: readonly Leg[] = [
   leg("apache-3.9", "stop"),
 ];
 
-describe("one data directory, handed on between Apache and us, with writes at every station", () => {
+describe("one data directory is passed back and forth between Apache and us, with writes at every stage", () => {
   const variants: readonly (readonly [string, Config, readonly Leg[]])[] = [
     ["defaults", {}, THERE_AND_BACK],
     ["gzip snapshots", { "snapshot.compression.method": "gz" }, SHORT],

@@ -97,7 +97,7 @@ async function manyWrites(s: WireSession, home: string): Promise<void> {
   }
 }
 
-/** A session with ephemerals that ends, and one that stays open over the restart. */
+/** Two sessions with ephemerals: one is closed, and one stays open across the restart. */
 async function sessions(port: number, home: string): Promise<SessionKey> {
   const short = await WireSession.open(port);
   await short.must(create(`${home}/short`, { flags: 1 }));
@@ -125,7 +125,7 @@ export async function writeEverything(port: number, home: string): Promise<Sessi
   return key;
 }
 
-/** What a later server does with what an earlier one left: changes, deletes, and ends the session that was open. */
+/** A later server changes and deletes what an earlier one left, and closes the open session. */
 export async function changeEarlier(port: number, home: string, key: SessionKey): Promise<void> {
   const successor = await WireSession.open(port, LONG_SESSION_MS, key);
   await successor.must(setData(`${home}/alive`, "seen by the next server"));

@@ -7,7 +7,7 @@ import { Site } from "../../../reliability/differential/site.ts";
 import { formatStream, type Stream } from "../../../reliability/differential/stream.ts";
 import { addWatch, create, getData, multi, setData } from "../support/requests.ts";
 
-// The proof notices a silent server by itself. A busy machine must not fail a run that is still making progress.
+// The run detects an unresponsive server itself. A busy machine must not fail a run that is still making progress.
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
 const OPERATIONS =
@@ -45,12 +45,12 @@ describe("three servers", () => {
 describe("a standalone server", () => {
   const sites = defineSeededRun(1);
 
-  test("a planted difference is found and shrunk", async () => {
+  test("an injected difference is found and shrunk", async () => {
     const ours = new Site();
     onTestFinished(() => ours.dispose());
     await ours.start("menagerie", 1, PLANTED_SETTING);
     const { finding } = await search({ ...sites, ours }, { seed: 1, requests: 10_000 }, () => undefined);
-    // Without ACL checks, a watcher hears of a znode that it may not read.
+    // Without ACL checks, a watcher gets events for a znode that it may not read.
     expect(finding?.difference.ours).toMatch(/^event /);
     expect(formatStream(finding!.stream)).toContain(" acl=");
     expect(finding?.stream.flatMap(({ requests }) => requests).length).toBeLessThanOrEqual(4);
@@ -78,7 +78,7 @@ function matches(ours: Recording, theirs: Recording): boolean {
   try {
     return compare(ours, theirs).difference === undefined;
   } catch (error) {
-    // An event or handshake that cannot be decoded ends the proof with this error.
+    // An event or handshake that cannot be decoded aborts the run with this error.
     expect(String(error)).toContain("frame too short");
     return false;
   }

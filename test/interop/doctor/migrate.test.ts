@@ -13,7 +13,7 @@ import { verdict } from "../../support/ensemble/ensemble-verdict.ts";
 import { freePort } from "../../support/free-port.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
-/** These tell the truth about a busy test machine and its temporary directory. */
+/** These findings are accurate on a busy test machine with a temporary directory. */
 const OF_THE_MACHINE =
   "data-in-tmp,data-in-memory,disk-nearly-full,server-disk-nearly-full,fsync-slow,writes-slow,reads-slow,server-behind";
 const APACHE = ["apache-3.9", "apache-3.8", "apache-3.9"] as const;
@@ -23,12 +23,12 @@ let workload: Workload;
 let admin: string;
 let planDirectory: string;
 let lastChild: ChildProcess;
-/** Is called before a start. If it returns false, the command fails instead. */
+/** Called before a start. If it returns false, the command fails instead. */
 let beforeStart: () => boolean | Promise<boolean> = () => true;
 /** For each stop, the number of other servers that were serving. */
 const othersServing: number[] = [];
 
-/** Stands in for ssh and systemctl: the commands of the plan ask it to stop and start the real processes. */
+/** A stand-in for ssh and systemctl: the plan's commands call it to stop and start the real processes. */
 const control = createServer(async (request, response) => {
   const [, verb, program = "", id] = request.url!.split("/");
   const member = ensemble.member(Number(id));
@@ -77,7 +77,7 @@ beforeAll(async () => {
   await once(control.listen(0, "127.0.0.1"), "listening");
   const adminPort = await freePort();
   admin = `${adminPort},none,none`;
-  // Server 1 refuses conf, as Apache does by default, and is read through its AdminServer.
+  // Server 1 rejects conf, as Apache does by default, and is queried through its AdminServer.
   const config = {
     "admin.enableServer": true,
     "admin.serverAddress": "127.0.0.1",
@@ -107,7 +107,7 @@ afterAll(async () => {
 });
 
 describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
-  it("gets no complaint from the doctor, in its answers or its files", expectSilentDoctor);
+  it("has no doctor findings in its responses or its files", expectSilentDoctor);
 
   it("has every metric that a check reads", async () => {
     const members = ensemble.members.map(({ clientPort: port }) =>
@@ -150,7 +150,7 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     });
   });
 
-  it("keeps two servers when a start fails, and is told the way back", async () => {
+  it("keeps two servers when a start fails, and gets rollback instructions", async () => {
     beforeStart = () => false;
     expect(await run()).toEqual({
       code: 1,
@@ -178,9 +178,9 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     await workload.acknowledged(50);
   });
 
-  it("gets no complaint from the doctor as Menagerie", expectSilentDoctor);
+  it("has no doctor findings as Menagerie", expectSilentDoctor);
 
-  it("goes back, and has lost no write and no session", async () => {
+  it("rolls back without losing a write or a session", async () => {
     expect(await run("--back")).toEqual({
       code: 0,
       text: expect.stringContaining("3 of 3 servers run Apache"),

@@ -7,7 +7,7 @@ import { startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
-it("menagerie top follows an Apache server in tmux, and gives the terminal back", async () => {
+it("menagerie top monitors an Apache server in tmux, and restores the terminal", async () => {
   const server = await startSubject("apache-3.9");
   onTestFinished(() => server.dispose());
   const tmux = async (...words: string[]) =>

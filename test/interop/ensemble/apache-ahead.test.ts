@@ -15,7 +15,7 @@ function logHolds(member: Member, text: string): boolean {
   return logs.some((name) => readFileSync(join(directory, name)).includes(text));
 }
 
-/** Server 3 logs a create that nobody else ever reads, as the first txn of its epoch; then all of them die. */
+/** Server 3 logs a create that no other server receives, as the first txn of its epoch. Then all servers are killed. */
 async function leaveFirstUncommitted(ensemble: EnsembleProcesses): Promise<void> {
   const leader = ensemble.member(3);
   const followers = [1, 2].map((sid) => ensemble.member(sid));
@@ -24,7 +24,7 @@ async function leaveFirstUncommitted(ensemble: EnsembleProcesses): Promise<void>
   await until("both followers log it", () => followers.every((each) => logHolds(each, "/committed")), 10_000);
   await ensemble.kill(1, 2, 3);
   await ensemble.startAll(3);
-  // The session goes on without a txn.
+  // The session is resumed without a txn.
   await until("the client is back", () => client.state === "connected", 20_000);
   for (const follower of followers) follower.pause();
   const lost = client.create("/uncommitted", { data: MARK }).catch(() => undefined);
@@ -34,8 +34,8 @@ async function leaveFirstUncommitted(ensemble: EnsembleProcesses): Promise<void>
   await Promise.all([client.close(), lost]);
 }
 
-describe.each(APACHE_KINDS)("%s, ahead of a leader of ours", (apache) => {
-  it("F28, F29: loses the first txn of an epoch that nobody else has, for good", async () => {
+describe.each(APACHE_KINDS)("%s, ahead of our leader", (apache) => {
+  it("F28, F29: permanently discards the first txn of an epoch that no other server has", async () => {
     await using ensemble = await EnsembleProcesses.create({ members: [SUBJECT, SUBJECT, apache] });
     await ensemble.startAll(3);
     await leaveFirstUncommitted(ensemble);

@@ -18,7 +18,7 @@ async function exercise({ address }: Member, base: string): Promise<number> {
 }
 
 describe.each(APACHE_KINDS)("bulk operations in an ensemble with %s", (apache) => {
-  it("are logged as txns that it follows and recovers, and are not sent to it as the leader", async () => {
+  it("are logged as txns that it can follow and recover, and are not sent to it when it leads", async () => {
     await using ensemble = await EnsembleProcesses.start({ members: ["menagerie", apache, "menagerie"] }, 3);
     expect(await exercise(ensemble.member(1), "/under-ours")).toBe(1);
     expect(await treeErrors(ensemble)).toEqual([]);

@@ -7,7 +7,7 @@ import { ElectionMember } from "../../support/core/election-member.ts";
 import { PLAIN_RULES } from "../../support/core/membership.ts";
 import { freePort, Subject, type SubjectKind } from "../../support/servers/apache.ts";
 
-/** Our election machine and links, without the rest of a server, among real Apache servers. */
+/** Our election state machine and links, without the rest of a server, among real Apache servers. */
 
 const endings: (() => Promise<unknown>)[] = [];
 
@@ -48,7 +48,7 @@ describe.each<SubjectKind>(["apache-3.8", "apache-3.9"])("%s", (kind) => {
     { ours: 1, apache: [2, 3] },
     { ours: 2, apache: [1, 3] },
     { ours: 3, apache: [1, 2] },
-  ])("server $ours joins an ensemble that works", async ({ ours, apache }) => {
+  ])("server $ours joins a running ensemble", async ({ ours, apache }) => {
     const { subjects, member } = await ensemble(kind, apache, ours);
     await Promise.all(subjects.map((subject) => subject.start()));
     const leader = Math.max(...apache);
@@ -60,12 +60,12 @@ describe.each<SubjectKind>(["apache-3.8", "apache-3.9"])("%s", (kind) => {
   test.each([
     { ours: 1, other: 2 },
     { ours: 3, other: 2 },
-  ])("server $ours, which has more, is elected by server $other", async ({ ours, other }) => {
+  ])("server $ours, which is more up to date, is elected by server $other", async ({ ours, other }) => {
     const { subjects, member } = await ensemble(kind, [other], ours, {
       lastZxid: 0x1_0000_0005,
       currentEpoch: 1,
     });
-    // Without a leader that syncs it never serves: its start fails when it is killed, and not before.
+    // Without a leader to sync from it never serves, so its start fails only when it is killed.
     const starting = subjects[0]!.start();
     const elected = await Promise.race([member.elect(), starting.then(() => undefined)]);
     expect(elected).toMatchObject({

@@ -8,7 +8,7 @@ import { until } from "../../support/until.ts";
 import { peers } from "../support/peers.ts";
 
 const PROGRAM = join(import.meta.dirname, "peers/LatchUnderLoad.java");
-/** The limits are wide so that a busy machine decides nothing. */
+/** The limits are generous so that a busy machine does not affect the result. */
 const config = { syncLimit: 40, initLimit: 40 };
 const ours = { kind: "menagerie", config: { "leaderChange.holdTime": "20s" } } as const;
 

@@ -4,7 +4,7 @@ import { SUBJECT } from "../support/suite.ts";
 
 const FAULTS = [cutFollower, deafenLeader, ...CHIEF_FAULTS];
 
-// Not with 3.8.0: two of it keep their log apart under faults by themselves (ZOOKEEPER-3911, -4394, -4643, -4712).
+// Not with 3.8.0: under faults, even two 3.8.0 servers' logs diverge (ZOOKEEPER-3911, -4394, -4643, -4712).
 defineFaultSuite("two servers of ours and Apache's under load and faults", {
   kinds: ["apache-3.9", SUBJECT, SUBJECT],
   faults: FAULTS,

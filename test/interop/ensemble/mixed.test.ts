@@ -7,7 +7,7 @@ import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
 interface Mix {
   readonly name: string;
-  /** In the order of their sids: the last participant leads. */
+  /** In sid order. The last participant leads. */
   readonly members: (apache: SubjectKind) => readonly (SubjectKind | MemberOptions)[];
   readonly releases?: readonly SubjectKind[];
 }
@@ -37,7 +37,7 @@ const MIXES: readonly Mix[] = [
   },
 ];
 
-/** Load on all members; the leader is killed and comes back, then a follower; then all must agree. */
+/** Under load on all members, kills and restarts the leader and then a follower. Afterwards all must agree. */
 async function lifeOf(members: readonly (SubjectKind | MemberOptions)[]): Promise<void> {
   const last = members.findLastIndex((member) => typeof member === "string");
   await using ensemble = await EnsembleProcesses.start({ members }, last + 1);

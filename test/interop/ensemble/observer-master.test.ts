@@ -7,7 +7,7 @@ import type { SubjectKind } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 
-/** Server 1 feeds the observers, server 3 leads. */
+/** Server 1 is the observer master, and server 3 leads. */
 interface Mix {
   readonly master: SubjectKind;
   readonly leader: SubjectKind;
@@ -18,10 +18,9 @@ const MIXES = APACHE_KINDS.flatMap((apache): Mix[] => [
   { master: apache, leader: SUBJECT },
 ]);
 
-describe.each(MIXES)("observers are fed by $master, $leader leads", ({ master, leader }) => {
-  it("under load, and when their master goes and comes back", async () => {
-    // A master of Apache's drops commits of what was proposed while it joined; observers of ours notice, Apache's do
-    // not.
+describe.each(MIXES)("$master is the observer master, $leader leads", ({ master, leader }) => {
+  it("under load, and while their master restarts", async () => {
+    // An Apache master drops the commits of txns proposed while it joined. Our observers detect this; Apache's do not.
     const kinds: readonly SubjectKind[] = master === SUBJECT ? [SUBJECT, leader] : [SUBJECT];
     const config = { observerMasterPort: await freePort() };
     await using ensemble = await EnsembleProcesses.start(
@@ -39,7 +38,7 @@ describe.each(MIXES)("observers are fed by $master, $leader leads", ({ master, l
       ensemble.member(sid).monitored("zk_synced_observers");
     const areFed = (): Promise<unknown> =>
       until("they are fed by server 1", async () => (await fed(1)) === `${kinds.length}`, 20_000);
-    // An observer of ours that was up long before its master has gone to the leader, and would stay there.
+    // If our observer starts long before its master, it connects to the leader and would stay there.
     await ensemble.stop(4);
     await ensemble.startMembers(4);
     await areFed();
@@ -51,7 +50,7 @@ describe.each(MIXES)("observers are fed by $master, $leader leads", ({ master, l
     await workload.acknowledged(100);
     await ensemble.startMembers(1);
     await ensemble.awaitServing();
-    // Observers of ours that found no master in half of the limit are at the leader, and stay there as long as it feeds
+    // Our observers fall back to the leader if they find no master within half the limit, and stay while it serves
     // them.
     await until(
       "all of them are fed",

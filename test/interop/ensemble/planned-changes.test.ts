@@ -14,7 +14,7 @@ describe.each(APACHE_KINDS)("with a member of kind %s", (apache) => {
     await using ensemble = await EnsembleProcesses.start({ members: [OURS, apache, OURS], config }, 3);
     const [one, two, three] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)];
 
-    // Only Apache's follower can confirm the rounds, and its client's answers must come in order.
+    // Only Apache's follower can confirm the rounds, and its client's replies must arrive in order.
     await one.stop();
     {
       await using writer = await connect(three.address);

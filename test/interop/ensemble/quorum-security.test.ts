@@ -103,7 +103,7 @@ describe("a mixed ensemble", () => {
   it.each<[SubjectKind, SubjectKind]>([
     [SUBJECT, APACHE],
     [APACHE, SUBJECT],
-  ])("has a follower of %s feed an observer of %s a snapshot over TLS and SASL", async (master, observer) => {
+  ])("has a follower of %s send an observer of %s a snapshot over TLS and SASL", async (master, observer) => {
     const config = { observerMasterPort: await freePort(), forceSnapshotSync: true };
     const members = [
       { kind: master, config },
@@ -145,7 +145,7 @@ describe("a mixed ensemble", () => {
   }, 280_000);
 });
 
-describe("a refusal is logged on both sides", () => {
+describe("a rejection is logged on both sides", () => {
   /** Starts two servers that must not form a quorum, and waits for one line in each log. */
   async function expectRejection(members: readonly MemberOptions[], lines: readonly RegExp[]): Promise<void> {
     await using ensemble = await EnsembleProcesses.create({ members });
@@ -155,7 +155,7 @@ describe("a refusal is logged on both sides", () => {
     expect([...(await ensemble.roles()).values()]).toEqual(["none", "none"]);
   }
 
-  it("Apache refuses our certificate", () =>
+  it("Apache rejects our certificate", () =>
     expectRejection(
       [
         { kind: APACHE, ...tls() },

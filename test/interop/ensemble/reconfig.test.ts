@@ -14,7 +14,7 @@ const MIXES = APACHE_KINDS.flatMap((apache): { leader: SubjectKind; others: Subj
 const idsOf = async (client: Client): Promise<string[]> =>
   (await client.config()).members.map(({ id, role }) => `${id} ${role}`);
 
-/** The configuration as every running server has it. */
+/** The configuration that all running servers agree on. */
 async function configTexts(ensemble: EnsembleProcesses): Promise<Set<string>> {
   const texts = new Set<string>();
   for (const { address, isRunning } of ensemble.members) {
@@ -68,7 +68,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     expect(await treeErrors(ensemble)).toEqual([]);
     expect(await configTexts(ensemble)).toEqual(new Set([voting.text]));
 
-    // All go over to a new leader, so the answer may be lost with the connection.
+    // All servers switch to a new leader, so the reply may be lost with the connection.
     await client
       .reconfig({ leaving: "3" })
       .catch((error) => expect(error).toMatchObject({ outcome: "unknown" }));
@@ -84,7 +84,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     await direct.reconfig({ leaving: ["1"] });
     await ensemble.kill(1);
 
-    // What was decided is on the disks.
+    // The committed configuration is on disk.
     await ensemble.kill(2, 4);
     await ensemble.startMembers(2, 4);
     await using last = await connect(ensemble.member(4).address);
@@ -93,7 +93,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     expect(await treeErrors(ensemble)).toEqual([]);
   });
 
-  it("a leader that was removed follows without a vote, and gets it back", async () => {
+  it("a removed leader follows without a vote, and later regains it", async () => {
     await using ensemble = await EnsembleProcesses.start(
       {
         members: [others, others, leader],
@@ -118,7 +118,7 @@ describe.each(MIXES)("$leader leads, $others follows", ({ leader, others }) => {
     expect(members.map(({ id, role }) => `${id} ${role}`)).toContain("3 participant");
     const other = [1, 2].find((sid) => sid !== next.sid)!;
     await ensemble.kill(other);
-    // Only its vote makes a quorum now.
+    // A quorum now needs its vote.
     await direct.create("/with", { data: "y" });
     await ensemble.awaitServing([next.sid, 3]);
     await ensemble.startMembers(other);

@@ -105,7 +105,7 @@ describe("damaged members, as real processes", () => {
   it.each([
     ["plain links", () => ({ config })],
     ["TLS and SASL", securedLinks],
-  ])("mend each other's logs over %s when each has lost a different txn", async (_, settings) => {
+  ])("repair each other's logs over %s when each has lost a different txn", async (_, settings) => {
     await using ensemble = await EnsembleProcesses.start({
       members: [SUBJECT, SUBJECT, SUBJECT],
       ...settings(),
@@ -120,7 +120,7 @@ describe("damaged members, as real processes", () => {
   });
 
   it.each(APACHE_KINDS)(
-    "get their data from a leader of %s, which cannot start on it before",
+    "get their data from a leader of %s, which cannot start on it before that",
     async (apache) => {
       await using ensemble = await EnsembleProcesses.start(
         { members: [SUBJECT, SUBJECT, apache], config },
@@ -144,7 +144,7 @@ describe("damaged members, as real processes", () => {
       await member.kill();
       writeFileSync(log, damaged);
 
-      // Without its log, the other server of ours has no records to lend.
+      // Without its log, our other server has no records to provide.
       rmSync(join(donor.dataDir, "version-2"), { recursive: true });
       await ensemble.startMembers(2);
       member.become(SUBJECT);

@@ -8,7 +8,7 @@ import { APACHE_KINDS, SUBJECT } from "../support/suite.ts";
 /** Writes that are acknowledged before the next server is replaced. */
 const BETWEEN = 100;
 
-/** One server after the other, the leader last, each on its data directory, until all are of this kind. */
+/** Replaces the servers one by one, the leader last, each on its own data directory, until all are of this kind. */
 async function replaceAll(ensemble: EnsembleProcesses, workload: Workload, kind: SubjectKind): Promise<void> {
   const leader = await ensemble.leader();
   const followers = ensemble.members.filter((member) => member !== leader);

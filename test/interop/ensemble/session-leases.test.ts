@@ -9,7 +9,7 @@ const SESSION = { sessionTimeoutMs: 4000 };
 const config = { tickTime: 2000, syncLimit: 10 };
 
 it.each([SUBJECT, ...APACHE_KINDS])(
-  "under a leader of kind %s, a follower keeps a lock's holder until it is cut off",
+  "under a leader of kind %s, a follower keeps a lock holder connected until it is partitioned",
   async (leader) => {
     await using ensemble = await EnsembleProcesses.start(
       { members: [SUBJECT, SUBJECT, leader], config, links: "proxied" },

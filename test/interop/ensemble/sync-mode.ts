@@ -2,14 +2,14 @@ import type { Member } from "../../support/ensemble/ensemble.ts";
 
 export type SyncMode = "DIFF" | "TRUNC" | "SNAP";
 
-/** What a learner says of its synchronisation, Apache's or ours; the last one counts. */
+/** The log line in which a learner, Apache's or ours, reports its sync mode. The last one counts. */
 const WORDS: readonly (readonly [SyncMode, RegExp])[] = [
   ["DIFF", /Getting a diff from the leader|leader \d+ sends DIFF/],
   ["TRUNC", /Truncating log to get in sync with the leader|leader \d+ sends TRUNC/],
   ["SNAP", /Getting a snapshot from leader|leader \d+ sends SNAP/],
 ];
 
-/** Brings a member up and tells how the leader brought it up to date. */
+/** Starts a member and returns how the leader synchronised it. */
 export async function syncModeOf(learner: Member, start: () => Promise<void>): Promise<SyncMode> {
   const before = learner.log().length;
   await start();

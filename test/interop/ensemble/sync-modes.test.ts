@@ -13,7 +13,7 @@ import { syncModeOf } from "./sync-mode.ts";
 const MANY = 650;
 const MARK = "proposed and never committed";
 
-/** Server 2 leads while 3, whom it synchronises, is away; 3 leads when all start together. */
+/** Server 2 leads while 3, which it later synchronises, is down. Server 3 leads when all start together. */
 interface Direction {
   readonly leader: SubjectKind;
   readonly learner: SubjectKind;
@@ -44,28 +44,28 @@ function logHolds(member: Member, text: string): boolean {
   return logs.some((name) => readFileSync(join(directory, name)).includes(text));
 }
 
-/** Server 3 leads and logs proposals that nobody else ever reads; then all of them die. */
+/** Server 3 leads and logs proposals that no other server receives. Then all servers are killed. */
 async function leaveUncommitted(ensemble: EnsembleProcesses): Promise<void> {
   const leader = ensemble.member(3);
   const client = await connect(leader.address);
   await client.create("/committed", { data: "before" });
   const followers = ensemble.members.filter((member) => member !== leader);
-  // Of equal histories the higher sid wins the election that follows.
+  // With equal logs, the higher sid wins the next election.
   await until("both followers log it", () => followers.every((each) => logHolds(each, "/committed")), 10_000);
   for (const follower of followers) follower.pause();
   const lost = [1, 2, 3].map((i) =>
     client.create(`/uncommitted-${i}`, { data: MARK }).catch(() => undefined),
   );
   await until("the leader logs its proposals", () => logHolds(leader, MARK), 10_000);
-  // Paused, they have not read the proposals, and now they never will.
+  // They are paused, so they have not read the proposals, and now never will.
   await ensemble.kill(...followers.map(({ sid }) => sid));
   await leader.kill();
   await Promise.all([client.close(), ...lost]);
 }
 
 /**
- * An Apache that was killed over a snapshot may count other digests when it reads its own files (seen of its servers
- * only, with equal trees): there its tree is held to account, of ours the count as well.
+ * An Apache server killed during a snapshot may compute different digests from its own files, even with an equal tree.
+ * So for Apache only the tree is checked, and for our server the digest mismatch count too.
  */
 async function errorsAfterKill(ensemble: EnsembleProcesses): Promise<string[]> {
   const ofApache = ensemble.members
@@ -78,10 +78,10 @@ async function errorsAfterKill(ensemble: EnsembleProcesses): Promise<string[]> {
 describe.each(DIRECTIONS)(
   "$leader synchronises $learner",
   ({ leader: leaderKind, learner: learnerKind, third }) => {
-    it("by SNAP, DIFF and TRUNC, each when it must", async () => {
+    it("by SNAP, DIFF and TRUNC, each when required", async () => {
       await using ensemble = await EnsembleProcesses.create({
         members: [third, leaderKind, learnerKind],
-        // Nothing but the committed log in memory: what is behind it gets a snapshot.
+        // Only the in-memory committed log is used, so a learner that is further behind gets a snapshot.
         systemProperties: { "zookeeper.snapshotSizeFactor": "-1" },
       });
       const [leader, learner] = [ensemble.member(2), ensemble.member(3)];
@@ -90,7 +90,7 @@ describe.each(DIRECTIONS)(
       expect((await ensemble.leader()).sid).toBe(2);
 
       await write(leader, 10);
-      // Ours has all txns since the first in memory; Apache's looks for a record with the zxid 0.
+      // Our leader has every txn since the first in memory. Apache's searches for a record with zxid 0.
       const whole = leader.kind === "menagerie" ? "DIFF" : "SNAP";
       expect(await syncModeOf(learner, joins), "a server without any data").toBe(whole);
 
@@ -108,7 +108,7 @@ describe.each(DIRECTIONS)(
       await leaveUncommitted(ensemble);
       await ensemble.startMembers(1, 2);
       expect((await ensemble.leader()).sid).toBe(2);
-      // Of Apache's log a leader of ours does not know what a TRUNC would leave in it.
+      // Our leader cannot know what a TRUNC would leave in Apache's log.
       const back = leader.kind === "menagerie" ? "SNAP" : "TRUNC";
       expect(await syncModeOf(learner, joins), "a server that is ahead").toBe(back);
       await write(learner, 5);
@@ -118,17 +118,17 @@ describe.each(DIRECTIONS)(
         expect(await client.exists("/uncommitted-1")).toBeNull();
       });
 
-      // What was cut away stays away.
+      // The truncated txns do not reappear.
       await ensemble.kill(1, 2, 3);
       await ensemble.startAll();
       expect(await treeErrors(ensemble)).toEqual([]);
       await withClient(learner, async (client) => expect(await client.exists("/uncommitted-1")).toBeNull());
     });
 
-    it("by DIFF from the log files, when memory does not reach back", async () => {
+    it("by DIFF from the log files when the txns are no longer in memory", async () => {
       await using ensemble = await EnsembleProcesses.create({
         members: [third, leaderKind, learnerKind],
-        // Several files, of which any may be read, however large they are.
+        // Several files, any of which may be read regardless of size.
         config: { snapCount: 60 },
         systemProperties: { "zookeeper.snapshotSizeFactor": "0", "zookeeper.commitLogCount": "20" },
       });
@@ -145,12 +145,12 @@ describe.each(DIRECTIONS)(
       expect(await treeErrors(ensemble)).toEqual([]);
       await write(learner, 5);
 
-      // Its own log goes on behind what it was sent.
+      // Its own log continues after the txns that it received.
       await ensemble.kill(3);
       await ensemble.startMembers(3);
       expect(await errorsAfterKill(ensemble)).toEqual([]);
 
-      // And everybody's does.
+      // So does every other server's log.
       await ensemble.kill(1, 2, 3);
       await ensemble.startAll();
       expect(await errorsAfterKill(ensemble)).toEqual([]);

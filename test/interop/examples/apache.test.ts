@@ -4,13 +4,13 @@ import { connect } from "../../../src/client/index.ts";
 import { EXAMPLES, playExample } from "../../support/repository/examples.ts";
 import { type Subject, startSubject } from "../../support/servers/apache.ts";
 
-/** What the page says that the example prints: there it was played on our server. */
+/** The output that the page shows for the example, which was recorded on our server. */
 function documentedOutput(name: string): string {
   const page = readFileSync(new URL(`../../../docs/examples/${name}.md`, import.meta.url), "utf8");
   return /<!-- begin output -->\n```\n([\s\S]*)```\n<!-- end output -->/.exec(page)![1]!;
 }
 
-describe("the examples against Apache 3.8 print what they print on our server", () => {
+describe("the examples print the same output on Apache 3.8 as on our server", () => {
   let server: Subject;
 
   beforeAll(async () => {

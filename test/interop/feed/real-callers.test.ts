@@ -22,7 +22,7 @@ async function curl(sid: number, path: string, ...words: string[]) {
   return JSON.parse(stdout);
 }
 
-test("curl uses a lease on other servers than its own, and sees it expire", async () => {
+test("curl uses a lease on servers that did not grant it, and sees it expire", async () => {
   const { lease } = await curl(1, "leases", "-d", '{"ttlMs": 5000}');
   const { stat } = await curl(
     2,
@@ -62,7 +62,7 @@ test("a browser's EventSource misses nothing while its server is killed, and ano
   await page.evaluate(
     `fetch("${stage.urlOf(2)}v1/znodes/forged", { method: "POST", mode: "no-cors" }).catch(() => {})`,
   );
-  // The reader has had no event yet, so only the id without data tells it where it was.
+  // The reader has had no event yet, so only the id without data gives it a position to resume from.
   await stage.ensemble.kill(1);
   await stage.ensemble.leaderOtherThan(1);
   await until("a connection", () => zk.exists("/"), 60_000);

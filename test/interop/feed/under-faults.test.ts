@@ -34,7 +34,7 @@ async function follow(
         if (event === "end" || data === undefined) continue;
         take(data);
         if (data.includes(LAST)) return;
-        // Each reader is killed once, at a place of its own. Most of these are in the middle of a multi.
+        // Each reader is killed once, at a different position, mostly in the middle of a multi.
         if (++count === 1 + (number % (MULTIS * 9))) break;
       }
     } catch (error) {

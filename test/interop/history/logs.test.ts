@@ -64,7 +64,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("the files of 
     rmSync(dataDir, { recursive: true, force: true });
   });
 
-  test("a deleted subtree is found, with who deleted it, and brought back", async () => {
+  test("a deleted subtree is found, attributed to its deleter, and restored", async () => {
     await using zk = await open();
     await zk.create("/config", { data: "precious" });
     await zk.create("/config/lease", { data: null, mode: "persistent-ttl", ttlMs: 86_400_000 });

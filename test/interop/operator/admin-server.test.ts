@@ -12,7 +12,7 @@ import { Transcript } from "../support/transcript.ts";
 /** Debian's 3.8 lacks the servlet API that its AdminServer needs; the newer line comes from Maven with all of Jetty. */
 const KINDS: readonly SubjectKind[] = [SUBJECT, "apache-3.9"];
 
-describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
+describe("AdminServer: the GET commands respond as in Apache 3.9", () => {
   const ports: number[] = [];
   let subjects: Subject[] = [];
   const actors: Actor[] = [];
@@ -79,7 +79,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
     expect([named.command, named.error]).toEqual([wanted.command, wanted.error]);
   });
 
-  test("monitor has every key of Apache's but what docs/metrics.md leaves out", async () => {
+  test("monitor has each of Apache's keys, except those that docs/metrics.md excludes", async () => {
     const [ours, theirs] = await both("/monitor");
     const metricOf = (key: string): string => key.replace(/^(?:avg|min|max|cnt|sum|p50|p95|p99|p999)_/, "");
     const keys = Object.keys(theirs.body as object);
@@ -102,7 +102,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
     expect({ ...(ours.body as object), ...ofThisRun }).toEqual({ ...(theirs.body as object), ...ofThisRun });
   });
 
-  test("every name and alias means the same command, and no other command takes a POST", async () => {
+  test("every name and alias maps to the same command, and no other command accepts a POST", async () => {
     const unknown = new Set<string>();
     for (const [name, primaryName] of COMMAND_NAMES) {
       const method = primaryName === "restore" ? "POST" : "GET";
@@ -130,7 +130,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
     ]);
   });
 
-  test("system_properties has the same properties of ZooKeeper", async () => {
+  test("system_properties has the same ZooKeeper properties", async () => {
     // The start script sets `zookeeper.log.*`, and only our server is started by its script.
     const [ours, theirs] = (await both("/system_properties")).map(({ body }) =>
       Object.entries(body as object).filter(([key]) => /^zookeeper\.(?!log\.|admin\.serverPort)/.test(key)),
@@ -143,7 +143,7 @@ describe("AdminServer: the GET commands answer as Apache 3.9 does", () => {
     expect(Object.keys(ours.body as object).sort()).toEqual(Object.keys(theirs.body as object).sort());
   });
 
-  test("the list of commands has every command of Apache's", async () => {
+  test("the list of commands includes all of Apache's", async () => {
     const [ours, theirs] = await both("/");
     expect(ours.status).toBe(theirs.status);
     const links = (text: unknown): string[] => String(text).match(/\/commands\/\w+/g) ?? [];

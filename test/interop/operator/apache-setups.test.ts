@@ -117,7 +117,7 @@ describe.each<SubjectKind>(["menagerie", "apache-3.9"])("set-ups that work on Ap
       expect(await isAdmitted(securePort)).toBe(false);
     });
 
-    it("admits clients of both trusted authorities with the same name, but not of a third", async () => {
+    it("accepts clients of both trusted CAs with the same name, but not of a third", async () => {
       expect(await admitsClientOf(oldCa)).toBe(true);
       expect(await admitsClientOf(newCa)).toBe(true);
       expect(await admitsClientOf(buildCa("Authority"))).toBe(false);

@@ -19,7 +19,7 @@ import {
 import { SUBJECT } from "../support/suite.ts";
 import { Transcript } from "../support/transcript.ts";
 
-/** 3.8 leaves out znodes with a TTL, and calls a refused reconfig a success. */
+/** 3.8 omits znodes with a TTL, and logs a rejected reconfig as a success. */
 const PEER: SubjectKind = "apache-3.9";
 const SUPER_DIGEST = "super:gG7s8t3oDEtIqF6DM9LlI/R+9Ss=";
 const LAST = "/the-last";
@@ -41,7 +41,7 @@ afterAll(async () => {
   await Promise.all(subjects.map((subject) => subject.dispose()));
 });
 
-/** Every kind of change and refusal, by a client with several identities. */
+/** Every kind of change and rejection, by a client with several identities. */
 async function act(subject: Subject): Promise<void> {
   const transcript = new Transcript(0n);
   const actor = new Actor("one", transcript, subject.port, await RawConnection.open(subject.port));
@@ -80,7 +80,7 @@ async function act(subject: Subject): Promise<void> {
   await actor.call(closeSession);
 }
 
-/** The lines without what is of this run only, identities and the ephemerals of one session in one order. */
+/** The lines without run-specific values. Identities and the ephemerals of one session are sorted. */
 async function auditLog(subject: Subject): Promise<string[]> {
   const lines = await until(
     "the end of the session in the audit log",

@@ -59,7 +59,7 @@ async function dataOf(port: number) {
   return tree;
 }
 
-test("each restores the other's snapshot, with the same answers and the same refusals", async () => {
+test("each restores the other's snapshot, with the same responses and the same errors", async () => {
   const servers = await Promise.all([SUBJECT, APACHE].map(standalone));
   await Promise.all(servers.map(({ port }, at) => fill(port, `/of-${at}`)));
   const same = async (send: (admin: number, at: number) => Promise<Response>, status: number) => {
@@ -89,7 +89,7 @@ test("each restores the other's snapshot, with the same answers and the same ref
   await same((admin) => restore(admin, new ArrayBuffer(1)), 429);
 });
 
-test("a mixed ensemble refuses a restore, and its Apache's snapshot seeds a new ensemble that survives kill -9", async () => {
+test("a mixed ensemble rejects a restore, and its Apache member's snapshot seeds a new ensemble that survives kill -9", async () => {
   const mixed = await ensembleOf(APACHE, SUBJECT, SUBJECT);
   const apachePort = portOf(mixed.ensemble.member(1));
   await fill(apachePort, "/seed");

@@ -7,7 +7,7 @@ import { type AdminReply, getCommand, shape } from "../support/admin-answers.ts"
 import { keysOf } from "../support/four-letter-mask.ts";
 import { SUBJECT } from "../support/suite.ts";
 
-/** Only 3.9 comes with what its AdminServer needs. */
+/** Only 3.9 ships with its AdminServer's dependencies. */
 const APACHE: SubjectKind = "apache-3.9";
 
 /** Three voters and an observer of one kind. */
@@ -45,7 +45,7 @@ class Observed {
     return observed;
   }
 
-  /** The first member that is this. */
+  /** The first member with this role. */
   async member(standing: Standing): Promise<Member> {
     for (const member of this.ensemble.members) if ((await member.standing()) === standing) return member;
     throw new Error(`there is no ${standing}`);
@@ -67,7 +67,7 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => Promise.all([ours, theirs].map((observed) => observed?.ensemble[Symbol.asyncDispose]())));
 
-/** `conf` without what is of this run. */
+/** `conf` without run-specific values. */
 function confOf(answer: string): string {
   return answer
     .replace(/=.*version-2$/gm, "=DIR")
@@ -75,12 +75,12 @@ function confOf(answer: string): string {
     .replace(/\b\d{4,5}\b/g, "PORT");
 }
 
-/** The word in front of the first colon or equals sign of each line. */
+/** The key before the first colon or equals sign of each line. */
 function labelsOf(answer: string): string[] {
   return answer.split("\n").map((line) => line.split(/[:=]/)[0]!);
 }
 
-describe.each(ROLES)("a %s answers as Apache's does", (role) => {
+describe.each(ROLES)("a %s responds as Apache's does", (role) => {
   async function both(word: string): Promise<[string, string]> {
     const [a, b] = [await ours.member(role), await theirs.member(role)];
     return Promise.all([a.ask(word), b.ask(word)]);
@@ -106,7 +106,7 @@ describe.each(ROLES)("a %s answers as Apache's does", (role) => {
     expect(heads(mine)).toEqual(heads(apaches));
   });
 
-  test("mntr has every key of Apache's but what docs/metrics.md leaves out", async () => {
+  test("mntr has each of Apache's keys, except those that docs/metrics.md excludes", async () => {
     const [mine, apaches] = await both("mntr");
     const metricOf = (key: string): string =>
       key
@@ -139,7 +139,7 @@ describe.each(ROLES)("a %s answers as Apache's does", (role) => {
     expect({ ...mine, body: shape(mine.body) }).toEqual({ ...apaches, body: shape(apaches.body) });
   });
 
-  test("/commands/leader and /commands/zabstate say the same of it", async () => {
+  test("/commands/leader and /commands/zabstate report the same state", async () => {
     const stateOf = async (observed: Observed): Promise<object> => {
       const member = await observed.member(role);
       const [leader, zab] = await Promise.all([
@@ -155,8 +155,8 @@ describe.each(ROLES)("a %s answers as Apache's does", (role) => {
   });
 });
 
-/** Last: it takes the ensembles apart. */
-describe("a server without a quorum answers as Apache's does", () => {
+/** This test breaks up the ensembles, so it comes last. */
+describe("a server without a quorum responds as Apache's does", () => {
   const alone: Member[] = [];
 
   beforeAll(async () => {

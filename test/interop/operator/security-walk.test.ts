@@ -3,7 +3,7 @@ import { connect, type TlsOptions } from "../../../src/client/index.ts";
 import { stepsToFollow } from "../../docs/commands/pages.ts";
 import { Reader } from "../../docs/commands/reader.ts";
 
-/** Keeps a session writing. The returned function ends it, and checks that it has lost nothing. */
+/** Keeps a session writing. The returned function stops it, and checks that it has lost nothing. */
 async function keepWriting(servers: string, path: string, tls?: TlsOptions): Promise<() => Promise<void>> {
   const zk = await connect(servers, { tls, afterExpiry: "end", connectDeadlineMs: 60_000 });
   let isOver = false;
@@ -34,7 +34,7 @@ async function keepWriting(servers: string, path: string, tls?: TlsOptions): Pro
   };
 }
 
-test("docs/security.md closes an open ensemble without losing a session or a write", async () => {
+test("docs/security.md secures an open ensemble without losing a session or a write", async () => {
   await using reader = await Reader.create({}, process.execPath);
   const steps = stepsToFollow("docs/security.md");
   const followUpTo = (text: string) => {

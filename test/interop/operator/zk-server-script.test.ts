@@ -9,7 +9,7 @@ import { Checkout, type CommandResult } from "../support/checkout.ts";
 import { type CliStep, ZkCli, zkCliScript } from "../support/zk-cli.ts";
 
 /** The steps of every ZooKeeper tutorial, word for word, in a fresh checkout, with Apache's zkCli as the client. */
-describe("zkServer.sh as the tutorials have it", () => {
+describe("zkServer.sh as used in tutorials", () => {
   let checkout: Checkout;
   let port: number;
 
@@ -81,7 +81,7 @@ describe("zkServer.sh as the tutorials have it", () => {
     expect(await zkCli("ls", "/")).toContain("[tutorial, zookeeper]");
   });
 
-  test("restart: the data is still there", async () => {
+  test("restart keeps the data", async () => {
     const { stdout, exitCode } = await zkServer("restart");
     expect(stdout).toContain("Stopping zookeeper ... STOPPED\n");
     expect(stdout).toContain("Starting zookeeper ... STARTED\n");
@@ -113,7 +113,7 @@ describe("zkServer.sh as the tutorials have it", () => {
     expect(second.exitCode).toBe(0);
   });
 
-  /** `npm start` as it is typed, on other ports; resolves when it says that it is ready. */
+  /** Runs `npm start` on other ports, and resolves when it reports that it is ready. */
   async function npmStart(quick: number): Promise<ChildProcess> {
     const ports = ["--port", String(quick), "--admin-port", String(await freePort())];
     const server = spawn("npm", ["start", "--", ...ports], {
@@ -127,7 +127,7 @@ describe("zkServer.sh as the tutorials have it", () => {
     throw new Error("npm start ended without being ready");
   }
 
-  test("npm start, the tutorial with Apache's zkCli, a crash, and the data is still there", async () => {
+  test("npm start serves the tutorial with Apache's zkCli, and keeps the data after a crash", async () => {
     const quick = await freePort();
     const address = `127.0.0.1:${quick}`;
     let server = await npmStart(quick);
@@ -157,7 +157,7 @@ describe("zkServer.sh as the tutorials have it", () => {
       server = await npmStart(quick);
       const after = await ZkCli.start(address);
       expect((await after.type("get /app")).printed).toEqual(["second"]);
-      // The ephemeral waits for its session, which nobody renews, and then it goes: the watch says so.
+      // Nobody renews the ephemeral's session, so it expires, and the watch reports the deletion.
       expect((await after.type("get -w /app/worker-0000000001")).printed).toEqual(["me"]);
       const gone = await after.type(["version", 1]);
       expect(gone.events).toEqual([

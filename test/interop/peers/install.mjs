@@ -23,7 +23,7 @@ const KAZOO_TEST_PACKAGES = [
 const KERBEROS_VERSION = "7.1.0";
 const NPM_CLIENTS = { zookeeper: "7.3.0", "node-zookeeper-client": "1.1.3" };
 
-/** Apache 3.8 as packaged by Debian: the jar's manifest names its dependencies; slf4j-simple makes it talk. */
+/** Apache 3.8 as packaged by Debian. The jar's manifest names its dependencies, and slf4j-simple enables logging. */
 const APACHE_38_JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
 
 function installKazoo(cache) {
@@ -97,7 +97,7 @@ function installNpmClients(cache) {
     writeFileSync(join(directory, "package.json"), JSON.stringify(manifest));
     const peer = "npm packages zookeeper and node-zookeeper-client";
     run(peer, "npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts=false"], { cwd: directory });
-    // The first is a native addon: that it loads is the only proof that it was built.
+    // The first is a native addon, and only loading it proves that it was built.
     const load = "require('zookeeper'); require('node-zookeeper-client')";
     run(peer, process.execPath, ["-e", load], { cwd: directory });
   });
@@ -202,8 +202,8 @@ function unpackBareCli(cache) {
 }
 
 /**
- * Installs every peer that is not there yet and writes `<cache>/peers.json`, which tells the tests where they are
- * (test/support/servers/apache.ts and test/interop/support/peers.ts read it). Throws PeerInstallError at the first failure.
+ * Installs every missing peer and writes their locations to `<cache>/peers.json`, which test/support/servers/apache.ts
+ * and test/interop/support/peers.ts read. Throws PeerInstallError at the first failure.
  */
 export function installPeers(cache) {
   installDebianPackages();

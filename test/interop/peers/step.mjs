@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** A peer that could not be installed. The interop run stops at it: a missing peer is never skipped. */
+/** A peer could not be installed. This aborts the interop run, because a missing peer is never skipped. */
 export class PeerInstallError extends Error {
   name = "PeerInstallError";
   constructor(peer, detail) {
@@ -13,8 +13,8 @@ export class PeerInstallError extends Error {
 }
 
 /**
- * Runs a program to its end and returns its stdout. Throws {@link PeerInstallError} naming the peer when the
- * program is missing, fails or needs more than `timeoutMs`.
+ * Runs a program to completion and returns its stdout. Throws a {@link PeerInstallError} that names the peer if the
+ * program is missing, fails or exceeds `timeoutMs`.
  */
 export function run(peer, command, args, { cwd, env, timeoutMs = 600_000 } = {}) {
   const result = spawnSync(command, args, {
@@ -35,8 +35,8 @@ export function run(peer, command, args, { cwd, env, timeoutMs = 600_000 } = {})
 }
 
 /**
- * Does `work(directory)` in a fresh `<cache>/<name>` unless it was done before with the same `key` (versions and
- * sources of the peer). The stamp is written last, so an interrupted installation is done again.
+ * Runs `work(directory)` in a fresh `<cache>/<name>`, unless it has already run with the same `key` (the peer's
+ * versions and sources). The stamp is written last, so an interrupted installation is repeated.
  */
 export function cached(cache, name, key, work) {
   const directory = join(cache, name);

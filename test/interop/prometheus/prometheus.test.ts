@@ -67,7 +67,7 @@ async function watchAlerts(ports: readonly number[]) {
   };
 }
 
-it("a leader has the series of Apache's, and every panel of the board has data", async () => {
+it("a leader has Apache's series, and every Grafana panel has data", async () => {
   const { ensemble, ports } = await startEnsemble();
   // With two of three servers, every write waits for the acknowledgements of both.
   await ensemble.stop(3);
@@ -160,7 +160,7 @@ it("alerts fire for the faults of one server", async () => {
     await zk.create("/value", { data: "value ccc" });
     await zk.close();
     await started.server.close();
-    // Adding 1, -2 and 1 to three bytes keeps the record's Adler-32, so only the tree's digest can notice it.
+    // Adding 1, -2 and 1 to three bytes preserves the record's Adler-32, so only the tree's digest can detect it.
     const log = join(started.dataDir, "version-2/log.1");
     writeFileSync(log, readFileSync(log, "latin1").replace("value ccc", "value dad"), "latin1");
     await started.restart();
@@ -191,7 +191,7 @@ it("every rule has been made to fire", () => {
   expect(fired).toEqual(new Set([...RULES.matchAll(/alert: Menagerie(\w+)/g)].map(([, name]) => name)));
 });
 
-/** The real disk, whose writes can be held up. */
+/** The real disk, with writes that can be paused. */
 class HeldDisk {
   #released: Promise<void> = Promise.resolve();
   readonly disk: Disk = createNodeDisk(new RecordedLog());
@@ -206,7 +206,7 @@ class HeldDisk {
     };
   }
 
-  /** Returns the function that lets the writes go on. */
+  /** Returns the function that resumes the writes. */
   hold(): () => void {
     let release!: () => void;
     this.#released = new Promise((resolve) => {

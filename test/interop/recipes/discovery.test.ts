@@ -50,6 +50,6 @@ it("service discovery is shared with Curator's x-discovery, both ways", async ()
     await running;
     await expect.poll(() => discovery.instances("java")).toEqual([]);
   };
-  // Whichever side fails first says why; the other one may wait for it in vain.
+  // Report whichever side fails first, because the other may wait for it forever.
   await Promise.all([play(), running]);
 });

@@ -4,7 +4,7 @@ import { begin, roundsOn, runPeer, section, startWorld, TIMEOUT_MS } from "./sha
 
 const TEST_TIMEOUT_MS = TIMEOUT_MS + 60_000;
 
-// The recipes speak the client's protocol only, so what holds on our server must hold on Apache's.
+// The recipes use only the client protocol, so they must behave the same on our server and on Apache's.
 describe.each(["menagerie", "apache-3.8"] as const)("recipes on %s, shared with", (kind) => {
   it.each([...KAZOO, ...CURATOR])(
     "$peer: $name",
@@ -13,7 +13,7 @@ describe.each(["menagerie", "apache-3.8"] as const)("recipes on %s, shared with"
       const match = { zk: world.zk, rounds: roundsOn(kind) };
       await prepare?.(match);
       const running = runPeer(peer, world.address, name, match.rounds);
-      // Whichever side fails first says why; the other one may wait for it in vain.
+      // Report whichever side fails first, because the other may wait for it forever.
       await Promise.race([running, begin(world.zk)]);
       await Promise.all([play({ ...match, peer: running }), running]);
     },
@@ -21,7 +21,7 @@ describe.each(["menagerie", "apache-3.8"] as const)("recipes on %s, shared with"
   );
 });
 
-it("the section notices two at a time", async () => {
+it("the critical section detects two concurrent holders", async () => {
   await using world = await startWorld("menagerie");
   const both = Promise.all([section(world.zk), section(world.zk)]);
   await expect(both).rejects.toMatchObject({ code: "NODEEXISTS" });

@@ -25,7 +25,7 @@ const RECIPE = `${BASE}/recipe`;
 
 type Layout = "curator" | "kazoo";
 
-/** One match: both sides go through a recipe `rounds` times. `peer` settles when the other side is through. */
+/** One run in which both sides use a recipe `rounds` times. `peer` settles when the other side has finished. */
 export interface Match {
   readonly zk: Client;
   readonly rounds: number;
@@ -37,7 +37,7 @@ export interface SharedRecipe {
   /** Its name in the peer's program. */
   readonly name: string;
   readonly peer: Peer;
-  /** Before the peer starts. */
+  /** Runs before the peer starts. */
   readonly prepare?: (match: Omit<Match, "peer">) => Promise<void>;
   readonly play: (match: Match) => Promise<void>;
 }
@@ -50,8 +50,8 @@ async function times(
 }
 
 /**
- * The section of one of our rounds. In the first ones we stay until the peer has queued up behind us, so that the two
- * certainly contend, however long the peer takes to warm up.
+ * The critical section of one of our rounds. In the first rounds we stay until the peer has queued behind us, which
+ * guarantees contention however long the peer takes to warm up.
  */
 async function contended({ zk, peer }: Match, round: number): Promise<void> {
   let isPeerDone = false;
@@ -90,7 +90,7 @@ async function readWrite(match: Match, layout: Layout): Promise<void> {
 async function semaphore(match: Match, layout: Layout): Promise<void> {
   const { zk } = match;
   const shared = new Semaphore(zk, RECIPE, { maxLeases: 2, layout });
-  // Three tasks here and one there want two leases.
+  // Three of our tasks and one of the peer's compete for two leases.
   const task = (): Promise<void> =>
     times(match, async () => {
       await using _lease = await shared.acquire();
@@ -117,8 +117,8 @@ async function barrier(match: Match): Promise<void> {
 }
 
 /**
- * kazoo fails when a container that it has seen is gone; where Curator's names are shared with it, somebody makes it
- * last.
+ * kazoo fails if a container that it has seen is deleted, so a path shared with it under Curator's names must be kept
+ * alive.
  */
 const ensureBase = ({ zk }: { readonly zk: Client }): Promise<void> => zk.ensurePath(RECIPE);
 
@@ -246,7 +246,9 @@ async function partitioner({ zk }: Match): Promise<void> {
   await zk.create(`${BASE}/goodbye`);
 }
 
-/** Sections that both sides enter: all rounds are exclusive, or (of the read/write lock) every second one. */
+/**
+ * The critical sections that both sides enter. All rounds are exclusive, or every second one for the read/write lock.
+ */
 type Exclusive = "all" | "everySecond";
 
 const counted = (play: SharedRecipe["play"], exclusive: Exclusive = "all"): SharedRecipe["play"] => {
@@ -254,13 +256,13 @@ const counted = (play: SharedRecipe["play"], exclusive: Exclusive = "all"): Shar
     await Promise.all([play(match), match.peer]);
     const seen = await tally(match.zk);
     expect(seen).toHaveLength(2 * (exclusive === "all" ? match.rounds : Math.ceil(match.rounds / 2)));
-    // They were at it together: the section went to and fro.
+    // The sides really contended: they alternated in the critical section.
     const changes = [...seen].filter((who, i) => i > 0 && who !== seen[i - 1]).length;
     expect(changes).toBeGreaterThanOrEqual(CONTENDED_ROUNDS / 2);
   };
 };
 
-/** Curator's programs share these. */
+/** The recipes shared with Curator's programs. */
 export const CURATOR: readonly SharedRecipe[] = [
   { name: "lock", peer: "curator", play: counted((match) => lock(match, "curator")) },
   {
@@ -281,7 +283,7 @@ export const CURATOR: readonly SharedRecipe[] = [
   { name: "group", peer: "curator", play: group },
 ];
 
-/** kazoo's programs share these. */
+/** The recipes shared with kazoo's programs. */
 export const KAZOO: readonly SharedRecipe[] = [
   { name: "lock", peer: "kazoo", play: counted((match) => lock(match, "kazoo")) },
   {

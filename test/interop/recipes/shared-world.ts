@@ -8,8 +8,8 @@ import { type SubjectKind, startSubject } from "../../support/servers/apache.ts"
 import { peers } from "../support/peers.ts";
 
 /**
- * How often each side goes through a recipe: 1,000 times on our server, less often on Apache's, whose writes take
- * longer while the recipes are the same; `RECIPE_ROUNDS=n` for another number on both.
+ * How often each side runs a recipe: 1,000 times on our server, and fewer on Apache's, whose writes are slower.
+ * `RECIPE_ROUNDS=n` overrides both.
  */
 export function roundsOn(kind: SubjectKind): number {
   return Number(process.env.RECIPE_ROUNDS ?? (kind === "menagerie" ? 1000 : 100));
@@ -18,7 +18,7 @@ export function roundsOn(kind: SubjectKind): number {
 export const BASE = "/shared";
 
 const PROGRAMS = join(import.meta.dirname, "peers");
-/** A peer that takes longer hangs. */
+/** A peer that takes longer is considered hung. */
 export const TIMEOUT_MS = 240_000;
 
 let classes: string | undefined;
@@ -46,17 +46,14 @@ function commandOf(peer: Peer, args: readonly string[]): string[] {
   return ["java", ...options, "-cp", javaClasses(), program, ...args];
 }
 
-/**
- * A real peer in a process of its own; resolves when it has said that it is done, rejects with what it complained
- * about.
- */
+/** Runs a real peer in its own process. Resolves when it reports completion, and rejects with its error output. */
 export function runPeer(peer: Peer, address: string, recipe: string, rounds: number): Promise<void> {
   const [program, ...args] = commandOf(peer, [address, recipe, String(rounds)]);
   const env = { ...process.env, PYTHONPATH: peers().pythonPath };
   const child = spawn(program!, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   const kill = (): void => void child.kill("SIGKILL");
   const timer = setTimeout(kill, TIMEOUT_MS);
-  // Where our side has failed nobody waits for the peer: it must not outlive the run.
+  // If our side fails, nothing waits for the peer, which must not outlive the run.
   process.once("exit", kill);
   let stdout = "";
   let stderr = "";
@@ -101,7 +98,7 @@ async function startServer(kind: SubjectKind): Promise<[string, () => Promise<vo
   return [subject.address, () => subject.dispose()];
 }
 
-/** Exclusive, or it fails: one at a time inside, and a tally without a version check. */
+/** Fails unless it is exclusive: it allows one holder at a time, and updates a counter without a version check. */
 export async function section(zk: Client): Promise<void> {
   await zk.create(`${BASE}/inside`, { mode: "ephemeral" });
   const { data } = await zk.get(`${BASE}/count`);
@@ -109,12 +106,12 @@ export async function section(zk: Client): Promise<void> {
   await zk.delete(`${BASE}/inside`);
 }
 
-/** Who was in the section, in order: `n` for us, `k` for kazoo, `c` for Curator. */
+/** The holders of the critical section, in order: `n` for us, `k` for kazoo, `c` for Curator. */
 export async function tally(zk: Client): Promise<string> {
   return text((await zk.get(`${BASE}/count`)).data);
 }
 
-/** Lets the peer begin when it is ready, so that both sides want the same at the same time. */
+/** Releases the peer once it is ready, so that both sides contend from the start. */
 export async function begin(zk: Client): Promise<void> {
   await appears(zk, `${BASE}/hello`);
   await zk.create(`${BASE}/go`);

@@ -9,7 +9,7 @@ import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 const CAP_BYTES = 384 * 1024 * 1024;
 const DATA = Buffer.alloc(500_000, 1);
-/** Half again as much as fits. */
+/** 1.5 times as much as fits. */
 const ZNODES = Math.ceil((1.5 * CAP_BYTES) / DATA.length);
 const IN_FLIGHT = 32;
 
@@ -69,7 +69,7 @@ async function flood(count: number, write: (index: number) => Promise<unknown>):
 
 const fill = (zk: Client) => flood(ZNODES, (index) => zk.create(`/n${index}`, { data: DATA }));
 
-it("without the guard, a client's writes end a server that has a memory cap", async () => {
+it("without the guard, a client's writes crash a server that has a memory cap", async () => {
   const { server, zk } = await (await cappedServer(false))();
   void server.exited.then(() => zk.close().catch(() => {}));
   expect(await fill(zk)).toBeLessThan(ZNODES);

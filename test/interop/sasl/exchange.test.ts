@@ -46,7 +46,7 @@ async function exchange(
 
 const ALICE = "alice@MENAGERIE.TEST";
 
-it("refuses the tokens of an earlier exchange", async () => {
+it("rejects the tokens of an earlier exchange", async () => {
   const earlier: Uint8Array[] = [];
   const record = (token: Uint8Array): Uint8Array => {
     earlier.push(token);
@@ -59,7 +59,7 @@ it("refuses the tokens of an earlier exchange", async () => {
   );
 });
 
-it("refuses a last token in which any byte is changed, or that is cut off", async () => {
+it("rejects a final token that is truncated or has any byte changed", async () => {
   for (let at = 0; at < 32; at++) {
     // Byte 6 counts rotations by 256 bytes, which leave this token as it is.
     if (at === 6) continue;
@@ -72,13 +72,13 @@ it("refuses a last token in which any byte is changed, or that is cut off", asyn
   }
 });
 
-it("refuses a damaged or oversized ticket", async () => {
+it("rejects a damaged or oversized ticket", async () => {
   expect(await exchange((token) => token.subarray(0, 100))).toMatch(/^Kerberos: /);
   expect(await exchange((token) => token.with(-1, token.at(-1)! ^ 1))).toMatch(/^Kerberos: /);
   expect(await exchange(() => new Uint8Array(65_537))).toContain("the limit is 65536 bytes");
 });
 
-it("refuses a ticket for another service of the same keytab", async () => {
+it("rejects a ticket for another service of the same keytab", async () => {
   expect(await exchange(undefined, "HTTP/localhost")).toContain(
     "the ticket is for HTTP/localhost@MENAGERIE.TEST",
   );

@@ -65,7 +65,7 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("our client lo
     );
   });
 
-  it("is refused with a ticket of the wrong realm", async () => {
+  it("is rejected with a ticket from the wrong realm", async () => {
     const login = logIn(server, { keyTab: foreign.keytab("alice"), configFile: foreign.configFile });
     await expect(login).rejects.toThrow(
       isOurs ? /refused the Kerberos ticket.*wrong realm/ : /refused the Kerberos ticket/,
@@ -73,11 +73,11 @@ describe.each(["menagerie", "apache-3.8", "apache-3.9"] as const)("our client lo
     await expectLogged(server, isOurs ? /wrong realm.*FOREIGN\.TEST/ : /failed to SASL authenticate/);
   });
 
-  it("again after a restart, before the request that waited", async () => {
+  it("again after a restart, before the queued request", async () => {
     const client = await logIn(server, { keyTab }, { sessionTimeoutMs: 20_000 });
     await server.kill();
     await client.when("suspended");
-    // The server would end a connection whose first request came before the login.
+    // The server would close a connection whose first request came before the login.
     const [name] = await Promise.all([saslName(client), server.start()]);
     expect(name).toBe(ALICE);
   });
@@ -121,20 +121,20 @@ describe("our server", () => {
     },
   );
 
-  it("refuses Java's client from the wrong realm", async () => {
+  it("rejects Java's client from the wrong realm", async () => {
     const server = await serve("menagerie", saslServer(kdc));
     expect(await shellWhoAmI("apache", server, aliceFlags(foreign))).toContain("state:AuthFailed");
     await expectLogged(server, /wrong realm.*FOREIGN\.TEST/);
   });
 
-  it("says on both sides that its clock is off", async () => {
+  it("reports clock skew on both sides", async () => {
     const server = await serve("menagerie", saslServer(kdc), shiftedClock("+1h"));
     await expect(logIn(server, { keyTab })).rejects.toThrow(/refused.*the clocks differ too much/);
     expect(await shellWhoAmI("apache", server, aliceFlags(kdc))).toContain("state:AuthFailed");
     await expectLogged(server, /the clocks differ too much/, 2);
   });
 
-  it("says on both sides that its key is out of date, and uses a new keytab without a restart", async () => {
+  it("reports an outdated key on both sides, and uses a new keytab without a restart", async () => {
     const serverPrincipal = "zookeeper/rotated";
     const file = kdc.keytab(serverPrincipal);
     const server = await serve(
@@ -150,7 +150,7 @@ describe("our server", () => {
     expect(await saslName(await logIn(server, { keyTab, serverPrincipal }))).toBe(ALICE);
   });
 
-  it("accepts passwords beside tickets, and says on both sides when one is wrong", async () => {
+  it("accepts passwords as well as tickets, and reports a wrong one on both sides", async () => {
     const users = kdc.write(`bob:zk-sasl-md5:${hashed("bob", "right-s3cr3t")}\n`);
     const server = await serve("menagerie", saslServer(kdc, { "sasl.passwordFile": users }));
     const flags = (password: string): string[] =>
@@ -179,7 +179,7 @@ describe("our client", () => {
   });
   afterAll(() => server.dispose());
 
-  it("says why it has no ticket", async () => {
+  it("reports why it has no ticket", async () => {
     const stale = kdc.keytab("carol");
     kdc.admin("cpw", "-pw", "changed-s3cr3t", "carol");
     await expect(logIn(server, { keyTab: stale })).rejects.toThrow("wrong password");
@@ -191,7 +191,7 @@ describe("our client", () => {
     await expect(logIn(server, { keyTab: `${keyTab}.missing` })).rejects.toThrow("cannot be read (ENOENT)");
   });
 
-  it("says when the server expects the other mechanism", async () => {
+  it("reports that the server expects the other mechanism", async () => {
     const sasl = { mechanism: "DIGEST-MD5", username: "bob", password: "bob-s3cr3t" } as const;
     await expect(connect(server.address, { sasl })).rejects.toThrow("it expects Kerberos");
     await expectLogged(server, /the peer sent no ticket/);

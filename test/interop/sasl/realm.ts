@@ -35,13 +35,13 @@ export function loginProperties(kdc: Kdc, jaas: string): Record<string, string> 
   };
 }
 
-/** The same properties as flags of a client, which is told the server's principal and so needs no DNS. */
+/** The same properties as client flags. The client is given the server's principal, so it needs no DNS. */
 export function loginFlags(kdc: Kdc, jaas: string): string[] {
   const properties = { ...loginProperties(kdc, jaas), "zookeeper.server.principal": SERVICE };
   return Object.entries(properties).map(([name, value]) => `-D${name}=${value}`);
 }
 
-/** The options of a server that serves nobody without a SASL login. */
+/** The options of a server that requires a SASL login. */
 export function saslServer(
   kdc: Kdc,
   config: SubjectOptions["config"] = {},
@@ -60,7 +60,7 @@ export function saslServer(
   };
 }
 
-/** Starts a server that ends with the test. Only its process gets `env`. */
+/** Starts a server that is stopped after the test. Only its process gets `env`. */
 export async function serve(
   kind: SubjectKind,
   options: SubjectOptions,

@@ -21,7 +21,7 @@ afterAll(async () => {
 
 // Both servers require SASL, so a tour can only finish if each of its connections has logged in.
 describe.concurrent.each(["DIGEST-MD5", "GSSAPI"])(
-  "over %s, clients see the same on our server and on Apache",
+  "over %s, clients get the same results on our server and on Apache",
   { timeout: 240_000 },
   (mechanism) => {
     const isKerberos = mechanism === "GSSAPI";

@@ -9,7 +9,8 @@ import { COMMON_CONFIG } from "../support/suite.ts";
 import { type CliResult, type CliStep, ZkCli } from "../support/zk-cli.ts";
 
 /**
- * What only an ensemble answers: members, reconfig, read-only mode. Apache's servers, under Apache's shell and ours.
+ * Commands that need an ensemble: members, reconfig and read-only mode. Runs Apache's shell and ours on Apache's
+ * servers.
  */
 const OURS = [process.execPath, join(REPOSITORY, "dist/bin/zk-cli.cjs")];
 const subjects: Subject[] = [];
@@ -22,7 +23,7 @@ afterEach(async () => {
 
 interface Member {
   readonly subject: Subject;
-  /** Ports of this run, by what the transcript calls them. */
+  /** This run's ports, keyed by their names in the transcript. */
   readonly names: ReadonlyMap<string, string>;
 }
 
@@ -38,7 +39,7 @@ async function startMember(
   const servers: Record<string, string> = {
     "server.1": `127.0.0.1:${quorum}:${election}:participant;127.0.0.1:${port}`,
   };
-  // Nobody listens there.
+  // Nothing listens there.
   for (let id = 2; id < 2 + others; id++)
     servers[`server.${id}`] = `127.0.0.1:${id}:${id + 10}:participant;127.0.0.1:${id + 20}`;
   const subject = await startSubject("apache-3.8", {

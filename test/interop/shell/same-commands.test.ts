@@ -17,8 +17,7 @@ import {
 } from "../support/zk-cli.ts";
 
 /**
- * The same lines typed into Apache's zkCli 3.8 and into our shell, each on a fresh server of its own; the answers are
- * the same.
+ * Types the same lines into Apache's zkCli 3.8 and our shell, each on its own fresh server, and compares the output.
  */
 const OURS = [process.execPath, join(REPOSITORY, "dist/bin/zk-cli.cjs")];
 const CONFIG = { ...COMMON_CONFIG, enforceQuota: true };
@@ -36,7 +35,7 @@ const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
     ).start(),
 };
 
-/** What is typed in the place of other lines. */
+/** Replacements for some input lines. */
 const REPLACED: Readonly<Record<string, string>> = {
   // Differs on purpose: test/golden/shell-differences.ts.
   "delete /d/k 9": "delete /d/k",
@@ -67,7 +66,7 @@ function withoutAdvice(printed: readonly string[]): string[] {
   return printed.filter((line) => !ADVICE.test(line));
 }
 
-/** The two streams come together in any order, and 3.8 prints no zxid of an event. */
+/** The two streams interleave in any order, and 3.8 does not print an event's zxid. */
 function comparable({ line, printed, events }: CliResult): CliResult {
   return {
     line,
@@ -94,7 +93,7 @@ describe.each(Object.keys(SERVERS))("on %s", (kind) => {
   });
 });
 
-describe("one command at a time, as Apache's zkCli.sh", () => {
+describe("one command at a time, like Apache's zkCli.sh", () => {
   let servers: Server[] = [];
 
   beforeAll(async () => {
@@ -132,7 +131,7 @@ describe("one command at a time, as Apache's zkCli.sh", () => {
   });
 });
 
-/** Ours ends its session, which is a transaction; Apache's leaves it to expire. */
+/** Our shell closes its session, which is a txn. Apache's lets it expire. */
 function withoutZxids({ printed, exitCode }: OneShot): OneShot {
   return {
     printed: withoutAdvice(printed)

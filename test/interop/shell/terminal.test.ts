@@ -9,7 +9,7 @@ import { GrowingText } from "../../support/growing-text.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
 import { REPOSITORY } from "../support/peers.ts";
 
-/** The shell in a pseudo terminal (`script` of util-linux makes it), typed into key by key. */
+/** The shell in a pseudo-terminal (from util-linux's `script`), driven key by key. */
 const server = new ClientTestServer();
 const home = mkdtempSync(join(tmpdir(), "interop-terminal-"));
 const TAB = "\t";
@@ -33,7 +33,7 @@ afterAll(async () => {
 class Terminal {
   readonly #child: ChildProcess;
   readonly exitCode: Promise<number | null>;
-  /** Everything that has come and was not yet waited for. */
+  /** The output that has not been consumed yet. */
   readonly #screen = new GrowingText(stripVTControlCharacters);
 
   constructor(variables: Readonly<Record<string, string>> = {}) {
@@ -74,7 +74,7 @@ async function connected(variables?: Readonly<Record<string, string>>): Promise<
 }
 
 describe("at a terminal", () => {
-  test("prompt, completion, an event above what is typed, history, and the exit code", async () => {
+  test("prompt, completion, an event above the input line, history, and the exit code", async () => {
     const terminal = await connected();
     try {
       terminal.keys("getAc");
@@ -111,7 +111,7 @@ describe("at a terminal", () => {
     expect(history).toBe("getAcl /apple\nget -w /app\nstat /half-typed\n");
   });
 
-  test("the lines of the last session come back; Ctrl-C ends a watch, and at the prompt the shell", async () => {
+  test("the previous session's history is restored; Ctrl-C stops a watch, and exits at the prompt", async () => {
     const terminal = await connected();
     try {
       terminal.keys(UP);

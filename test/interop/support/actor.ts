@@ -21,17 +21,17 @@ export function frameOf(request: WireRequest, xid: number): Buffer {
 }
 
 export interface CallOptions {
-  /** Default: the next number of this connection. */
+  /** Default: this connection's next xid. */
   readonly xid?: number;
-  /** Sort neighbouring events: where ZooKeeper leaves their order open. */
+  /** Sorts adjacent events, for cases where ZooKeeper does not specify their order. */
   readonly areEventsUnordered?: boolean;
-  /** What of the notes may differ from run to run is taken out of them. */
+  /** Masks the parts of the recorded text that may differ between runs. */
   readonly mask?: (seen: string) => string;
-  /** Replaces the request's own words in the transcript. */
+  /** Replaces the request's label in the transcript. */
   readonly as?: string;
 }
 
-/** A client of a scenario: one connection whose every exchange goes into the transcript. */
+/** A client in a scenario: one connection whose exchanges are all recorded in the transcript. */
 export class Actor {
   readonly name: string;
   readonly #transcript: Transcript;
@@ -41,7 +41,7 @@ export class Actor {
   readonly #ops = new Map<number, number>();
   sessionId = 0n;
   password: Buffer = Buffer.alloc(16);
-  /** The server ended the session in answer to this client. */
+  /** The server closed the session at this client's request. */
   isSessionClosed = false;
 
   constructor(name: string, transcript: Transcript, port: number, connection: RawConnection) {
@@ -55,13 +55,13 @@ export class Actor {
     return this.#connection;
   }
 
-  /** Exchanges the handshake; the answer, or that there was none, goes into the transcript. */
+  /** Performs the handshake, and records the response or its absence. */
   handshake(options: HandshakeOptions = {}, pipelined: readonly WireRequest[] = []): Promise<void> {
     const frames = pipelined.map((request) => this.#prepare(request));
     return this.sendHandshake(Buffer.concat([handshakeFrame(options), ...frames]));
   }
 
-  /** The same with the bytes given. */
+  /** The same, with raw bytes. */
   async sendHandshake(bytes: Uint8Array, as = "handshake"): Promise<void> {
     const done = this.#transcript.beginWrite();
     this.connection.send(bytes);
@@ -88,7 +88,7 @@ export class Actor {
     return describeHandshake(answer, this.#transcript, isExpectedPassword);
   }
 
-  /** A new connection for the same session (or, with other options, for whatever they say). */
+  /** Opens a new connection for the same session, unless the options override that. */
   async reconnect(options: HandshakeOptions = {}): Promise<void> {
     this.#connection = await RawConnection.open(this.#port);
     await this.handshake({ sessionId: this.sessionId, password: this.password, ...options });
@@ -104,7 +104,7 @@ export class Actor {
     return describeFrame(arrival, (xid) => (xid === -2 ? 11 : (this.#ops.get(xid) ?? 0)), this.#transcript);
   }
 
-  /** Sends a request and notes all frames up to and including its reply, or the end of the connection. */
+  /** Sends a request and records all frames up to and including its reply, or until the connection closes. */
   async call(request: WireRequest, options: CallOptions = {}): Promise<string> {
     const isWrite = WRITES.has(request.op);
     const done = isWrite ? this.#transcript.beginWrite() : undefined;
@@ -134,7 +134,7 @@ export class Actor {
     }
   }
 
-  /** Sends all requests in one segment, then notes frames until the last one is answered. */
+  /** Sends all requests in one segment, then records frames until the last reply. */
   async pipeline(requests: readonly WireRequest[], options: CallOptions = {}): Promise<string> {
     const done = this.#transcript.beginWrite();
     const frames = requests.map((request) => this.#prepare(request));
@@ -147,7 +147,7 @@ export class Actor {
     return seen.join(" | ");
   }
 
-  /** Sends requests byte by byte, a segment each; the replies are to be received. */
+  /** Sends requests one byte per segment. The caller must receive the replies. */
   async trickle(requests: readonly WireRequest[]): Promise<void> {
     const done = this.#transcript.beginWrite();
     for (const byte of Buffer.concat(requests.map((request) => this.#prepare(request)))) {
@@ -158,19 +158,19 @@ export class Actor {
     done();
   }
 
-  /** Sends bytes as they are and notes what comes until the connection ends. */
+  /** Sends raw bytes and records everything until the connection closes. */
   async sendAndWatchEnd(bytes: Uint8Array, as: string): Promise<void> {
     this.connection.send(bytes);
     await this.untilClosed(as);
   }
 
-  /** Sends bytes as they are and notes what comes before the reply to a ping sent behind them. */
+  /** Sends raw bytes followed by a ping, and records what arrives before the ping's reply. */
   async sendThenPing(bytes: Uint8Array, as: string, options: CallOptions = {}): Promise<void> {
     this.connection.send(bytes);
     await this.call(ping, { as, ...options });
   }
 
-  /** Notes everything until the server closes the connection. */
+  /** Records everything until the server closes the connection. */
   async untilClosed(as = "until closed", mask: (seen: string) => string = (seen) => seen): Promise<void> {
     const seen: string[] = [];
     for (;;) {
@@ -181,7 +181,7 @@ export class Actor {
     this.#transcript.add(`${this.name}: ${as}`, mask(seen.join(" | ")));
   }
 
-  /** Notes the next `count` frames that come by themselves. */
+  /** Records the next `count` unsolicited frames. */
   async receive(count: number, as = "receives", options: CallOptions = {}): Promise<void> {
     const seen: string[] = [];
     for (let i = 0; i < count; i++) seen.push(this.#describe(await this.connection.next()));
@@ -189,7 +189,7 @@ export class Actor {
     this.#transcript.add(`${this.name}: ${as}`, words.join(" | "));
   }
 
-  /** A ping: its reply comes behind every event that is already on its way. */
+  /** Sends a ping, whose reply follows every event that is already in flight. */
   settle(options: CallOptions = {}): Promise<string> {
     return this.call(ping, { as: "settle", ...options });
   }

@@ -1,4 +1,4 @@
-/** What an AdminServer has answered. */
+/** An AdminServer response. */
 export interface AdminReply {
   readonly status: number;
   readonly contentType: string | null;
@@ -17,7 +17,7 @@ export async function getCommand(port: number, path: string): Promise<AdminReply
   };
 }
 
-/** Keys and kinds of values; numbers and ids of this run are gone, lists are shown by their first element. */
+/** The keys and value types, without run-specific numbers and ids. A list is represented by its first element. */
 export function shape(value: unknown): unknown {
   if (Array.isArray(value)) return value.length === 0 ? [] : [shape(value[0])];
   if (value === null || typeof value !== "object") return value === null ? null : typeof value;

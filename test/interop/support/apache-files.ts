@@ -57,7 +57,7 @@ export function loggedTxns(dataDir: string): LoggedRecord[] {
   return logNames(dataDir).flatMap((name) => recordsOf(dataDir, name));
 }
 
-/** The content of a gzip file, as far as it goes: a crash may have cut it short. */
+/** The readable content of a gzip file, which a crash may have truncated. */
 function unzipped(raw: Buffer): Buffer {
   return raw.length === 0 ? raw : gunzipSync(raw, { finishFlush: constants.Z_SYNC_FLUSH });
 }

@@ -10,9 +10,7 @@ export interface CommandResult {
   readonly exitCode: number;
 }
 
-/**
- * A copy of the working tree (what git knows and what it does not ignore) somewhere else, as a fresh clone would be.
- */
+/** A copy of the working tree's tracked and unignored files, like a fresh clone. */
 export class Checkout {
   readonly directory: string = mkdtempSync(join(tmpdir(), "interop-checkout-"));
 
@@ -25,12 +23,12 @@ export class Checkout {
     for (const name of listing.split("\0").filter((entry) => entry !== "")) {
       const target = join(this.directory, name);
       mkdirSync(dirname(target), { recursive: true });
-      // A file that was deleted but not yet from git's index is simply not there.
+      // Skip a file that is deleted but still in git's index.
       cpSync(join(REPOSITORY, name), target, { force: true, errorOnExist: false });
     }
   }
 
-  /** Runs a command in the checkout to its end, whatever its exit code. */
+  /** Runs a command in the checkout to completion, whatever its exit code. */
   run(
     command: string,
     args: readonly string[],

@@ -2,9 +2,9 @@ import type { SubjectKind } from "../../support/servers/apache.ts";
 import type { Step } from "./transcript.ts";
 
 /**
- * One place where two servers are meant to differ: a deliberate difference of ours, or one between Apache's own
- * versions where we follow the newer one. What was seen is compared literally, and an entry must be met in every
- * scenario that it names, so one that stops being true fails.
+ * One expected difference between two servers: a deliberate one of ours, or one between Apache's versions where we
+ * follow the newer. Observations are compared literally, and an entry must occur in every scenario that it names, so an
+ * outdated entry fails.
  */
 export interface Divergence {
   readonly peer: SubjectKind;
@@ -15,7 +15,7 @@ export interface Divergence {
   readonly theirs: string;
 }
 
-/** A difference that runs through everything; `rewrite` turns what we show into what that peer shows. */
+/** A difference that affects all scenarios. `rewrite` converts our output into that peer's. */
 export interface GeneralDivergence {
   readonly id: string;
   readonly peer: SubjectKind;
@@ -23,7 +23,7 @@ export interface GeneralDivergence {
   rewrite(seen: string): string;
 }
 
-/** Where two transcripts differ although nobody agreed to it. */
+/** An unexpected difference between two transcripts. */
 export interface Mismatch {
   readonly what: "seen otherwise" | "no answer" | "other steps" | "agreed divergence was not met";
   readonly step: string;
@@ -35,10 +35,10 @@ function matches(pattern: string | RegExp, text: string): boolean {
   return typeof pattern === "string" ? pattern === text : pattern.test(text);
 }
 
-/** Compares what one peer saw in a scenario with what we saw, under the agreed divergences. */
+/** Compares a peer's transcript of a scenario with ours, allowing the listed divergences. */
 export class Comparison {
   readonly mismatches: Mismatch[] = [];
-  /** Ids of the general divergences that were really met. */
+  /** The ids of the general divergences that occurred. */
   readonly met: Set<string> = new Set<string>();
   readonly #expected: Set<Divergence>;
   readonly #unused: Set<Divergence>;
@@ -102,7 +102,7 @@ export class Comparison {
   }
 }
 
-/** A mismatch in lines, for the report of a failed test. */
+/** Formats a mismatch for the report of a failed test. */
 export function explain(peer: SubjectKind, mismatch: Mismatch): string {
   const { what, step, ours, theirs } = mismatch;
   return `${peer}, ${what}: ${step}\n    ours:   ${ours}\n    theirs: ${theirs}`;

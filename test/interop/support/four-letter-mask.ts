@@ -1,6 +1,6 @@
 import type { Subject } from "../../support/servers/apache.ts";
 
-/** What differs between two runs of the same server: numbers of this run become words. */
+/** Replaces values that differ between runs of the same server with placeholders. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
   [/Zookeeper version: \S+, built on .*/g, "Zookeeper version: V"],
   [/\/127\.0\.0\.1:\d+/g, "/127.0.0.1:PORT"],
@@ -11,7 +11,7 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   [/(Received|Sent): \d+/g, "$1: N"],
   [/(est|lresp|llat|minlat|avglat|maxlat)=[\d.]+/g, "$1=N"],
   [/sid=0x[0-9a-f]+/g, "sid=S"],
-  // How many expiry buckets there are, and which connection is in which, depends on the moment.
+  // The number of expiry buckets, and each connection's bucket, depend on timing.
   [/(Session|Connections) Sets \(\d+\)/g, "$1 Sets (N)"],
   [/^\d+ expire at \w{3} \w{3} \d\d \d\d:\d\d:\d\d \w+ \d{4}:\n/gm, ""],
 ];
@@ -21,14 +21,14 @@ function sessions(answer: string): string {
   return ids.reduce((text, id, index) => text.replaceAll(id, `SESSION${index + 1}`), answer);
 }
 
-/** The answer without what is of this run only; blocks whose order ZooKeeper leaves open are sorted. */
+/** The response without run-specific values. Blocks whose order ZooKeeper does not specify are sorted. */
 export function mask(answer: string, subject: Subject): string {
   const plain = answer.replaceAll(subject.dataDir, "DATA");
   const masked = MASKS.reduce((text, [pattern, word]) => text.replace(pattern, word), sessions(plain));
   return sortBlocks(masked);
 }
 
-/** Sorts what Java shows in hash order: lines indented by a tab below their heading, and neighbours of one kind. */
+/** Sorts what Java prints in hash order: tab-indented lines under a heading, and adjacent lines of one kind. */
 function sortBlocks(text: string): string {
   const blocks: string[][] = [];
   for (const line of text.split("\n")) {

@@ -1,6 +1,6 @@
 /**
- * A second, independent codec for the client wire: the differential suite must not read bytes with the code that
- * wrote them. BigInt everywhere; it only has to be right.
+ * A second, independent codec for the client protocol: the differential suite must not read bytes with the code that
+ * wrote them. It uses BigInt everywhere, because only correctness matters.
  */
 export class Packer {
   readonly #parts: Buffer[] = [];
@@ -24,7 +24,7 @@ export class Packer {
     return this;
   }
 
-  /** A string as UTF-8 or any bytes, with its length in front; null is length -1. */
+  /** A length-prefixed UTF-8 string or byte array. Null has length -1. */
   buffer(value: string | Uint8Array | null): this {
     if (value === null) return this.int(-1);
     const bytes = typeof value === "string" ? Buffer.from(value, "utf8") : Buffer.from(value);

@@ -91,13 +91,13 @@ export class Kdc {
     return file;
   }
 
-  /** Ends the process, but keeps the database. */
+  /** Stops the process, but keeps the database. */
   async pause(): Promise<void> {
     if (this.#process?.kill("SIGKILL") === true) await once(this.#process, "exit");
     this.#process = undefined;
   }
 
-  /** Ends the process and removes all files. */
+  /** Stops the process and removes all files. */
   async stop(): Promise<void> {
     await this.pause();
     rmSync(this.directory, { recursive: true, force: true });

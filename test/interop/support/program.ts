@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import type { Subject } from "../../support/servers/apache.ts";
 
 export interface ProgramResult {
-  /** What it printed on stdout, line by line, without the requests to the caller. */
+  /** Its stdout lines, without the requests to the caller. */
   readonly lines: readonly string[];
   readonly exitCode: number | null;
   readonly stderr: string;
@@ -14,12 +14,12 @@ export interface ProgramOptions {
   readonly timeoutMs?: number;
 }
 
-/** The native npm client reports every attempt to reconnect; how many there are depends on the moment. */
+/** The native npm client reports every reconnection attempt, and their number depends on timing. */
 const NOISE = /^yield:zookeeper_process returned an error: -4 /;
 
 /**
- * Apache forgets a connection that arrives while it starts, and some clients wait for an answer for ever; so the
- * client sleeps meanwhile. Ours must serve whoever it accepts, so there the client may knock at any time.
+ * Apache never responds on a connection that arrives during startup, and some clients then wait forever, so the client
+ * is paused meanwhile. Our server must serve every connection that it accepts, so its client keeps running.
  */
 async function restart(subject: Subject, client: ChildProcess, isCrash: boolean): Promise<void> {
   const isForgetful = subject.kind !== "menagerie";
@@ -30,8 +30,9 @@ async function restart(subject: Subject, client: ChildProcess, isCrash: boolean)
 }
 
 /**
- * Runs a client program against a subject until it ends. A line `@restart` of the program crashes the server (SIGKILL)
- * and starts it again on the same port and data, `@stop-start` does it in good order; an empty line on stdin answers.
+ * Runs a client program against a subject until it exits. When the program prints `@restart`, the server is killed
+ * (SIGKILL) and restarted on the same port and data; `@stop-start` restarts it gracefully. An empty line on stdin
+ * confirms the restart.
  */
 export async function runProgram(
   command: readonly string[],

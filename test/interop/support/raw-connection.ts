@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { Packer } from "./jute.ts";
 
-/** What can arrive: a whole frame, the end of the connection, or nothing for a long time (always a failure). */
+/** The result of a read: a whole frame, the close of the connection, or a timeout (always a failure). */
 export type Arrival = Buffer | "closed" | "silence";
 
 const TIMEOUT_MS = 15_000;
@@ -29,12 +29,12 @@ export function handshakeFrame(options: HandshakeOptions): Buffer {
   return frame(packer.done());
 }
 
-/** Puts the int32 length in front. */
+/** Prepends the int32 length. */
 export function frame(payload: Uint8Array): Buffer {
   return new Packer().buffer(payload).done();
 }
 
-/** One TCP connection to a server: bytes out, frames in, in order. It knows nothing of requests. */
+/** One TCP connection to a server. It sends bytes and receives frames in order, and knows nothing about requests. */
 export class RawConnection {
   readonly #socket: Socket;
   #pending: Buffer = Buffer.alloc(0);
@@ -69,7 +69,7 @@ export class RawConnection {
     this.#socket.write(bytes);
   }
 
-  /** Half-closes, as a client that has nothing more to say. */
+  /** Half-closes the connection, like a client that has finished sending. */
   end(): void {
     this.#socket.end();
   }
@@ -97,7 +97,7 @@ export class RawConnection {
     else waiting(arrival);
   }
 
-  /** The next frame, "closed" (again and again once closed), or "silence". */
+  /** The next frame, "closed" (on every call once closed), or "silence". */
   next(timeoutMs: number = TIMEOUT_MS): Promise<Arrival> {
     const first = this.#arrived.shift();
     if (first !== undefined) {

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { Unpacker } from "./jute.ts";
 
-/** How raw numbers become words that are equal on two servers which saw the same history. */
+/** Maps raw numbers to symbolic names that are equal on two servers that ran the same requests. */
 export interface Names {
   zxid(value: bigint): string;
   /** `zxid` is the txn that has set this time. */
@@ -86,7 +86,7 @@ function results(r: Unpacker, n: Names): string {
   }
 }
 
-/** The body of a reply to opcode `op` in words; "" where none is expected. */
+/** Describes the body of a reply to opcode `op`, or returns "" if none is expected. */
 function body(r: Unpacker, op: number, n: Names): string {
   switch (op) {
     case 1:
@@ -124,7 +124,7 @@ function body(r: Unpacker, op: number, n: Names): string {
   }
 }
 
-/** A frame after the handshake, in words. `opOf` says which request a reply xid belongs to. */
+/** Describes a frame after the handshake. `opOf` maps a reply's xid to its request. */
 export function describeFrame(frame: Buffer, opOf: (xid: number) => number, n: Names): string {
   const r = new Unpacker(frame);
   const xid = r.int();
@@ -151,7 +151,7 @@ function rest(r: Unpacker): string {
   return r.remaining === 0 ? "" : ` +${r.take(r.remaining).toString("hex")}`;
 }
 
-/** A ConnectResponse in words. `isExpectedPassword` tells whether the bytes are the ones Apache derives from the id. */
+/** Describes a ConnectResponse. `isExpectedPassword` checks that the password is the one Apache derives from the id. */
 export function describeHandshake(
   frame: Buffer,
   n: Names,

@@ -1,6 +1,6 @@
 import { Packer } from "./jute.ts";
 
-/** One request as it goes out behind its xid: opcode, body, and the words that name it in transcripts. */
+/** One request without its xid: the opcode, the body, and its label in transcripts. */
 export interface WireRequest {
   readonly op: number;
   readonly body: Buffer;

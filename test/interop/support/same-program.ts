@@ -35,8 +35,8 @@ function tail(result: ProgramResult): string {
 }
 
 /**
- * Runs a client program on our server and on Apache 3.8 and expects the same lines of both. `command` gets
- * `host:port`. Returns the lines, for what a test wants to see in any case.
+ * Runs a client program on our server and on Apache 3.8, and expects the same output. `command` gets `host:port`.
+ * Returns the lines for further assertions.
  */
 export async function expectSameRun(
   command: (address: string) => readonly string[],

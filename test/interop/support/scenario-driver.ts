@@ -17,7 +17,7 @@ interface Reply {
   readonly body: Unpacker;
 }
 
-/** A super user whose exchanges nobody reads: sets the stage of a scenario and clears it. */
+/** A super user whose exchanges are not recorded. It sets up a scenario and cleans up afterwards. */
 export class ScenarioDriver {
   readonly #connection: RawConnection;
 
@@ -58,7 +58,7 @@ export class ScenarioDriver {
     await this.ask(remove(path));
   }
 
-  /** `/t`, empty and open, and no quota on it. */
+  /** Resets `/t` to an empty znode with an open ACL and no quota. */
   async clear(): Promise<void> {
     await this.removeTree("/t");
     await this.removeTree("/zookeeper/quota/t");

@@ -8,7 +8,7 @@ import { type Step, Transcript } from "./transcript.ts";
 /** `super:secret` of the digest scheme: every subject of the differential suite knows it. */
 export const SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
 
-/** What a scenario works with: its own znode `/t`, and as many clients as it wants. */
+/** The context of a scenario: its own znode `/t`, and any number of clients. */
 export interface Stage {
   readonly subject: Subject;
   readonly transcript: Transcript;
@@ -37,7 +37,7 @@ async function endSession(actor: Actor): Promise<void> {
   actor.connection.destroy();
 }
 
-/** Plays one scenario on one server and returns what its clients saw. The server is left as it was found. */
+/** Runs one scenario on one server, restores the server's state, and returns what its clients saw. */
 export async function play(scene: Scenario, subject: Subject): Promise<readonly Step[]> {
   const driver = await ScenarioDriver.enter(subject.port);
   await driver.setStage();

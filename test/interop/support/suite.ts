@@ -10,10 +10,10 @@ import { DIVERGENCES, GENERAL_DIVERGENCES } from "../client-visible/divergences.
 import { Comparison, explain } from "./compare.ts";
 import { play, type Scenario, SUPER_DIGEST } from "./scenario.ts";
 
-/** The server under test; another kind proves the suite itself (INTEROP_SUBJECT=apache-3.9). */
+/** The server under test. Another kind validates the suite itself (INTEROP_SUBJECT=apache-3.9). */
 export const SUBJECT: SubjectKind = (process.env.INTEROP_SUBJECT as SubjectKind | undefined) ?? "menagerie";
 
-/** Apache's lines that ensembles are mixed with. */
+/** The Apache versions used in mixed ensembles. */
 export const APACHE_KINDS: readonly SubjectKind[] = ["apache-3.8", "apache-3.9"];
 
 export const COMMON_CONFIG = {
@@ -21,15 +21,17 @@ export const COMMON_CONFIG = {
   "DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
 };
 
-/** With INTEROP_RECORD=FILE every mismatch is appended there as a line of JSON: the raw material of the table. */
+/**
+ * With INTEROP_RECORD=FILE, every mismatch is appended there as a line of JSON, as input for the table of divergences.
+ */
 function record(entry: object): void {
   const file = process.env.INTEROP_RECORD;
   if (file !== undefined) appendFileSync(file, `${JSON.stringify(entry)}\n`);
 }
 
 /**
- * Plays every scenario on our server and on both Apache lines, side by side, and compares what clients saw. The result
- * is filled while the tests run: ids of the general divergences that were met.
+ * Runs every scenario concurrently on our server and on both Apache versions, and compares what clients saw. The result
+ * collects the ids of the general divergences that occur while the tests run.
  */
 export function defineDifferentialSuite(
   title: string,
@@ -69,7 +71,7 @@ export function defineDifferentialSuite(
       }, 60_000);
     }
 
-    test("names of scenarios are unique", () => {
+    test("scenario names are unique", () => {
       expect(new Set(scenarios.map((scene) => scene.name)).size).toBe(scenarios.length);
     });
   });

@@ -1,6 +1,6 @@
 import type { Names } from "./replies.ts";
 
-/** One thing done and everything that was seen because of it. */
+/** One action and all its observed effects. */
 export interface Step {
   /** Unique within the scenario: who did what, with `#2`, `#3` … for repetitions. */
   readonly step: string;
@@ -13,8 +13,8 @@ function awaitLaterThan(time: number): void {
 }
 
 /**
- * What one scenario saw on one server, in words that are equal on two servers that behave the same: zxids count
- * from the scenario's start, times are the number of the write that was under way, sessions go by their owner's name.
+ * What one scenario observed on one server, normalized to be equal on servers that behave the same. Zxids count from
+ * the scenario's start, a time is the number of the write in progress, and sessions are named after their owner.
  */
 export class Transcript implements Names {
   readonly steps: Step[] = [];
@@ -39,7 +39,7 @@ export class Transcript implements Names {
     this.#sessions.set(BigInt.asIntN(64, id), name);
   }
 
-  /** Waits for the next millisecond, so that no two writes share one, and notes that a write begins. */
+  /** Waits for the next millisecond, so that no two writes share one, and records the start of a write. */
   beginWrite(): () => void {
     const previous = this.#writes.at(-1);
     if (previous !== undefined) awaitLaterThan(previous.end);

@@ -2,7 +2,7 @@ import type { Unpacker } from "./jute.ts";
 import { auth, getAcl, getChildren, getData } from "./requests.ts";
 import { WireSession } from "./wire-session.ts";
 
-/** One znode as a super user sees it: everything that Stat, ACL and data say, with nothing left out. */
+/** One znode as a super user sees it: its complete Stat, ACL and data. */
 export interface WalkedNode {
   readonly data: string | null;
   readonly acl: string;

@@ -9,7 +9,7 @@ export interface WireReply {
   readonly body: Unpacker;
 }
 
-/** Id and password: enough to come back to a session, on this server or on another with its data. */
+/** The id and password that resume a session, on this server or on another with the same data. */
 export interface SessionKey {
   readonly sessionId: bigint;
   readonly password: Buffer;
@@ -25,7 +25,7 @@ export class WireSession {
     this.key = key;
   }
 
-  /** A new session, or with a key an existing one; throws when the server refuses. */
+  /** Opens a session, or resumes one if given a key. Throws if the server rejects it. */
   static async open(port: number, timeoutMs = 30_000, key?: SessionKey): Promise<WireSession> {
     const connection = await RawConnection.open(port);
     connection.send(handshakeFrame({ timeoutMs, ...key }));
@@ -39,7 +39,7 @@ export class WireSession {
     return new WireSession(connection, { sessionId, password });
   }
 
-  /** Sends a request and returns its reply; notifications in between are passed over. */
+  /** Sends a request and returns its reply, skipping any notifications. */
   async ask(request: WireRequest): Promise<WireReply> {
     const replies = await this.sendAll([request]);
     return replies[0]!;
@@ -66,14 +66,14 @@ export class WireSession {
     return replies;
   }
 
-  /** Like {@link ask}, but an error code is thrown. */
+  /** Like {@link ask}, but throws for an error code. */
   async must(request: WireRequest): Promise<Unpacker> {
     const reply = await this.ask(request);
     if (reply.err !== 0) throw new Error(`${request.label}: error ${reply.err}`);
     return reply.body;
   }
 
-  /** Leaves without closing the session. */
+  /** Disconnects without closing the session. */
   drop(): void {
     this.#connection.destroy();
   }

@@ -8,7 +8,7 @@ export type CliStep = string | readonly [line: string, events: number];
 
 export interface CliResult {
   readonly line: string;
-  /** Everything printed, without the watcher blocks and what is of this run only. */
+  /** All output, without the watcher blocks and run-specific values. */
   readonly printed: readonly string[];
   /** `WatchedEvent …` lines, sorted: they come from another thread. */
   readonly events: readonly string[];
@@ -22,7 +22,7 @@ const JAVA_OPTIONS = [
 ];
 const MAIN = "org.apache.zookeeper.ZooKeeperMain";
 
-/** Times, ports and versions become words. Zxids stay: two fresh servers spend the same ones. */
+/** Masks times, ports and versions. Zxids are kept, because two fresh servers use the same ones. */
 export function maskCli(line: string): string {
   return line
     .replace(/^([cm]time) = .*/, "$1 = T")
@@ -81,15 +81,15 @@ export class ZkCli {
     if (!isEnough(this.#lines)) throw new Error(failure());
   }
 
-  /** Types a line and waits until it has been carried out and its events have come. */
+  /** Types a line and waits until it has run and its events have arrived. */
   async type(step: CliStep): Promise<CliResult> {
     const [line, events] = typeof step === "string" ? [step, 0] : step;
-    // Commands run one after the other: what `printwatches` prints ends what the line before it printed.
+    // Commands run sequentially, so the output of `printwatches` marks the end of the previous line's output.
     const markers = line.trim() === "printwatches" ? 2 : 1;
     this.#child.stdin!.write(`${line}\nprintwatches\n`);
     const isMarker = (text: string): boolean => /^printwatches is (on|off)$/.test(text);
     const isEvent = (text: string): boolean => text.startsWith("WatchedEvent ");
-    // Without a connection even `printwatches` is followed by a complaint.
+    // Without a connection, even `printwatches` is followed by an error message.
     if (/^(close|connect)\b/.test(line)) this.#isClosed = line === "close";
     await this.#until((lines) => {
       const tail = lines.slice(lines.findLastIndex(isMarker) + 1);
@@ -125,7 +125,7 @@ export interface OneShot {
   readonly exitCode: number;
 }
 
-/** `zkCli.sh -server ADDRESS words…` of the Debian package, with what it prints on both streams. */
+/** Runs the Debian package's `zkCli.sh -server ADDRESS args…`, and returns the output of both streams. */
 export function zkCliScript(address: string, words: readonly string[]): Promise<OneShot> {
   const script = "/usr/share/zookeeper/bin/zkCli.sh";
   return new Promise((resolve, reject) => {

@@ -121,7 +121,7 @@ test("the number of replicas is not in the pod template, so scaling restarts no 
   expect(templateOf({ config: { tickTime: 1000 } })).not.toEqual(templateOf({}));
 });
 
-test("the alert rules and the board are those of the manual, and promtool accepts the rules", () => {
+test("the alert rules and the Grafana dashboard match the manual's, and promtool accepts the rules", () => {
   for (const name of ["alerts.yml", "grafana.json"])
     expect(read(`deploy/helm/menagerie/files/${name}`), `copy docs/prometheus/${name} into the chart`).toBe(
       read(`docs/prometheus/${name}`),

@@ -92,7 +92,7 @@ test("the manifest fits the Kubernetes schemas, and one with a misspelled field 
   );
 });
 
-/** Returns the pods of the StatefulSet, with free ports of the loopback in the place of their host names. */
+/** Returns the pods of the StatefulSet, with free loopback ports instead of their host names. */
 async function pods() {
   const { spec } = JSON.parse(validate(MANIFEST).stdout).at(-1);
   const [container] = spec.template.spec.containers;
@@ -123,7 +123,7 @@ async function pods() {
   return all;
 }
 
-test("the pods of the StatefulSet form an ensemble, and their probes tell alive from ready", async () => {
+test("the pods of the StatefulSet form an ensemble, and their probes distinguish liveness from readiness", async () => {
   const all = await pods();
   const first = all[0]!;
   const server = first.start();

@@ -31,7 +31,7 @@ print(json.dumps(objects))`;
   return spawnSync("python3", ["-c", program, ...versions], { input, env, encoding: "utf8" });
 }
 
-/** Ends a process with SIGTERM, if it still runs, and waits for its end. */
+/** Stops a process with SIGTERM if it is still running, and waits for it to exit. */
 export async function stopProcess(child: ChildProcess): Promise<void> {
   if (child.kill()) await once(child, "exit");
 }
@@ -47,7 +47,7 @@ export class Image {
   readonly #started: ChildProcess[] = [];
 
   constructor() {
-    // The entrypoint gives up root, so its user must be able to reach the files and Node.js.
+    // The entrypoint drops root, so its user must be able to reach the files and Node.js.
     chmodSync(this.root, 0o755);
     copyFileSync(process.execPath, join(this.root, "node"));
     mkdirSync(this.home, { recursive: true });

@@ -8,7 +8,7 @@ import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY, stopProcess } from "./deployment.ts";
 
-/** A further program for the executable. It starts itself as a worker thread, which loads embedded code. */
+/** An extra program for the executable. It starts itself as a worker thread, which loads embedded code. */
 const WORKER = `
 const { Worker, isMainThread, parentPort, workerData } = require("node:worker_threads");
 const url = require("node:url").pathToFileURL(__filename);

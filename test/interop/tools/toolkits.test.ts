@@ -26,7 +26,7 @@ const BASIC_LOG = "apache-3.8.0/standalone-basic/version-2/log.1";
 const PAIR = "-l @apache-3.8.0/standalone-restart/version-2/snapshot.2b --right @odd.snapshot";
 const FUZZY = "@apache-3.8.0/standalone-fuzzy/version-2/snapshot";
 
-/** Each call is a command line and the lines of its input. `@` stands for the directory of the files. */
+/** Each call is a command line and its input lines. `@` is replaced by the directory of the files. */
 const CALLS: readonly (readonly [string, ...string[]])[] = [
   ...[...packedLogs.map((name) => name.replace(/\.gz$/, "")), "odd.log", "flipped.1", "missing"].map(
     (name) => [`zkTxnLogToolkit @${name}`] as const,
@@ -123,7 +123,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-/** Leaves out what differs from run to run, and the wording of the help texts. Java 20 changed the space before AM. */
+/** Omits what differs between runs, and the wording of the help texts. Java 20 changed the space before AM. */
 function linesOf(text: string): string[] {
   return text
     .replaceAll(`${root}/apache`, `${root}/ours`)
@@ -134,14 +134,14 @@ function linesOf(text: string): string[] {
 }
 
 test.each(CALLS.map(([line, ...input], index) => [line, input, index] as const))(
-  "as Apache 3.9: %s",
+  "matches Apache 3.9: %s",
   async (line, input, index) => {
     const ours = await runTool((terminal) => runToolkit(wordsFor("ours", line), terminal), input);
     const theirs = apache[index]!;
     expect(linesOf(ours.stdout)).toEqual(linesOf(theirs.stdout));
-    // Apache ends with 0 after a chop that failed.
+    // Apache exits with 0 after a failed chop.
     expect(ours.code).toBe(theirs.stdout.includes("Got exception") ? 2 : theirs.code);
-    // We name the place where Apache prints a stack trace, or says nothing about a record that is cut off.
+    // We report the position, whereas Apache prints a stack trace or ignores a truncated record.
     if (theirs.stderr.startsWith("uncaught") || (line.includes("/torn-") && theirs.stderr === ""))
       expect(ours.stderr).toMatch(/the record at byte \d+/);
     else expect(linesOf(ours.stderr)).toEqual(linesOf(theirs.stderr));

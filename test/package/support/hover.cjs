@@ -1,5 +1,4 @@
-// node hover.cjs <directory of typescript> <file> <object.field>...: prints what an editor shows of each field, one a
-// line.
+// node hover.cjs <directory of typescript> <file> <object.field>...: prints each field's editor tooltip, one per line.
 const [, , tools, file, ...fields] = process.argv;
 const ts = require(require.resolve("typescript", { paths: [tools] }));
 

@@ -8,10 +8,10 @@ import { run } from "./run.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** What strangers use, beside what this checkout has already. */
+/** The tools that users have, in addition to those in this checkout. */
 const TOOLS = {
   "@arethetypeswrong/cli": "0.18.5",
-  // The last one that resolves as "node10".
+  // The last version that supports "node10" resolution.
   typescript: "5.9.3",
   "@types/node": "20.19.43",
   jest: "30.5.2",
@@ -25,16 +25,16 @@ declare module "vitest" {
     place: {
       readonly nodes: { readonly oldest: string; readonly newest: string };
       readonly tools: string;
-      /** A clean clone of what the work tree holds, after `npm install`. */
+      /** A clean clone of the working tree, after `npm install`. */
       readonly clone: string;
       readonly tarball: string;
     };
-    /** What `npm install` said in the clone. */
+    /** The output of `npm install` in the clone. */
     installation: string;
   }
 }
 
-/** A repository with one commit more than ours: what the work tree holds that git does not ignore. */
+/** A copy of our repository with one more commit, which has the working tree's unignored files. */
 async function cloneWorkTree(directory: string): Promise<void> {
   await run("git", ["clone", "--quiet", "--no-checkout", ROOT, directory], { cwd: ROOT });
   const listed = await run("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {

@@ -3,12 +3,12 @@ import { delimiter, dirname } from "node:path";
 
 export interface Place {
   readonly cwd: string;
-  /** Which Node runs it, and every `node` that it starts; by default this one. */
+  /** The Node that runs it and every `node` that it starts. Default: the current one. */
   readonly node?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** The environment of somebody who types commands: without what npm and Vitest tell the programs that they start. */
+/** A user's shell environment, without the variables that npm and Vitest set for their child processes. */
 export function environment({ node = process.execPath, env = {} }: Omit<Place, "cwd">): NodeJS.ProcessEnv {
   const ofOthers = /^(npm_|VITEST|NODE_ENV$|TEST$|INIT_CWD$)/;
   const own = Object.entries(process.env).filter(([name]) => !ofOthers.test(name));
@@ -20,10 +20,10 @@ export function environment({ node = process.execPath, env = {} }: Omit<Place, "
   };
 }
 
-/** A program that hangs would keep the whole run waiting: it is ended, with all that it started. */
+/** A hung program would block the whole run, so it is killed along with its children. */
 const RUN_MS_MAX = 5 * 60_000;
 
-/** Runs a program to its end. Resolves with everything that it printed; rejects with it when it fails. */
+/** Runs a program to completion. Resolves with its output, or rejects with the output if it fails. */
 export function run(program: string, words: readonly string[], place: Place): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, words, {

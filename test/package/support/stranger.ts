@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { run } from "./run.ts";
 
-/** Somebody's own project, with the package installed in it. */
+/** A user's project with the package installed. */
 export class Project {
   readonly directory: string;
 
@@ -17,7 +17,7 @@ export class Project {
     return project;
   }
 
-  /** Installs a package; resolves with what npm said. */
+  /** Installs a package, and resolves with npm's output. */
   install(source: string, node?: string): Promise<string> {
     return run("npm", ["install", source], { cwd: this.directory, ...(node !== undefined && { node }) });
   }

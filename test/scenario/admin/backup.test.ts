@@ -37,7 +37,7 @@ describe("snapshot", () => {
     expect(await command("monitor")).toMatchObject({ snapshot_rate_limited_count: 1 });
   });
 
-  test("is the data of exactly one zxid while clients write", async () => {
+  test("contains the data of exactly one zxid while clients write", async () => {
     const source = await startWithAdmin();
     const zk = await source.client();
     await zk.create("/first");
@@ -66,7 +66,7 @@ describe("snapshot", () => {
     expect(await restored.exists("/last")).toMatchObject({ version, numChildren: version });
   });
 
-  test("that cannot be written fails, and the server goes on", async () => {
+  test("fails if it cannot be written, and the server continues", async () => {
     const disk = newDisk();
     const fixture = await startWithAdmin({}, { disk });
     disk.inject({ operation: "write", path: /snapshot/, code: "EIO" });
@@ -77,7 +77,7 @@ describe("snapshot", () => {
 });
 
 describe("restore", () => {
-  test("goes back to older data under a higher zxid, and later writes survive a power failure", async () => {
+  test("restores older data under a higher zxid, and later writes survive a power failure", async () => {
     const disk = newDisk();
     const fixture = await withZnodes(await startWithAdmin({}, { disk }), "/kept");
     const zk = await fixture.client();
@@ -95,14 +95,14 @@ describe("restore", () => {
     expect(await restarted.command("monitor")).toMatchObject({ digest_mismatches_count: 0 });
   });
 
-  test.each(["gz", "snappy"])("takes a snapshot that is compressed with %s", async (method) => {
+  test.each(["gz", "snappy"])("accepts a snapshot compressed with %s", async (method) => {
     const source = await withZnodes(await startWithAdmin({ "snapshot.compression.method": method }), "/a");
     const target = await startWithAdmin();
     expect(await target.restore(await source.snapshot())).toMatchObject({ status: 200 });
     expect(await names(await target.client())).toBe("a zookeeper");
   });
 
-  test("notices damage before it changes anything, and only a success counts for the rate limit", async () => {
+  test("detects damage before it changes anything, and only a success counts towards the rate limit", async () => {
     const [backup, disk] = [await backupOf("/new"), newDisk()];
     const target = await withZnodes(
       await startWithAdmin({ "admin.rateLimiterIntervalInMS": "3600000" }, { disk }),
@@ -138,12 +138,12 @@ describe("restore", () => {
     ["admin.restore.enabled", "false", 503],
     ["serializeLastProcessedZxid.enabled", "false", 500],
     ["admin.restore.maxBytes", "100", 413],
-  ])("is refused with %s=%s", async (key, value, status) => {
+  ])("is rejected with %s=%s", async (key, value, status) => {
     const answer = await (await startWithAdmin({ [key]: value })).restore(gzipSync(Buffer.alloc(1000)));
     expect(answer).toMatchObject({ status, error: expect.stringContaining(key) });
   });
 
-  test("leaves all old or all new data when the power fails at any change of the disk", async () => {
+  test("leaves either all old or all new data after a power failure at any disk operation", async () => {
     const backup = await backupOf("/new1", "/new2");
     const outcomes = new Set<string>();
     for (let cut = 1, isDone = false; !isDone; cut++) {

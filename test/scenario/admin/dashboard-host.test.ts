@@ -17,7 +17,7 @@ describe("the dashboard's plugin", () => {
     expect(dashboard).toHaveBeenCalledOnce();
   });
 
-  test("gets bodies, and can be turned off", async () => {
+  test("receives request bodies, and can be turned off", async () => {
     const post = { method: "POST", headers: { "Content-Type": "application/json" }, body: '{"a":1}' };
     expect(await (await (await startWithAdmin()).http("/echo", post)).json()).toEqual({ a: 1 });
     const off = await startWithAdmin({ "admin.dashboard": "off" });
@@ -35,7 +35,7 @@ describe("the dashboard's plugin", () => {
   });
 });
 
-describe("a connection inside the process", () => {
+describe("an in-process connection", () => {
   test("has the browser's address, and carries large values", async () => {
     const { visit } = await startWithAdmin({ "IPAuthenticationProvider.usexforwardedfor": "true" });
     const office = await localClient(await visit({ "X-Forwarded-For": "192.0.2.7" }));
@@ -46,7 +46,7 @@ describe("a connection inside the process", () => {
     await expect((await localClient(await visit())).get("/office")).rejects.toMatchObject({ code: "NOAUTH" });
   });
 
-  test("answers four-letter words by the whitelist, and counts against maxClientCnxns", async () => {
+  test("applies the four-letter word whitelist, and counts against maxClientCnxns", async () => {
     const { visit, server } = await startWithAdmin({ maxClientCnxns: "1" });
     const { host, caller } = await visit();
     const allClosed = () =>
@@ -60,7 +60,7 @@ describe("a connection inside the process", () => {
     expect(await text(host.connect(caller).end("dump"))).toContain("not in the whitelist");
   });
 
-  test("is refused at an address where the server accepts no clients", async () => {
+  test("is rejected at an address where the server accepts no clients", async () => {
     const { host, caller } = await (await startWithAdmin()).visit();
     expect(() => host.connect({ ...caller, localAddress: "192.0.2.1" })).toThrow(
       "accepts no clients at 192.0.2.1",

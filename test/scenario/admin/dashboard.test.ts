@@ -138,7 +138,7 @@ describe("visitors", () => {
     for (const answer of await answers()) expect(JSON.stringify(answer)).toContain("hidden");
   });
 
-  test("are refused from another site, and under a host name that is not configured", async () => {
+  test("are rejected from another site, and under a host name that is not configured", async () => {
     const { api, port } = await start({ "admin.dashboardHosts": "zk.example" });
     const about = (headers: Record<string, string>) => new ApiCaller(port, headers).call("about");
     await about({ host: "ZK.example:8080" });
@@ -153,7 +153,7 @@ describe("visitors", () => {
     );
   });
 
-  test("who leave a search free its place", async () => {
+  test("release their slot when they abandon a search", async () => {
     const { api, client } = await start();
     await (await client()).multi(Array.from({ length: 2000 }, (_, at) => op.create(`/n${at}`)));
     for (let round = 0; round <= LIMITS.walksMax; round++)
@@ -184,7 +184,7 @@ describe("signing in", () => {
     await expect(api.signIn({ ...ANN, scheme: "sasl" })).rejects.toThrow("do not offer SASL");
   });
 
-  test("is slowed down after failures, also when they run in parallel", async () => {
+  test("is throttled after failures, even parallel ones", async () => {
     const remote = new ApiCaller((await start()).port, THROUGH_PROXY);
     const failures = await Promise.all(Array.from({ length: 12 }, () => remote.signIn(ANN).catch(String)));
     expect(failures.filter((failure) => String(failure).includes("Try again in a minute"))).toHaveLength(2);
@@ -244,7 +244,7 @@ describe("signing in", () => {
 });
 
 describe("writes", () => {
-  test("do not hit a znode that was deleted and created again, or children that were not seen", async () => {
+  test("do not affect a recreated znode, or children that were not seen", async () => {
     const { api, client } = await start();
     const zk = await client();
     await api.signIn(ANN);
@@ -268,7 +268,7 @@ describe("writes", () => {
     expect(await zk.countDescendants("/a")).toBe(2);
   });
 
-  test("of an import replace data only when asked to", async () => {
+  test("of an import replace data only on request", async () => {
     const { api, client } = await start();
     await (await client()).create("/a", { data: "old" });
     await api.signIn(ANN);
@@ -298,7 +298,7 @@ describe("writes", () => {
     expect(await zk.countDescendants("/zookeeper/quota")).toBe(0);
   });
 
-  test("with bad input are refused with the reason", async () => {
+  test("with invalid input are rejected with the reason", async () => {
     const { api } = await start();
     await api.signIn(ANN);
     for (const [wrong, reason] of [
@@ -319,7 +319,7 @@ describe("writes", () => {
 });
 
 describe("menagerie dashboard", () => {
-  test("works with srvr alone, and says what the other pages need", async () => {
+  test("works with srvr alone, and reports what the other pages need", async () => {
     const { server, client } = await start();
     const api = await standalone(server.clientPort!);
     await until(
@@ -336,7 +336,7 @@ describe("menagerie dashboard", () => {
     await until("a reported gap", async () => (await api.call("changes", { after: cursor })).hasGap, WAIT_MS);
   });
 
-  test("says why it cannot start", async () => {
+  test("reports why it cannot start", async () => {
     const { port, server } = await start();
     for (const [wrong, reason] of [
       [{ port: String(port) }, "Choose another --port"],

@@ -64,7 +64,7 @@ test("an ensemble reports its health and its elections, and restores through its
   );
 });
 
-test("a read-only server refuses a snapshot, because its tree can hold uncommitted txns", async () => {
+test("a read-only server rejects a snapshot request, because its tree can hold uncommitted txns", async () => {
   const network = new MemoryNetwork(nodeTimer).at("zk1");
   const alone = await startWithAdmin(ENTRIES, { network }, 1, ["-Dreadonlymode.enabled=true"]);
   await until("it is read-only", async () => (await alone.command("is_read_only")).read_only, 30_000);

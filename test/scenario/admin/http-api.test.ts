@@ -171,7 +171,7 @@ test("a reader that keeps only the ids of events with data misses nothing before
   ]);
 });
 
-test("a multi does all or nothing", async () => {
+test("a multi is atomic", async () => {
   const { api } = await start();
   const operations = [
     { op: "create", path: "/a" },
@@ -214,7 +214,7 @@ test("a lease owns ephemerals until it is revoked", async () => {
   expect((await api(`GET /v1/leases/${lease}`)).status).toBe(410);
 });
 
-test("wrong requests are explained and change nothing", async () => {
+test("invalid requests get an explanation and change nothing", async () => {
   const { api } = await start({ "jute.maxbuffer": "2000" });
   for (const [line, body, text] of [
     ...[
@@ -259,7 +259,7 @@ test("wrong requests are explained and change nothing", async () => {
   expect((await api("GET /v1/znodes/a")).status).toBe(404);
 });
 
-test("a stream continues at Last-Event-ID in the middle of a multi, and ends when its ACL closes", async () => {
+test("a stream resumes at Last-Event-ID in the middle of a multi, and ends when its ACL denies access", async () => {
   const { watch, client } = await start();
   const zk = await client();
   await zk.multi([op.create("/a"), op.create("/a/b", { data: "x\n\ny" }), op.delete("/a/b")]);
@@ -276,7 +276,7 @@ test("a stream continues at Last-Event-ID in the middle of a multi, and ends whe
   expect(await take(single, 1)).toMatchObject([{ code: "NOAUTH" }]);
 });
 
-test("an EventSource hears of a passing refusal in a stream, and other callers by the status", async () => {
+test("a transient rejection reaches an EventSource in the stream, and other callers as the status", async () => {
   const { watch, api } = await start({ "changeFeed.maxReaders": "1" });
   await take(watch("path=/&from=state"), 1);
   expect(await take(watch("path=/&from=1"), 1)).toMatchObject([{ code: "BUSY", from: "0x1" }]);
@@ -352,7 +352,7 @@ describe("access", () => {
     expect(answers.map(({ code }) => code)).toEqual(codes);
   });
 
-  test("is refused to the pages of other sites, unless they are listed", async () => {
+  test("is denied to pages of other sites, unless they are listed", async () => {
     const { api, http } = await start({
       "admin.httpApiOrigins": "https://app.example",
       "admin.dashboardHosts": "zk.example",

@@ -49,13 +49,13 @@ describe("HTTPS", () => {
     expect(plain.headers.has("strict-transport-security")).toBe(false);
   });
 
-  test("admin.forceHttps refuses plain HTTP, also with admin.portUnification", async () => {
+  test("admin.forceHttps rejects plain HTTP, even with admin.portUnification", async () => {
     const { http, https } = await start({ "admin.forceHttps": "true", "admin.portUnification": "true" });
     await expect(http("/commands/ruok")).rejects.toThrow();
     expect((await https("/commands/ruok")).status).toBe(200);
   });
 
-  test("admin.needClientAuth refuses missing and bad certificates, and logs why", async () => {
+  test("admin.needClientAuth rejects missing and bad certificates, and logs why", async () => {
     const { https, warnings } = await start(MUTUAL);
     const bad = badKeyStores(issuer);
     await expect(https("/commands/ruok")).rejects.toThrow();
@@ -66,7 +66,7 @@ describe("HTTPS", () => {
     expect((await https("/commands/ruok", ann)).status).toBe(200);
   });
 
-  test("without a key, a standalone server ends with exit code 4", async () => {
+  test("without a key, a standalone server exits with code 4", async () => {
     const { server } = await startWithAdmin({ "admin.forceHttps": "true" });
     expect(await server.ended).toMatchObject({
       exitCode: 4,
@@ -74,7 +74,7 @@ describe("HTTPS", () => {
     });
   });
 
-  test("the dashboard asks other members over HTTP, or over HTTPS with the server's certificate", async () => {
+  test("the dashboard queries other members over HTTP, or over HTTPS with the server's certificate", async () => {
     const [secure, plain] = [await start({ ...MUTUAL, tickTime: "2002" }), await start({ tickTime: "2003" })];
     const members = Object.fromEntries([1, 2, 3, 4].map((sid) => [`server.${sid}`, `zk${sid}:2888:3888`]));
     const urls = `2=https://127.0.0.1:${secure.server.adminPort},3=http://127.0.0.1:${plain.server.adminPort}`;
@@ -110,14 +110,14 @@ describe("authorisation", () => {
     for (const [Authorization, status] of Object.entries(statuses)) {
       const headers = { Authorization };
       expect((await http(SNAPSHOT, { headers })).status, Authorization).toBe(status);
-      // An authorised restore gets as far as missing its body.
+      // An authorised restore fails only because it has no body.
       expect((await http("/commands/rest", { method: "POST", headers })).status).toBe(
         status === 200 ? 400 : status,
       );
     }
   });
 
-  test("by a made-up password is refused although the root is open, unless the operator allows it", async () => {
+  test("by an arbitrary password is rejected even if the root is open, unless the operator allows it", async () => {
     const { http } = await startWithAdmin();
     expect(await (await http(SNAPSHOT, { headers: AS_ROOT })).text()).toContain("world:anyone is not enough");
     expect((await http("/commands/restore", { method: "POST", headers: AS_ROOT })).status).toBe(403);
@@ -134,7 +134,7 @@ describe("authorisation", () => {
     expect((await https(SNAPSHOT, issuer.issue("bob"), headers)).status).toBe(403);
   });
 
-  test("a server that requires certificates gives no data to a caller without one, unless it is told to", async () => {
+  test("a server that requires certificates returns no data to a caller without one, unless configured to", async () => {
     const closed = await start(TLS_ONLY);
     const { host, caller } = await closed.visit();
     expect(() => host.connect(caller)).toThrow("only accepts clients with a certificate");

@@ -68,7 +68,7 @@ test("many clients that flood writes at once cannot fill a turn beyond globalOut
   expect((await command("monitor")).max_sync_processor_queue_size).toBeLessThanOrEqual(100 + clients.length);
 });
 
-test("a server that stops answers the writes that a limit has delayed", async () => {
+test("a stopping server replies to the writes that a limit has delayed", async () => {
   const { server, client } = await startWithAdmin({ clientLimits: "subtree /slow requests=2" });
   const zk = await client();
   const writes = [zk.create("/slow"), zk.create("/slow/a"), zk.create("/slow/b")];

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
-test("history says whether the session of an ephemeral znode was closed or expired", async () => {
+test("history shows whether the session of an ephemeral znode was closed or expired", async () => {
   const { server, client } = await startWithAdmin({ tickTime: "100", maxSessionTimeout: "30000" });
   const [observer, closing, leaving] = [
     await client(),

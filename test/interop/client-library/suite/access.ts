@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { CREATOR_ACL, OPEN_ACL, READ_ACL } from "../../../../src/client/index.ts";
 import { type SuiteWorld, textOf } from "./suite-world.ts";
 
-/** Who may do what, and how a client says who it is. */
+/** ACLs and client authentication. */
 export function accessSuite({ client, fresh, lose }: SuiteWorld): void {
   describe("ACLs and authentication", () => {
-    it("digest: who created it may, others may not", async () => {
+    it("digest: only the creator has access", async () => {
       const owner = await client({ auth: [{ scheme: "digest", auth: "bob:secret" }] });
       const other = await client();
       const path = fresh();
@@ -20,7 +20,7 @@ export function accessSuite({ client, fresh, lose }: SuiteWorld): void {
       expect(OPEN_ACL[0]?.perms).toBe(31);
     });
 
-    it("credentials are sent again after a loss", async () => {
+    it("credentials are resent after a connection loss", async () => {
       const zk = await client({ auth: [{ scheme: "digest", auth: "amy:pw" }] });
       const path = fresh();
       await zk.create(path, { acl: CREATOR_ACL });
@@ -28,7 +28,7 @@ export function accessSuite({ client, fresh, lose }: SuiteWorld): void {
       expect((await zk.get(path)).stat.version).toBe(0);
     });
 
-    it("an unknown scheme ends the client with a reason", async () => {
+    it("an unknown scheme closes the client with a reason", async () => {
       const zk = await client();
       const refused = zk.addAuth("nonsense", "x");
       await expect(refused).rejects.toMatchObject({ name: "AuthFailedError" });

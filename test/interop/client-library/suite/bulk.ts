@@ -13,7 +13,7 @@ async function createEach(zk: Client, paths: readonly string[], data = ""): Prom
 /** The calls that use Menagerie's bulk operations. They must give the same results on Apache, which has none. */
 export function bulkSuite({ client, fresh }: SuiteWorld): void {
   describe("bulk calls", () => {
-    it("pages list each lasting child once, while the listed ones are deleted", async () => {
+    it("pages list each remaining child once, while the listed ones are deleted", async () => {
       const zk = await client();
       const base = fresh();
       const groups = [["z"], numbered(3, "a"), numbered(11, "m"), ["b"], numbered(2, "c")];
@@ -75,7 +75,7 @@ export function bulkSuite({ client, fresh }: SuiteWorld): void {
       expect(states).toEqual([]);
     });
 
-    it("createIfAbsent keeps what exists, and its place among other calls", async () => {
+    it("createIfAbsent keeps an existing znode, and stays in order with other calls", async () => {
       const zk = await client();
       for (const path of [fresh(), fresh()]) {
         const [, , { data, stat }] = await Promise.all([
@@ -88,7 +88,7 @@ export function bulkSuite({ client, fresh }: SuiteWorld): void {
       }
     });
 
-    it("deleteAll takes wide, deep and bushy subtrees, and counts every znode", async () => {
+    it("deleteAll handles wide, deep and bushy subtrees, and counts every znode", async () => {
       const zk = await client();
       const base = fresh();
       const bushes = numbered(30, `${base}/b`).flatMap((bush) => [bush, ...numbered(3, `${bush}/`)]);

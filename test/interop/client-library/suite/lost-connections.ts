@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import { ConnectionError, connect, type WatchEvent } from "../../../../src/client/index.ts";
 import { Events, type SuiteWorld, textOf } from "./suite-world.ts";
 
-/** What becomes of calls when the connection or the server goes away under them. */
+/** What happens to pending calls when the connection or the server is lost. */
 export function lostConnectionsSuite(world: SuiteWorld): void {
   const { client, fresh } = world;
 
   describe("a broken connection", () => {
-    it("ends a write that was sent as outcome unknown, once, and a read as repeatable", async () => {
+    it("fails a sent write with an unknown outcome without resending it, and a read as retryable", async () => {
       const zk = await client();
       const base = fresh();
       await zk.create(base);
@@ -29,7 +29,7 @@ export function lostConnectionsSuite(world: SuiteWorld): void {
       expect((await zk.exists(base))?.version).toBe(1);
     });
 
-    it("lets calls that were not sent wait, in their order", async () => {
+    it("keeps unsent calls queued in order", async () => {
       const zk = await client();
       const base = fresh();
       await zk.create(base);
@@ -43,7 +43,7 @@ export function lostConnectionsSuite(world: SuiteWorld): void {
       expect(textOf(got.data)).toBe("2");
     });
 
-    it("ends calls at their deadline and by their signal", async () => {
+    it("fails calls at their deadline or when their signal aborts", async () => {
       const zk = await client();
       world.proxy.refuse();
       const suspended = zk.when("suspended");
@@ -62,7 +62,7 @@ export function lostConnectionsSuite(world: SuiteWorld): void {
       });
     });
 
-    it("a protected create is found again instead of made twice", async () => {
+    it("does not duplicate a protected create", async () => {
       const zk = await client();
       const base = fresh();
       await zk.create(base);
@@ -81,7 +81,7 @@ export function lostConnectionsSuite(world: SuiteWorld): void {
   });
 
   describe("a server that restarts", () => {
-    it("is found again, with session, data and watches", async () => {
+    it("is reconnected to, with the session, data and watches intact", async () => {
       const zk = await client({ sessionTimeoutMs: 10_000 });
       const base = fresh();
       await zk.create(base, { data: "kept" });
@@ -90,7 +90,7 @@ export function lostConnectionsSuite(world: SuiteWorld): void {
       await zk.get(base, { watch: events.take });
       const id = zk.session!.id;
       const suspended = zk.when("suspended");
-      // Waiting for an answer that never comes would use up the session timeout.
+      // Waiting for a reply that never comes would use up the session timeout.
       if (world.forgetsEarlyConnections) world.proxy.refuse();
       await world.server.stop();
       await suspended;

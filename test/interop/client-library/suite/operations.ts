@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { op, type WatchEvent } from "../../../../src/client/index.ts";
 import { Events, type SuiteWorld, textOf } from "./suite-world.ts";
 
-/** The calls of a client, and what each gives back or refuses. */
+/** The client's calls, with their results and errors. */
 export function operationsSuite({ client, fresh }: SuiteWorld): void {
   describe("operations", () => {
-    it("creates in every plain mode, and says what it made", async () => {
+    it("creates in every plain mode, and returns what it created", async () => {
       const zk = await client();
       const base = fresh();
       const made = await zk.create(base, { data: "hello" });
@@ -23,7 +23,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
       );
     });
 
-    it("keeps null, empty, text and bytes apart", async () => {
+    it("distinguishes null, empty, text and bytes", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path, { data: null });
@@ -36,7 +36,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
       expect([...(await zk.get(path)).data!]).toEqual([0, 255, 1]);
     });
 
-    it("refuses with typed errors", async () => {
+    it("rejects with typed errors", async () => {
       const zk = await client();
       const path = fresh();
       await expect(zk.get(path)).rejects.toMatchObject({
@@ -57,7 +57,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
       await expect(zk.create(`${path}/e/x`)).rejects.toMatchObject({ code: "NOCHILDRENFOREPHEMERALS" });
     });
 
-    it("multi is all or nothing, with a result for each place", async () => {
+    it("multi is atomic, with a result for each operation", async () => {
       const zk = await client();
       const base = fresh();
       const [made, set, check, deleted] = await zk.multi([
@@ -75,7 +75,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
       expect(await zk.multi([])).toEqual([]);
     });
 
-    it("multiRead fails place by place", async () => {
+    it("multiRead fails per operation", async () => {
       const zk = await client();
       const base = fresh();
       await zk.create(base, { data: "d" });
@@ -104,7 +104,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
       expect(await zk.whoAmI()).toContainEqual({ scheme: "ip", user: "127.0.0.1" });
     });
 
-    it("makes and removes whole branches", async () => {
+    it("creates and deletes whole subtrees", async () => {
       const zk = await client();
       const base = fresh();
       expect((await zk.createAll(`${base}/x/y/z`, { data: "deep" })).path).toBe(`${base}/x/y/z`);
@@ -116,7 +116,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
       await expect(zk.deleteAll(base)).rejects.toMatchObject({ code: "NONODE" });
     });
 
-    it("answers a thousand pipelined calls in their order", async () => {
+    it("completes a thousand pipelined calls in order", async () => {
       const zk = await client();
       const base = fresh();
       await zk.create(base);
@@ -133,7 +133,7 @@ export function operationsSuite({ client, fresh }: SuiteWorld): void {
   });
 
   describe("a chroot", () => {
-    it("is in front of every path and invisible", async () => {
+    it("is transparently prepended to every path", async () => {
       const plain = await client();
       const root = fresh();
       const zk = await client({}, `${root}/app`);

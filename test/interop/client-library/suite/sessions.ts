@@ -20,7 +20,7 @@ export function sessionsSuite(world: SuiteWorld): void {
       expect(states).toEqual(["suspended", "connected"]);
     });
 
-    it("can be continued by another client with id and password", async () => {
+    it("can be resumed by another client with the id and password", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path, { mode: "ephemeral" });
@@ -35,7 +35,7 @@ export function sessionsSuite(world: SuiteWorld): void {
       expect(await witness.exists(path)).toBeNull();
     });
 
-    it("that are over: a new one follows, or the end", async () => {
+    it("that have ended are replaced, or close the client if so configured", async () => {
       const gone = await client();
       const session = gone.session!;
       await gone.close();
@@ -48,7 +48,7 @@ export function sessionsSuite(world: SuiteWorld): void {
       });
     });
 
-    it("end while the client is away: waiting calls are refused, watches move to the new session", async () => {
+    it("expire while the client is disconnected: queued calls are rejected, and watches move to the new session", async () => {
       const zk = await client();
       const base = fresh();
       await zk.create(base);

@@ -12,24 +12,24 @@ export interface SuiteServer {
 export interface SuiteOptions {
   readonly start: () => Promise<SuiteServer>;
   readonly dispose: (server: SuiteServer) => Promise<void>;
-  /** 3.9 and later: events carry their zxid, the types of persistent watches can be removed alone. */
+  /** 3.9 and later: events carry their zxid, and each type of persistent watch can be removed separately. */
   readonly isSince39: boolean;
   /** Apache may accept a connection while it starts, and never answer it. */
   readonly forgetsEarlyConnections?: boolean;
 }
 
-/** What the parts of the suite have in common. The server and the proxy are there when a test runs, not before. */
+/** The context shared by the parts of the suite. The server and the proxy exist only while a test runs. */
 export interface SuiteWorld {
   readonly isSince39: boolean;
   readonly forgetsEarlyConnections: boolean;
   readonly server: SuiteServer;
   /** In front of the server. */
   readonly proxy: FaultProxy;
-  /** A client behind the proxy, which is closed when the test is over. */
+  /** A client that connects through the proxy, and is closed after the test. */
   client(options?: Parameters<typeof connect>[1], chroot?: string): Promise<Client>;
-  /** Has this client, too, closed when the test is over. */
+  /** Closes this client after the test too. */
   adopt(client: Client): void;
-  /** A path that nobody has used. */
+  /** An unused path. */
   fresh(): string;
   /** Breaks the connection, and waits until the client has a new one. */
   lose(client: Client): Promise<void>;

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { connect, type GapEvent, type WatchEvent } from "../../../../src/client/index.ts";
 import { Events, type SuiteWorld } from "./suite-world.ts";
 
-/** What a program is told of changes: once, always, and after a loss. */
+/** Watch events: one-shot, persistent, and after a connection loss. */
 export function watchesSuite(world: SuiteWorld): void {
   const { client, fresh, lose } = world;
 
@@ -25,7 +25,7 @@ export function watchesSuite(world: SuiteWorld): void {
       expect(events.all.map(({ type }) => type)).toEqual(["created", "dataChanged", "childrenChanged"]);
     });
 
-    it("an event comes before the reply to the write that caused it", async () => {
+    it("an event arrives before the reply to the write that caused it", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
@@ -76,7 +76,7 @@ export function watchesSuite(world: SuiteWorld): void {
       expect(watch.isClosed).toBe(true);
     });
 
-    it("one-shot beside persistent on one path: neither loses anything", async () => {
+    it("a one-shot and a persistent watch on one path both get their events", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
@@ -91,7 +91,7 @@ export function watchesSuite(world: SuiteWorld): void {
       expect(once.all).toHaveLength(1);
     });
 
-    it("a one-shot right behind a persistent watch that nobody has awaited: neither loses anything", async () => {
+    it("a one-shot watch set right after an unawaited persistent watch loses no events, nor does the other", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
@@ -106,7 +106,7 @@ export function watchesSuite(world: SuiteWorld): void {
       expect(once.all.map(({ type }) => type)).toEqual(["dataChanged"]);
     });
 
-    it("a callback that is taken back is not called, and the server forgets it", async () => {
+    it("a cancelled callback is not called, and the server removes its watch", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
@@ -124,7 +124,7 @@ export function watchesSuite(world: SuiteWorld): void {
       expect(gone.all).toEqual([]);
     });
 
-    it("two watchers of one path: the server's watch goes with the last", async () => {
+    it("two watchers of one path: the server's watch is removed with the last", async () => {
       const zk = await client();
       const path = fresh();
       const first = await zk.watch(path, { mode: "persistent" });
@@ -139,7 +139,7 @@ export function watchesSuite(world: SuiteWorld): void {
       expect(await zk.checkWatches(path)).toBe(false);
     });
 
-    it("removeWatches takes one-shot watches away", async () => {
+    it("removeWatches removes one-shot watches", async () => {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
@@ -151,7 +151,7 @@ export function watchesSuite(world: SuiteWorld): void {
       await expect(zk.removeWatches(path, "data")).rejects.toMatchObject({ code: "NOWATCHER" });
     });
 
-    it("re-registers after a loss: one-shot watches tell what was missed, persistent ones a gap", async () => {
+    it("re-registers after a connection loss: one-shot watches report missed changes, persistent ones a gap", async () => {
       const zk = await client();
       const other = await connect(`127.0.0.1:${world.server.port}`, { sessionTimeoutMs: 6000 });
       world.adopt(other);
@@ -173,8 +173,8 @@ export function watchesSuite(world: SuiteWorld): void {
       world.proxy.heal();
       await zk.when("connected");
       expect((await once.count(2)).map(({ type }) => type).sort()).toEqual(["created", "dataChanged"]);
-      // The one-shot watches made the server tell two of the changes, which the persistent watch sees too; then the
-      // gap.
+      // The one-shot watches make the server send two of the changes, which the persistent watch sees too. The gap
+      // follows.
       const toldBefore = await persistent.count(3);
       expect(toldBefore.map(({ type }) => type).sort()).toEqual(["created", "dataChanged", "gap"]);
       const gap = { type: "gap", reason: "reconnected", path: base, afterZxid: seen };

@@ -1,4 +1,4 @@
-/** The npm package `node-zookeeper-client` (pure JavaScript): what it sees. usage: node … HOST:PORT */
+/** Prints what the npm package `node-zookeeper-client` (pure JavaScript) sees. Usage: node … HOST:PORT */
 const { createRequire } = require("node:module");
 const { join } = require("node:path");
 const { once } = require("node:events");

@@ -1,4 +1,4 @@
-/** The npm package `zookeeper` (the C client in Node): what it sees. usage: node zookeeper.cjs HOST:PORT */
+/** Prints what the npm package `zookeeper` (the C client in Node) sees. Usage: node zookeeper.cjs HOST:PORT */
 const { createRequire } = require("node:module");
 const { join } = require("node:path");
 const { once } = require("node:events");
