@@ -24,7 +24,7 @@ const EXPLANATIONS: Readonly<Record<string, (path: string) => string>> = {
   NOAUTH: (path) => `The ACLs do not allow this for ${path}. Sign in as a user who has the permission.`,
   NONODE: (path) => `${path} or its parent does not exist.`,
   NODEEXISTS: (path) => `${path} already exists. Choose another name.`,
-  BADVERSION: (path) => `Somebody else has changed ${path} in the meantime. Your change was not made.`,
+  BADVERSION: (path) => `Another client has changed ${path} in the meantime. Your change was not made.`,
   NOTEMPTY: (path) => `${path} has new children. Look at them, then delete it again.`,
   INVALIDACL: (path) => `The server does not accept this ACL for ${path}. Check each scheme and id.`,
   APIERROR: (path) => `${path} does not fit into the memory of the servers. Delete something first.`,

@@ -43,7 +43,7 @@ export function createServices(site: Site): Services {
       if (walks >= LIMITS.walksMax)
         throw new CallRejectedError(
           "BUSY",
-          `${walks} searches, exports or deletions are running, which is the limit. Try again in a moment.`,
+          `${walks} searches, exports or deletions are running, which is the limit. Try again later.`,
         );
       walks++;
       try {

@@ -74,7 +74,7 @@ function runUndo(args: readonly string[], context: HistoricalContext): Promise<v
   const options = takeLongOptions(args, ["from", "to"], ["yes", "partial", "dry-run"]);
   const isRange = options.has("from");
   const [first = "", path = isRange ? first : "/"] = parse("undo", options, [1, isRange ? 1 : 2]).args;
-  if (!isRange && first.startsWith("/")) throw misuse("undo", "Say what to undo: a zxid, or --from");
+  if (!isRange && first.startsWith("/")) throw misuse("undo", "Specify what to undo: a zxid, or --from");
   return undo(
     { ask: "undo", path: checkPath(path), zxid: isRange ? undefined : first, ...rangeOf(options) },
     options,

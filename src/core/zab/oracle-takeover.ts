@@ -5,7 +5,7 @@ import type { Oracle } from "./oracle.ts";
 import type { PeerContext } from "./peer-context.ts";
 import type { Role } from "./role.ts";
 
-const ACCEPT_THE_LOSS = "If its data is lost for good, restart this server to go on without those writes";
+const ACCEPT_THE_LOSS = "If its data is lost permanently, restart this server to go on without those writes";
 
 /**
  * Decides whether a server that is looking for a leader may elect itself with the oracle's grant. The oracle knows

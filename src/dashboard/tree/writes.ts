@@ -58,7 +58,7 @@ export async function checkUnchanged(
   if (zxidText(stat.czxid) !== seen.czxid || stat[field] !== seen.version)
     throw new CallRejectedError(
       "BADVERSION",
-      `Somebody else has changed ${seen.path} in the meantime. Your change was not made.`,
+      `Another client has changed ${seen.path} in the meantime. Your change was not made.`,
     );
 }
 

@@ -17,7 +17,7 @@ const FROM_THE_LEADER =
   "what each choice would lose (docs/recovery.md).";
 const BEGIN_EMPTY =
   "A single server without a backup: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server " +
-  "begins empty: everything is lost for good.";
+  "begins empty: everything is lost permanently.";
 
 /** Formats a numbered list of remedies. Pass the one that loses the least data first. */
 function waysOut(...ways: readonly string[]): string {
@@ -49,7 +49,7 @@ function goOnWithout({ skipped }: RejectionContext, { file, offset, lastZxid }: 
   const outcome =
     lastZxid > ZXID_ZERO
       ? `has every txn up to ${zxidText(lastZxid)}, and all later ones are lost permanently`
-      : "begins empty: everything is lost for good";
+      : "begins empty: everything is lost permanently";
   return (
     "A single server without a backup: run menagerie recover with --keep. Or by hand: " +
     `copy version-2, ${cut}move ${moved.join(" and ")} out of it, and start. Then the server ${outcome}.`

@@ -60,7 +60,7 @@ function serverProblem(plan: Plan, id: number, state: ServerReport): string | un
   if (isApache(state, "3.5.0"))
     return `${name} is too old to share an ensemble with Menagerie. Upgrade it to 3.5 or later.`;
   if (serverId === undefined || membership === undefined || !("watch_count" in numbers))
-    return `${name} does not tell its state. Add conf and mntr to 4lw.commands.whitelist, or use --admin.`;
+    return `${name} does not report its state. Add conf and mntr to 4lw.commands.whitelist, or use --admin.`;
   if (serverId !== id) return `${name} is server ${serverId}, but the plan expects server ${id}.`;
   if (votingText(membership) !== plan.membership)
     return `${name} has the members "${votingText(membership)}" instead of "${plan.membership}".`;

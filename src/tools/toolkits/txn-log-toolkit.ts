@@ -111,7 +111,7 @@ async function wantsFix(terminal: Terminal): Promise<boolean> {
     terminal.out("Would you like to fix it (Yes/No/Abort) ? ");
     const answer = await terminal.readLine();
     if (answer === undefined)
-      throw new ToolkitError("The input ended without an answer. Use --yes to fix without questions.");
+      throw new ToolkitError("The input ended without an answer. Use --yes to fix without prompts.");
     if (/^\s*a/i.test(answer)) throw new ToolkitError("Recovery aborted.", 0);
     if (/^\s*[yn]/i.test(answer)) return /^\s*y/i.test(answer);
   }

@@ -78,12 +78,16 @@ describe("migrate run", () => {
     ["is not serving", 3, { role: "looking" }],
     ["differs from the leader's", 3, { numbers: { watch_count: 0, digest_mismatches_count: 1 } }],
     ["has not reached", 3, { zxid: "0x100000002" }],
-    ["does not tell its state", 3, { numbers: {} }],
+    ["does not report its state", 3, { numbers: {} }],
     ["the plan expects server 3", 3, { serverId: 1 }],
     ["has the members", 3, { membership: membershipIn(LINES.replace(":observer", "")) }],
     ["2 of these servers lead", 3, { role: "leader" }],
     ["counts 1 followers", 2, { numbers: { watch_count: 0, synced_followers: 1 } }],
-    ["is no member", 2, { numbers: { watch_count: 0, synced_followers: 2, synced_non_voting_followers: 1 } }],
+    [
+      "is not a member",
+      2,
+      { numbers: { watch_count: 0, synced_followers: 2, synced_non_voting_followers: 1 } },
+    ],
   ])("stops no server while a check reports: %s", async (words, id, distortion) => {
     const model = new ModelEnsemble();
     model.distort = ({ serverId }) => serverId === id && distortion;
@@ -115,7 +119,7 @@ describe("migrate run", () => {
   it.each<[string, Partial<ServerReport>, string]>([
     ["started standalone", { role: "standalone" }, "AAA-"],
     ["differs from the leader's", { numbers: { watch_count: 0, digest_mismatches_count: 1 } }, "AAAM"],
-    ["does not tell its state", { numbers: {}, serverId: undefined, membership: undefined }, "AAAM"],
+    ["does not report its state", { numbers: {}, serverId: undefined, membership: undefined }, "AAAM"],
   ])("can roll back from a new server that %s", async (words, distortion, programs) => {
     const model = new ModelEnsemble();
     model.distort = ({ version = "" }) => version.includes("menagerie") && distortion;

@@ -23,7 +23,9 @@ export const redact: ShellCommand = {
     const exists = await writeMarker(client, path).catch((error) => {
       throw explained(error, path);
     });
-    out(`The earlier values of ${path} are hidden for good. Snapshots, logs and backups still contain them.`);
+    out(
+      `The earlier values of ${path} are hidden permanently. Snapshots, logs and backups still contain them.`,
+    );
     out(
       exists
         ? "Its present value stays readable. If that is the secret, overwrite or delete it and redact again."

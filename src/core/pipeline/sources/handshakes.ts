@@ -88,7 +88,7 @@ export class Handshakes {
     stats.summaries.connection_token_deficit.add(throttle.deficit);
     stats.counters.connection_request_count++;
     if (this.#isReadOnly && !request.readOnly) {
-      return "this server is read-only while it is without a quorum, and the client did not ask for that";
+      return "this server is read-only while it is without a quorum, and the client did not allow read-only mode";
     }
     const last = database.lastProcessedZxid;
     if (request.lastZxidSeen > last && !this.#hasComeToNothing(request.lastZxidSeen)) {
@@ -197,7 +197,7 @@ export class Handshakes {
     if (next === undefined || next.connection.phase !== "connecting") return;
     const { connection, timeoutMs, askedMs } = next;
     if (!isValid) {
-      this.#refuseSession(connection, id, "the leader says that the session is expired or unknown");
+      this.#refuseSession(connection, id, "the leader reports that the session is expired or unknown");
       return;
     }
     const { sessions, turn } = this.#context;

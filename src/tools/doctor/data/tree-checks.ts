@@ -44,7 +44,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     level: "warning",
     when: "The list of a znode's children is above 80 % of jute.maxbuffer.",
     meaning: "Beyond the limit, Java clients cannot list the children, not even to delete them.",
-    remedy: "Delete the children that nobody needs, or spread them over several parents.",
+    remedy: "Delete the children that are not needed, or spread them over several parents.",
     find: ({ tree, nodes, largeBytes }) =>
       nodes
         .filter((node) => tree.numChildren(node) > 0 && listBytes(tree.childNames(node)) > largeBytes)
@@ -131,8 +131,7 @@ export const TREE_CHECKS: readonly Check<TreeFacts>[] = [
     id: "acl-plain-password",
     level: "warning",
     when: "A digest ACL holds something other than a hash.",
-    meaning:
-      "Somebody has written the password itself. It grants no access, and it is readable in all backups.",
+    meaning: "The ACL contains the plain password. It grants no access, and it is readable in all backups.",
     remedy: "Choose a new password, and set the ACL with its hash, as the super user if necessary.",
     find: ({ acls }) =>
       acls.map(

@@ -46,14 +46,15 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "No client of these servers can write or open a session.",
     remedy:
       "Start the members that are down, and check the quorum and election ports between all of them. " +
-      "If they stop for safety, or a majority is lost for good, run menagerie recover.",
+      "If they stop for safety, or a majority is lost permanently, run menagerie recover.",
     find: (servers) => lacksQuorum(servers) && servers.filter(isLeaderless).map(roleText),
   },
   {
     id: "server-not-joined",
     level: "error",
     when: "A server runs without a leader while others have one.",
-    meaning: "It serves nobody, although it answers ruok. It may be cut off, syncing, or repairing its data.",
+    meaning:
+      "It serves no clients, although it answers ruok. It may be cut off, syncing, or repairing its data.",
     remedy:
       "Read its log. Check its quorum and election ports, and that initLimit is long enough for a snapshot.",
     find: (servers) => withRole(notJoined(servers), "looking").map(roleText),
