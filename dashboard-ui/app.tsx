@@ -65,7 +65,7 @@ export function App() {
           <Notice tone="bad">Connection lost. This page is out of date, and reconnects automatically.</Notice>
         )}
         {page?.name !== "overview" && failure === undefined && <HealthBanner />}
-        {/* A new token starts the page afresh, so that nothing stays that only the previous user may read. */}
+        {/* A new token remounts the page, so that nothing stays that only the previous user may read. */}
         <Guarded key={`${page?.name} ${token.value}`}>
           {page ? (
             <page.View />

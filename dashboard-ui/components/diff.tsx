@@ -10,7 +10,7 @@ interface Part {
   readonly removed?: boolean;
 }
 
-/** Comparing can take the square of the length. After this time the whole text counts as replaced. */
+/** Comparing can take quadratic time. After this time the whole text counts as replaced. */
 const TIMEOUT = { timeout: 300 };
 
 /** The difference between two texts: by line, or by word if both have only one line. */

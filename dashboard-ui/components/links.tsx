@@ -3,7 +3,7 @@ import { hrefOf } from "../state/route.ts";
 import { DASH } from "../values/format.ts";
 import { visibleStart } from "../values/visible.ts";
 
-/** Text that users or servers wrote. Its writing direction does not affect what stands around it. */
+/** Text that users or servers wrote. Its writing direction does not affect the surrounding text. */
 export function Text({ children }: { children: string }) {
   return <bdi>{visibleStart(children)}</bdi>;
 }

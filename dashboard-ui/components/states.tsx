@@ -15,7 +15,7 @@ export function Notice({ tone, children }: { tone: "good" | "info" | "warn" | "b
   );
 }
 
-/** Stands where there is nothing to show, and says why. */
+/** The placeholder for an empty view, with the reason. */
 export function Empty(props: { icon: IconName; title: string; text?: string; children?: ComponentChildren }) {
   return (
     <div class="empty">
@@ -27,7 +27,7 @@ export function Empty(props: { icon: IconName; title: string; text?: string; chi
   );
 }
 
-/** Stands where something is being loaded. */
+/** The placeholder while something is loading. */
 export function Loading() {
   return (
     <div class="skeleton" role="status" aria-label="Loading">
@@ -41,7 +41,7 @@ export function Loading() {
 
 const FORBIDDEN = ["NOAUTH", "AUTHFAILED", "NOTADMITTED"];
 
-/** Stands where something could not be loaded. */
+/** The placeholder for something that could not be loaded. */
 export function Broken({ failure: { code, message } }: { failure: Failure }) {
   if (code === "NONODE")
     return <Empty icon="search" title="Znode not found" text="It will appear here if it is created." />;

@@ -132,7 +132,7 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
   );
 }
 
-/** What a member believes about the ensemble. During a partition these sentences contradict each other. */
+/** A member's own view of the ensemble. During a partition these sentences contradict each other. */
 function beliefOf({ role, leaderId, numbers }: MemberStatus, members: readonly MemberStatus[]): string {
   if (role === "standalone") return "Standalone, without replication";
   if (role === "looking") return "No leader, not serving clients";

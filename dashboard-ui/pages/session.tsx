@@ -12,7 +12,7 @@ import { count, duration } from "../values/format.ts";
 import { visibleStart } from "../values/visible.ts";
 import { EndSessionDialog } from "./dialogs/end-session.tsx";
 
-/** One session: what it owns, watches, waits for and holds up. */
+/** One session: what it owns, watches, waits for and blocks. */
 export function SessionPage({ id }: { id: string }) {
   const polled = usePoll(() => call("session", { id }), 2000);
   const summary = polled.value?.summary;

@@ -39,7 +39,7 @@ export async function call<Name extends keyof Answers>(
   return unwrap(await response.text().catch(offline));
 }
 
-/** Makes a call whose answer arrives in pieces. Leaving the loop ends the work on the server. */
+/** Makes a call whose response is streamed. Leaving the loop cancels the work on the server. */
 export async function* stream<Name extends keyof Pieces>(
   name: Name,
   body: object,

@@ -14,7 +14,7 @@ export const ensemble = signal<Polled<Overview>>({});
 /** The summary of {@link ensemble}. */
 export const health = computed(() => healthOf(ensemble.value.value, ensemble.value.failure !== undefined));
 
-/** Keeps {@link ensemble} current. Unlike other polls it goes on in a hidden tab, whose title shows the health. */
+/** Keeps {@link ensemble} current. Unlike other polls it continues in a hidden tab, whose title shows the health. */
 export function useHealthPoll(isOverview: boolean): void {
   useLayoutEffect(() => {
     let [round, timer] = [0, 0];

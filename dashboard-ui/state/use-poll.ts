@@ -23,8 +23,8 @@ export function reloadAll(): void {
 }
 
 /**
- * Loads a value now, whenever one of `inputs` changes, and `intervalMs` after each answer. A hidden tab loads nothing,
- * so that a forgotten tab puts no load on the servers.
+ * Loads a value now, whenever one of `inputs` changes, and `intervalMs` after each response. A hidden tab loads
+ * nothing, so that a forgotten tab puts no load on the servers.
  */
 export function usePoll<T>(
   load: (previous: T | undefined) => Promise<T>,

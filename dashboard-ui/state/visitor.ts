@@ -2,7 +2,7 @@ import { computed, signal } from "@preact/signals";
 import type { About } from "../../src/dashboard/shared/api.ts";
 import { call, token } from "./api.ts";
 
-/** What the back end last said about itself and the visitor. */
+/** What the back end last reported about itself and the visitor. */
 export const about = signal<About | undefined>(undefined);
 /** Whether to offer changes. The back end and the ACLs decide whether they are made. */
 export const mayWrite = computed(() => about.value?.operator != null && !about.value.isReadOnly);

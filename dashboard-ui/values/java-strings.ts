@@ -16,7 +16,7 @@ export function javaStrings(bytes: Uint8Array): string {
     if (bytes[at] !== TC_STRING && bytes[at] !== TC_CLASSDESC) continue;
     const length = bytes[at + 1]! * 256 + bytes[at + 2]!;
     const body = bytes.subarray(at + 3, at + 3 + length);
-    // This is a search and not a parser, so it only believes short strings without control characters.
+    // This is a search and not a parser, so it only accepts short strings without control characters.
     if (length === 0 || length > 2048 || body.length < length || body.some((byte) => byte < 9)) continue;
     lines.push(bytes[at] === TC_STRING ? JSON.stringify(modifiedUtf8(body)) : `class ${modifiedUtf8(body)}`);
     at += 2 + length;

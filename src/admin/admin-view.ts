@@ -18,14 +18,14 @@ export interface ServerStatistics {
   /** Packets since the start or the last reset; a four-letter word counts as one received packet. */
   readonly packetsReceived: number;
   readonly packetsSent: number;
-  /** Milliseconds from a request's arrival to its answer since the last reset; all zero before the first answer. */
+  /** Milliseconds from a request's arrival to its reply since the last reset; all zero before the first reply. */
   readonly minLatencyMs: number;
   /** Unrounded mean; the admin side rounds it to four digits like Apache. */
   readonly avgLatencyMs: number;
   readonly maxLatencyMs: number;
   /** Requests accepted and not answered yet. */
   readonly outstandingRequests: number;
-  /** Open client connections on all client ports, including those that only asked a four-letter word. */
+  /** Open client connections on all client ports, including those that only sent a four-letter word. */
   readonly aliveConnections: number;
   readonly lastProcessedZxid: Zxid;
   /** Milliseconds since this server began to serve. */
@@ -44,7 +44,9 @@ export interface ConnectionInfo {
   readonly remotePort: number;
   /** True for a connection of the TLS client port. */
   readonly isSecure: boolean;
-  /** How the connection is encrypted, and the client's x509 identity if it showed a certificate. Absent when plain. */
+  /**
+   * How the connection is encrypted, and the client's x509 identity if it presented a certificate. Absent when plain.
+   */
   readonly tls?: {
     readonly protocol: string;
     readonly cipher: string;
@@ -52,7 +54,7 @@ export interface ConnectionInfo {
   };
   /** Bit 1 is set while the connection is read, and bit 4 while responses are waiting for its socket. */
   readonly interestOps: number;
-  /** Requests accepted and not answered, plus answers not yet handed to the socket. */
+  /** Requests accepted and not answered, plus replies not yet written to the socket. */
   readonly outstandingRequests: number;
   readonly packetsReceived: number;
   readonly packetsSent: number;
@@ -66,9 +68,9 @@ export interface ConnectionInfo {
   readonly sessionTimeoutMs: number;
   /** xid of the last answered request; -1 if none since the last reset or if it was a special negative one. */
   readonly lastCxid: number;
-  /** zxid of the last answer; -1 if none since the last reset. */
+  /** zxid of the last reply; -1 if none since the last reset. */
   readonly lastZxid: Zxid;
-  /** Monotonic milliseconds of the last answer; 0 if none since the last reset. */
+  /** Monotonic milliseconds of the last reply; 0 if none since the last reset. */
   readonly lastResponseElapsedMs: number;
   readonly lastLatencyMs: number;
   readonly minLatencyMs: number;
@@ -198,7 +200,7 @@ export interface AdminCredential {
   readonly certificate?: CertificateNames | undefined;
 }
 
-/** `unauthenticated`: unknown scheme or credential refused. `unauthorized`: known, but lacks a permission. */
+/** `unauthenticated`: unknown scheme or rejected credential. `unauthorized`: known, but lacks a permission. */
 export type AuthorizationResult = "authorized" | "unauthenticated" | "unauthorized";
 
 /**

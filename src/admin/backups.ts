@@ -2,10 +2,10 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { AdminCredential } from "./admin-view.ts";
 import type { HttpCaller } from "./dashboard-host.ts";
 
-/** A snapshot or a restore was refused or has failed. The message is for the caller. */
+/** A snapshot or a restore was rejected or has failed. The message is for the caller. */
 export class BackupError extends Error {
   override readonly name = "BackupError";
-  /** The HTTP status of the answer. */
+  /** The HTTP status of the response. */
   readonly status: number;
   /** For status 429: the seconds until the next attempt is allowed. */
   readonly retryAfterS: number | undefined;
@@ -33,12 +33,12 @@ export interface Restored {
   readonly warnings: readonly string[];
 }
 
-/** What `menagerie backup` asks a server for. docs/backup-format.md describes the answers. */
+/** What `menagerie backup` requests from a server. docs/backup-format.md describes the responses. */
 export type BackupQuery =
   | { readonly part: "checkpoint" | "snapshot" }
   | { readonly part: "txns"; readonly after: Zxid; readonly through: Zxid };
 
-/** The answer to a {@link BackupQuery}. */
+/** The result of a {@link BackupQuery}. */
 export interface BackupReply {
   /** Describes the current data, or that of the snapshot. */
   readonly checkpoint: object;

@@ -100,8 +100,8 @@ export interface DashboardHost extends LocalAccess {
   /**
    * Runs a GET command that needs no authorisation, such as `history?after=0`, and resolves with its JSON text.
    *
-   * @param serverId another member, whose AdminServer is asked over HTTP or HTTPS; by default this server
-   * @throws Error with a sentence to show, if that member cannot be asked
+   * @param serverId another member, whose AdminServer is queried over HTTP or HTTPS; by default this server
+   * @throws Error with a sentence to show, if that member cannot be queried
    */
   command(command: string, serverId?: number): Promise<string>;
 }

@@ -6,7 +6,7 @@ type DateParts = Partial<Record<Intl.DateTimeFormatPartTypes, string>>;
 /** Created on first use, because that takes several milliseconds and most servers never print a date. */
 let printLocal: ((wallMs: number) => string) | undefined;
 
-/** A moment as Java's Date prints it, in the local time zone: `Sat Nov 21 07:21:11 UTC 2026`. */
+/** A time as Java's Date prints it, in the local time zone: `Sat Nov 21 07:21:11 UTC 2026`. */
 export function javaDate(wallMs: number): string {
   printLocal ??= javaDates();
   return printLocal(wallMs);

@@ -1,4 +1,4 @@
-/** What four-letter words and admin commands say while no requests are served. */
+/** The response of four-letter words and admin commands while no requests are served. */
 export const NOT_SERVING = "This ZooKeeper instance is not currently serving requests";
 
 /** Why a read-only server gives no snapshot and no backup. */

@@ -63,7 +63,7 @@ export class BackupArchive {
     return catalog;
   }
 
-  /** Like {@link catalog}, but refuses a location without backups. */
+  /** Like {@link catalog}, but rejects a location without backups. */
   async filledCatalog(): Promise<Catalog> {
     const catalog = await this.catalog();
     if (catalog.length > 0) return catalog;

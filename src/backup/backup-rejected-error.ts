@@ -1,4 +1,4 @@
-/** The names of the reasons for a refusal. docs/backup.md explains each. */
+/** The names of the reasons for a rejection. docs/backup.md explains each. */
 export type RejectionKind =
   | "broken"
   | "cut"
@@ -26,7 +26,7 @@ export class BackupRejectedError extends Error {
   }
 }
 
-/** Whether `error` is a refusal of one of these kinds. */
+/** Whether `error` is a rejection of one of these kinds. */
 export function isRejection(
   error: unknown,
   ...kinds: readonly RejectionKind[]
@@ -34,7 +34,7 @@ export function isRejection(
   return error instanceof BackupRejectedError && kinds.includes(error.kind);
 }
 
-/** The refusal of a stored file that is not as it was written. */
+/** The error for a stored file that has changed since it was written. */
 export function damaged(
   kind: "broken" | "cut" | "missing",
   where: string,
@@ -43,7 +43,7 @@ export function damaged(
   return new BackupRejectedError(kind, `${where} is ${kind}: ${detail}`);
 }
 
-/** The refusal to back up data that is known to be incomplete. `finding` consists of whole sentences. */
+/** The error for backing up data that is known to be incomplete. `finding` consists of whole sentences. */
 export function damagedSource(name: string, finding: string): BackupRejectedError {
   return new BackupRejectedError(
     "broken",
@@ -52,7 +52,7 @@ export function damagedSource(name: string, finding: string): BackupRejectedErro
   );
 }
 
-/** The refusal of a file that some other program wrote. */
+/** The error for a file that some other program wrote. */
 export function notABackup(where: string): BackupRejectedError {
   return new BackupRejectedError(
     "foreign",

@@ -17,7 +17,7 @@ export interface Birth {
   readonly ctime: number;
 }
 
-/** What the source of a backup says about its data. Restored data is compared with it. */
+/** What the source of a backup reports about its data. Restored data is compared with it. */
 export interface Checkpoint extends Position {
   readonly znodes: number;
   readonly sessions: number;
@@ -57,7 +57,7 @@ export function topBirths({ tree }: Database): Birth[] {
     .filter(({ czxid }) => czxid > 0);
 }
 
-/** Says how a restored database differs from a checkpoint, or returns undefined if it does not. */
+/** Describes how a restored database differs from a checkpoint, or returns undefined if it does not. */
 export function mismatchOf(database: Database, expected: Checkpoint): string | undefined {
   const { zxid, znodes, sessions, digest } = checkpointOf(database, expected.timeMs);
   if (zxid !== expected.zxid) return `zxid ${zxidText(zxid)} instead of ${zxidText(expected.zxid)}`;

@@ -22,7 +22,7 @@ export interface ServerDirectories {
  * Loads a data directory of Menagerie or of Apache ZooKeeper as a server would, but without locking or changing it.
  * Damage is reported in the checkpoint.
  *
- * @param warn is told why the data may differ from what the clients have seen
+ * @param warn called with the reason why the data may differ from what the clients have seen
  * @throws BackupRejectedError, StartRejectedError, DiskError
  */
 export async function directorySource(

@@ -20,7 +20,7 @@ import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
 
-/** The data of one moment, in memory. */
+/** The data at one point in time, in memory. */
 export interface RestoredData {
   readonly database: Database;
   readonly position: Position;
@@ -30,7 +30,7 @@ export interface RestoredData {
   readonly damage: string | undefined;
 }
 
-/** Restores the data as it was at a moment, by default that of the newest backup. @throws BackupRejectedError */
+/** Restores the data as it was at a point in time, by default that of the newest backup. @throws BackupRejectedError */
 export async function restoreBackup(
   archive: BackupArchive,
   at?: PointInTime,
@@ -160,11 +160,11 @@ function partAt(at: PointInTime, catalog: Catalog, location: string): Part {
   const parts = catalog.filter(isReadable);
   const holds = ({ from, to }: Part) => compare(from, at) <= 0 && compare(to, at) >= 0;
   const holding = parts.filter((part) => holds(part) && !isPartial(part));
-  // A moment between two parts needs only the earlier one. That matters when the later one is damaged.
+  // A point in time between two parts needs only the earlier one. That matters when the later one is damaged.
   const found =
     holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent)) ?? parts.findLast(holds);
   if (found !== undefined) return found;
-  // Only an unreadable part after the last one that ends too early can hold the moment.
+  // Only an unreadable part after the last one that ends too early can contain the requested point in time.
   const before = catalog.findLastIndex(
     (entry) => isReadable(entry) && !isPartial(entry) && compare(entry.to, at) < 0,
   );

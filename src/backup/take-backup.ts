@@ -29,7 +29,7 @@ export interface BackupPolicy {
   readonly fullIntervalMs?: number;
   /** How many full backups are kept with their incremental ones. By default all are. */
   readonly keepCount?: number | undefined;
-  /** Stores damaged data as a partial backup instead of refusing it. */
+  /** Stores damaged data as a partial backup instead of rejecting it. */
   readonly allowsPartial?: boolean | undefined;
 }
 
@@ -103,7 +103,7 @@ class BackupRun {
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
     }
     const full = await this.#addFull();
-    // This closes the gap between the old series and the new one, so that every moment can be restored.
+    // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#extend(series, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
       this.#hasDiverged = error.kind !== "log-gone";
@@ -207,7 +207,7 @@ class BackupRun {
     if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
   }
 
-  /** Refuses a source that is foreign to the backups or behind them. Of a damaged series, the headers are used. */
+  /** Rejects a source that is foreign to the backups or behind them. For a damaged series, the headers are used. */
   #requireRelated(series: Series | undefined, now: Checkpoint): void {
     const last = this.#complete.findLast(isReadable);
     if (last === undefined) return;

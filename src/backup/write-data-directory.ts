@@ -11,7 +11,7 @@ import { counted, type Progress } from "./progress.ts";
 import type { RestoredData } from "./restore-backup.ts";
 import { encodeSnapshot, snapshotBytesOf } from "./snapshot-stream.ts";
 
-/** Refuses directories that hold data. What an interrupted restore has left does not count. */
+/** Rejects directories that hold data. What an interrupted restore has left does not count. */
 export async function requireNoData(
   disk: Disk,
   { dataDir, dataLogDir = dataDir }: ServerDirectories,
@@ -28,8 +28,9 @@ export async function requireNoData(
 
 /**
  * Writes restored data as the only snapshot of a new data directory, and returns the zxid at which a server starts.
- * That zxid is in an epoch above all backups: servers refuse clients that have seen a higher zxid, and locks use zxids
- * for fencing. It keeps the moment's counter, so members that were given different moments do not seem to agree.
+ * That zxid is in an epoch above all backups: servers reject clients that have seen a higher zxid, and locks use zxids
+ * for fencing. It keeps the restored zxid's counter, so members that were restored to different points in time do not
+ * seem to agree.
  *
  * @throws BackupRejectedError, StartRejectedError, DiskError
  */

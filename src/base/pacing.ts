@@ -5,7 +5,7 @@ export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Calls `visit` for each item, and gives way to the event loop after every few thousand. */
+/** Calls `visit` for each item, and yields to the event loop after every few thousand. */
 export async function forEachPaced<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
   let count = 0;
   for (const item of items) {

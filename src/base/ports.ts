@@ -5,7 +5,7 @@
 
 import type { CertificateNames } from "./certificate-names.ts";
 
-/** Two clocks read at one moment. */
+/** Two clocks read at the same time. */
 export interface Instant {
   /** Monotonic milliseconds since an arbitrary origin; session expiry and all limits use it. */
   readonly elapsedMs: number;
@@ -81,8 +81,8 @@ export interface Disk {
   remove(path: string): Promise<void>;
   syncDirectory(directory: string): Promise<void>;
   /**
-   * Claims `directory` for this server, or rejects with EBUSY and a detail that names who holds it. The claim ends
-   * with the process, however that ends.
+   * Locks `directory` for this server, or rejects with EBUSY and a detail that names who holds it. The lock is released
+   * when the process exits, for whatever reason.
    */
   lock(directory: string): Promise<DiskLock>;
 }
@@ -117,7 +117,7 @@ export interface Endpoint {
 export interface NetLink {
   /** `address:port` of the other side, for log messages. */
   readonly remote: string;
-  /** The verified certificate of the other side, if the link is encrypted and it showed one. */
+  /** The verified certificate of the other side, if the link is encrypted and it presented one. */
   readonly certificate?: CertificateNames | undefined;
   /** Bytes written and not yet taken by the operating system. */
   readonly bufferedBytes: number;

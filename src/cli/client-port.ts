@@ -5,7 +5,7 @@ import type { FileSettings } from "../config/settings.ts";
 import { MembershipError, type ServerSpec } from "../core/quorum/membership.ts";
 import { parseServerLine } from "../core/quorum/server-line.ts";
 
-/** Where a server listens for clients, as far as its configuration tells. */
+/** Where a server listens for clients, according to its configuration. */
 export interface ClientPortAddress {
   readonly host: string;
   readonly port: string;
@@ -75,7 +75,7 @@ function clientPartOf(line: string | undefined): ClientPortAddress | undefined {
   };
 }
 
-/** Returns null for a line that the server would refuse. */
+/** Returns null for a line that the server would reject. */
 function serverOf(line: string): ServerSpec | null {
   try {
     return parseServerLine(0, line, true);

@@ -5,7 +5,7 @@ import type { RunningServer } from "../server/running-server.ts";
 export type SignalledProcess = Pick<NodeJS.Process, "once" | "pid" | "kill" | "exit">;
 
 /**
- * Shuts the server down gracefully on the first signal, and calls `asked` with the signal's name. A second signal ends
+ * Shuts the server down gracefully on the first signal, and calls `asked` with the signal's name. A second signal exits
  * the process immediately. So does the first if the server is still starting, since it has acknowledged nothing yet.
  */
 export function endOnSignal(

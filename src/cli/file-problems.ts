@@ -3,7 +3,7 @@ import { ConfigError } from "../config/config-error.ts";
 import type { Output } from "./output.ts";
 
 /**
- * Runs a command and resolves with its exit code. A configuration or file system error is printed and gives exit code
+ * Runs a command and resolves with its exit code. A configuration or file system error is printed, and the exit code is
  * 1. Any other error is a bug and is rethrown with its stack trace.
  */
 export async function reportFileProblems(output: Output, command: () => Promise<number>): Promise<number> {

@@ -6,7 +6,7 @@ import { Secret } from "../base/secret.ts";
 /**
  * Reads a new password. On a terminal the user types it twice, without echo. From any other input, the first line is
  * used.
- * @param prompt the question, which is printed with `write`
+ * @param prompt the text that is printed with `write`
  * @returns the password, or undefined after Ctrl-C, at the end of the input, or if it is empty or the entries differ
  */
 export async function promptNewPassword(

@@ -39,7 +39,7 @@ export class BackgroundServices {
     return this.#admin?.port ?? null;
   }
 
-  /** Starts the services that the configuration asks for. */
+  /** Starts the services that the configuration enables. */
   async start(): Promise<void> {
     const { config, ports, storage, history } = this.#context;
     this.#stoppers.push(startPurges(config.storage, ports, storage.directory));

@@ -56,7 +56,7 @@ export interface ClientHandler {
   opened(connection: ClientConnection): void;
   /** One frame, without its length; the bytes are valid during the call only. */
   frame(connection: ClientConnection, bytes: Buffer): void;
-  /** The client asked a four-letter word; nothing more is taken from it. Answer, then `close()`. */
+  /** The client sent a four-letter word; nothing more is read from it. Respond, then `close()`. */
   command(connection: ClientConnection, word: string, argument: Buffer): void;
   /** The connection is gone; called once for each that was opened. */
   closed(connection: ClientConnection): void;
@@ -83,7 +83,7 @@ export interface Encryption {
   /** `TLSv1.3` */
   readonly protocol: string;
   readonly cipher: string;
-  /** The names in the client's verified certificate; undefined if it showed none. */
+  /** The names in the client's verified certificate; undefined if it presented none. */
   readonly certificate: CertificateNames | undefined;
 }
 
@@ -185,7 +185,9 @@ export class ClientConnection implements BacklogHolder {
     return isCopied || this.encryption !== undefined || waiting === 0;
   }
 
-  /** Sends one part of a long answer; a promise says when the next one should come (or that the connection is gone). */
+  /**
+   * Sends one part of a long response; a promise says when the next one should come (or that the connection is gone).
+   */
   sendPart(bytes: Uint8Array): Promise<void> | undefined {
     if (!this.isOpen || this.#socket.write(bytes)) return undefined;
     return new Promise((resolve) => {

@@ -9,7 +9,7 @@ export class HandshakeCounts {
   /** Handshakes that have begun and not ended, including those that wait in the queue. */
   outstanding = 0;
   failed = 0;
-  /** Refused by `netty.server.outstandingHandshake.limit`. */
+  /** Rejected by `netty.server.outstandingHandshake.limit`. */
   exceeded = 0;
   /** Dropped by `netty.server.earlyDropSecureConnectionHandshakes`. */
   droppedEarly = 0;
@@ -23,7 +23,7 @@ export interface ClientPortTls {
   readonly counts: HandshakeCounts;
   /** The most outstanding handshakes; 0 or less means no limit. */
   readonly outstandingMax: number;
-  /** Whether handshakes are dropped at the moment, because the server would not serve the client anyway. */
+  /** Whether handshakes are currently dropped, because the server would not serve the client anyway. */
   readonly dropsEarly: () => boolean;
 }
 

@@ -27,11 +27,11 @@ export interface ClientListenerOptions
   readonly hasTcpKeepAlive: boolean;
   /** Encrypts the connections; without it they are plain. */
   readonly tls?: ClientPortTls | undefined;
-  /** Makes ids that are unique among all listeners of the process. */
+  /** Generates ids that are unique among all listeners of the process. */
   readonly nextConnectionId: () => number;
   /** Bytes that may wait for one client that does not read; by default {@link OUTPUT_BYTES_MAX}. */
   readonly outputBytesMax?: number;
-  /** A connection was refused by a limit. */
+  /** A connection was rejected by a limit. */
   readonly rejected: () => void;
   /** The listening socket broke after it had been bound. */
   readonly failed: (error: Error) => void;

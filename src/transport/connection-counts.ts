@@ -24,7 +24,7 @@ export class ConnectionCounts {
     return this.#total;
   }
 
-  /** Counts one more connection of `address`, or says why there must not be one. */
+  /** Counts one more connection of `address`, or returns the reason to reject it. */
   admit(address: string): string | undefined {
     const { perAddressMax, totalMax } = this.#limits;
     const ofAddress = this.#byAddress.get(address) ?? 0;

@@ -5,12 +5,12 @@ import { type Link, type LinkHandler, SocketLink } from "./socket-link.ts";
 const READ_BYTES = 64 * 1024;
 /**
  * All connections read into this buffer, which is safe because reads never overlap. With a buffer for each attempt, a
- * crowd of clients that reconnects would keep the garbage collector busy (docs/decisions/0034).
+ * reconnect storm would keep the garbage collector busy (docs/decisions/0034).
  */
 let readBuffer: Buffer | undefined;
 
 /**
- * Opens a connection. The name is resolved anew each time, and all its addresses are tried (Node's happy eyeballs), so
+ * Opens a connection. The name is resolved again each time, and all its addresses are tried (Node's happy eyeballs), so
  * a server that moved is found.
  */
 export function dial(options: DialOptions, handler: LinkHandler): Link {

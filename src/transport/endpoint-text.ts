@@ -1,4 +1,4 @@
-/** `host:port`; an IPv6 address stands in brackets. */
+/** `host:port`, with brackets around an IPv6 address. */
 export function endpointText(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -24,7 +24,7 @@ export interface LinkEncryptionOptions {
   };
 }
 
-/** Receives a socket whose handshake is over, and the peer's verified certificate if it showed one. */
+/** Receives a socket whose handshake is over, and the peer's verified certificate if it presented one. */
 export type SocketReady = (socket: Socket, certificate?: CertificateNames) => void;
 
 /** Unfinished handshakes on one port. The oldest makes room for a new one, so idle connections lock nobody out. */

@@ -10,7 +10,7 @@ export interface ListenOptions {
   readonly port: number;
   /** Connections that may wait to be accepted; undefined is the platform's default. */
   readonly backlog?: number | undefined;
-  /** Makes the server for one address. */
+  /** Creates the server for one address. */
   readonly create: () => Server;
   /** A server broke after it had been bound. */
   readonly failed: (error: Error) => void;

@@ -48,8 +48,8 @@ export class OversizeFrame {
   /**
    * Takes the next bytes of the stream, beginning with the length prefix. It may destroy the connection.
    *
-   * @returns after the frame's last byte, the stand-in to deliver and the bytes that follow. An earlier answer would
-   * confuse the Java client, which expects a reply only when it has written the whole request.
+   * @returns after the frame's last byte, the placeholder to deliver and the bytes that follow. An earlier reply would
+   *   confuse the Java client, which expects one only when it has written the whole request.
    */
   take(bytes: Buffer): { readonly standIn: Buffer; readonly rest: Buffer } | undefined {
     const missing = FRAME_HEADER_BYTES + this.#length - this.#received;

@@ -3,7 +3,7 @@ const FILES_RESERVED = 128;
 
 /**
  * Limits the client sockets of all ports of a server to what the process can afford. If clients took the last file
- * descriptor, the next log file or snapshot could not be opened, and the server would have to end.
+ * descriptor, the next log file or snapshot could not be opened, and the server would have to stop.
  */
 export class SocketBudget {
   readonly #filesMax: number;
@@ -17,7 +17,7 @@ export class SocketBudget {
       filesMax < 0 ? Number.POSITIVE_INFINITY : Math.max(filesMax - FILES_RESERVED, filesMax >>> 1);
   }
 
-  /** Counts one more socket, or says why there must not be one. */
+  /** Counts one more socket, or returns the reason to reject it. */
   take(): string | undefined {
     if (this.#sockets >= this.#socketsMax) {
       const limit = `a limit of ${this.#filesMax} open files leaves room for ${this.#socketsMax} clients`;

@@ -42,7 +42,7 @@ export class SocketLink implements Link {
     this.#handler = handler;
   }
 
-  /** Whether the handler has been told that the link is open. */
+  /** Whether the handler has been notified that the link is open. */
   get isOpen(): boolean {
     return this.#isOpen;
   }

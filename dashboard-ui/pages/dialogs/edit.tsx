@@ -12,7 +12,7 @@ import { DataDiff } from "../tree/data-diff.tsx";
 import { DataField, loadEditor } from "./data-field.tsx";
 import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
-/** Edits data in two steps: write, then review the difference. An edit that loses keeps its text. */
+/** Edits data in two steps: write, then review the difference. After a version conflict the text is kept. */
 export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
   const draft = useSignal(useMemo(() => draftOf(fromBase64(znode.data)), []));
   const language = useSignal(useMemo(() => languageOf(nameOf(path), draft.value.text), []));

@@ -17,7 +17,7 @@ export type DialogRequest = {
   | { readonly name: "restore"; readonly target: RestoreTarget }
 );
 
-/** The dialog to show. It is kept outside the page, which starts afresh after a sign-in. */
+/** The dialog to show. It is kept outside the page, which is remounted after a sign-in. */
 export const requested = signal<DialogRequest | undefined>(undefined);
 
 /** Opens a dialog. A visitor who may not write yet is asked to sign in first. */

@@ -26,7 +26,7 @@ export function RestoreDialog({
 }) {
   const [preview, problem] = [useSignal<RestorePreview | undefined>(undefined), useSignal("")];
   const [applied, warnings, isPartial] = [useSignal(0), useSignal<readonly string[]>([]), useSignal(false)];
-  // The preview is not polled, so that it cannot change between a look and a click.
+  // The preview is not polled, so that it cannot change between review and confirmation.
   const load = async (closed: AbortSignal): Promise<void> => {
     [preview.value, problem.value, isPartial.value] = [undefined, "", false];
     try {

@@ -14,7 +14,7 @@ const KINDS = {
   setACL: ["warn", "ACL changed"],
 } as const;
 
-/** The znodes of a subtree at one moment. Those that its txn has changed are marked. */
+/** The znodes of a subtree at one point in time. Those that its txn has changed are marked. */
 export function SubtreeCard({ path, zxid, past }: { path: string; zxid: string; past: Answers["past"] }) {
   const { znodes, hasMore, changes } = past;
   if (znodes.length === 0) return <Card title="Subtree" note={`did not exist at ${zxid}`} />;

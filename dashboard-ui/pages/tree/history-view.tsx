@@ -10,7 +10,7 @@ import { count, dateAndTime } from "../../values/format.ts";
 import { ChangesCard, SubtreeCard } from "./history-cards.tsx";
 import { VersionsCard } from "./versions-card.tsx";
 
-/** A subtree at a past zxid, with the znode's versions and a slider that moves from one txn to the next. */
+/** A subtree at an earlier zxid, with the znode's versions and a slider that moves from one txn to the next. */
 export function HistoryView({ path, at }: { path: string; at: string }) {
   const until = useSignal("now");
   const wanted = at === "now" ? Infinity : Number(at);

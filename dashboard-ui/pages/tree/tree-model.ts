@@ -15,7 +15,7 @@ export interface Row {
   readonly siblings: number;
 }
 
-/** The children of a znode at one moment. */
+/** A snapshot of a znode's children. */
 export interface Listing {
   readonly names: readonly string[];
   readonly failure?: Failure;

@@ -29,7 +29,7 @@ export function useWindow(rowCount: number) {
     pageRows,
     end: first + pageRows + 2 * SPARE_ROWS,
     listHeight: Math.min(fullHeight, HEIGHT_MAX),
-    /** Where the first drawn row stands in the list, in pixels. */
+    /** The offset of the first drawn row in the list, in pixels. */
     shift: top + first * ROW_HEIGHT - offset,
     /** Brings a row into view: by a step if it is near, and otherwise to the upper part. */
     scrollTo(index: number): void {

@@ -6,7 +6,7 @@ import { isJson } from "../../values/indent.ts";
 import { childOf } from "../../values/paths.ts";
 import type { Reader, ViewerZnode } from "../../viewers/viewer.ts";
 
-/** What viewers read with. It has no way to write. */
+/** The read-only access that viewers use. */
 export const viewerReader: Reader = {
   async read(parent, names) {
     const paths = names.map((name) => childOf(parent, name));

@@ -13,11 +13,11 @@ const CHUNK_CHARS = 8 * 1024;
 export interface FourLetterWordOptions {
   /** Made once, at start, by `whitelistOf`. */
   readonly whitelist: ReadonlySet<string>;
-  /** Resolves one event-loop turn later, so that a long answer does not keep requests waiting. */
+  /** Resolves one event-loop turn later, so that a long response does not keep requests waiting. */
   readonly nextTurn: () => Promise<void>;
 }
 
-/** Sends the next part of the answer as UTF-8. If it returns a promise, the next part must wait for it. */
+/** Sends the next part of the response as UTF-8. If it returns a promise, the next part must wait for it. */
 export type WriteChunk = (chunk: string) => void | Promise<void>;
 
 /** Returns how many bytes must follow `word` before it can run: 8 for `stmk` if that is allowed, and otherwise 0. */
@@ -26,10 +26,11 @@ export function argumentBytesOf(word: string, whitelist: ReadonlySet<string>): n
 }
 
 /**
- * Runs one word and resolves when the whole answer has been written. The caller then closes the connection.
+ * Runs one four-letter word and resolves when the whole response has been written. The caller then closes the
+ * connection.
  *
  * `word` comes from `fourLetterWordOf`, and `argument` holds the {@link argumentBytesOf} bytes after it. If the client
- * closed the connection before sending them all, the answer is empty, as in Apache. Rejects if the view throws.
+ * closed the connection before sending them all, the response is empty, as in Apache. Rejects if the view throws.
  */
 export async function runFourLetterWord(
   word: string,

@@ -7,7 +7,7 @@ export function gtmk(view: AdminView): WordReply {
   return [String(view.traceMask().toBigInt())];
 }
 
-/** `stmk`: `argument` is the new mask, a big-endian signed 64-bit integer; the answer repeats it in decimal. */
+/** `stmk`: `argument` is the new mask, a big-endian signed 64-bit integer; the response repeats it in decimal. */
 export function stmk(view: AdminView, argument: Uint8Array): WordReply {
   const bytes = new DataView(argument.buffer, argument.byteOffset, argument.byteLength);
   const mask = new Int64(bytes.getInt32(0), bytes.getInt32(4));

@@ -17,7 +17,7 @@ export function whitelistOf(
   ]);
 }
 
-/** The whole answer to a word that may not run. */
+/** The whole response to a four-letter word that is not allowed. */
 export function rejectionOf(word: string): string {
   return `${word} is not executed because it is not in the whitelist.\n`;
 }

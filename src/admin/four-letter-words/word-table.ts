@@ -8,7 +8,7 @@ import { gtmk, stmk } from "./trace-mask.ts";
 import { wchc, wchp, wchs } from "./watches.ts";
 import type { FourLetterWord } from "./word.ts";
 
-/** All four-letter words (operations 1.4). A word with a longer answer has its own file. */
+/** All four-letter words (operations 1.4). One with a longer response has its own file. */
 export const FOUR_LETTER_WORDS = {
   conf: { whileNotServing: "line", answer: conf },
   cons: {

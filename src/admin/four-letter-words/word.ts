@@ -1,17 +1,17 @@
 import type { AdminView } from "../admin-view.ts";
 
-/** Pieces of an answer, in order; newlines are part of them. Long answers come from a generator, piece by piece. */
+/** Pieces of a response, in order; newlines are part of them. Long responses come from a generator, piece by piece. */
 export type WordReply = Iterable<string>;
 
 /** One four-letter word. */
 export interface FourLetterWord {
   /**
-   * The answer while the server is not serving. `line` is the usual message with a newline, and `bare` is the same
+   * The response while the server is not serving. `line` is the usual message with a newline, and `bare` is the same
    * without one (only `hash`). `answers` means that the word still works.
    */
   readonly whileNotServing: "line" | "bare" | "answers";
   /** Bytes that belong to the word and follow it (only `stmk`: 8). */
   readonly argumentBytes?: number;
-  /** Makes the answer. `argument` has exactly {@link argumentBytes} bytes. */
+  /** Builds the response. `argument` has exactly {@link argumentBytes} bytes. */
   answer(view: AdminView, argument: Uint8Array): WordReply | Promise<WordReply>;
 }

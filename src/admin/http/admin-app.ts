@@ -34,7 +34,7 @@ export interface AdminAppOptions extends AdminServices {
   readonly idleTimeoutMs: number;
   /** `IPAuthenticationProvider.usexforwardedfor`: the caller's address is the last one of X-Forwarded-For. */
   readonly trustsForwardedFor: boolean;
-  /** Resolves one event-loop turn later, so that a long answer does not keep requests waiting. */
+  /** Resolves one event-loop turn later, so that a long response does not keep requests waiting. */
   readonly nextTurn: () => Promise<void>;
   readonly limits?: AdminLimits;
 }

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 
-/** Characters of an answer that are made in one event-loop turn. */
+/** How many characters of a response are produced in one event-loop turn. */
 const CHUNK_CHARS = 16 * 1024;
 
 /**

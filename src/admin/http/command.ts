@@ -26,7 +26,7 @@ export interface CommandInput {
   readonly stream: AsyncIterable<Uint8Array>;
 }
 
-/** The answer of a command. The fields `command` and, if it is missing, `error` are appended to it. */
+/** The response of a command. The fields `command` and, if it is missing, `error` are appended to it. */
 export interface CommandReply {
   /** The default is 200, even with an error, because Apache reports most errors in the body only. */
   readonly status?: number;
@@ -48,7 +48,7 @@ export interface RequiredPermission {
 /** Read, write, create, delete and admin on the root. */
 export const ALL_ON_ROOT: RequiredPermission = { permissions: 31, path: "/" };
 
-/** One admin command: its names, how it is asked, and what it answers (operations 2.2). */
+/** One admin command: its names, how it is called, and its response (operations 2.2). */
 export interface AdminCommand {
   readonly aliases: readonly string[];
   readonly method: "GET" | "POST";

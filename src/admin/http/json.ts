@@ -8,7 +8,7 @@ export class Decimal {
   }
 }
 
-/** An array whose elements are made while it is written. */
+/** An array whose elements are produced lazily while it is written. */
 export class JsonList {
   readonly items: Iterable<JsonValue>;
   constructor(items: Iterable<JsonValue>) {
@@ -16,7 +16,7 @@ export class JsonList {
   }
 }
 
-/** An object whose fields are made while it is written. */
+/** An object whose fields are produced lazily while it is written. */
 export class JsonMap {
   readonly entries: Iterable<readonly [key: string, value: JsonValue]>;
   constructor(entries: Iterable<readonly [key: string, value: JsonValue]>) {
@@ -24,7 +24,7 @@ export class JsonMap {
   }
 }
 
-/** What an admin command answers with. 64-bit integers are bigint: session ids exceed 2^53 and must stay exact. */
+/** A value in an admin command's response. 64-bit integers are bigint: session ids exceed 2^53 and must stay exact. */
 export type JsonValue =
   | null
   | boolean

@@ -1,4 +1,4 @@
-/** The limits of the AdminServer. A request that exceeds one is refused, or its connection is closed. */
+/** The limits of the AdminServer. A request that exceeds one is rejected, or its connection is closed. */
 export interface AdminLimits {
   /** Request line and headers together; more is answered with 431. Jetty, Apache's server, has the same default. */
   readonly headerBytesMax: number;
@@ -12,7 +12,7 @@ export interface AdminLimits {
   readonly requestTimeoutMs: number;
   /** The same for the upload of an authorised restore. */
   readonly uploadTimeoutMs: number;
-  /** How often slow connections are looked for. */
+  /** The interval between checks for slow connections. */
   readonly slowCheckIntervalMs: number;
 }
 

@@ -26,7 +26,7 @@ export async function* uploadOf(request: IncomingMessage, idleTimeoutMs: number)
   clearTimeout(deadlines.get(request));
   setIdleTimeout(request, idleTimeoutMs);
   try {
-    // If the reader gives up, the connection must stay open for the answer that says why.
+    // If the reader gives up, the connection must stay open for the error response.
     yield* request.iterator({ destroyOnReturn: false });
   } finally {
     setIdleTimeout(request, 0);

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
 
-/** Sent with every answer. Trusted Types make the browser refuse to turn any string into HTML or script. */
+/** Sent with every response. Trusted Types keep the browser from turning any string into HTML or script. */
 export const SECURITY_HEADERS = {
   "content-security-policy": [
     "default-src 'none'",

@@ -17,14 +17,14 @@ export interface CommandCall extends CommandInput {
   readonly isLocalProgram?: boolean;
 }
 
-/** The complete answer: its fields include `command` and `error`. */
+/** The complete response: its fields include `command` and `error`. */
 export interface CommandOutcome extends CommandReply {
   readonly status: number;
 }
 
 /**
  * Runs an admin command. The checks come in Apache's order: the name, the method, whether the server serves, and the
- * authorisation. A caller's mistake is an answer. Anything that is thrown is a fault of the server.
+ * authorisation. A caller's error yields a response. Anything that is thrown is a server error.
  */
 export async function runCommand(call: CommandCall, services: AdminServices): Promise<CommandOutcome> {
   const primaryName = COMMAND_NAMES.get(call.name);

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 /** A stream of bytes. Its producer never changes a chunk that it has handed out. */
 export type Chunks = AsyncIterable<Uint8Array>;
 
-/** Reads a stream in pieces of the sizes that the caller asks for. */
+/** Reads a stream in pieces of the sizes that the caller requests. */
 export class ByteStream {
   /** The number of bytes that have been taken. */
   position = 0;

@@ -30,7 +30,7 @@ export class BackupPassword {
     return this.#salt ?? randomBytes(16);
   }
 
-  /** Derives the key of one part, and a value that tells a wrong password from damaged data. */
+  /** Derives the key of one part, and a value that distinguishes a wrong password from damaged data. */
   async partKey(salt: Buffer, nonce: Buffer): Promise<{ key: Buffer; check: Buffer }> {
     this.#salt ??= Buffer.from(salt);
     const id = salt.toString("hex");

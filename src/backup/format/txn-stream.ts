@@ -4,16 +4,16 @@ import { BackupRejectedError, damaged, isRejection } from "../backup-rejected-er
 import { FIELD_BYTES_MAX } from "../snapshot-stream.ts";
 import { ByteStream, type Chunks, int32 } from "./byte-stream.ts";
 
-/** Txns in log order, encoded as in the log. The bytes of one are valid until the next is asked for. */
+/** Txns in log order, encoded as in the log. The bytes of one are valid until the next is requested. */
 export type Txns = AsyncIterable<Uint8Array>;
 
 const BATCH_BYTES = 64 * 1024;
 const MESSAGE_BYTES_MAX = 4096;
-/** These values stand in the place of a length. */
+/** These values appear in place of a length. */
 const END = 0;
 const LOG_GONE = -1;
 
-/** Yields each txn behind its length, and then an end mark. */
+/** Yields each txn prefixed with its length, and then an end mark. */
 export async function* encodeTxns(txns: Txns): Chunks {
   const out = new JuteWriter();
   for await (const txn of txns) {

@@ -8,7 +8,9 @@ const CONNECT_TIMEOUT_MS = 10_000;
 /** How long the store may be silent. */
 export const IDLE_TIMEOUT_MS = 120_000;
 
-/** The calls that we make, with the fields of their answers that we read. The package is optional, as are its types. */
+/**
+ * The calls that we make, with the fields of their responses that we read. The package is optional, as are its types.
+ */
 export interface S3Responses {
   listObjectsV2: {
     Contents?: { Key?: string; Size?: number }[];

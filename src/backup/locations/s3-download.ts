@@ -4,7 +4,7 @@ import type { Chunks } from "../format/byte-stream.ts";
 import { IDLE_TIMEOUT_MS, type S3Responses } from "./s3-client.ts";
 import { objectReplaced } from "./s3-errors.ts";
 
-/** A download fails after so many attempts in a row that bring no new byte. */
+/** A download fails after this many consecutive attempts that bring no new byte. */
 const FRUITLESS_ATTEMPTS_MAX = 3;
 
 type ObjectResponse = S3Responses["getObject"];
@@ -63,7 +63,7 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
   }
 }
 
-/** Which object an answer is from, and where in it the body starts. */
+/** Which object a response is from, and where in it the body starts. */
 interface Extent {
   readonly etag: string | undefined;
   readonly objectBytes: number | undefined;
@@ -76,7 +76,7 @@ function extentOf({ ETag: etag, ContentRange, ContentLength }: ObjectResponse): 
   return { etag, objectBytes: total === undefined ? undefined : Number(total), start: Number(start) };
 }
 
-/** Not every store honours If-Match, so the answer is compared as well. */
+/** Not every store honours If-Match, so the response is compared as well. */
 function requireContinuation(first: Extent, next: Extent, position: number, where: string): void {
   const differs = (field: "etag" | "objectBytes") =>
     first[field] !== undefined && next[field] !== undefined && first[field] !== next[field];
@@ -86,7 +86,7 @@ function requireContinuation(first: Extent, next: Extent, position: number, wher
   throw new BackupRejectedError("unreachable", `${problem}. Check the endpoint and any proxy in front of it`);
 }
 
-/** The client's own timeout ends with the headers, and a download that hangs would stop a schedule for good. */
+/** The client's own timeout ends with the headers, and a download that hangs would stop a schedule permanently. */
 async function* chunksOf(body: Readable, signal: AbortSignal): Chunks {
   const idle = setTimeout(
     () => body.destroy(new Error(`no data for ${IDLE_TIMEOUT_MS} ms`)),

@@ -6,7 +6,7 @@ interface S3Error extends NodeJS.ErrnoException {
 }
 
 /**
- * Explains a failed call, and tells the problems of one object from those of the store.
+ * Explains a failed call, and distinguishes the problems of one object from those of the store.
  *
  * @param where the URL of the object, or of the location if the call names none
  */

@@ -3,7 +3,7 @@ import { type Issue, misuse, mustBe, type Presence, Schema } from "./schema.ts";
 import { isBytes } from "./schemas.ts";
 import { literal, suggestedName } from "./wording.ts";
 
-/** Maps option names to their kinds. Each option's doc comment is shown in the manual and in editors. */
+/** Maps option names to their schemas. Each option's doc comment is shown in the manual and in editors. */
 export type Fields = Readonly<Record<string, Schema<unknown, Presence>>>;
 
 type TypeOf<K> = K extends Schema<infer T, Presence> ? T : never;

@@ -12,19 +12,19 @@ export interface Issue {
 /** Whether an option is required, optional without a default, or optional with one. */
 export type Presence = "required" | "optional" | "defaulted";
 
-/** Builds the common fault `must be <expected>, not <value>`. */
+/** Builds the common issue `must be <expected>, not <value>`. */
 export function mustBe(expected: string, value: unknown, isSecret = false): Issue {
   return { at: "", problem: `must be ${expected}, not ${describeValue(value, isSecret)}` };
 }
 
 /**
  * Describes the valid values of an argument or option: a run-time check, a TypeScript type and a description for error
- * messages. Kinds are immutable, so the modifier methods return a new one.
+ * messages. Schemas are immutable, so the modifier methods return a new one.
  */
 export class Schema<T, P extends Presence = "optional"> {
   /** The description that follows `must be` in messages, such as `a string`. */
   readonly expected: string;
-  /** Validates a value. Returns the fault, or undefined if the value is valid. */
+  /** Validates a value. Returns the issue, or undefined if the value is valid. */
   readonly issueOf: (value: unknown) => Issue | undefined;
   readonly presence: P;
   /** The default value, used when the option is omitted. */
@@ -61,7 +61,7 @@ export class Schema<T, P extends Presence = "optional"> {
     return new Schema<T>(this.expected, this.issueOf, "optional", undefined, text);
   }
 
-  /** Accepts values of either this kind or `other`. */
+  /** Accepts values of either this schema or `other`. */
   or<U>(other: Schema<U, Presence>): Schema<T | U> {
     const expected = either(this.expected, other.expected);
     return new Schema<T | U>(expected, (value) => {
@@ -69,7 +69,7 @@ export class Schema<T, P extends Presence = "optional"> {
       if (issue === undefined) return undefined;
       const second = other.issueOf(value);
       if (second === undefined) return undefined;
-      // Prefer a fault in a nested part: that kind matched the outer shape, so it is probably the intended one.
+      // Prefer an issue in a nested part: that schema matched the outer shape, so it is probably the intended one.
       if (issue.at !== "" || second.at !== "") return issue.at === "" ? second : issue;
       return mustBe(expected, value);
     });
@@ -107,7 +107,7 @@ export class Schema<T, P extends Presence = "optional"> {
   }
 }
 
-/** Turns a fault into the MisuseError that the caller sees. */
+/** Turns an issue into the MisuseError that the caller sees. */
 export function misuse(call: string, name: string, { at, problem }: Issue): MisuseError {
   const place = name === "" ? at.replace(/^\./, "") : name + at;
   return new MisuseError(place === "" ? `${call} ${problem}` : `${call}: ${place} ${problem}`);

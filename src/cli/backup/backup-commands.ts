@@ -50,7 +50,7 @@ export async function backup(context: BackupContext): Promise<number> {
 export async function list(context: BackupContext): Promise<number> {
   const catalog = await context.archive.filledCatalog();
   printCatalog(catalog, context);
-  // Lifecycle rules and retention take old series away as a matter of course.
+  // It is normal for lifecycle rules and retention to remove old series.
   const isRetired = (entry: Part | DamagedPart) =>
     !isReadable(entry) &&
     ["archived", "missing"].includes(entry.problem.kind) &&

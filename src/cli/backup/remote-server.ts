@@ -13,7 +13,7 @@ const NAME_THE_SERVER =
 const CHECK_TLS = "Check --ca, --cert and --key, and that the server's certificate names this host";
 const OUTCOME_UNKNOWN = "The restore may still have taken effect: check that with --dry-run";
 
-/** The fields that we read in the answers of admin commands. */
+/** The fields that we read in the responses of admin commands. */
 interface AdminResponse {
   readonly error?: string | null;
   readonly is_leader?: boolean;

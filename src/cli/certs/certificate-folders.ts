@@ -15,7 +15,7 @@ import { makeFolder, replaceFiles } from "./private-files.ts";
 import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";
 import { pemOf, storesOf } from "./stores.ts";
 
-/** The folder of the authority; no server or client can have this name. */
+/** The folder of the CA; no server or client can have this name. */
 export const CA_FOLDER = "authority";
 
 const DAY_MS = 86_400_000;
@@ -27,9 +27,7 @@ const CERTIFICATE_FILE = "certificate.pem";
 const KEY_STORE = "keystore.pem";
 const PASSWORD_FILE = "password";
 const REVOCATION_FILE = "crl.pem";
-/**
- * In the authority's folder: a line with the name and the serial number of each certificate that a renewal replaced.
- */
+/** In the CA's folder: a line with the name and the serial number of each certificate that a renewal replaced. */
 const REPLACED_FILE = "replaced";
 
 /** The holder of a certificate, as read from its folder. */
@@ -42,7 +40,7 @@ export interface Certified {
   readonly key: KeyObject;
 }
 
-/** A directory with one folder for the authority and one for each server and client. */
+/** A directory with one folder for the CA and one for each server and client. */
 export class CertificateFolders {
   readonly directory: string;
   readonly #nowMs: number;
@@ -52,7 +50,7 @@ export class CertificateFolders {
     this.#nowMs = nowMs;
   }
 
-  /** Creates the authority. @throws CertsError if it exists already */
+  /** Creates the CA. @throws CertsError if it exists already */
   makeCa(subject: string, days: number): Certified {
     const key = newKey();
     const certificate = this.#certificate({ name: subject, use: CA_FOLDER, hosts: [], key, days });
@@ -60,7 +58,7 @@ export class CertificateFolders {
     return this.find(CA_FOLDER);
   }
 
-  /** Creates a server's or client's folder. @throws CertsError without an authority, or if the name is taken */
+  /** Creates a server's or client's folder. @throws CertsError without a CA, or if the name is taken */
   make(name: string, use: "server" | "client", hosts: readonly string[], days: number): Certified {
     const issuer = this.find(CA_FOLDER);
     const key = newKey();
@@ -80,7 +78,7 @@ export class CertificateFolders {
     const content = { name: old.subject.replace(/^CN=/, ""), use, hosts, key, days: days ?? daysOf(old) };
     if (use === CA_FOLDER) {
       replaceFiles(join(this.directory, name), { [CERTIFICATE_FILE]: `${this.#certificate(content)}` });
-      // The list is valid for as long as the authority is.
+      // The list is valid for as long as the CA is.
       if (this.#readIfThere(REVOCATION_FILE) !== undefined) this.revoke([]);
       return this.find(name);
     }
@@ -125,7 +123,7 @@ export class CertificateFolders {
     return this.#withList((list) => list !== undefined && revokedSerialNumbers(list).includes(serialNumber));
   }
 
-  /** The names of all folders, the authority first. @throws CertsError when there is no authority */
+  /** The names of all folders, the CA first. @throws CertsError when there is no CA */
   names(): string[] {
     this.find(CA_FOLDER);
     const others = readdirSync(this.directory).filter(
@@ -190,7 +188,7 @@ export class CertificateFolders {
     }
   }
 
-  /** Reads a file of the authority's folder. */
+  /** Reads a file of the CA's folder. */
   #readIfThere(file: string): string | undefined {
     return existsSync(join(this.directory, CA_FOLDER, file)) ? this.#read(CA_FOLDER, file) : undefined;
   }

@@ -16,7 +16,7 @@ import {
   writeAsn1,
 } from "../../transport/tls/stores/asn1-write.ts";
 
-/** What an X.509 certificate of ours says (RFC 5280). */
+/** The fields of an X.509 certificate that we issue (RFC 5280). */
 export interface CertificateContent {
   /** The `CN` of its subject, which has nothing else. */
   readonly name: string;
@@ -42,7 +42,7 @@ const EXTENSION = "2.5.29.";
 const SERVER_USE = "1.3.6.1.5.5.7.3.1";
 const CLIENT_USE = "1.3.6.1.5.5.7.3.2";
 
-/** Makes a certificate, as DER. */
+/** Creates a certificate, as DER. */
 export function newCertificate(content: CertificateContent, issuer: Issuer): Buffer {
   const subject = sequence(setOf(sequence(oidValue("2.5.4.3"), utf8String(content.name))));
   const issuerParts = issuer.certificate && partsOf(partsOf(readAsn1(issuer.certificate.raw))[0]);
@@ -73,7 +73,7 @@ function extensionsOf({ use, hosts, publicKey }: CertificateContent, { certifica
     extension(35, sequence(taggedBytes(0, keyId(issuerKey)))),
   ];
   if (use === "authority") {
-    // The path length 0 forbids intermediate authorities. The key usage bits are keyCertSign and cRLSign.
+    // The path length 0 forbids intermediate CAs. The key usage bits are keyCertSign and cRLSign.
     const isCa = sequence(TRUE, integer(0));
     return [extension(19, isCa, TRUE), extension(15, bitString(Buffer.from([0b110]), 1), TRUE), ...common];
   }

@@ -9,8 +9,8 @@ type Files = Readonly<Record<string, string | Buffer>>;
 const OWNER_ONLY = { mode: 0o600, flag: "wx", flush: true } as const;
 
 /**
- * Makes a folder with these files: all of them, or none.
- * @throws CertsError when there is something of that name
+ * Creates a folder with these files: all of them, or none.
+ * @throws CertsError if that name already exists
  */
 export function makeFolder(parent: string, name: string, files: Files): void {
   const folder = join(parent, name);

@@ -12,7 +12,7 @@ import {
 } from "../../transport/tls/stores/asn1-write.ts";
 import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.ts";
 
-/** What a revocation list of ours says (RFC 5280). */
+/** The fields of a revocation list that we issue (RFC 5280). */
 export interface RevocationContent {
   /** The list before this one, as PEM. Its entries are kept. */
   readonly previous?: string | undefined;
@@ -27,7 +27,7 @@ const ENTRIES_AT = 5;
 const AUTHORITY_KEY_ID = 35;
 const LIST_NUMBER = 20;
 
-/** Makes a signed revocation list, as PEM. */
+/** Creates a signed revocation list, as PEM. */
 export function newRevocationList(
   content: RevocationContent,
   { key, certificate }: Required<Issuer>,

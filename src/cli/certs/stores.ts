@@ -26,7 +26,7 @@ export function storesOf(
     [`${name}.jks`]: writeJks([entry], password, nowMs),
   });
   return {
-    // The trust stores are written first, so that the folder is consistent at every moment.
+    // The trust stores are written first, so that the folder is always consistent.
     "truststore.pem": ca.toString(),
     ...binary("truststore", trusted),
     // Java servers need the key and the certificate in one file. Other programs can use this file for both settings.

@@ -8,14 +8,14 @@ import { CertsError } from "../certs/certs-problem.ts";
 import { clientSettings, serverSettings } from "../certs/settings-text.ts";
 import type { Output } from "../output.ts";
 
-/** The options of `menagerie certs …`, as they stand on the command line. */
+/** The options of `menagerie certs …`, as given on the command line. */
 export interface CertsOptions {
   readonly json?: boolean;
   readonly dir: string;
   readonly days?: string;
   /** Where the files will be on the machine that they are for. */
   readonly at?: string;
-  /** The name of the authority. */
+  /** The name of the CA. */
   readonly name?: string;
 }
 
@@ -27,7 +27,7 @@ const NAME_CHARACTERS_MAX = 64;
 const DUE = 1 / 3;
 const HOST = /^(\*\.)?[a-z\d_]([\w-]*[a-z\d_])?(\.[a-z\d_]([\w-]*[a-z\d_])?)*\.?$/i;
 
-/** `menagerie certs VERB WORDS`: an authority of one's own and its certificates. Resolves with the exit code. */
+/** `menagerie certs VERB ARGS`: manages a private CA and its certificates. Resolves with the exit code. */
 export function certs(
   verb: CertsVerb,
   args: readonly string[],
@@ -103,7 +103,7 @@ function renew({ folders, args: names, options, nowMs, print }: Call): void {
   const chosen = new Set(
     (names.length === 0 ? due : names.map((name) => folders.find(name))).map(({ name }) => name),
   );
-  // A renewed authority changes every trust store. It is first in the list, so it is renewed first.
+  // A renewed CA changes every trust store. It is first in the list, so it is renewed first.
   for (const name of chosen.has(CA_FOLDER) ? found.map((one) => one.name) : chosen) {
     const renewed = folders.renew(name, chosen.has(name) ? days : undefined);
     print(`${name}: valid until ${endOf(renewed)}`);

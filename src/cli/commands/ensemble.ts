@@ -146,7 +146,7 @@ async function watch(
     const hadEnded = server.hasEnded;
     const now = (await server.role()) ?? (hadEnded ? GONE : "looking for a leader");
     if (end.isOver) break;
-    // If the process exited during the poll, the answer is out of date, so ignore it.
+    // If the process exited during the poll, the response is out of date, so ignore it.
     if (hadEnded === server.hasEnded) {
       isOther = hadEnded && now !== GONE;
       if (now !== before) print(now);

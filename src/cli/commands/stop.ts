@@ -10,7 +10,7 @@ const POLL_MS = 10;
 /** How long to wait for the server to exit. If it takes longer, the operator should investigate. */
 const TIMEOUT_MS = 60_000;
 
-/** `zkServer.sh stop`: asks the server to end and waits until it has. */
+/** `zkServer.sh stop`: asks the server to shut down and waits until it has exited. */
 export const stop: ServerVerb = async ({ environment, output }) => {
   output.out("Stopping zookeeper ... ");
   const pidFile = pidFileOf(environment);

@@ -8,7 +8,7 @@ import type { AdminFlags } from "../frame/flags.ts";
 
 const PROBE_TIMEOUT_MS = 5000;
 
-/** The fields that are read in the answer of `transfer_leadership`. */
+/** The fields that are read in the response of `transfer_leadership`. */
 interface TransferReply {
   readonly outcome?: string;
   readonly leader_id?: number | null;

@@ -9,7 +9,7 @@ import { commandPath } from "../frame/run-command-line.ts";
 import type { Variables } from "../script-environment.ts";
 import { type SplitLine, splitLine } from "./split-line.ts";
 
-/** What may stand at the cursor. */
+/** The candidates at the cursor. */
 interface Expected {
   readonly choices?: readonly string[] | undefined;
   readonly complete?: ValueKind | undefined;

@@ -22,7 +22,7 @@ export async function znodePaths(
     try {
       await connection.ready(TIMEOUT_MS);
       const { children } = await connection.client.children(parent.slice(0, -1) || "/");
-      // A server other than ZooKeeper could send control characters, which would add lines or steer the terminal.
+      // A server other than ZooKeeper could send control characters, which would add lines or control the terminal.
       const all = children
         .map((name) => parent + name)
         .filter((path) => path.startsWith(prefix) && !/\p{Cc}/u.test(path))

@@ -51,7 +51,7 @@ export function withSession(
     const isJson = flags.json === true;
     const interrupt = new AbortController();
     const { signal } = interrupt;
-    // Ctrl-C ends the session properly. A second one ends the process.
+    // Ctrl-C closes the session properly. A second one exits the process.
     const abort = (): void => interrupt.abort();
     process.once("SIGINT", abort);
     const emit = (value: unknown): void => (isJson ? output.out(`${JSON.stringify(value)}\n`) : undefined);

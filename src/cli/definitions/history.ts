@@ -32,7 +32,7 @@ const SOURCE_FLAGS: readonly FlagDefinition[] = [
   },
 ];
 
-/** Declares a command that can read the past. `optionsOf` names its flags as the shell's form of it does. */
+/** Declares a command that can query history. `optionsOf` names its flags as the shell's form of it does. */
 export function historyCommand(
   name: HistoryCommandName,
   own: Omit<CommandDefinition, "name">,
@@ -112,5 +112,5 @@ const undo = historyCommand(
   ({ from, to, partial, dryRun, yes }) => ({ from, to, partial, "dry-run": dryRun, yes }),
 );
 
-/** The commands that are only about the past. */
+/** The commands that only work on history. */
 export const HISTORY_COMMAND_DEFINITIONS = [history, diff, undo];

@@ -27,7 +27,7 @@ export function adminUrlOf(adminPort: number): string {
   return `http://127.0.0.1:${adminPort}`;
 }
 
-/** The ensemble cannot be made or used; the message says why and what to do. */
+/** The ensemble cannot be created or used; the message says why and what to do. */
 export class LocalEnsembleError extends Error {
   override readonly name = "EnsembleProblem";
 }

@@ -25,13 +25,13 @@ export function addressesOf(connectString: string): readonly ServerAddress[] {
   }
 }
 
-/** Asks a server on its client port where its AdminServer is. No credentials are sent. */
+/** Queries a server on its client port for the location of its AdminServer. No credentials are sent. */
 export async function discoverAdmin(server: ServerAddress, client: ConnectOptions): Promise<Discovery> {
   const member = memberAt({ ...server, adminUrl: undefined }, client);
   const unknown = (problem: string) => ({ problem: `${member.name} ${problem}`, hasReported: false });
   const silent = unknown("does not report its AdminServer: name that with --admin");
   try {
-    // Apache logs an unknown word as a broken request.
+    // Apache logs an unknown four-letter word as a broken request.
     if (/^Zookeeper version: (?!.*menagerie)/.test(await member.word("srvr"))) return silent;
   } catch (error) {
     const { message, code } = error as NodeJS.ErrnoException;

@@ -25,7 +25,7 @@ export async function completedServers(
   try {
     return await withLocalMembers(connectString, transportOptionsOf(flags, variables));
   } catch (error) {
-    // The command meets the same invalid input, and reports it with its own exit code.
+    // The command hits the same invalid input, and reports it with its own exit code.
     if (error instanceof CliError) return connectString;
     throw error;
   }
@@ -73,7 +73,7 @@ export async function adminListOf(
     });
     return (await Promise.all(entries)).join(",");
   } catch (error) {
-    // The command meets the same invalid input, and reports it with its own exit code.
+    // The command hits the same invalid input, and reports it with its own exit code.
     if (error instanceof CliError) return undefined;
     throw error;
   }

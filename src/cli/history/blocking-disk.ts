@@ -8,7 +8,7 @@ import { attempt } from "../../storage/node-errors.ts";
 const READS_PER_TURN = 64;
 
 /**
- * The real disk, with reads that block. A question makes thousands of small reads, and handing each to another thread
+ * The real disk, with reads that block. A query makes thousands of small reads, and handing each to another thread
  * takes longer than the read itself. A command has nothing else to do meanwhile.
  */
 export function blockingDisk(): Disk {

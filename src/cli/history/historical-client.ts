@@ -12,7 +12,7 @@ import type { ShellClient } from "../shell/session/shell-client.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 import { printLine } from "./line-text.ts";
 
-/** Fetches a past state, and offers it through the reading calls of a client, so that the usual commands can show it. */
+/** Fetches a historical state, and exposes it through a client's read calls, so that the usual commands can show it. */
 export async function historicalClient(
   query: HistoryQuery,
   context: HistoricalContext,
@@ -57,7 +57,7 @@ export async function historicalClient(
   };
 }
 
-/** The ACL of a past znode. */
+/** The ACL of a historical znode. */
 export function aclOf({ acl }: HistoricalZnodeJson): ACL[] {
   return aclFromEntries(acl);
 }

@@ -7,7 +7,7 @@ import { hexDump } from "../shell/output/hex-dump.ts";
 import type { Painter } from "../shell/output/painter.ts";
 import type { HistoricalContext } from "./historical-context.ts";
 
-/** Comparing can take the square of the length. After this time the whole text counts as replaced. */
+/** Comparing can take quadratic time. After this time the whole text counts as replaced. */
 const DIFF_MS_MAX = 500;
 const DIFF_LINES_MAX = 200;
 const LINE_CHARS_MAX = 2000;
@@ -15,7 +15,7 @@ const LINE_CHARS_MAX = 2000;
 const CONTEXT_CHARS = 40;
 const CAUSES = { sessionEnd: "its session ended", expiry: "it expired", reconfig: "reconfig" };
 
-/** Prints a line of an answer. What is said about the answer goes to standard error, so that pipes get results only. */
+/** Prints a line of a result. Notes about the result go to standard error, so that pipes get results only. */
 export function printLine(
   line: HistoryLine,
   { console, paint, isJson }: HistoricalContext,

@@ -1,6 +1,6 @@
 import { CommandError } from "../shell/command-error.ts";
 
-/** Options with two dashes, and the words that are left without them. */
+/** Options with two dashes, and the remaining arguments. */
 export interface LongOptions {
   readonly rest: readonly string[];
   has(name: string): boolean;
@@ -10,8 +10,8 @@ export interface LongOptions {
 }
 
 /**
- * Takes the named options out of a command line, and leaves all other words for the shell's own parser, which follows
- * Apache and knows no options with two dashes.
+ * Takes the named options out of a command line, and leaves all other arguments for the shell's own parser, which
+ * follows Apache and knows no options with two dashes.
  */
 export function takeLongOptions(
   args: readonly string[],

@@ -5,9 +5,9 @@ import { stepProgress } from "../step-progress.ts";
 import type { QueryHistory } from "./historical-context.ts";
 
 /**
- * Asks the server that the shell is connected to.
+ * Queries the server that the shell is connected to.
  *
- * @param guarded the same client behind `guardedClient`, which explains a missing connection or a failed login
+ * @param guarded the same client wrapped by `guardedClient`, which explains a missing connection or a failed login
  */
 export function queryServer(client: ShellClient, guarded: ShellClient, signal: AbortSignal): QueryHistory {
   return async function* (query) {

@@ -19,7 +19,7 @@ import { queryServer } from "./query-server.ts";
 import { READS, runHistorical } from "./run-historical.ts";
 import type { HistoryCommandName } from "./usage.ts";
 
-/** The flags that say where a command reads the past. */
+/** The flags that say where a command reads history. */
 export interface HistoryFlags extends SessionFlags, Partial<FileFlags> {
   readonly all?: boolean;
 }

@@ -19,7 +19,7 @@ const LINES_MAX = 100;
 /** How many lines of that type are still shown then. */
 const SAMPLE_LINES = 10;
 
-/** Shows the plan of an undo, asks, and carries it out. */
+/** Shows the plan of an undo, asks for confirmation, and applies it. */
 export async function undo(
   query: HistoryQuery,
   options: LongOptions,
@@ -125,7 +125,7 @@ function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): G
     yield `The server is too old to report the sequence counter of ${unknown.path}, so new sequential children may collide with restored ones. Add --data-dir to plan from its files`;
 }
 
-/** Without a fixed range, a second run would also take back what others have written in the meantime. */
+/** Without a fixed range, a second run would also revert what others have written in the meantime. */
 function resumeAdvice({ zxid }: HistoryQuery, { range }: UndoPlan): string {
   const zxids =
     zxid === undefined && range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";

@@ -1,4 +1,4 @@
-/** The commands that can look at the past: what follows the name, and what each does. */
+/** The commands that can query history: their synopses and descriptions. */
 export const HISTORY_COMMANDS = {
   history: ["path [-R] [--from time] [--to time] [--last count]", "list who changed a znode, when and how"],
   get: ["[-s] [-b] [-x] path [--at time]", "print the data of a znode, now or in the past"],
@@ -15,7 +15,7 @@ export const HISTORY_COMMANDS = {
 /** The name of one of those commands. */
 export type HistoryCommandName = keyof typeof HISTORY_COMMANDS;
 
-/** Whether a line of the shell asks about the past. Otherwise the command keeps its usual meaning. */
+/** Whether a line of the shell queries history. Otherwise the command keeps its usual meaning. */
 export function isHistorical(name: string, args: readonly string[]): name is HistoryCommandName {
   if (!Object.hasOwn(HISTORY_COMMANDS, name)) return false;
   const mark = name === "history" ? /^(\/|--)/ : name === "diff" ? /^--(from|to)(=|$)/ : /^--at(=|$)/;

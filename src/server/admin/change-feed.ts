@@ -6,7 +6,7 @@ import { ReadAccess } from "../../core/feed/read-access.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { FeedHub } from "../feed/feed-hub.ts";
 
-/** The number of changes that the dashboard can look back. */
+/** The number of recent changes that are kept for the dashboard. */
 export const CHANGES_MAX = 2_000;
 const PATH_CHARS_MAX = 4 * 1024 * 1024;
 
@@ -37,7 +37,7 @@ export class RecentChanges {
       if (at === after || this.#cursor - at === CHANGES_MAX || pathChars > PATH_CHARS_MAX) break;
       at--;
       pathChars += path.length;
-      // The feed also tells its readers that they have lost a znode. A list of changes has no copy to correct.
+      // The feed also notifies its readers that they have lost a znode. A list of changes has no copy to correct.
       const isReadable = access.policy.allowsThenAndNow(path, image === undefined ? formerAcl : image.acl);
       const { lastAcls } = recorder.span;
       if (!isReadable || !access.allowsChange(change, zxid, lastAcls)) continue;

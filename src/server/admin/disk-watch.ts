@@ -2,17 +2,17 @@ import type { DiskSpace } from "../../admin/insights.ts";
 import type { Timer } from "../../base/ports.ts";
 import type { Timeline } from "../observability/timeline.ts";
 
-/** Asks for the space on the file system of a directory. The answer is null if that is unknown. */
+/** Queries the space on the file system of a directory. The result is null if that is unknown. */
 export type MeasureDisk = (
   directory: string,
 ) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
 
 const INTERVAL_MS = 30_000;
-/** The two thresholds differ, so that a disk near the limit does not fill the time line. */
+/** The two thresholds differ, so that a disk near the limit does not fill the timeline. */
 const LOW_SHARE = 0.1;
 const RECOVERED_SHARE = 0.12;
 
-/** Reports to the time line when a data directory runs low on space, and when it has enough again. */
+/** Reports to the timeline when a data directory runs low on space, and when it has enough again. */
 export class DiskWatch {
   readonly #directories: ReadonlySet<string>;
   readonly #measure: MeasureDisk;

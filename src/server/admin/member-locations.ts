@@ -4,8 +4,8 @@ import { parseMembershipText } from "../../core/quorum/membership-text.ts";
 import { endpointText } from "../../transport/endpoint-text.ts";
 
 /**
- * Finds the AdminServers of the members. The servers do not tell each other about them, so we assume that every host
- * is configured like this one. That cannot hold for members that share a host: they need `admin.memberUrls`.
+ * Finds the AdminServers of the members. The servers do not exchange these addresses, so we assume that every host is
+ * configured like this one. That cannot hold for members that share a host: they need `admin.memberUrls`.
  *
  * @param membership the lines of the committed configuration
  * @param ownPort the bound port of this AdminServer

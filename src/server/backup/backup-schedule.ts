@@ -5,13 +5,13 @@ import { zxidText } from "../../protocol/zxid.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { serverSource } from "./server-source.ts";
 
-/** How often a member looks whether it has become the leader. */
+/** How often a member checks whether it has become the leader. */
 const ROLE_CHECK_MS = 5_000;
 const RETRY_MS = 300_000;
 
 /**
- * Takes a backup now and then after every `backup.interval`. Only a leader or a standalone server does, so all members
- * can have the same configuration. A failed backup is logged and tried again; it never ends the server.
+ * Takes a backup immediately, and then after every `backup.interval`. Only a leader or a standalone server does, so all
+ * members can have the same configuration. A failed backup is logged and retried; it never stops the server.
  *
  * @returns a function that stops the schedule and cancels a running backup
  */

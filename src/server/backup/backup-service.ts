@@ -115,7 +115,7 @@ export class BackupService implements Backups {
     if (blocker !== undefined) throw new BackupError(409, blocker);
   }
 
-  /** A full disk ends the server, so a command must not fill it. */
+  /** A full disk stops the server, so a command must not fill it. */
   async #requireSpace(bytes: number): Promise<void> {
     const { config, ports } = this.#context;
     const { dataDir } = config.files;

@@ -10,7 +10,7 @@ const SLICE_BYTES = 64 * 1024;
 const TXNS_PER_TURN = 256;
 
 /**
- * Copies the data at exactly one zxid, while the server goes on serving.
+ * Copies the data at exactly one zxid, while the server continues serving.
  *
  * An ordinary snapshot is fuzzy: it can hold half of a multi, and only the log makes it consistent. A backup leaves the
  * server without the log. So we copy the tree, and apply the txns that came in the meantime to the copy.

@@ -29,7 +29,7 @@ export interface ClientPortOptions {
   readonly timer: Timer;
   readonly log: Log;
   readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
-  /** A connection was refused by a limit. */
+  /** A connection was rejected by a limit. */
   readonly rejected: () => void;
   /** The listening socket broke. */
   readonly failed: (error: Error) => void;

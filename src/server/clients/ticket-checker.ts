@@ -35,7 +35,7 @@ export class TicketChecker {
       .then((check) => this.#step({ kind: "ticketChecked", connection, check }));
   }
 
-  /** Ends the helper process, if one was started. */
+  /** Stops the helper process, if one was started. */
   async close(): Promise<void> {
     const service = await this.#service?.catch(() => undefined);
     service?.close();

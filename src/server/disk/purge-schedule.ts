@@ -4,7 +4,7 @@ import type { DataDirectory } from "../../storage/directory/data-directory.ts";
 import { purge as purgeDirectory } from "../../storage/retention.ts";
 import type { StoragePorts } from "./storage-factory.ts";
 
-/** How often `history.keep` is enforced if `autopurge.purgeInterval` does not say. */
+/** How often `history.keep` is enforced if `autopurge.purgeInterval` is not set. */
 const HISTORY_PURGE_INTERVAL_MS = 3_600_000;
 
 /** The options that decide which old files a server keeps. */
@@ -14,7 +14,7 @@ export interface RetentionConfig {
   readonly historyKeep: HistoryKeep | null;
 }
 
-/** Starts the purges that a server's configuration asks for. Returns a function that stops them. */
+/** Starts the purges that a server's configuration enables. Returns a function that stops them. */
 export function startPurges(
   config: RetentionConfig,
   { disk, clock, timer, log }: StoragePorts,
@@ -39,9 +39,9 @@ export interface PurgeScheduleOptions {
 }
 
 /**
- * Purges old snapshots and logs now and then at every interval (`autopurge.*`). A failed purge only wastes disk space,
- * so it is logged and retried at the next interval. Returns a function that stops the schedule and waits for a running
- * purge.
+ * Purges old snapshots and logs immediately, and then at every interval (`autopurge.*`). A failed purge only wastes
+ * disk space, so it is logged and retried at the next interval. Returns a function that stops the schedule and waits
+ * for a running purge.
  */
 export function startPurgeSchedule(options: PurgeScheduleOptions): () => Promise<void> {
   const { timer, intervalMs } = options;

@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../../base/ports.ts";
 const RETRY_MS = 1000;
 
 export interface SnapshotIntervalOptions {
-  /** `snapshot.minInterval`. With 0, no snapshot is put off. */
+  /** `snapshot.minInterval`. With 0, no snapshot is deferred. */
   readonly minIntervalMs: number;
   readonly clock: Clock;
   readonly timer: Timer;
@@ -15,8 +15,9 @@ export interface SnapshotIntervalOptions {
 /**
  * Keeps a burst of small writes from rewriting a large tree again and again (docs/decisions/0006).
  *
- * A snapshot that is due waits until the rest after the previous one is over, or until the log since then is as large
- * as that snapshot. So a burst writes about as many bytes of snapshots as of logs, however large the tree is.
+ * A snapshot that is due waits until the minimum interval after the previous one is over, or until the log since then
+ * is as large as that snapshot. So a burst writes about as many bytes of snapshots as of logs, however large the tree
+ * is.
  */
 export class SnapshotInterval {
   readonly #options: SnapshotIntervalOptions;
@@ -45,7 +46,7 @@ export class SnapshotInterval {
     return true;
   }
 
-  /** A snapshot has begun, for whatever reason. It stands for the one that was waiting. */
+  /** A snapshot has begun, for whatever reason. It replaces the one that was waiting. */
   began(): void {
     this.#cancel();
     this.#logBytes = 0;
@@ -57,7 +58,7 @@ export class SnapshotInterval {
     this.#snapshotBytes = bytes;
   }
 
-  /** Drops the snapshot that is waiting, and any that is put off later. */
+  /** Drops the snapshot that is waiting, and any that is deferred later. */
   stop(): void {
     this.#isStopped = true;
     this.#cancel();

@@ -54,12 +54,14 @@ export class SnapshotWorker {
     return this.#last;
   }
 
-  /** Starts a snapshot now or after the rest. `logBytes` is the size of the txns since the last one was due. */
+  /**
+   * Starts a snapshot now or after the minimum interval. `logBytes` is the size of the txns since the last one was due.
+   */
   due(logBytes: number): void {
     if (!this.#rest.putsOff(logBytes)) this.start();
   }
 
-  /** From now on, no snapshot that was put off begins. */
+  /** From now on, no deferred snapshot begins. */
   stopWaiting(): void {
     this.#rest.stop();
   }
@@ -105,11 +107,11 @@ export class SnapshotWorker {
     await this.#running;
   }
 
-  /** Writes a snapshot that an operator has asked for. If that fails, the promise rejects but the server goes on. */
+  /** Writes a snapshot that an operator has requested. If that fails, the promise rejects but the server continues. */
   onRequest(write: () => Promise<SnapshotFile>): Promise<SnapshotFile> {
     return this.exclusively(async () => {
       const file = await this.#measured(write);
-      // A request that is refused or fails must not replace the snapshot that is waiting.
+      // A request that is rejected or fails must not replace the snapshot that is waiting.
       this.#rest.began();
       return file;
     });

@@ -69,7 +69,7 @@ export class StorageFactory {
   readonly recordBytesMax: number;
   /** As in {@link Config}. */
   readonly snapshotSizeFactor: number;
-  /** The durations of the log's syncs in ms, since the load history last took a sample. */
+  /** The durations of the log's syncs in ms, since the last load sample. */
   readonly recentSyncs = new Summary();
   readonly #config: Config;
   readonly #ports: StoragePorts;
@@ -102,7 +102,7 @@ export class StorageFactory {
     const { fieldBytesMax, recordBytesMax } = this;
     const times: LoadTimes = { beganMs: 0, snapshotLoadedMs: 0 };
     await completeInstall({ disk, directory });
-    // A mismatch is reported only if the recovery succeeds. A refused tree is discarded, and the refusal says why.
+    // A mismatch is reported only if the recovery succeeds. A rejected tree is discarded, and the error says why.
     const options = this.#databaseOptions();
     let held: (() => void)[] | undefined = [];
     const onDigestMismatch: DatabaseOptions["onDigestMismatch"] = (mismatch) => {

@@ -71,7 +71,7 @@ export class StorageManager {
 
   /**
    * Reads the durable records above `after` up to `through`. The log must still contain `after` itself. A purge may
-   * have removed that file since the survey, and a gap before a new epoch would go unnoticed (S16).
+   * have removed that file since the inspection, and a gap before a new epoch would go unnoticed (S16).
    */
   async *readLog(after: Zxid, through: Zxid): AsyncGenerator<readonly LogRecord[], void, void> {
     const { disk, storage } = this.#options;
@@ -174,7 +174,7 @@ export class StorageManager {
     return { ...this.#continueWith(recovered), repairedEpoch, extent: this.#repair?.extent };
   }
 
-  /** Damage that has appeared since the start ends the server. Its next start repairs it. */
+  /** Damage that has appeared since the start stops the server. Its next start repairs it. */
   async #recover(): Promise<Recovered<Database>> {
     const { directory, storageFactory } = this.#options.storage;
     const { recovered, damage } = await diagnose(storageFactory.recover(directory));

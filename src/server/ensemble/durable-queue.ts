@@ -11,7 +11,7 @@ export interface DurableQueueOptions {
   readonly perform: (job: StorageJob) => Promise<JobDone>;
   /** Reports to the state machine that epochs have been stored or a storage job has finished. */
   readonly step: (input: EpochsStored | JobDone) => void;
-  /** The disk has failed: this server cannot go on. */
+  /** The disk has failed: this server cannot continue. */
   readonly failed: (error: unknown) => void;
 }
 

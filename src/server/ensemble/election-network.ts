@@ -16,15 +16,15 @@ export interface ElectionNetworkOptions {
   /** This server's line until a configuration lists it. */
   readonly own?: ServerSpec | undefined;
   readonly network: Network;
-  /** With TLS or SASL, makes the network to use instead. That network sends the initial message itself. */
+  /** With TLS or SASL, creates the network to use instead. That network sends the initial message itself. */
   readonly secured?: ((initialMessage: () => Uint8Array) => Network) | undefined;
   readonly timer: Timer;
   readonly log: Log;
   /** `cnxTimeout`. */
   readonly connectTimeoutMs: number;
-  /** `quorumCnxnTimeoutMs`: how long a dialer may take to say who it is. */
+  /** `quorumCnxnTimeoutMs`: how long a dialer may take to identify itself. */
   readonly readTimeoutMs: number;
-  /** `electionPortBindRetry`; 0 means for ever. */
+  /** `electionPortBindRetry`; 0 means forever. */
   readonly bindRetries: number;
   /** `quorumListenOnAllIPs`. */
   readonly listensOnAllAddresses: boolean;

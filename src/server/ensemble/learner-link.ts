@@ -15,7 +15,7 @@ export interface LinkContext extends Pick<LinkOutboxOptions, "readLog" | "logFai
   readonly clock: Clock;
   readonly timer: Timer;
   readonly log: Log;
-  /** Tells the machine. */
+  /** Passes an input to the machine. */
   readonly step: (input: PeerInput) => void;
   /** Creates an empty database to receive the leader's snapshot. */
   readonly createDatabase: () => Database;
@@ -102,7 +102,7 @@ export class LearnerLink implements NetLinkHandler {
     this.#net.flush();
   }
 
-  /** Closes the link after its queued packets. The machine asked for this, so it is not notified. */
+  /** Closes the link after its queued packets. The machine requested this, so it is not notified. */
   close(): void {
     if (this.#isOver) return;
     this.#end();
@@ -149,7 +149,7 @@ export class LearnerLink implements NetLinkHandler {
         try {
           return decoder.take(bytes);
         } catch (error) {
-          // Any error here comes from the leader's data, so it must close the link and not end this server.
+          // Any error here comes from the leader's data, so it must close the link and not stop this server.
           throw new JuteError(`its snapshot cannot be read: ${(error as Error).message}`);
         }
       },

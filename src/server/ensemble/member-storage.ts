@@ -19,9 +19,9 @@ export interface MemberStorage {
   readonly storageManager: StorageManager;
   /** Holds an acknowledgement back until what it acknowledges is on disk. */
   readonly durable: DurableQueue;
-  /** Finds out whether the log can bring a learner up to date from `zxid`, and tells the machine. */
+  /** Checks whether the log can bring a learner up to date from `zxid`, and reports that to the machine. */
   inspection(link: LinkId, zxid: Zxid): void;
-  /** Reads the file of `oraclePath`, and tells the machine. */
+  /** Reads the file of `oraclePath`, and reports the result to the machine. */
   queryOracle(): void;
 }
 
@@ -42,7 +42,7 @@ export function connectMemberStorage(context: DiskContext, options: MemberStorag
   const { observersPersist } = context.config.ensemble;
   const snapshots = createSnapshotWorker(context, () => serverToSave(machine, observersPersist));
   const persisted = (zxid: Zxid): void => {
-    // The acknowledgements leave first, because other servers are waiting for them.
+    // The acknowledgements are sent first, because other servers are waiting for them.
     durable.persisted(zxid);
     step({ kind: "persisted", zxid });
   };

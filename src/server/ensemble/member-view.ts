@@ -175,7 +175,7 @@ export class MemberView implements QuorumStatus {
       packetsReceived,
       packetsSent: packetsSent - (this.#sentBefore.get(link) ?? 0),
       requests,
-      // The learner hears of this zxid with the next PING at the latest.
+      // The learner receives this zxid with the next PING at the latest.
       lastZxid: role instanceof Leader ? role.lastProposed : database.lastProcessedZxid,
     };
   }

@@ -25,7 +25,7 @@ import { CommitRecorder } from "./safety/commit-recorder.ts";
 import type { SafetyFiles } from "./safety/safety-files.ts";
 import type { QuorumSecurity } from "./security/quorum-security.ts";
 
-/** A stall of this length is logged, because the other servers may have taken this one for dead in the meantime. */
+/** A stall of this length is logged, because the other servers may have considered this one dead in the meantime. */
 const STALL_MS = 1000;
 
 /** What a member has read from its disk before it is put together. */

@@ -59,7 +59,7 @@ export class MembershipFiles {
     await this.#storeProposed({ committed, lastSeen });
   }
 
-  /** Writes `members.cfg` anew, whatever it held. Resolves with the path of the dynamic file, if there is one. */
+  /** Overwrites `members.cfg`, whatever it held. Resolves with the path of the dynamic file, if there is one. */
   async replace(view: QuorumView): Promise<string | null> {
     const { committed } = view;
     await this.#storeProposed(view);

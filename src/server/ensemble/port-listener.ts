@@ -12,10 +12,10 @@ export interface PortListenerOptions {
   readonly log: Log;
   /** The name of the port in log messages. */
   readonly what: string;
-  /** A failure to bind is logged only after so many tries, because the previous leader may still hold the port. */
+  /** A failure to bind is logged only after this many tries, because the previous leader may still hold the port. */
   readonly quietTries: number;
   accepted(link: NetLink): NetLinkHandler;
-  /** If absent, binding is retried for ever. */
+  /** If absent, binding is retried forever. */
   readonly giveUp?: GiveUp | undefined;
 }
 

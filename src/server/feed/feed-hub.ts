@@ -10,7 +10,7 @@ import type { FeedLimits } from "./limits.ts";
 import { ReaderTurns } from "./reader-turns.ts";
 import { StateWalks } from "./state-walks.ts";
 
-/** How often waiting readers look at their deadlines and at the server's role. */
+/** How often waiting readers check their deadlines and the server's role. */
 const CHECK_MS = 500;
 
 /** What the feed needs from its server. */
@@ -96,7 +96,7 @@ export class FeedHub {
     return { machine, ...this.#recording! };
   }
 
-  /** Ends all readers for good. */
+  /** Ends all readers permanently. */
   close(): void {
     this.#isClosed = true;
     this.#stop("This server is stopping. Use another one.");

@@ -14,11 +14,11 @@ export const FEED_LIMITS = {
   walkBytesMax: 64 * MIB,
   /** A reader that takes nothing of its state for this long must make room for one that waits. */
   walkIdleMs: 10_000,
-  /** A reader without events gets a sign of life this often. */
+  /** A reader without events gets a heartbeat this often. */
   heartbeatMs: 10_000,
   /** How long a reader that is ahead of this server waits for it to catch up. */
   catchUpMs: 5_000,
-  /** How long recording goes on after the last reader has left, so that it can come back cheaply. */
+  /** How long recording continues after the last reader has left, so that it can come back cheaply. */
   lingerMs: 30_000,
 };
 

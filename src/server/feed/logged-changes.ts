@@ -11,7 +11,7 @@ const KINDS = { create: "created", setData: "dataChanged", setACL: "aclChanged",
 /** Gives the feed the changes that are older than those in its memory. */
 export function loggedChanges(historyReader: HistoryReader): ReadHistory {
   return async ({ path, isRecursive }, after, through, bytesMax) => {
-    // This fails while the server has no quorum or its disk lags. That passes, so it is no reason for a reset.
+    // This fails while the server has no quorum or its disk lags. That is temporary, so it is no reason for a reset.
     await historyReader.open();
     const span = new LoggedSpan(after);
     const depth = isRecursive ? Number.POSITIVE_INFINITY : 0;

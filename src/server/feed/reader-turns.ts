@@ -2,7 +2,7 @@ import { Fifo } from "../../base/fifo.ts";
 import type { Timer } from "../../base/ports.ts";
 
 const READERS_PER_TURN = 16;
-/** Waking is put off by 1 ms for this many readers. Many readers then get several txns with each socket write. */
+/** Waking is delayed by 1 ms for this many readers. Many readers then get several txns with each socket write. */
 const READERS_PER_DELAY_MS = 20;
 
 /** Decides when readers run, so that however many there are, the requests of clients get their turn in between. */
@@ -26,7 +26,7 @@ export class ReaderTurns {
     return new Promise((resolve) => this.#sleeping.push(resolve));
   }
 
-  /** Tells the sleeping readers that there may be news. */
+  /** Notifies the sleeping readers that there may be new changes. */
   wake(): void {
     if (this.#isWaking || this.#sleeping.length === 0) return;
     const release = (): void => {

@@ -6,7 +6,7 @@ const SHARE = { busy: 0.015, quiet: 0.5 };
 const BUSY_RATE = 0.2;
 /** Requests are counted over at least this time, so that a short lull does not count as quiet. */
 const WINDOW_MS = 200;
-/** A slice that was interrupted by a long stall must not put the work off for minutes. */
+/** A slice that was interrupted by a long stall must not delay the work for minutes. */
 const PAUSE_MS_MAX = 2_000;
 
 /** Limits background work to a share of the main thread's time, by pausing after each slice of it. */
@@ -25,7 +25,7 @@ export class WorkShare {
     this.#window = { atMs: ports.clock.now().elapsedMs, requests: requests() };
   }
 
-  /** Runs a slice of work, and resolves after the pause that it has earned. Rejects after {@link stop}. */
+  /** Runs a slice of work, and resolves after the corresponding pause. Rejects after {@link stop}. */
   async run<T>(work: () => T): Promise<T> {
     const { clock, timer } = this.#ports;
     if (this.isStopped) throw new Error("the server is stopping");
@@ -40,7 +40,7 @@ export class WorkShare {
     return result;
   }
 
-  /** Ends the current pause, and refuses further work. */
+  /** Ends the current pause, and rejects further work. */
   stop(): void {
     this.isStopped = true;
     this.#wake();

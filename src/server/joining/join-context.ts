@@ -7,7 +7,7 @@ import { isOvertaken } from "./ensemble-session.ts";
 
 /** How a server reaches the client ports of its seeds. */
 export interface SeedAccess {
-  /** Resolves with a seed's answer to `srvr`. */
+  /** Resolves with a seed's response to `srvr`. */
   status(seed: string, timeoutMs: number): Promise<string>;
   /** Opens a session with the server's credential. The time limit also applies to each call. */
   connect(seeds: readonly string[], timeoutMs: number, signal: AbortSignal | undefined): Promise<Client>;

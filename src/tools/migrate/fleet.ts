@@ -20,7 +20,7 @@ export function fleetOf(members: readonly Member[], options: ConnectOptions): Fl
   const read = async (member: Member): Promise<ServerReport> => {
     const state = await readState(member);
     if (state.membership !== undefined || !isServing(state)) return state;
-    // The word conf is refused by default, and the AdminServer tells neither observers nor weights.
+    // The four-letter word `conf` is disabled by default, and the AdminServer reports neither observers nor weights.
     return {
       ...state,
       membership: await inSession(member.address, options, readMembership).catch(() => undefined),

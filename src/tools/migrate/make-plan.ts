@@ -23,7 +23,7 @@ export interface PlanSources {
   readonly templates: Partial<Commands>;
 }
 
-/** A plan, and what speaks against it. */
+/** A plan, and the objections to it. */
 export interface Assessment extends Compatibility {
   readonly plan: Plan;
 }

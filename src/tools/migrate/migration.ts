@@ -68,7 +68,7 @@ export class Migration {
       await this.#precheck(this.#serverOf(state.serverId));
     for (; ; steps++) {
       if (steps > 0) await this.#ports.sleep(settleMs);
-      // The order is decided anew for each step, because the leader may have changed.
+      // The order is decided again for each step, because the leader may have changed.
       const left = remaining(await this.#awaitHealthy(), target);
       if (left[0] === undefined || steps >= stepsMax) return left.length;
       this.#ports.print(
@@ -112,7 +112,7 @@ export class Migration {
     return failed === undefined || more.length > 0 ? null : { id: failed.id, program: "Menagerie" };
   }
 
-  /** The state of a server without the faults that only concern itself: wrong data, or words that it refuses. */
+  /** The state of a server without the problems that only concern itself: wrong data, or disabled four-letter words. */
   #excused(own: ServerReport, { id }: PlannedServer, all: States): ServerReport {
     const { membership } = all.find((other) => other !== own) ?? own;
     const numbers = { watch_count: 0, ...own.numbers, digest_mismatches_count: 0 };

@@ -26,7 +26,7 @@ export interface PlannedServer {
 /** The contents of `plan.json`. Operators may edit the commands. */
 export interface Plan {
   readonly format: 1;
-  /** The members and their roles when the plan was made. A run refuses any other membership. */
+  /** The members and their roles when the plan was made. A run rejects any other membership. */
   readonly membership: string;
   readonly servers: readonly PlannedServer[];
   /** The value of `--admin`. */

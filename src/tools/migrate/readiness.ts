@@ -20,7 +20,7 @@ export function remaining(states: readonly ServerReport[], target: Program): Ser
 }
 
 /**
- * The reasons why no server may be stopped now. Whatever a server does not tell counts as a reason.
+ * The reasons why no server may be stopped now. Whatever a server does not report counts as a reason.
  * @param absentId a server that is known to be out of service. All others must be healthy without it.
  */
 export function readinessProblems(plan: Plan, all: readonly ServerReport[], absentId?: number): string[] {

@@ -44,7 +44,7 @@ export interface RecoverCommandOptions extends Partial<KeepOptions> {
 /**
  * Shows what the members hold, and carries out the choice in `options` if there is one. Resolves with the exit code.
  *
- * @param flags the words of `SERVER_JVMFLAGS` and `JVMFLAGS`
+ * @param flags the flags in `SERVER_JVMFLAGS` and `JVMFLAGS`
  * @throws ToolkitError, ConfigError, DiskError
  */
 export async function runRecover(

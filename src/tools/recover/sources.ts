@@ -19,7 +19,7 @@ export interface Sources {
  * Resolves configuration files, data directories and reports. A member's files take precedence over its report, so that
  * every machine can be given all reports.
  *
- * @param flags the words of `SERVER_JVMFLAGS` and `JVMFLAGS`
+ * @param flags the flags in `SERVER_JVMFLAGS` and `JVMFLAGS`
  * @throws ToolkitError, ConfigError
  */
 export function resolveSources(

@@ -21,8 +21,8 @@ export function zxidInName(path: string): Zxid {
 }
 
 /**
- * Reads a snapshot of any name into `sink`; the extension tells its compression. Resolves with a message if the file is
- * damaged. The sink has then received everything before the place where the damage was noticed.
+ * Reads a snapshot of any name into `sink`; the extension determines its compression. Resolves with a message if the
+ * file is damaged. The sink has then received everything before the place where the damage was noticed.
  */
 export async function readSnapshotFile(
   path: string,

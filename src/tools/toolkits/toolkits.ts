@@ -11,7 +11,7 @@ const TOOLKITS = new Map([
   ["zkSnapshotRecursiveSummaryToolkit", snapshotSummary],
 ]);
 
-/** Runs the toolkit that the first word names. Resolves with the exit code. */
+/** Runs the toolkit that the first argument names. Resolves with the exit code. */
 export async function runToolkit(
   [name = "", ...args]: readonly string[],
   terminal: Terminal,

@@ -5,7 +5,7 @@ interface Cause {
   /** Matches the library's message, which is all that the package `kerberos` reports. */
   readonly pattern: RegExp;
   readonly text: string;
-  /** The error code that tells a client of it (RFC 4120, 7.5.9). Causes without one occur only in clients. */
+  /** The error code that reports it to a client (RFC 4120, 7.5.9). Causes without one occur only in clients. */
   readonly code?: number;
   readonly isTemporary?: true;
 }
@@ -59,7 +59,7 @@ const CAUSES: readonly Cause[] = [
 
 const BOILERPLATE = /^(Unspecified GSS failure|No credentials were supplied)[^:]*: /;
 
-/** Puts a failure of the Kerberos library into plain words. The library's own words follow in parentheses. */
+/** Explains a failure of the Kerberos library. The library's own message follows in parentheses. */
 export function describeFailure(
   error: unknown,
   side: "client" | "server",
@@ -68,7 +68,7 @@ export function describeFailure(
   code: number | undefined;
   isTemporary: boolean;
 } {
-  // The message may quote names from a stranger's ticket, which must not start a new line in the log.
+  // The message may quote names from an untrusted ticket, which must not start a new line in the log.
   const detail = (error as Error).message.replace(BOILERPLATE, "").replace(/\p{C}/gu, "?");
   const cause = CAUSES.find(
     ({ pattern, code }) => (side === "client" || code !== undefined) && pattern.test(detail),
@@ -80,7 +80,7 @@ export function describeFailure(
   };
 }
 
-/** Describes the error code in a server's refusal. Apache's servers send none. */
+/** Describes the error code in a server's rejection. Apache's servers send none. */
 export function describeErrorCode(code: number | undefined): string {
   const cause = code === undefined ? undefined : CAUSES.find((known) => known.code === code);
   return cause?.text ?? "see its log. Check that it uses Kerberos, and its realm, keytab and clock";

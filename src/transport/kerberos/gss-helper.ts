@@ -50,7 +50,7 @@ export class GssHelper {
     );
   }
 
-  /** Ends the process if this was its last user. */
+  /** Stops the process if this was its last user. */
   release(): void {
     if (--this.#users > 0) return;
     helpers.delete(JSON.stringify(this.#variables));

@@ -34,7 +34,7 @@ export function field(fields: Asn1 | undefined, number: number): Asn1 | undefine
   return found === undefined ? undefined : partsOf(found)[0];
 }
 
-/** Builds the KRB-ERROR token that tells a client why its ticket was refused. It names no principal. */
+/** Builds the KRB-ERROR token that reports to a client why its ticket was rejected. It names no principal. */
 export function errorToken(code: number, wallMs: number): Buffer {
   const text = (type: number, value: string): Asn1 => ({ ...octetString(Buffer.from(value)), type });
   const now = new Date(wallMs).toISOString().replace(/\.\d+|[-:T]/g, "");

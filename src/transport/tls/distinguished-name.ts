@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { type DerValue, derValues, oidText, present, Tag } from "./stores/der.ts";
 
-/** The attributes that RFC 2253 has words for; Java writes all others as numbers. */
+/** The attributes that RFC 2253 has keywords for; Java writes all others as numbers. */
 const KEYWORDS: Readonly<Record<string, string>> = {
   "2.5.4.3": "CN",
   "2.5.4.6": "C",

@@ -7,7 +7,7 @@ const HANDSHAKE_RECORD = 0x16;
 const HELD_BYTES_MAX = 32 * 1024;
 
 /**
- * Tells TLS from a plain protocol by the first byte. It holds on to what arrives and keeps reading, so that a peer
+ * Distinguishes TLS from a plain protocol by the first byte. It buffers what arrives and keeps reading, so that a peer
  * that gives up while it waits for its handshake is noticed.
  *
  * @returns a function that pauses the socket and puts the bytes back for the next reader

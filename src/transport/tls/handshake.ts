@@ -67,7 +67,7 @@ export class TlsHandshake {
     return true;
   }
 
-  /** Closes the socket, after sending `farewell` if there is one, and tells the observer. */
+  /** Closes the socket, after sending `farewell` if there is one, and notifies the observer. */
   fail(rejection: Rejection, closingBytes?: Uint8Array): void {
     if (!this.finish()) return;
     if (closingBytes === undefined) this.#socket.destroy();
@@ -75,13 +75,13 @@ export class TlsHandshake {
     this.#observer.failed(rejection.reason, rejection);
   }
 
-  /** Closes the socket without telling the observer. */
+  /** Closes the socket without notifying the observer. */
   cancel(): void {
     if (this.finish()) this.#socket.destroy();
   }
 }
 
-/** How long a refused peer may take to read why it was refused. */
+/** How long a rejected peer may take to read why it was rejected. */
 const LINGER_MS = 1_000;
 
 /**

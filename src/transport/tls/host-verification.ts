@@ -25,10 +25,10 @@ export interface ExpectedHost {
 const LOOKUPS_MAX = 16;
 
 /**
- * Checks a certificate from a trusted authority against the peer's host. Resolves to undefined when it fits.
+ * Checks a certificate from a trusted CA against the peer's host. Resolves to undefined when it matches.
  *
  * There is never a reverse look-up, because the owner of an address decides what it returns (CVE-2026-24281). Only
- * names that the authority has signed are resolved.
+ * names that the CA has signed are resolved.
  */
 export async function hostRejection(
   names: CertificateNames,

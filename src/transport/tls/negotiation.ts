@@ -40,7 +40,7 @@ type Warn = (warning: string) => void;
  * Translates Java's names of protocols and cipher suites into options of node:tls.
  *
  * @param prefix the start of the keys in messages, such as `ssl.quorum.`
- * @param warn is told of each name that is left out
+ * @param warn called for each name that is left out
  * @throws Error that names the key, when nothing is left to agree on
  */
 export function negotiationOf(preferences: TlsPreferences, prefix: string, warn: Warn): Negotiation {

@@ -6,7 +6,7 @@ import { certificateNames } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection, type ResolveHost } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 
-/** What the other side of a handshake must show. */
+/** What the other side of a handshake must present. */
 export interface PeerRules {
   readonly needsCertificate: boolean;
   /** Undefined when host names are not verified. */
@@ -18,7 +18,7 @@ export interface PeerRules {
   readonly resolve?: ResolveHost | undefined;
 }
 
-/** Node leaves it to the maker of a `TLSSocket` to ask for OpenSSL's result. */
+/** Node leaves it to the creator of a `TLSSocket` to check OpenSSL's result. */
 type VerifiedSocket = TLSSocket & { readonly ssl: { verifyError(): VerifyError | string | null } };
 type VerifyError = Pick<NodeJS.ErrnoException, "code" | "message">;
 
@@ -28,7 +28,7 @@ const CHAIN_LENGTH_MAX = 10;
 /** The errors of OpenSSL that Java's rules may not share. */
 const DISPUTED = ["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID", "CERT_SIGNATURE_FAILURE", "INVALID_PURPOSE"];
 
-/** Decides about the peer of a finished handshake. It never rejects: anything unexpected is a refusal. */
+/** Verifies the peer of a finished handshake. The promise never rejects: anything unexpected fails the verification. */
 export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<Encryption | Rejection> {
   try {
     const agreed = { protocol: socket.getProtocol() ?? "TLS", cipher: socket.getCipher().standardName };
@@ -39,7 +39,7 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
       if (rules.needsCertificate) return { code: "NO_CERTIFICATE", reason: "it presented no certificate" };
       return { ...agreed, certificate: undefined };
     }
-    // Even where a certificate is optional, one that is shown must be good.
+    // Even where a certificate is optional, one that is presented must be valid.
     const rejection = trustRejection(socket, shown.raw, error, rules);
     if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
@@ -81,12 +81,12 @@ function trustRejection(
     if (!DISPUTED.includes(original.code)) return original;
     return { ...original, reason: `${original.reason}; no exception is made, because ${rejection.reason}` };
   }
-  // Programs test for OpenSSL's codes, which tell the kinds of unknown authority apart.
+  // Programs test for OpenSSL's codes, which distinguish the kinds of unknown CA.
   const isUnknown = rejection.code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
   return isUnknown && original && /SELF_SIGNED|GET_ISSUER/.test(original.code) ? original : rejection;
 }
 
-/** Whether authorities have signed each other. `getPeerCertificate(true)` would follow them for ever. */
+/** Whether CAs have signed each other. `getPeerCertificate(true)` would follow them forever. */
 function hasIssuerCycle(anchors: readonly X509Certificate[]): boolean {
   let rest = anchors.filter((each) => !each.checkIssued(each));
   for (;;) {

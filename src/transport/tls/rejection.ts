@@ -34,7 +34,7 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-/** Failures of the handshake itself, by OpenSSL's words. An alert is a refusal by the other side. */
+/** Failures of the handshake itself, by OpenSSL's message. An alert is a rejection by the other side. */
 const HANDSHAKE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/did not return a certificate/, "it presented no certificate, and one is required (clientAuth=need)"],
   [/alert certificate required/, "it requires a certificate, and we presented none"],
@@ -61,7 +61,7 @@ export const CLOSED: Rejection = {
     "it closed the connection during the handshake: it may not speak TLS here, or may not accept our certificate",
 };
 
-/** The line for a certificate of ours that the other side refused with `code`. */
+/** The line for a certificate of ours that the other side rejected with `code`. */
 export function rejectedByPeer(code: string): string {
   const problem = CERTIFICATE_PROBLEMS.get(code);
   return `it refused our certificate${problem === undefined ? "; see its log" : `, which ${problem}`}`;
@@ -102,7 +102,7 @@ function detailOf(code: string, certificate: X509Certificate, nowMs: number): st
 
 const QUOTED_CHARACTERS_MAX = 300;
 
-/** Text from a stranger's certificate must not be able to forge log lines or flood the log. */
+/** Text from an untrusted certificate must not be able to forge log lines or flood the log. */
 export function oneLine(text: string): string {
   return text
     .trim()

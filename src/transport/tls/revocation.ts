@@ -6,8 +6,8 @@ import type { TlsSettings } from "./tls-settings.ts";
 /**
  * The revocation lists to check peers against, as PEM; empty when revocation is not checked.
  *
- * Node checks against lists that it is given. It neither downloads them nor verifies OCSP answers. A configuration
- * that relies on either is refused, because ignoring it would admit revoked certificates.
+ * Node checks against lists that it is given. It neither downloads them nor verifies OCSP responses. A configuration
+ * that relies on either is rejected, because ignoring it would admit revoked certificates.
  *
  * @throws Error that names the key and says what to do instead
  */

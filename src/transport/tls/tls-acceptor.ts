@@ -5,7 +5,7 @@ import type { Rejection } from "./rejection.ts";
 
 /** Receives the outcome of one handshake: exactly one call, never synchronously. */
 export interface HandshakeObserver {
-  /** The connection is encrypted. The peer's certificate, if it showed one, has passed every check. */
+  /** The connection is encrypted. The peer's certificate, if it presented one, has passed every check. */
   succeeded(socket: TLSSocket, encryption: Encryption): void;
   /** The connection is closed. `reason` is one line for the log. */
   failed(reason: string, rejection: Rejection): void;
@@ -18,11 +18,11 @@ export interface AcceptObserver extends HandshakeObserver {
    * paused, and its first bytes have been put back.
    */
   readonly plain?: ((socket: Socket) => void) | undefined;
-  /** Called when the peer begins a handshake, before any work is spent on it. Returning a refusal ends it. */
+  /** Called when the peer begins a handshake, before any work is spent on it. Returning a rejection aborts it. */
   readonly admit?: (() => Rejection | undefined) | undefined;
   /** Configured names that the peer may have; a wildcard certificate is checked by them. */
   readonly knownHosts?: readonly string[] | undefined;
-  /** The last bytes to send to a peer whose certificate is refused with `code`, or that does not speak TLS. */
+  /** The last bytes to send to a peer whose certificate is rejected with `code`, or that does not speak TLS. */
   readonly closingBytes?: ((code: string) => Uint8Array) | undefined;
 }
 
@@ -30,10 +30,10 @@ export interface AcceptObserver extends HandshakeObserver {
 export interface TlsAcceptor {
   /**
    * Does the server's part of the handshake on a socket from which nothing has been read.
-   * @returns a function that ends an unfinished handshake without telling the observer
+   * @returns a function that aborts an unfinished handshake without notifying the observer
    */
   accept(socket: Socket, observer: AcceptObserver): () => void;
-  /** Takes up changes of the stores, password files and revocation lists from now on. */
+  /** From now on, reloads the stores, password files and revocation lists when they change. */
   watchFiles(): void;
   /** Stops watching files and ends unfinished handshakes. Established connections stay. */
   close(): void;

@@ -19,7 +19,7 @@ export interface TlsContextOptions {
   readonly log: Log;
 }
 
-/** The keys and authorities for new handshakes. It can follow changes of their files. */
+/** The keys and CAs for new handshakes. It can follow changes of their files. */
 export class TlsContext {
   readonly #options: TlsContextOptions;
   #current: TlsMaterial;
@@ -44,7 +44,7 @@ export class TlsContext {
     return this.#current;
   }
 
-  /** Takes up changed files until {@link close}. Files that cannot be used leave the current context in place. */
+  /** Reloads changed files until {@link close}. Files that cannot be used leave the current context in place. */
   watchFiles(): void {
     if (this.#isClosed) return;
     this.#cancelCheck ??= this.#options.timer.after(RELOAD_CHECK_MS, async () => {

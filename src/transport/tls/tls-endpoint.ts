@@ -12,7 +12,7 @@ import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 
 /** What {@link openTlsEndpoint} needs. */
 export interface TlsEndpointOptions extends TlsContextOptions {
-  /** Whether changed files are taken up without a restart. */
+  /** Whether changed files are reloaded without a restart. */
   readonly reloads: boolean;
   /** Replaces the system's name resolution in host name verification. */
   readonly resolve?: ResolveHost;
@@ -81,9 +81,9 @@ export class TlsEndpoint implements TlsAcceptor {
   /**
    * Does the client's part of the handshake.
    *
-   * @param socket is connected, and was made without `onread`
+   * @param socket is connected, and was created without `onread`
    * @param host the name or address that was dialed, which the server's certificate must have
-   * @returns a function that ends an unfinished handshake without telling the observer
+   * @returns a function that aborts an unfinished handshake without notifying the observer
    */
   connect(socket: Socket, host: string, observer: HandshakeObserver): () => void {
     const { verifiesServerName, allowsReverseDns } = this.#options.settings;
@@ -172,8 +172,8 @@ interface TlsHandle {
 
 /**
  * When OpenSSL tries the wrong issuer for a client's certificate, the failed signature check stays in its error queue,
- * and Node mistakes that for a failed handshake ("invalid padding"). The handshake can go on, and peerVerdict() still
- * sees the verification error. Ignoring a real failure would admit nobody: OpenSSL never continues after one.
+ * and Node mistakes that for a failed handshake ("invalid padding"). The handshake can continue, and peerVerdict()
+ * still sees the verification error. Ignoring a real failure would admit nobody: OpenSSL never continues after one.
  */
 function ignoreStaleSignatureError(secure: TLSSocket): void {
   const { ssl } = secure as TLSSocket & { readonly ssl?: TlsHandle };

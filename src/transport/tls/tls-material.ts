@@ -34,7 +34,7 @@ export interface TlsFiles extends Stores {
 /** A context for handshakes in both directions, and what an operator should know about it. */
 export interface TlsMaterial {
   readonly context: SecureContext;
-  /** Undefined if OpenSSL alone decides, by the public authorities. */
+  /** Undefined if OpenSSL alone decides, by the public CAs. */
   readonly trust: Trust | undefined;
   readonly warnings: readonly string[];
 }
@@ -82,7 +82,7 @@ export async function readTlsFiles(settings: TlsSettings, readFile: ReadTlsFile)
 }
 
 /**
- * Decodes the files and makes a context of them.
+ * Decodes the files and creates a context from them.
  * @param prefix the start of the keys in messages, such as `ssl.quorum.`
  * @throws Error that names the file or the key
  */
@@ -136,7 +136,7 @@ function lowestSecurityLevel({ ciphers = DEFAULT_CIPHERS, minVersion }: Negotiat
   return { ciphers: `${ciphers}${unused}:@SECLEVEL=0` };
 }
 
-/** An unfinished PEM block is skipped, as in Apache. Peers that depend on it are refused, so operators must know. */
+/** An unfinished PEM block is skipped, as in Apache. Peers that depend on it are rejected, so operators must know. */
 function cutOffWarnings({ keyStore, trustStore, crlFile }: TlsFiles): string[] {
   return [keyStore, trustStore, crlFile].flatMap((store) => {
     const text = store && pemText(store.bytes);

@@ -7,7 +7,7 @@ export interface TlsSettings {
   readonly keyStorePassword: Secret;
   /** A file that holds the password. It takes precedence over `keyStorePassword`. */
   readonly keyStorePasswordPath: string | null;
-  /** The authorities to trust; null means those that come with Node. */
+  /** The CAs to trust; null means those that come with Node. */
   readonly trustStoreLocation: string | null;
   readonly trustStorePassword: Secret;
   readonly trustStorePasswordPath: string | null;
@@ -16,7 +16,7 @@ export interface TlsSettings {
   readonly enabledProtocols: readonly string[];
   /** Java's or OpenSSL's names, the preferred one first; empty means the default. */
   readonly cipherSuites: readonly string[];
-  /** Whether the connecting side must show a certificate. */
+  /** Whether the connecting side must present a certificate. */
   readonly clientAuth: "none" | "want" | "need";
   /** Whether the certificate of a server that we dial must be issued for the dialed host. */
   readonly verifiesServerName: boolean;

@@ -23,7 +23,7 @@ import type { SuspectedLoss } from "./resume-rule.ts";
 
 const REPAIRED = "repaired the log with txns from other servers";
 const MANUAL = "See docs/recovery.md";
-/** If at most so many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
+/** If at most this many bytes follow zeroed sectors, a write cache that ignores flushes can explain them. */
 const LOST_FLUSH_BYTES_MAX = 32 * 1024;
 
 /** The disk's side of a member's repair (decision 44). After the start, it changes files only within storage jobs. */

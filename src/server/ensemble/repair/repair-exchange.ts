@@ -16,8 +16,8 @@ import {
 import { VoteFilter } from "./vote-filter.ts";
 
 /**
- * Sits between the election links and the state machine. It lends log records to damaged members, and lets this member
- * borrow records while it is damaged itself. It also passes on the messages of a safety halt.
+ * Sits between the election links and the state machine. It supplies log records to damaged members, and lets this
+ * member fetch records while it is damaged itself. It also passes on the messages of a safety halt.
  */
 export class RepairExchange {
   readonly #context: RepairContext;

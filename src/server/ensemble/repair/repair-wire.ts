@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { encodeAbstention } from "../../../core/election/notification.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
 
-/** The most bytes of records in one answer. A notification may have twice as many. */
+/** The most bytes of records in one reply. A notification may have twice as many. */
 export const SERVED_BYTES_MAX = 256 * 1024;
 
 /**
@@ -11,14 +11,14 @@ export const SERVED_BYTES_MAX = 256 * 1024;
  */
 const KINDS = ["damaged", "doubtful", "records", "lineage", "objection", "halted"] as const;
 
-/** A request for log records, or its answer. It travels at the end of an election notification (zab.md, Repair). */
+/** A request for log records, or its reply. It travels at the end of an election notification (zab.md, Repair). */
 export interface RepairMessage {
   readonly kind: (typeof KINDS)[number];
   /** The records above this zxid are meant. It is -1 if records would not help. */
   readonly after: Zxid;
-  /** How many of their bytes the damaged member has already. A large record takes several answers. */
+  /** How many of their bytes the damaged member has already. A large record takes several replies. */
   readonly skip: number;
-  /** The records of an answer, {@link encodeReadable} in a request, a lineage, or the epoch of an objection. */
+  /** The records of a reply, {@link encodeReadable} in a request, a lineage, or the epoch of an objection. */
   readonly bytes: Uint8Array;
 }
 
@@ -38,7 +38,7 @@ export function withRepairMessage(notification: Uint8Array, message: RepairMessa
   return Buffer.concat([notification, message.bytes, footer]);
 }
 
-/** Encodes the answer of server `sid` to a request. */
+/** Encodes the reply of server `sid` to a request. */
 export function encodeDonatedRecords(sid: number, request: RepairMessage, bytes: Uint8Array): Uint8Array {
   return encodeStandalone(sid, { ...request, kind: "records", bytes });
 }

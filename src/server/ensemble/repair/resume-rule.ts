@@ -1,7 +1,7 @@
 import { containsAllQuorums, type QuorumView, votersOf } from "../../../core/quorum/quorum-view.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 
-/** Damage that may be harmless, so that the member can go on with the data that it can read. */
+/** Damage that may be harmless, so that the member can continue with the data that it can read. */
 export interface SuspectedLoss {
   /**
    * - `torn`: the log ends in a write of which some sectors are zero, and none of its txns is known to be committed.
@@ -31,8 +31,8 @@ export interface ResumeFacts {
 }
 
 /**
- * Decides whether a member whose records nobody could supply goes on with the data that it has (decision 44). The
- * answer must hold for the returned time: `soon` allows for answers that are on their way, and `late` for voters that
+ * Decides whether a member whose records nobody could supply continues with the data that it has (decision 44). The
+ * decision must hold for the returned time: `soon` allows for replies that are in flight, and `late` for voters that
  * are still starting.
  */
 export function mayResume({

@@ -22,7 +22,7 @@ export class SafetyHalt {
   readonly #links: ExchangeLinks;
   readonly #tracker: LineageTracker;
   #announced: HistoryConflict | undefined;
-  /** The halt lasts for so many more ticks, unless it is renewed. */
+  /** The halt lasts for this many more ticks, unless it is renewed. */
   #ticksLeft = 0;
   #loggedAtMs = Number.NEGATIVE_INFINITY;
   #cancelTick: (() => void) | undefined;

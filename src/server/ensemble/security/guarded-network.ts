@@ -23,7 +23,7 @@ export interface GuardedNetworkOptions {
 }
 
 type Serve = (link: NetLink) => NetLinkHandler;
-/** Ends an unfinished handshake. With a reason, that counts as its failure; without one, nobody is told. */
+/** Aborts an unfinished handshake. With a reason, that counts as its failure; without one, nothing is reported. */
 type Cancel = (reason?: string) => void;
 
 /** Unfinished handshakes on one port. The oldest makes room for a new one, so idle connections lock nobody out. */
@@ -75,7 +75,7 @@ export class GuardedNetwork implements Network {
     const cancel = this.#supervise(held, admit(held), (error) => {
       unfinished.delete(cancel);
       if (error === undefined) held.release(accepted(link));
-      // Port probes and dials that were given up end by themselves. They are not refusals.
+      // Port probes and abandoned dials close by themselves. They are not rejections.
       else if (!(error instanceof LinkEndedError)) rejections.refused(link.remote, error.message);
     });
     unfinished.add(cancel);

@@ -77,7 +77,7 @@ export class HeldLink implements NetLinkHandler {
     this.#bytes = Buffer.concat([bytes, this.#bytes]);
   }
 
-  /** Makes a waiting {@link peek} look again. */
+  /** Makes a waiting {@link peek} check again. */
   wake(): void {
     this.#wake();
   }

@@ -42,7 +42,7 @@ const SID_BYTES = 8;
 
 /**
  * Checks a peer that has dialed this server: first who it is, then whether that identity may be the server that it
- * claims to be (CVE-2018-8012). Until then the state machine sees none of its bytes. A refusal is thrown as an Error.
+ * claims to be (CVE-2018-8012). Until then the state machine sees none of its bytes. A rejection is thrown as an Error.
  */
 export class PeerAdmission {
   readonly #options: PeerAdmissionOptions;

@@ -4,7 +4,7 @@ const PERIOD_MS = 60_000;
 const INTERRUPTIONS_UNTIL_LOGGED = 5;
 const LINES_PER_PERIOD_MAX = 256;
 
-/** A refused server tries again all the time, so each reason is logged once a minute for each host. */
+/** A rejected server retries constantly, so each reason is logged once a minute for each host. */
 export class RejectionLog {
   readonly #log: Log;
   readonly #clock: Clock;
@@ -16,7 +16,7 @@ export class RejectionLog {
     this.#clock = clock;
   }
 
-  /** This server has refused a connection from `remote`, an `address:port`. */
+  /** This server has rejected a connection from `remote`, an `address:port`. */
   refused(remote: string, reason: string, loggedAtCount = 1): void {
     const host = remote.replace(/:\d+$/, "");
     this.#warn(remote, `refused a server connection from ${host}: ${reason}`, loggedAtCount);
@@ -27,7 +27,7 @@ export class RejectionLog {
     this.refused(remote, reason, INTERRUPTIONS_UNTIL_LOGGED);
   }
 
-  /** The server that was dialed at `remote` has refused this one. */
+  /** The server that was dialed at `remote` has rejected this one. */
   wasRejected(remote: string, reason: string): void {
     this.#warn(remote, `cannot connect to the server at ${remote}: ${reason}`);
   }

@@ -50,9 +50,10 @@ async function verifySuccess(initiator: AsyncSaslInitiator, token: Uint8Array | 
 }
 
 /**
- * Answers the login of a server that has dialed this one.
+ * Handles the login of a server that has dialed this one.
  *
- * @param rejectionOf says why an authenticated user may not connect; it is asked before the peer hears of a success
+ * @param rejectionOf returns why an authenticated user may not connect; it is called before success is reported to the
+ *   peer
  * @returns the user or principal
  * @throws Error with one line that says why the login failed
  */

@@ -194,7 +194,8 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
     meaning: "The checksums are right, but the data differs from what the leader had at that zxid.",
     remedy: `${RESYNC} On a standalone server, restore a backup.`,
     find: ({ mismatchZxid, recovered }) =>
-      // A tree that lacks a snapshot or a log has another digest too. Those faults have their own remedies.
+      // Report this only if recovery succeeded. A missing snapshot or log also changes the digest, and other checks
+      // report that.
       recovered !== undefined &&
       recovered.epochGap === undefined &&
       mismatchZxid !== undefined &&
@@ -278,7 +279,7 @@ export const RECOVERY_CHECKS: readonly Check<DataFacts>[] = [
   },
 ];
 
-/** Finds the refusals of one kind, without the list of remedies that the server would log after them. */
+/** Finds the rejections of one kind, without the list of remedies that the server would log after them. */
 function rejections(wanted: string): (facts: DataFacts) => string[] {
   return (facts) =>
     facts.rejections

@@ -21,7 +21,7 @@ export interface TrialStart {
   acceptedEpoch?: number | undefined;
 }
 
-/** Runs the server's own recovery on the surveyed files, so that the doctor and a real start reach the same verdict. */
+/** Runs the server's own recovery on the scanned files, so that the doctor and a real start reach the same verdict. */
 export async function trialStart(
   realDisk: Disk,
   directory: DataDirectory,

@@ -53,7 +53,7 @@ function* gapsOf(serving: readonly ServerFacts[], namedCount: number): Iterable<
     ],
     ["the connections", ({ connections }) => connections !== undefined, `${allow("cons")}, or use --admin`],
     ["the heap", ({ environment }) => environment.size > 0, `${allow("envi")}, or use --admin`],
-    // Only an answer of the AdminServer has the key "command".
+    // Only a response of the AdminServer has the key "command".
     [
       "most settings",
       ({ environment }) => environment.has("command"),

@@ -36,7 +36,7 @@ interface Certificate {
   readonly isMarked: boolean;
 }
 
-/** @throws Error that says what is wrong: the password, the structure, a cipher that nobody knows */
+/** @throws Error that says what is wrong: the password, the structure, or an unknown cipher */
 export function readPkcs12(bytes: Uint8Array, password: string): StoreEntries {
   const [, authenticated, seal] = partsOf(readAsn1(bytes));
   const contents = bytesOf(partsOf(partsOf(authenticated)[1])[0]);

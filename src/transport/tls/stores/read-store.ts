@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { pemBlocks, pemText, readPem } from "./pem.ts";
 import type { StoreEntries } from "./store-entries.ts";
 
-/** A key store or a trust store: PEM, PKCS#12 or JKS. The contents tell the format, not the file name. */
+/** A key store or a trust store: PEM, PKCS#12 or JKS. The format is detected from the contents, not the file name. */
 export interface Store {
   /** The name for messages, preferably the path. */
   readonly name: string;
@@ -14,14 +14,14 @@ export interface Store {
 export interface Stores {
   /** Our own key and its certificates. Of several keys, the first one whose certificate is valid today. */
   readonly keyStore?: Store | undefined;
-  /** The authorities to trust. */
+  /** The CAs to trust. */
   readonly trustStore?: Store | undefined;
 }
 
 /** What `tls.createSecureContext` takes, for a server and a client alike; all of it PEM, the key not encrypted. */
 export interface StoreContents {
   readonly key?: string;
-  /** The certificate of `key`, then those that lead to its authority. */
+  /** The certificate of `key`, then those that lead to its CA. */
   readonly cert?: string;
   readonly ca?: string[];
 }
@@ -59,7 +59,7 @@ export function expiryWarnings({ cert }: StoreContents, nowMs: number): string[]
   });
 }
 
-/** One sentence for each certificate of the trust store that has expired. Like Java, we go on trusting it. */
+/** One sentence for each certificate of the trust store that has expired. Like Java, we continue to trust it. */
 export function anchorWarnings({ ca = [] }: StoreContents, nowMs: number): string[] {
   return ca
     .map((pem) => new X509Certificate(pem))
