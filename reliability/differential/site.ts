@@ -18,6 +18,8 @@ const CONFIG = {
   preAllocSize: 1024,
   extendedTypesEnabled: true,
   enforceQuota: true,
+  // With a hold, a reconnect can cost a zxid (docs/compatibility.md), which would shift all later ones.
+  "leaderChange.holdTime": 0,
   "DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
 };
 

@@ -13,7 +13,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: "failure",
   },
   {
-    case: "a session reconnects to a member, and syncs before it writes",
+    case: "a session reconnects to a member, and syncs before it writes or restarts its xids",
     apache: "spends no zxid",
     menagerie: "commits a multi that only checks `/`, unless `leaderChange.holdTime=0`",
     why: "it keeps the previous server from submitting the session's old writes to a new leader",
