@@ -85,9 +85,9 @@ const AUTH = options({
 export interface AuthInfo extends OptionsOf<typeof AUTH> {}
 
 const BACKOFF = options({
-  /** The first pause. Default: 100. */
+  /** The first delay. Default: 100. */
   initialMs: integer({ from: 1, to: INT_MAX, unit: "ms" }).default(100),
-  /** The longest pause. Default: 5000. */
+  /** The longest delay. Default: 5000. */
   maxMs: integer({ from: 1, to: INT_MAX, unit: "ms" }).default(5_000),
 });
 
@@ -107,7 +107,7 @@ const sessionPassword = new Schema<Uint8Array>(SESSION_PASSWORD, (value) => {
     : { at: "", problem: `must be ${SESSION_PASSWORD}, not ${value.length}` };
 });
 
-/** Where the client writes what it does: a pino logger, `console`, … */
+/** The logger that the client writes to: a pino logger, `console`, … */
 export type ClientLog = Pick<Log, "debug" | "info" | "warn">;
 
 const LOG = "a logger with debug, info and warn";
@@ -120,7 +120,7 @@ const logger = new Schema<ClientLog>(LOG, (value) => {
 export const CONNECT = options({
   /** The requested session timeout. The server clamps it; see `client.session.timeoutMs`. Default: 30000. */
   sessionTimeoutMs: integer({ from: 1, to: INT_MAX, unit: "ms" }).default(30_000),
-  /** Continue this session, of this process or another: `{ id, password }`. */
+  /** Resumes this session, which may come from another process: `{ id, password }`. */
   session: parts({ id: sessionId.required(), password: sessionPassword.required() }),
   /** After a session expires, the client opens a new one and moves its watches, or ends. Default: "newSession". */
   afterExpiry: oneOf("newSession", "end").default("newSession"),
@@ -136,9 +136,9 @@ export const CONNECT = options({
   connectDeadlineMs: duration.default(15_000),
   /** Aborts `connect`. */
   signal: abortSignal,
-  /** Deadline of calls that have none of their own. Default: 60000. */
+  /** The default deadline of a call. Default: 60000. */
   requestDeadlineMs: duration.default(60_000),
-  /** How many calls may wait for an answer at the same time. Default: 100000. */
+  /** The maximum number of calls that wait for a reply. Default: 100000. */
   pendingCallsMax: integer({ from: 1, to: 10_000_000 }).default(100_000),
   /** The largest request. Servers close the connection beyond their `jute.maxbuffer`. Default: 1048575. */
   requestBytesMax: integer({ from: 1024, to: INT_MAX, unit: "bytes" }).default(0xfffff),
@@ -150,12 +150,14 @@ export const CONNECT = options({
   serverList: oneOf("fixed", "followsEnsemble").default("fixed"),
   /** For `dns-srv://`: how often a connected client looks up the record again. Default: 60000. */
   srvRefreshMs: integer({ from: 1, to: INT_MAX, unit: "ms" }).default(60_000),
-  /** Pause after all servers were tried, doubling, with jitter. Default: `{ initialMs: 100, maxMs: 5000 }`. */
+  /**
+   * The exponential backoff, with jitter, after all servers have failed. Default: `{ initialMs: 100, maxMs: 5000 }`.
+   */
   backoff: BACKOFF.defaultText("`{ initialMs: 100, maxMs: 5000 }`"),
   /** A logger: pino, `console`, or any object whose `debug`, `info` and `warn` take fields and a message. */
   log: logger,
 });
-/** How `connect` connects. */
+/** Options for `connect`. */
 export interface ConnectOptions extends OptionsOf<typeof CONNECT> {}
 
 /** {@link ConnectOptions} with defaults filled in. */
@@ -163,7 +165,7 @@ export interface ResolvedOptions extends Omit<Complete<typeof CONNECT.fields>, "
   readonly backoff: Complete<typeof BACKOFF.fields>;
 }
 
-/** @throws MisuseError that names what is wrong, and what is allowed */
+/** @throws MisuseError that names the invalid option and its allowed values */
 export function resolveOptions(given: ConnectOptions | undefined, call = "connect"): ResolvedOptions {
   const options = CONNECT.read(given, call);
   return { ...options, backoff: BACKOFF.read(options.backoff, call) };

@@ -88,7 +88,7 @@ export class LeaderLatch implements AsyncDisposable {
     return this;
   }
 
-  /** Whether this process leads at this moment, as far as it can know. */
+  /** Whether this process is the leader now, as far as it can know. */
   get isLeader(): boolean {
     return this.#hold?.isHeld === true;
   }

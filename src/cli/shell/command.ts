@@ -44,5 +44,5 @@ export interface ShellCommand {
 /** For commands without options. */
 export const NO_OPTIONS: OptionTable = { rows: [] };
 
-/** For commands of the shell itself, whose words are never options. */
+/** For commands of the shell itself, whose arguments are never options. */
 export const LITERAL_ARGS: OptionTable = { rows: [], isLiteral: true };

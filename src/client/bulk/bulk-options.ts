@@ -28,14 +28,14 @@ export const IF_ABSENT = options({
 export interface CreateIfAbsentOptions extends OptionsOf<typeof IF_ABSENT> {}
 
 export const DELETE_ALL = options({
-  /** Is called after each step with the number of znodes deleted so far. It is exact unless other clients write too. */
+  /** Called after each step with the number of znodes deleted so far. It is exact unless other clients write too. */
   onProgress: callable<(deleted: number) => void>(),
   ...CALL.fields,
 });
 /** Options for `deleteAll`. `deadlineMs` applies to each request. */
 export interface DeleteAllOptions extends OptionsOf<typeof DELETE_ALL> {}
 
-/** A part of a znode's children. */
+/** A page of a znode's children. */
 export interface ChildrenPage {
   /** The names: oldest first on Menagerie, and sorted on Apache. */
   readonly children: string[];

@@ -24,7 +24,7 @@ export interface GetJsonOptions<T> extends WatchableOptions {
 export interface UpdateOptions<T> extends CallOptions {
   /** The value to start from if the znode is missing or, for JSON, empty. A missing znode is created with `OPEN_ACL`. */
   readonly initial?: T | undefined;
-  /** How often to try before the call rejects with BADVERSION. Default: 100. */
+  /** The maximum number of attempts before the call rejects with BADVERSION. Default: 100. */
   readonly attemptsMax?: number | undefined;
 }
 

@@ -98,7 +98,7 @@ export const clientsOptions = {
     importance: "must",
     since: "3.5",
   }),
-  /** How many TLS handshakes may run or wait at the same time. Further ones are refused. */
+  /** How many TLS handshakes may run or wait at the same time. Further ones are rejected. */
   outstandingHandshakesMax: passThrough({
     key: "netty.server.outstandingHandshake.limit",
     aliases: ["outstandingHandshake.limit"],
@@ -124,7 +124,7 @@ export const clientsOptions = {
     importance: "should",
     since: "3.5.8",
   }),
-  /** Take up changed `ssl.*` stores, password files and revocation lists without a restart. */
+  /** Reload changed `ssl.*` stores, password files and revocation lists without a restart. */
   reloadsCertificates: passThrough({
     key: "client.certReload",
     aliases: ["sslContextReload"],

@@ -67,7 +67,7 @@ export const quorumSaslOptions = {
     default: false,
     ...sasl,
   }),
-  /** Refuse servers that have not authenticated. */
+  /** Reject servers that have not authenticated. */
   serverRequires: named({
     key: "quorum.auth.serverRequireSasl",
     type: bool(),

@@ -149,7 +149,7 @@ export const ensembleOptions = {
     importance: "rarely",
     since: "3.6",
   }),
-  /** How often binding the election port is tried before exit code 14; 0: for ever. */
+  /** How often binding the election port is tried before exit code 14; 0 means no limit. */
   bindRetries: quorumPassThrough({
     key: "electionPortBindRetry",
     type: integer("times", { min: 0 }),

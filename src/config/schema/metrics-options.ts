@@ -98,7 +98,7 @@ export const metricsOptions = {
   trustStorePassword: metricsSecret("trustStore.password"),
   /** Format of the trust store. */
   trustStoreType: { ...metricsPath("trustStore.type"), effect: BY_CONTENTS },
-  /** Scrapers must show a certificate. */
+  /** Scrapers must present a certificate. */
   needsClientAuth: named({
     key: "metricsProvider.ssl.need.client.auth",
     type: bool(),
@@ -145,7 +145,7 @@ function pathStat<T>(key: string, type: ValueType<T>, value: NoInfer<T>, default
   });
 }
 
-/** Which paths are asked for most. */
+/** Statistics of the most requested paths. */
 export const pathStatsOptions = {
   /** Logs the paths that are read and written most, and gives Prometheus whole paths instead of their first level. */
   isEnabled: pathStat("enabled", bool(), false),

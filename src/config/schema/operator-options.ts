@@ -71,7 +71,7 @@ export const adminOptions = {
     importance: "should",
     since: "3.7.1",
   }),
-  /** HTTPS clients must show a certificate. */
+  /** HTTPS clients must present a certificate. */
   needsClientAuth: passThrough({
     key: "admin.needClientAuth",
     type: bool(),
@@ -181,7 +181,7 @@ export const adminOptions = {
 } satisfies OptionSection;
 
 export const auditOptions = {
-  /** Logs one line for every change and for every refused change. */
+  /** Logs one line for every change and for every rejected change. */
   isEnabled: passThrough({
     key: "audit.enable",
     type: bool(),

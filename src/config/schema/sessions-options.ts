@@ -23,7 +23,7 @@ export const sessionsOptions = {
     importance: "must",
     since: "3.0",
   }),
-  /** Clients that ask for a shorter session timeout get this one. */
+  /** Clients that request a shorter session timeout get this one. */
   timeoutMinMs: named({
     key: "minSessionTimeout",
     type: integer("ms", { min: -1 }),
@@ -32,7 +32,7 @@ export const sessionsOptions = {
     importance: "must",
     since: "3.3",
   }),
-  /** Clients that ask for a longer session timeout get this one. */
+  /** Clients that request a longer session timeout get this one. */
   timeoutMaxMs: named({
     key: "maxSessionTimeout",
     type: integer("ms", { min: -1 }),
@@ -50,7 +50,7 @@ export const sessionsOptions = {
     since: "3.5",
     effect: ENSEMBLE,
   }),
-  /** A local session becomes global when it makes its first ephemeral znode. */
+  /** A local session becomes global when it creates its first ephemeral znode. */
   upgradesLocalSessions: named({
     key: "localSessionsUpgradingEnabled",
     type: bool(),

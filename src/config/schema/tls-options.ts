@@ -42,7 +42,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     keyStorePasswordPath: { ...path("keyStore.passwordPath"), importance: "should", since: "3.8" },
     /** Format of the store. */
     keyStoreType: storeType("keyStore.type"),
-    /** The authorities to trust. If unset, the public authorities that come with Node are trusted. */
+    /** The CAs to trust. If unset, the public CAs that come with Node are trusted. */
     trustStoreLocation: path("trustStore.location"),
     /** Password of the trust store. */
     trustStorePassword: password("trustStore.password"),
@@ -76,7 +76,7 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
       importance: "should",
       since: "3.5.5",
     }),
-    /** Whether the connecting side must show a certificate. */
+    /** Whether the connecting side must present a certificate. */
     clientAuth: row<"none" | "want" | "need">({
       key: "clientAuth",
       type: choice({ none: "none", want: "want", need: "need" }),
@@ -94,12 +94,12 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
      */
     allowsReverseDns: flag("allowReverseDnsLookup", false, "3.9.5", "should"),
     /**
-     * Refuse revoked certificates. The lists come from `crl.location` or a PEM trust store; they are not downloaded.
+     * Reject revoked certificates. The lists come from `crl.location` or a PEM trust store; they are not downloaded.
      */
     checksCrl: flag("crl", false, "3.5.5", "rarely"),
-    /** A file with a revocation list for each authority, as PEM or DER. Setting it turns the check on. */
+    /** A file with a revocation list for each CA, as PEM or DER. Setting it turns the check on. */
     crlLocation: { ...path("crl.location"), importance: "rarely", since: "Menagerie 0.1" },
-    /** Node cannot verify OCSP answers, so `true` stops the start with a message. Use `crl.location`. */
+    /** Node cannot verify OCSP responses, so `true` stops the start with a message. Use `crl.location`. */
     checksOcsp: flag("ocsp", false, "3.5.5", "rarely"),
     /** Also accept certificates with SHA-1 signatures or RSA keys of 1024 bits, as Java does. Meant for a migration. */
     allowsWeakCertificates: flag("allowWeakCertificates", false, "Menagerie 0.1", "rarely"),
