@@ -99,7 +99,11 @@ export class FairShare {
   /** Makes the connection wait if it is deep in debt. */
   pauseIfInDebt(connection: Connection): void {
     this.#update(connection.share);
-    if (connection.share.debt >= this.#slice * WRITE_DEBT && connection.phase === "open" && !connection.isOutputFull)
+    if (
+      connection.share.debt >= this.#slice * WRITE_DEBT &&
+      connection.phase === "open" &&
+      !connection.isOutputFull
+    )
       this.#wait(connection);
   }
 
