@@ -25,7 +25,7 @@ export function foreignLearners(): PeerMutation {
  * F52: a leader of Apache learners cannot move to a higher epoch, so a server that has accepted one waits for the next
  * election. If that explains all unserved servers, this restarts the leader, as their logs advise, and returns true.
  */
-export function restartLeaderFor(unserved: readonly number[], { members, world, say }: Stage): boolean {
+export function restartLeaderFor(unserved: readonly number[], { members, world, logEvent }: Stage): boolean {
   const leader = members.find(({ isOn, peer }) => isOn && peer?.isServing && peer.leaderSid === peer.sid);
   if (leader === undefined || unserved.length === 0) return false;
   const epoch = leader.peer!.currentEpoch;
@@ -34,7 +34,7 @@ export function restartLeaderFor(unserved: readonly number[], { members, world, 
     return accepted > epoch && current <= epoch;
   };
   if (!unserved.every(isKeptOut)) return false;
-  say("OPERATOR", `the leader ${leader.host} is restarted`);
+  logEvent("OPERATOR", `the leader ${leader.host} is restarted`);
   leader.kill();
   leader.start();
   return true;

@@ -113,7 +113,7 @@ export class Nemesis {
   kill(): void {
     const member = this.#running();
     if (member === undefined) return;
-    this.#say(`kill ${member.host}`);
+    this.#logEvent(`kill ${member.host}`);
     member.kill();
     this.restartLater(member);
   }
@@ -122,7 +122,7 @@ export class Nemesis {
     const member = this.#running();
     if (member === undefined) return;
     const crash = this.#pick(CRASHES);
-    this.#say(`power failure of ${member.host}, what was not synced is ${crash}`);
+    this.#logEvent(`power failure of ${member.host}, what was not synced is ${crash}`);
     member.powerFailed(crash);
     this.restartLater(member);
   }
@@ -132,7 +132,7 @@ export class Nemesis {
     if (member === undefined) return;
     const change = this.#below(20);
     const crash = this.#pick(CRASHES);
-    this.#say(
+    this.#logEvent(
       `power failure of ${member.host} at its write ${change} from now, what was not synced is ${crash}`,
     );
     member.powerFailsAt(change, crash);
@@ -140,7 +140,7 @@ export class Nemesis {
 
   powerFailureOfAll(): void {
     const crash = this.#pick(CRASHES);
-    this.#say(`power failure of all, what was not synced is ${crash}`);
+    this.#logEvent(`power failure of all, what was not synced is ${crash}`);
     for (const member of this.#present) {
       member.powerFailed(crash);
       this.restartLater(member);
@@ -151,7 +151,7 @@ export class Nemesis {
     const member = this.#running();
     if (member === undefined || member.isPaused) return;
     const ms = this.#below(4000);
-    this.#say(`pause ${member.host} for ${ms} ms`);
+    this.#logEvent(`pause ${member.host} for ${ms} ms`);
     member.pause();
     this.#later(ms, () => member.resume());
   }
@@ -167,27 +167,27 @@ export class Nemesis {
       });
     });
     if (pairs.length === 0) return;
-    this.#say(`partition: ${members.filter((_, i) => isAside[i]).map(({ host }) => host)} aside`);
+    this.#logEvent(`partition: ${members.filter((_, i) => isAside[i]).map(({ host }) => host)} aside`);
     for (const [a, b] of pairs) {
       network.cut(a, b);
       network.cut(b, a);
     }
     this.#later(this.#below(6000), () => {
-      this.#say("partition is over");
+      this.#logEvent("partition is over");
       for (const [a, b] of pairs) network.heal(a, b);
     });
   }
 
   cutOneWay(): void {
     const [a, b] = this.#two();
-    this.#say(`nothing of ${a} reaches ${b}`);
+    this.#logEvent(`nothing of ${a} reaches ${b}`);
     this.#options.network.cut(a, b);
     this.#later(this.#below(6000), () => this.#options.network.heal(a, b));
   }
 
   reset(): void {
     const [a, b] = this.#two();
-    this.#say(`connections between ${a} and ${b} are reset`);
+    this.#logEvent(`connections between ${a} and ${b} are reset`);
     this.#options.network.reset(a, b);
   }
 
@@ -197,7 +197,7 @@ export class Nemesis {
     const path = network.path(a, b);
     path.slowerByMs = this.#below(300);
     path.bytesPerMs = 1 + this.#below(200);
-    this.#say(`${a} to ${b}: ${path.slowerByMs} ms slower, ${path.bytesPerMs} bytes per ms`);
+    this.#logEvent(`${a} to ${b}: ${path.slowerByMs} ms slower, ${path.bytesPerMs} bytes per ms`);
     this.#later(this.#below(8000), () => network.heal(a, b));
   }
 
@@ -205,7 +205,7 @@ export class Nemesis {
     const { clients, network } = this.#options;
     const client = this.#pick(clients).name;
     const { host } = this.#pick(this.#present);
-    this.#say(`${client} and ${host} are cut off from each other`);
+    this.#logEvent(`${client} and ${host} are cut off from each other`);
     network.cut(client, host);
     network.cut(host, client);
     this.#later(this.#below(8000), () => network.heal(client, host));
@@ -214,21 +214,21 @@ export class Nemesis {
   drift(): void {
     const member = this.#pick(this.#present);
     const rate = 1 + (this.#below(2001) - 1000) / 20_000;
-    this.#say(`the clock of ${member.host} runs at ${rate}`);
+    this.#logEvent(`the clock of ${member.host} runs at ${rate}`);
     member.clocks.drift(rate);
   }
 
   jump(): void {
     const member = this.#pick(this.#present);
     const byMs = this.#below(7_200_000) - 3_600_000;
-    this.#say(`the wall clock of ${member.host} is set by ${byMs} ms`);
+    this.#logEvent(`the wall clock of ${member.host} is set by ${byMs} ms`);
     member.clocks.jump(byMs);
   }
 
   slowDisk(): void {
     const member = this.#pick(this.#present);
     member.diskSlowerByMs = this.#below(200);
-    this.#say(`the disk of ${member.host} is ${member.diskSlowerByMs} ms slower`);
+    this.#logEvent(`the disk of ${member.host} is ${member.diskSlowerByMs} ms slower`);
     this.#later(this.#below(6000), () => {
       member.diskSlowerByMs = 0;
     });
@@ -237,7 +237,7 @@ export class Nemesis {
   fullDisk(): void {
     const member = this.#running();
     if (member === undefined) return;
-    this.#say(`the disk of ${member.host} is full`);
+    this.#logEvent(`the disk of ${member.host} is full`);
     member.excuse();
     member.disk.capacityBytes = member.disk.usedBytes + this.#below(4096);
     this.#later(this.#below(4000), () => member.repairDisk());
@@ -246,7 +246,7 @@ export class Nemesis {
   diskError(operation: "sync" | "read"): void {
     const member = this.#running();
     if (member === undefined) return;
-    this.#say(`the disk of ${member.host} fails to ${operation === "sync" ? "write" : "read"}`);
+    this.#logEvent(`the disk of ${member.host} fails to ${operation === "sync" ? "write" : "read"}`);
     member.excuse();
     const times = 1 + this.#below(2);
     // The log uses synchronous writes instead of separate syncs, so a sync fault must hit writes too.
@@ -289,7 +289,7 @@ export class Nemesis {
     });
   }
 
-  #say(text: string): void {
-    this.#options.trace.say("FAULT", text);
+  #logEvent(text: string): void {
+    this.#options.trace.logEvent("FAULT", text);
   }
 }

@@ -150,7 +150,7 @@ export class World implements Facts, NetworkTap {
   fail(checker: string, message: string): void {
     if (this.#violation !== undefined) return;
     this.#violation = { checker, message, atMs: this.nowMs };
-    this.#options.trace.say("ALARM", `${checker}: ${message}`);
+    this.#options.trace.logEvent("ALARM", `${checker}: ${message}`);
   }
 
   /** Sets the disk to observe for a server. */
@@ -202,7 +202,7 @@ export class World implements Facts, NetworkTap {
     const line = (level: string) => (fields: object, message: string) => {
       const { trace } = this.#options;
       const detail = trace.isRead && Object.keys(fields).length > 0 ? ` ${JSON.stringify(fields)}` : "";
-      trace.say(hostOf(server), `${level}: ${message}`, detail);
+      trace.logEvent(hostOf(server), `${level}: ${message}`, detail);
       this.see({ kind: "said", server, level, message });
     };
     return {

@@ -1,4 +1,4 @@
-import { HISTORY_INTERVAL_MS } from "../../src/admin/insights.ts";
+import { LOAD_SAMPLE_INTERVAL_MS } from "../../src/admin/insights.ts";
 import type { Sample } from "../../src/monitor/types.ts";
 
 /** Members take their samples at different moments. This many empty slots behind a sample are not yet an outage. */
@@ -6,10 +6,10 @@ const BRIDGED_SLOTS = 2;
 
 /** Evenly spaced times that end at `now`. All charts and members share them. */
 export function timeSlots(now: number, spanMs: number): number[] {
-  const last = Math.ceil(now / HISTORY_INTERVAL_MS) * HISTORY_INTERVAL_MS;
+  const last = Math.ceil(now / LOAD_SAMPLE_INTERVAL_MS) * LOAD_SAMPLE_INTERVAL_MS;
   return Array.from(
-    { length: spanMs / HISTORY_INTERVAL_MS + 1 },
-    (_, slot) => last - spanMs + slot * HISTORY_INTERVAL_MS,
+    { length: spanMs / LOAD_SAMPLE_INTERVAL_MS + 1 },
+    (_, slot) => last - spanMs + slot * LOAD_SAMPLE_INTERVAL_MS,
   );
 }
 
@@ -21,7 +21,7 @@ export function valuesIn(
 ): (number | null | undefined)[] {
   const bySlot = new Map<number, number | null>();
   for (const sample of samples) {
-    const slot = Math.ceil((sample.time - slots[0]!) / HISTORY_INTERVAL_MS);
+    const slot = Math.ceil((sample.time - slots[0]!) / LOAD_SAMPLE_INTERVAL_MS);
     const values = [bySlot.get(slot), sample[field]].filter((value) => value != null);
     bySlot.set(slot, values.length === 0 ? null : Math.max(...values));
   }

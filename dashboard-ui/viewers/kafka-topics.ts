@@ -78,7 +78,7 @@ function countOf(partitions: readonly Partition[], state: PartitionState): numbe
   return partitions.filter((partition) => partition.state === state).length;
 }
 
-function troubleIn(partitions: readonly Partition[]): string {
+function problemIn(partitions: readonly Partition[]): string {
   const labels = { Offline: "offline", "Under-replicated": "under-replicated", Unknown: "not checked" };
   return Object.entries(labels)
     .map(([state, label]) => [countOf(partitions, state as PartitionState), label] as const)
@@ -95,7 +95,7 @@ function topicTable(topics: readonly Topic[], total: number): ViewerTable {
   const all = topics.flatMap(({ partitions }) => partitions);
   const unread = total > topics.length ? ` (${count(total - topics.length)} not checked)` : "";
   return {
-    summary: `${plural(total, "topic")}${unread}, ${plural(all.length, "partition")}${troubleIn(all)}`,
+    summary: `${plural(total, "topic")}${unread}, ${plural(all.length, "partition")}${problemIn(all)}`,
     columns: ["Topic", "State", "Partitions", "Replicas", "Offline", "Under-replicated"],
     total,
     rows: first(ranked).map(({ znode: { name, path }, partitions, worst }): Cell[] => [
@@ -112,7 +112,7 @@ function topicTable(topics: readonly Topic[], total: number): ViewerTable {
 function partitionTable(partitions: readonly Partition[]): ViewerTable {
   const shown = first(partitions.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state)));
   return {
-    summary: plural(partitions.length, "partition") + troubleIn(partitions),
+    summary: plural(partitions.length, "partition") + problemIn(partitions),
     columns: ["Partition", "State", "Leader", "Replicas", "In sync"],
     total: partitions.length,
     rows: shown

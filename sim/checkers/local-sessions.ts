@@ -54,11 +54,11 @@ export class LocalSessions implements Checker {
     return this.#homes.has(key) ? undefined : `${show(zxid)} makes session ${key} global, which nobody had`;
   }
 
-  #greeted(server: number, { asked, session }: Greeting, { nowMs }: Facts): string | undefined {
+  #greeted(server: number, { requested, session }: Greeting, { nowMs }: Facts): string | undefined {
     if (session === undefined || this.#global.has(session)) return undefined;
     if (this.#kind === "global") return `server ${server} gives session ${session}, which no txn has made`;
     const home = this.#homes.get(session);
-    if (asked.session !== session) {
+    if (requested.session !== session) {
       if (home !== undefined)
         return `server ${server} gives session ${session}, which server ${home.server} has given`;
       this.#homes.set(session, { server, overAtMs: Number.POSITIVE_INFINITY });

@@ -88,14 +88,14 @@ export class ReadOnly implements Checker {
     return this.#serving.has(server) && !facts.rule.isQuorum([server]);
   }
 
-  #greeted(server: number, { asked, session, isReadOnly }: Greeting, facts: Facts): string | undefined {
+  #greeted(server: number, { requested, session, isReadOnly }: Greeting, facts: Facts): string | undefined {
     if (session === undefined) return undefined;
     const home = this.#sessions.get(session);
     if (!isReadOnly) {
       if (home === undefined) return undefined;
       return `server ${server} continues session ${session}, which server ${home} made read-only`;
     }
-    if (!asked.allowsReadOnly)
+    if (!requested.allowsReadOnly)
       return `server ${server} is read-only and serves a client that did not ask for it`;
     if (home !== undefined && home !== server)
       return `server ${server} continues session ${session}, which server ${home} made read-only`;

@@ -22,14 +22,14 @@ export class DiskDamage implements Feature {
   }
 
   inject(): void {
-    const { members, rng, world, say, count, restartLater } = this.#stage;
+    const { members, rng, world, logEvent, count, restartLater } = this.#stage;
     const member = pick(members, rng)!;
     if (!member.isOn) return;
     member.powerFailed("torn");
     restartLater(member);
     const { current = 0, isDamaged, isInstalling } = world.durable(member.sid);
     const what = current === 0 || isDamaged || isInstalling ? undefined : this.#damage(member);
-    say("FAULT", `power failure of ${member.host}${what === undefined ? "" : `, and ${what}`}`);
+    logEvent("FAULT", `power failure of ${member.host}${what === undefined ? "" : `, and ${what}`}`);
     if (what !== undefined) count(what);
     if (rng.below(3) === 0) member.powerFailsAt(rng.below(30), "reordered");
   }
@@ -113,8 +113,8 @@ export class DiskDamage implements Feature {
   }
 
   #putBack(member: VirtualMember): void {
-    const { world, say, count } = this.#stage;
-    say("OPERATOR", `the damaged files of ${member.host} are put back from a backup`);
+    const { world, logEvent, count } = this.#stage;
+    logEvent("OPERATOR", `the damaged files of ${member.host} are put back from a backup`);
     if (member.isWanted) count("repairs by an operator");
     member.powerFailed("lost");
     const disk = world.durable(member.sid);

@@ -30,7 +30,7 @@ export class DeposedLeaders implements Feature {
   }
 
   inject(): void {
-    const { members, network, rng, say, count, createClient, splitActs } = this.#stage;
+    const { members, network, rng, logEvent, count, createClient, splitActs } = this.#stage;
     const leader = members.find(({ peer }) => peer?.state === "leading" && peer.isServing);
     const others = members.filter((member) => member !== leader);
     const follower = pick(
@@ -45,7 +45,7 @@ export class DeposedLeaders implements Feature {
     ];
     this.#clients.add(reader).add(writer);
     this.#afterCut(0, () => {
-      say("FAULT", `only the others notice that leader ${leader.host} is cut off`);
+      logEvent("FAULT", `only the others notice that leader ${leader.host} is cut off`);
       count("leaders deposed unawares");
       for (const { host } of others) {
         network.cut(leader.host, host);

@@ -29,7 +29,7 @@ export interface Stage {
   /** Creates a client that connects only to this server. */
   createClient(name: string, sid: number): WorkloadClient;
   /** Adds a line to the trace. */
-  say(who: "FAULT" | "OPERATOR", text: string): void;
+  logEvent(who: "FAULT" | "OPERATOR", text: string): void;
   /** Counts an event for the summary. */
   count(what: string): void;
   restartLater(member: VirtualMember): void;

@@ -60,7 +60,7 @@ export class OracleOperator implements Feature {
   #write(isAllowed: boolean): void {
     const { host, disk } = this.#favoured!;
     this.#isAllowed = isAllowed;
-    this.#stage.say("OPERATOR", `the oracle ${isAllowed ? "allows" : "no longer allows"} ${host}`);
+    this.#stage.logEvent("OPERATOR", `the oracle ${isAllowed ? "allows" : "no longer allows"} ${host}`);
     disk.put(ORACLE_FILE, Buffer.from(isAllowed ? "1" : "0"));
   }
 }

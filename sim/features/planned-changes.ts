@@ -10,19 +10,19 @@ export class PlannedChanges implements Feature {
   }
 
   inject(): void {
-    const { members, rng, say, count } = this.#stage;
+    const { members, rng, logEvent, count } = this.#stage;
     const serving = members.filter(({ peer, isPaused }) => peer?.isServing && !isPaused);
     const leader = serving.find(({ peer }) => peer?.state === "leading");
     const member = (rng.below(2) === 0 && leader) || pick(serving, rng);
     if (member === undefined) return;
     if (rng.below(3) === 0) {
-      say("OPERATOR", `${member.host} is stopped gracefully`);
+      logEvent("OPERATOR", `${member.host} is stopped gracefully`);
       count(member === leader ? "graceful stops of the leader" : "graceful stops of others");
       member.stop();
       return;
     }
     const successor = rng.below(2) === 0 ? pick(members, rng)!.sid : undefined;
-    say("OPERATOR", `${member.host} is asked to transfer the leadership to ${successor ?? "any follower"}`);
+    logEvent("OPERATOR", `${member.host} is asked to transfer the leadership to ${successor ?? "any follower"}`);
     void member.transferLeadership(successor)?.then(({ outcome }) => count(`transfers ${outcome}`));
   }
 

@@ -38,7 +38,7 @@ export class Restores implements Feature {
   }
 
   mutate(sid: number): PeerMutation {
-    const { world, say, count } = this.#stage;
+    const { world, logEvent, count } = this.#stage;
     let offered: { readonly backup: Backup; readonly database: Database } | undefined;
     return {
       step: (input, peer) => {
@@ -51,7 +51,7 @@ export class Restores implements Feature {
       ready: (ready) => {
         for (const job of ready.jobs) {
           if (job.kind !== "installSnapshot" || job.database !== offered?.database) continue;
-          say(
+          logEvent(
             "OPERATOR",
             `server ${sid} restores the data of ${show(offered.backup.zxid)} as ${show(job.zxid)}`,
           );

@@ -44,8 +44,8 @@ export class WrongPasswords implements Feature {
   }
 
   #restart(member: VirtualMember, isRight: boolean): void {
-    const { say, world } = this.#stage;
-    say("OPERATOR", `${member.host} is restarted with ${isRight ? "the right" : "a wrong"} password`);
+    const { logEvent, world } = this.#stage;
+    logEvent("OPERATOR", `${member.host} is restarted with ${isRight ? "the right" : "a wrong"} password`);
     this.#lockedOut = isRight ? undefined : member;
     member.kill();
     writeJaas(member, isRight ? PEER_PASSWORD : "mistyped");

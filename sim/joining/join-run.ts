@@ -201,7 +201,7 @@ class JoinRun {
 
   #loseDisk(member: VirtualMember): void {
     this.#count(member.peer?.state === "leading" ? "the leader loses its disk" : "a server loses its disk");
-    this.#trace.say("FAULT", `${member.host} loses its disk`);
+    this.#trace.logEvent("FAULT", `${member.host} loses its disk`);
     this.#checkers.diskLost(member.sid, this.#world.durable(member.sid));
     member.loseDisk();
     this.#nemesis.restartLater(member);

@@ -41,10 +41,10 @@ export class ModeCounts implements Checker {
       this.count(message.endsWith(" 0 writes") ? "holds resumed" : "holds resumed with writes");
   }
 
-  #greeted({ session, isReadOnly, asked }: Greeting): void {
+  #greeted({ session, isReadOnly, requested }: Greeting): void {
     if (session === undefined) this.count("sessions refused");
     else if (isReadOnly) this.count("connections read-only");
-    else if (asked.session !== undefined) this.count("sessions continued");
+    else if (requested.session !== undefined) this.count("sessions continued");
   }
 
   #newLeader(leader: number, epoch: number): void {

@@ -71,7 +71,7 @@ export class ModeFaults {
 
   #struck(name: string, text: string): void {
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
-    this.#options.trace.say("FAULT", text);
+    this.#options.trace.logEvent("FAULT", text);
   }
 
   #again(pauseMs: number, inject: () => void): void {

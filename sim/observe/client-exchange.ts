@@ -11,7 +11,7 @@ const REPLY_HEADER_BYTES = 16;
 
 /** A server's response to a ConnectRequest. Sessions are identified by their keys, and undefined means none. */
 export interface Greeting {
-  readonly asked: { readonly session: string | undefined; readonly allowsReadOnly: boolean };
+  readonly requested: { readonly session: string | undefined; readonly allowsReadOnly: boolean };
   /** The session that was granted, or undefined if the server reported it as expired. */
   readonly session: string | undefined;
   readonly isReadOnly: boolean;
@@ -52,7 +52,7 @@ export class ClientExchange {
   readonly #requests = new FrameReader(FRAME_MAX);
   readonly #replies = new FrameReader(FRAME_MAX);
   readonly #pending = new Map<number, Pick<SeenReply, "op" | "acknowledgedBefore">>();
-  #asked: Greeting["asked"] | undefined;
+  #requested: Greeting["requested"] | undefined;
   #greeting: Greeting | undefined;
   #speaker: Speaker = "member";
 
@@ -67,16 +67,16 @@ export class ClientExchange {
   /** Consumes bytes that the client sent. */
   request(bytes: Uint8Array): void {
     if (this.#speaker === "word") return;
-    if (this.#asked === undefined && isWord(bytes)) {
+    if (this.#requested === undefined && isWord(bytes)) {
       this.#speaker = "word";
       return;
     }
     this.#requests.push(Buffer.from(bytes));
     for (let frame = this.#requests.next(); frame !== undefined; frame = this.#requests.next()) {
-      if (this.#asked === undefined) {
+      if (this.#requested === undefined) {
         const { record } = decodeConnectRequest(frame);
         const session = record.sessionId.isZero() ? undefined : record.sessionId.key;
-        this.#asked = { session, allowsReadOnly: record.readOnly };
+        this.#requested = { session, allowsReadOnly: record.readOnly };
       } else {
         const [xid, op] = [frame.readInt32BE(0), frame.readInt32BE(4)];
         this.#pending.set(xid, { op, acknowledgedBefore: this.#handlers.lastAcknowledged() });
@@ -98,7 +98,7 @@ export class ClientExchange {
   #greet(frame: Uint8Array): void {
     const { record } = decodeConnectResponse(frame);
     const session = record.timeOut <= 0 || record.sessionId.isZero() ? undefined : record.sessionId.key;
-    this.#greeting = { asked: this.#asked!, session, isReadOnly: record.readOnly };
+    this.#greeting = { requested: this.#requested!, session, isReadOnly: record.readOnly };
     if (record.readOnly) this.#speaker = "read-only";
     this.#handlers.greeted(this.#greeting);
   }

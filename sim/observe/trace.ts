@@ -35,7 +35,7 @@ export class Trace {
   }
 
   /** Records and prints an event. `detail` is printed but does not affect the hash. */
-  say(who: string, text: string, detail = ""): void {
+  logEvent(who: string, text: string, detail = ""): void {
     this.#events++;
     this.#mix(this.#nowMs() * 1000);
     for (let i = 0; i < text.length; i++) this.#mix(text.charCodeAt(i));

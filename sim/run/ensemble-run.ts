@@ -180,8 +180,8 @@ class Run {
     this.#idle = this.#client("i1", servers);
     this.#operator = this.#client("o1", servers);
     if (shape.operator === "members") {
-      const say = (text: string): void => this.#trace.say("OPERATOR", text);
-      this.#memberOperator = new MemberOperator({ members: this.#members, shape, say });
+      const logEvent = (text: string): void => this.#trace.logEvent("OPERATOR", text);
+      this.#memberOperator = new MemberOperator({ members: this.#members, shape, logEvent });
     }
     this.#shape = shape;
     this.#features = featuresOf(mode.name, this.#stage());
@@ -224,7 +224,7 @@ class Run {
       shape: this.#shape,
       members: this.#members,
       operator: this.#operator,
-      say: (who, text) => this.#trace.say(who, text),
+      logEvent: (who, text) => this.#trace.logEvent(who, text),
       count: (what) => this.#modeCounts.count(what),
       restartLater: (member) => this.#nemesis.restartLater(member),
       advanceUntil: (ms, isDone) => this.#advanceUntil(ms, isDone),
@@ -313,7 +313,7 @@ class Run {
   }
 
   async #afterFaults(): Promise<void> {
-    this.#trace.say("FAULT", "no more faults");
+    this.#trace.logEvent("FAULT", "no more faults");
     this.#modeFaults.stop();
     this.#visitors.stop();
     for (const feature of this.#features) feature.stop?.();

@@ -9,7 +9,7 @@ import { zooCfgOf } from "./zoo-cfg.ts";
 export interface MemberOperatorOptions {
   readonly members: readonly VirtualMember[];
   readonly shape: Shape;
-  readonly say: (text: string) => void;
+  readonly logEvent: (text: string) => void;
 }
 
 /** A reconfig that is conditional on one configuration version, so it can be retried if its reply is lost. */
@@ -32,7 +32,7 @@ const VOTERS_MORE_MAX = 2;
 export class MemberOperator {
   readonly #options: MemberOperatorOptions;
   #seen: SeenMembership | undefined;
-  #asked: Request | undefined;
+  #requested: Request | undefined;
   /** The server that has been started and is waiting to be added. */
   #joiner: number | undefined;
   readonly #roles = new Map<number, "participant" | "observer">();
@@ -66,15 +66,15 @@ export class MemberOperator {
     if (seen.version < (this.#seen?.version ?? 0)) return;
     this.#learn(seen, rng);
     this.#repair();
-    if (this.#asked === undefined) {
+    if (this.#requested === undefined) {
       if (this.#isFinishing) {
         this.#dismissJoiner();
         this.#isDone = true;
         return;
       }
-      this.#asked = this.#choose(seen, rng);
+      this.#requested = this.#choose(seen, rng);
     }
-    if (this.#asked !== undefined) await this.#ask(client, this.#asked, rng);
+    if (this.#requested !== undefined) await this.#ask(client, this.#requested, rng);
   }
 
   /**
@@ -85,8 +85,8 @@ export class MemberOperator {
   restoreQuorum(): boolean {
     const current = this.#seen?.voters ?? [];
     const requested = [
-      ...current.filter((sid) => !this.#asked?.leaving.includes(sid)),
-      ...(this.#asked?.joining ?? []).filter((sid) => this.#roles.get(sid) === "participant"),
+      ...current.filter((sid) => !this.#requested?.leaving.includes(sid)),
+      ...(this.#requested?.joining ?? []).filter((sid) => this.#roles.get(sid) === "participant"),
     ];
     const needed = [current, requested].flatMap((voters) => {
       const rejecting = voters
@@ -98,8 +98,8 @@ export class MemberOperator {
     return needed.length > 0;
   }
 
-  async #ask(client: Client, asked: Request, rng: Rng): Promise<void> {
-    const { from, joining, leaving } = asked;
+  async #ask(client: Client, requested: Request, rng: Rng): Promise<void> {
+    const { from, joining, leaving } = requested;
     try {
       await client.reconfig({
         joining: joining.map((sid) => serverLine(sid, this.#roles.get(sid)!)),
@@ -117,15 +117,15 @@ export class MemberOperator {
     if (this.#seen !== undefined && seen.version <= this.#seen.version) return;
     const before = this.#seen;
     this.#seen = seen;
-    const asked = this.#asked;
-    if (asked === undefined || asked.from >= seen.version) return;
-    this.#asked = undefined;
+    const requested = this.#requested;
+    if (requested === undefined || requested.from >= seen.version) return;
+    this.#requested = undefined;
     if (this.#joiner !== undefined && seen.lines.has(this.#joiner)) {
       this.#count("joined");
       this.#joiner = undefined;
     }
     for (const sid of before?.lines.keys() ?? []) {
-      if (!seen.lines.has(sid)) this.#letGo(this.#member(sid), asked.isLeaderLeaving, rng);
+      if (!seen.lines.has(sid)) this.#letGo(this.#member(sid), requested.isLeaderLeaving, rng);
     }
   }
 
@@ -134,7 +134,7 @@ export class MemberOperator {
     this.#count(wasLeader ? "left while it led" : "left");
     member.isWanted = false;
     const goesOn = rng.below(3) === 0;
-    this.#options.say(`${member.host} is no longer a member${goesOn ? ", and goes on" : ": it is stopped"}`);
+    this.#options.logEvent(`${member.host} is no longer a member${goesOn ? ", and goes on" : ": it is stopped"}`);
     if (!goesOn) member.kill();
   }
 
@@ -148,7 +148,7 @@ export class MemberOperator {
 
   #configureAnew(member: VirtualMember): void {
     this.#count("configured anew");
-    this.#options.say(`${member.host} is given the present configuration`);
+    this.#options.logEvent(`${member.host} is given the present configuration`);
     member.kill();
     this.#configure(member);
     member.repairDisk();
@@ -209,7 +209,7 @@ export class MemberOperator {
     if (member.isOn) return sid;
     // A server that was stopped before it learned of its removal may still be listed in its stored configuration.
     if (!isBack || rng.below(2) === 0 || !member.listsItself) this.#configure(member);
-    this.#options.say(`${member.host} ${isBack ? "comes back" : "begins"} as ${this.#roles.get(sid)}`);
+    this.#options.logEvent(`${member.host} ${isBack ? "comes back" : "begins"} as ${this.#roles.get(sid)}`);
     member.repairDisk();
     member.start();
     return sid;

@@ -38,7 +38,7 @@ export type DiskSpace = {
 };
 
 /** The load during one interval. A duration is null if there was nothing to measure. */
-export type HistorySample = {
+export type LoadSample = {
   /** The end of the interval, in milliseconds since 1970. */
   readonly time: number;
   readonly reads_per_s: number;
@@ -99,7 +99,7 @@ export interface Insights {
   timeline(): readonly TimelineEvent[];
   disks(): Promise<readonly DiskSpace[]>;
   /** The samples of the last hour, oldest first. */
-  history(): readonly HistorySample[];
+  history(): readonly LoadSample[];
   settings(): readonly SettingInfo[];
   /** What the server said about its configuration when it started. */
   notices(): readonly { readonly level: string; readonly key: string | null; readonly message: string }[];
@@ -110,4 +110,4 @@ export interface Insights {
 }
 
 /** The time between two samples of the history. */
-export const HISTORY_INTERVAL_MS = 5_000;
+export const LOAD_SAMPLE_INTERVAL_MS = 5_000;

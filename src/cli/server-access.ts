@@ -36,7 +36,7 @@ export function accessServers(
 }
 
 /** Runs one of these tools. Input that it cannot use is reported in one line, with exit code 3. */
-export async function tellBadInput(output: Output, tool: () => Promise<number>): Promise<number> {
+export async function reportBadInput(output: Output, tool: () => Promise<number>): Promise<number> {
   try {
     return await tool();
   } catch (error) {

@@ -17,7 +17,7 @@ export function readMembership(
   if (lines.length === 0) return null;
   return buildMembership(lines, version, rules, (line, reason) => {
     if (line === null) reader.problems.push({ reason });
-    else reader.refuse(line, reason, { advice: adviceFor(line.key, reason) });
+    else reader.reject(line, reason, { advice: adviceFor(line.key, reason) });
   });
 }
 

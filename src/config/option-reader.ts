@@ -46,7 +46,7 @@ export class OptionReader {
     if (!parsed.ok) {
       const reason = parsed.reason.replace("$KEY", () => setting.key);
       const { range: allowed, isSecret } = option.type;
-      this.refuse(setting, reason, { allowed, isSecret, advice: parsed.advice });
+      this.reject(setting, reason, { allowed, isSecret, advice: parsed.advice });
       return option.default;
     }
     if (parsed.correction !== undefined) {
@@ -73,7 +73,7 @@ export class OptionReader {
     return undefined;
   }
 
-  refuse(
+  reject(
     setting: Setting,
     reason: string,
     { allowed, advice, isSecret = false }: RejectionDetails = {},

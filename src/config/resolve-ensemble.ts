@@ -82,7 +82,7 @@ function readCurrent(
   if (dynamicFile === null) return readMembership(staticLines, ZXID_ZERO, rules, reader);
   for (const line of staticLines) {
     const advice = `Move the line into ${dynamicFile}, or remove dynamicConfigFile`;
-    reader.refuse(line, `parameter: ${line.key} must be in a separate dynamic config file`, { advice });
+    reader.reject(line, `parameter: ${line.key} must be in a separate dynamic config file`, { advice });
   }
   const bytes = readFile(dynamicFile);
   if (bytes === undefined) {
@@ -99,13 +99,13 @@ function readCurrent(
   for (const line of lines) {
     if (line.key === "version") {
       const advice = "Remove the line: the name of the file ends with the version";
-      reader.refuse(line, "dynamic file shouldn't have version inside", { advice });
+      reader.reject(line, "dynamic file shouldn't have version inside", { advice });
     } else if (!isEnsembleKey(line.key)) {
       const advice =
         showHidden(line.key) === line.key
           ? `Move the line into ${configFile ?? "the static configuration file"}`
           : "It contains an invisible character: type the line again";
-      reader.refuse(line, `Unrecognised parameter: ${line.key}`, { advice });
+      reader.reject(line, `Unrecognised parameter: ${line.key}`, { advice });
     }
   }
   // Apache accepts an empty file too. But it may have been truncated, which would split this server from its ensemble.
@@ -130,7 +130,7 @@ function readLastSeen(
   const line = settings.get("version");
   const version = line === undefined ? ZXID_ZERO : parseVersion(line.value);
   if (line !== undefined && version === undefined) {
-    reader.refuse(line, `For input string: "${line.value}"`, { allowed: "a hexadecimal number" });
+    reader.reject(line, `For input string: "${line.value}"`, { allowed: "a hexadecimal number" });
   }
   const lines = [...settings.values()].filter(isMemberLine);
   return readMembership(lines, version ?? ZXID_ZERO, rules, reader);
@@ -147,19 +147,19 @@ function checkMembers(
   allowsStandalone: boolean,
   reader: OptionReader,
 ): void {
-  const refuse = (reason: string, advice: string) => reader.problems.push({ reason, advice });
+  const reject = (reason: string, advice: string) => reader.problems.push({ reason, advice });
   if (voters === 0) {
     if (!allowsStandalone) {
       const reason = "standaloneEnabled = false then number of participants should be >0";
-      refuse(reason, "Add a line server.N for every server, or remove standaloneEnabled");
+      reject(reason, "Add a line server.N for every server, or remove standaloneEnabled");
     } else if (observers > 0) {
       const advice = "Remove :observer from the lines of the servers that may vote";
-      refuse("Observers w/o participants is an invalid configuration", advice);
+      reject("Observers w/o participants is an invalid configuration", advice);
     }
   } else if (voters === 1 && allowsStandalone) {
     if (observers > 0) {
       const advice = "Set standaloneEnabled=false, or add lines server.N of servers that may vote";
-      refuse("Observers w/o quorum is an invalid configuration", advice);
+      reject("Observers w/o quorum is an invalid configuration", advice);
     }
     if (observers === 0 && hasMembership) {
       const message = "Invalid configuration, only one server specified (ignoring)";

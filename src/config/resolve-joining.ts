@@ -24,7 +24,7 @@ export function resolveJoining(
   const { seeds, bootstrapUntilMs, authFile, authScheme } = values;
   if (seeds.length === 0) {
     const stray = reader.find(schema.joining.address) ?? reader.find(schema.joining.id);
-    if (stray !== undefined && stray.value !== "") reader.refuse(stray, `${stray.key} needs member.seeds`);
+    if (stray !== undefined && stray.value !== "") reader.reject(stray, `${stray.key} needs member.seeds`);
     return { joining: null, sources };
   }
   checkSeeds(seeds, reader);
@@ -45,7 +45,7 @@ function checkSeeds(seeds: readonly string[], reader: OptionReader): void {
     return !(port >= 1 && port <= 65_535);
   });
   if (wrong === undefined) return;
-  reader.refuse(reader.find(schema.joining.seeds)!, `${wrong} is not host:port`, {
+  reader.reject(reader.find(schema.joining.seeds)!, `${wrong} is not host:port`, {
     advice: "Write client addresses, such as zk1:2181,zk2:2181,zk3:2181",
   });
 }
@@ -68,7 +68,7 @@ function ownLine(values: JoiningValues, myid: ServerId, reader: OptionReader): S
     return id === undefined ? undefined : { ...line, id, peerType };
   } catch (error) {
     if (!(error instanceof MembershipError)) throw error;
-    reader.refuse(reader.find(schema.joining.address)!, error.message, { advice });
+    reader.reject(reader.find(schema.joining.address)!, error.message, { advice });
     return undefined;
   }
 }
@@ -83,7 +83,7 @@ function ownId(text: string | null, host: string, myid: ServerId, reader: Option
     return typeof myid === "number" ? myid : undefined;
   }
   const reject = (reason: string, advice: string): undefined =>
-    void reader.refuse(reader.find(schema.joining.id)!, reason, { advice });
+    void reader.reject(reader.find(schema.joining.id)!, reason, { advice });
   const form = /^(?:(\d{1,9})|host(?:\+(\d{1,9}))?)$/.exec(text);
   if (form === null) return reject("is not a server id", "Write a number, host or host+1");
   const digits = form[1] ?? /^[a-z][\w-]*?(\d{1,9})(?:\.|$)/i.exec(host)?.[1];
@@ -118,7 +118,7 @@ function impliedOptions(lines: FileSettings, reader: OptionReader): NonNullable<
   const { allowsReconfig, bindRetries } = schema.ensemble;
   const reconfig = reader.find(allowsReconfig);
   if (reconfig?.value.toLowerCase() === "false")
-    reader.refuse(reconfig, "member.seeds needs reconfig", { advice: "Remove this line" });
+    reader.reject(reconfig, "member.seeds needs reconfig", { advice: "Remove this line" });
   return {
     allowsReconfig: true,
     allowsStandalone: false,

@@ -7,7 +7,7 @@ import { formatAddress } from "../client/index.ts";
 import { localClient } from "../client/local-client.ts";
 import { MONITOR_LIMITS } from "../monitor/limits.ts";
 import type { Member } from "../monitor/member.ts";
-import { askFourLetterWord } from "../transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../transport/four-letter-client.ts";
 import { CallRejectedError } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
 import type { Site } from "./site.ts";
@@ -78,7 +78,7 @@ function memberAt(host: DashboardHost, location: MemberLocation): Member {
     command: (command) => host.command(command, location.is_self ? undefined : serverId),
     async word(word) {
       if (port === null) throw new Error("its AdminServer is unreachable; check admin.memberUrls");
-      return askFourLetterWord(location.host, port, word, MONITOR_LIMITS.memberTimeoutMs);
+      return sendFourLetterWord(location.host, port, word, MONITOR_LIMITS.memberTimeoutMs);
     },
   };
 }

@@ -1,7 +1,7 @@
 import type { Member } from "./member.ts";
 
 /** Runs an admin command. Rejects if the member is unreachable or responds with an error. */
-export async function askCommand<T>(member: Member, command: string): Promise<T> {
+export async function queryCommand<T>(member: Member, command: string): Promise<T> {
   const text = await member.command(command);
   // Session ids have 64 bits, which JSON.parse would round.
   const answer = JSON.parse(
@@ -16,7 +16,7 @@ export async function askCommand<T>(member: Member, command: string): Promise<T>
 export class FourLetterWordRejectedError extends Error {}
 
 /** Sends a four-letter word. Rejects if the member is unreachable or does not allow the word. */
-export async function askWord(member: Member, word: string): Promise<string> {
+export async function queryFourLetterWord(member: Member, word: string): Promise<string> {
   const text = await member.word(word);
   if (text.startsWith(`${word} is not executed`))
     throw new FourLetterWordRejectedError(`${word} is not in 4lw.commands.whitelist`);

@@ -1,4 +1,4 @@
-import { HISTORY_INTERVAL_MS } from "../admin/insights.ts";
+import { LOAD_SAMPLE_INTERVAL_MS } from "../admin/insights.ts";
 import type { Log } from "../base/ports.ts";
 import { clearInterval, setInterval, setTimeout, wallMs } from "../base/real-time.ts";
 import { findingsOf } from "./findings.ts";
@@ -46,7 +46,7 @@ export class EnsembleMonitor {
     );
     this.#lastVisit = wallMs();
     if (this.#options.samplingLog !== undefined)
-      this.#sampler ??= setInterval(() => this.#sample(), HISTORY_INTERVAL_MS).unref();
+      this.#sampler ??= setInterval(() => this.#sample(), LOAD_SAMPLE_INTERVAL_MS).unref();
     await Promise.race([this.#refresh(), new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS).unref())]);
     return this.#monitors;
   }

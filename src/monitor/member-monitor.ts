@@ -1,12 +1,12 @@
-import { type DiskSpace, HISTORY_INTERVAL_MS, type TimelineEvent } from "../admin/insights.ts";
+import { type DiskSpace, LOAD_SAMPLE_INTERVAL_MS, type TimelineEvent } from "../admin/insights.ts";
 import { shared } from "../base/pacing.ts";
 import { wallMs } from "../base/real-time.ts";
-import { askCommand, askWord, ignoreFailure, pairsOf } from "./commands.ts";
+import { queryCommand, queryFourLetterWord, ignoreFailure, pairsOf } from "./commands.ts";
 import type { Member } from "./member.ts";
 import { inferredEvents, type Observation, reachabilityEvents, sampleBetween } from "./observations.ts";
-import { type Reading, readByCommands, readByWords } from "./read-status.ts";
+import { type Reading, readByCommands, readByFourLetterWords } from "./read-status.ts";
 import { type RoleChange, roleAfter } from "./role-spans.ts";
-import type { EnsembleEvent, MemberHistory, MemberStatus, Sample } from "./types.ts";
+import type { EnsembleEvent, MemberSamples, MemberStatus, Sample } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 const EVENTS_MAX = 300;
@@ -48,7 +48,7 @@ export class MemberMonitor {
     return this.#roleChanges;
   }
 
-  history(after: number): MemberHistory {
+  history(after: number): MemberSamples {
     const samples = this.#samples.filter(({ time }) => time > after);
     return { name: this.member.name, isSampled: this.#isSampled, samples };
   }
@@ -111,9 +111,9 @@ export class MemberMonitor {
   }
 
   async #reading(): Promise<Reading> {
-    if (!this.#hasAdmin) return readByWords(this.member);
+    if (!this.#hasAdmin) return readByFourLetterWords(this.member);
     return readByCommands(this.member).catch(async () => {
-      const reading = await readByWords(this.member);
+      const reading = await readByFourLetterWords(this.member);
       if (reading.zxid !== undefined) this.#adminRetryAt = wallMs() + ADMIN_RETRY_MS;
       return reading;
     });
@@ -143,8 +143,8 @@ export class MemberMonitor {
   async #copyOwnRecords(isStandalone: boolean): Promise<readonly DiskSpace[]> {
     const after = this.#isSampled ? 0 : (this.#samples.at(-1)?.time ?? 0);
     const [{ events, disks }, { samples }] = await Promise.all([
-      askCommand<{ events: TimelineEvent[]; disks: DiskSpace[] }>(this.member, "timeline"),
-      askCommand<{ samples: Sample[] }>(this.member, `history?after=${after}`),
+      queryCommand<{ events: TimelineEvent[]; disks: DiskSpace[] }>(this.member, "timeline"),
+      queryCommand<{ samples: Sample[] }>(this.member, `history?after=${after}`),
     ]);
     // Ids start again at each start of the server, so an id alone does not identify an event.
     const keyOf = ({ id, time }: TimelineEvent): string => `${id} ${time}`;
@@ -169,7 +169,7 @@ export class MemberMonitor {
 
   async #sample(now: Observation): Promise<void> {
     const before = fresh(this.#lastSampled);
-    if (before !== undefined && now.time - before.time < HISTORY_INTERVAL_MS * 0.8) return;
+    if (before !== undefined && now.time - before.time < LOAD_SAMPLE_INTERVAL_MS * 0.8) return;
     this.#lastSampled = now;
     if (before === undefined) return;
     const heapBytes = await this.#heapBytes();
@@ -179,8 +179,8 @@ export class MemberMonitor {
   /** Apache reports its heap only in its environment, in whole megabytes. */
   async #heapBytes(): Promise<number | null> {
     const environment = await this.either(
-      () => askCommand<Record<string, string>>(this.member, "environment"),
-      async () => Object.fromEntries(pairsOf(await askWord(this.member, "envi"), "=")),
+      () => queryCommand<Record<string, string>>(this.member, "environment"),
+      async () => Object.fromEntries(pairsOf(await queryFourLetterWord(this.member, "envi"), "=")),
     );
     const megabytes = (name: string): number => Number.parseInt(environment?.[`os.memory.${name}`] ?? "", 10);
     return (megabytes("total") - megabytes("free")) * 1024 * 1024 || null;

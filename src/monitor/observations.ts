@@ -35,13 +35,13 @@ export function* inferredEvents(before: Observation, now: Observation): Iterable
   const isNew = role !== before.status.role;
   if (role === "unreachable" || role === "unknown") return;
   // Only Apache's leaders change their zxid at the election. Ours do so with the first write.
-  const tellsEpoch = now.status.version?.includes("menagerie") !== true;
-  if (role === "leader" && (isNew || (tellsEpoch && epoch !== before.status.epoch)))
+  const reportsEpoch = now.status.version?.includes("menagerie") !== true;
+  if (role === "leader" && (isNew || (reportsEpoch && epoch !== before.status.epoch)))
     yield {
       kind: "election",
       level: "warn",
       role,
-      text: `Elected leader${tellsEpoch ? ` of epoch ${epoch}` : ""}.`,
+      text: `Elected leader${reportsEpoch ? ` of epoch ${epoch}` : ""}.`,
     };
   else if (isNew && role === "looking")
     yield { kind: "election", level: "warn", text: "Looking for a leader, and not serving clients." };

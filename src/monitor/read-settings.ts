@@ -1,10 +1,10 @@
 import type { Insights, SettingInfo } from "../admin/insights.ts";
-import { askCommand, askWord, ignoreFailure, isNotServing, pairsOf } from "./commands.ts";
+import { queryCommand, queryFourLetterWord, ignoreFailure, isNotServing, pairsOf } from "./commands.ts";
 import type { Member } from "./member.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
 import type { MemberSettings, ReportedSetting } from "./types.ts";
 
-type Told = Omit<MemberSettings, "name">;
+type ReportedSettings = Omit<MemberSettings, "name">;
 
 /** Apache's AdminServer reveals passwords to any caller. The dashboard does not pass them on. */
 const SECRET = /pass(word|phrase)|secret|superDigest|credential|token$/i;
@@ -33,17 +33,17 @@ const APACHE_DEFAULTS = new Map(
 /** The configuration of a member, from the best source that it offers. */
 export async function readSettings(monitor: MemberMonitor): Promise<MemberSettings> {
   const { member } = monitor;
-  const told = await monitor.either(
+  const reported = await monitor.either(
     () => fromMenagerie(member).catch(() => fromApache(member)),
     () => fromWord(member),
   );
   const note = "This needs a running server with its AdminServer, or with conf in 4lw.commands.whitelist.";
-  return { name: member.name, ...(told ?? { settings: [], notes: [note] }) };
+  return { name: member.name, ...(reported ?? { settings: [], notes: [note] }) };
 }
 
-async function fromMenagerie(member: Member): Promise<Told> {
+async function fromMenagerie(member: Member): Promise<ReportedSettings> {
   type Answer = { settings: SettingInfo[]; notices: ReturnType<Insights["notices"]> };
-  const { settings, notices } = await askCommand<Answer>(member, "settings");
+  const { settings, notices } = await queryCommand<Answer>(member, "settings");
   const warnings = notices.filter(({ level }) => level.startsWith("warn"));
   return {
     settings: settings.map((setting) => ({
@@ -61,10 +61,10 @@ async function fromMenagerie(member: Member): Promise<Told> {
 }
 
 /** Apache turns most keys of its file into system properties, so those two sources cannot be told apart. */
-async function fromApache(member: Member): Promise<Told> {
+async function fromApache(member: Member): Promise<ReportedSettings> {
   const [effective, properties, conf] = await Promise.all([
-    askCommand<Record<string, unknown>>(member, "configuration"),
-    askCommand<Record<string, string>>(member, "system_properties"),
+    queryCommand<Record<string, unknown>>(member, "configuration"),
+    queryCommand<Record<string, string>>(member, "system_properties"),
     fromWord(member).catch(ignoreFailure),
   ]);
   const settings = new Map(conf?.settings.map((setting) => [setting.key, setting]));
@@ -83,8 +83,8 @@ async function fromApache(member: Member): Promise<Told> {
   };
 }
 
-async function fromWord(member: Member): Promise<Told> {
-  const text = await askWord(member, "conf");
+async function fromWord(member: Member): Promise<ReportedSettings> {
+  const text = await queryFourLetterWord(member, "conf");
   if (isNotServing(text)) throw new Error(text);
   const pairs = [...pairsOf(text, "=")].filter(([key]) => !/^(data(Dir|Log)Size|version)$/.test(key));
   return {

@@ -1,6 +1,6 @@
 import {
-  askCommand,
-  askWord,
+  queryCommand,
+  queryFourLetterWord,
   FourLetterWordRejectedError,
   hexOf,
   ignoreFailure,
@@ -33,10 +33,10 @@ const SERVING_ROLES: readonly MemberRole[] = ["leader", "follower", "observer", 
 /** Reads a member through its AdminServer. Rejects if that cannot be queried. */
 export async function readByCommands(member: Member): Promise<Reading> {
   const [monitor, stats, leader, config] = await Promise.all([
-    askCommand<Record<string, unknown>>(member, "monitor"),
-    askCommand<{ server_stats: ServerStats }>(member, "server_stats").catch(unlessNotServing),
-    askCommand<{ leader_id: number }>(member, "leader").catch(ignoreFailure),
-    askCommand<{ server_id: number }>(member, "configuration").catch(ignoreFailure),
+    queryCommand<Record<string, unknown>>(member, "monitor"),
+    queryCommand<{ server_stats: ServerStats }>(member, "server_stats").catch(unlessNotServing),
+    queryCommand<{ leader_id: number }>(member, "leader").catch(ignoreFailure),
+    queryCommand<{ server_id: number }>(member, "configuration").catch(ignoreFailure),
   ]);
   const version = typeof monitor.version === "string" ? monitor.version : undefined;
   const numbers = numbersOf(Object.entries(monitor));
@@ -59,8 +59,8 @@ export function znodeCountOf(numbers: Readonly<Record<string, number>> | undefin
 }
 
 /** Reads a member through four-letter words. `srvr` is enough, which is the only word that servers allow by default. */
-export async function readByWords(member: Member): Promise<Reading> {
-  const text = await askWord(member, "srvr").catch((error: Error) => error);
+export async function readByFourLetterWords(member: Member): Promise<Reading> {
+  const text = await queryFourLetterWord(member, "srvr").catch((error: Error) => error);
   if (typeof text !== "string") {
     const problem = text.message || String((text as NodeJS.ErrnoException).code);
     return {
@@ -74,7 +74,7 @@ export async function readByWords(member: Member): Promise<Reading> {
   if (!srvr.has("Mode"))
     return { role: "unreachable", problem: "the response is not from ZooKeeper", numbers: {} };
   const [mntr = "", confText = ""] = await Promise.all(
-    ["mntr", "conf"].map((word) => askWord(member, word).catch(ignoreFailure)),
+    ["mntr", "conf"].map((word) => queryFourLetterWord(member, word).catch(ignoreFailure)),
   );
   const conf = pairsOf(confText, "=");
   return {

@@ -7,7 +7,7 @@ import {
   type TrafficUsage,
   totalOf,
 } from "../admin/top-traffic.ts";
-import { askCommand } from "./commands.ts";
+import { queryCommand } from "./commands.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
 import type { EnsembleTraffic } from "./types.ts";
 
@@ -35,7 +35,7 @@ export async function readTraffic(
 function readRates(monitor: MemberMonitor): Promise<Omit<EnsembleTraffic, "missing"> | undefined> {
   const { member } = monitor;
   const read = async () => {
-    const traffic = await askCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
+    const traffic = await queryCommand<TopTraffic>(member, `top_traffic?limit=${TOP_ENTRIES_MAX}`);
     const seconds = traffic.window_ms / 1000;
     const rate = <Row extends TrafficUsage>(row: Row): Row => ({
       ...row,

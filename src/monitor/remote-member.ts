@@ -1,7 +1,7 @@
 import { fetchCommand } from "../admin/http/admin-client.ts";
 import { dialOptions } from "../client/connect.ts";
 import { type ConnectOptions, formatAddress, type ServerAddress } from "../client/index.ts";
-import { askFourLetterWord, queryOverTls } from "../transport/four-letter-client.ts";
+import { sendFourLetterWord, queryOverTls } from "../transport/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import type { Member } from "./member.ts";
 
@@ -28,7 +28,7 @@ export function memberAt(server: MemberEndpoints, { tls }: ConnectOptions): Memb
     },
     word: (word) =>
       tls === undefined
-        ? askFourLetterWord(host, port, word, timeoutMs)
+        ? sendFourLetterWord(host, port, word, timeoutMs)
         : queryOverTls({ host, port, tls: dialOptions(tls) }, word, timeoutMs),
   };
 }

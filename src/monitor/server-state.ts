@@ -1,6 +1,6 @@
 import { type Membership, MembershipError } from "../core/quorum/membership.ts";
 import { parseMembershipText } from "../core/quorum/membership-text.ts";
-import { askCommand, askWord, ignoreFailure, pairsOf } from "./commands.ts";
+import { queryCommand, queryFourLetterWord, ignoreFailure, pairsOf } from "./commands.ts";
 import { isServing } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";
@@ -46,7 +46,7 @@ export async function stateOf(monitor: MemberMonitor): Promise<ServerReport> {
   const numbers = { ...status.numbers };
   for (const [name, value] of await readPairs(monitor, "monitor", "mntr", "\t"))
     if (Number.isFinite(Number(value))) numbers[name.replace(/^zk_/, "")] = Number(value);
-  const conf = isServing(status) ? await askWord(member, "conf").catch(ignoreFailure) : undefined;
+  const conf = isServing(status) ? await queryFourLetterWord(member, "conf").catch(ignoreFailure) : undefined;
   return { ...status, numbers, membership: membershipIn(conf?.split("membership:")[1] ?? "") };
 }
 
@@ -58,17 +58,17 @@ export async function readPairs(
   separator: string,
 ): Promise<Map<string, string>> {
   const reported = await monitor.either(
-    async () => Object.entries(await askCommand<object>(monitor.member, command)),
-    async () => [...pairsOf(await askWord(monitor.member, word), separator)],
+    async () => Object.entries(await queryCommand<object>(monitor.member, command)),
+    async () => [...pairsOf(await queryFourLetterWord(monitor.member, word), separator)],
   );
   return new Map(reported?.map(([key, value]) => [key, String(value)]));
 }
 
 /** Lets several readers share each response, so that they describe the same point in time and add no load. */
 export function withCachedResponses(member: Member): Member {
-  const once = (ask: (query: string) => Promise<string>) => {
+  const once = (send: (query: string) => Promise<string>) => {
     const answers = new Map<string, Promise<string>>();
-    return (query: string) => answers.get(query) ?? answers.set(query, ask(query)).get(query)!;
+    return (query: string) => answers.get(query) ?? answers.set(query, send(query)).get(query)!;
   };
   return {
     ...member,

@@ -1,5 +1,5 @@
 /** What the monitor reports. Times are milliseconds since 1970. Session ids and zxids are hexadecimal, with `0x`. */
-import type { HistorySample } from "../admin/insights.ts";
+import type { LoadSample } from "../admin/insights.ts";
 import type { ClientTraffic, PathTraffic, SessionTraffic, TrafficUsage } from "../admin/top-traffic.ts";
 
 /** `looking` responds but does not serve. `unknown` has not responded yet, or does not disclose its role. */
@@ -82,10 +82,10 @@ export interface Overview {
 }
 
 /** The load of a server during one interval, as far as the server reports it. */
-export type Sample = { readonly [K in keyof HistorySample]?: number | null } & { readonly time: number };
+export type Sample = { readonly [K in keyof LoadSample]?: number | null } & { readonly time: number };
 
 /** The samples of one server, oldest first. */
-export interface MemberHistory {
+export interface MemberSamples {
   readonly name: string;
   /** True if the dashboard takes the samples, because the server keeps none. */
   readonly isSampled: boolean;

@@ -7,7 +7,7 @@ const LATE_MS = 50;
 /** The resolution of the clock. */
 const CLOCK_MS = 1;
 
-interface Violation {
+interface PendingTimer {
   /** When the alarm is due, in elapsed milliseconds of the test clock. */
   readonly dueMs: number;
   readonly callback: () => void;
@@ -24,7 +24,7 @@ interface Violation {
 export class TestTime implements Clock, Timer {
   readonly #base: Clock;
   readonly #lateMs: number;
-  readonly #timers = new Set<Violation>();
+  readonly #timers = new Set<PendingTimer>();
   readonly #held: (() => void)[] = [];
   #soonCount = 0;
   #offsetMs = 0;
@@ -59,7 +59,7 @@ export class TestTime implements Clock, Timer {
   }
 
   after(delayMs: number, callback: () => void): () => void {
-    const timer: Violation = { dueMs: this.now().elapsedMs + delayMs, callback, timeout: undefined };
+    const timer: PendingTimer = { dueMs: this.now().elapsedMs + delayMs, callback, timeout: undefined };
     this.#timers.add(timer);
     this.#arm(timer, delayMs);
     return () => {
@@ -82,7 +82,7 @@ export class TestTime implements Clock, Timer {
     this.now();
     this.#offsetMs += ms;
     this.#reportedMs += ms;
-    this.#ring();
+    this.#fireDueTimers();
   }
 
   /** Advances the clock to the next timer if that is due by `elapsedMs`. Returns whether it was. */
@@ -114,7 +114,7 @@ export class TestTime implements Clock, Timer {
     this.now();
     this.#isStopped = false;
     for (const callback of this.#held.splice(0)) callback();
-    this.#ring();
+    this.#fireDueTimers();
   }
 
   /** Resolves one turn of the event loop later; not stopped by {@link stop}. */
@@ -122,15 +122,15 @@ export class TestTime implements Clock, Timer {
     return new Promise((resolve) => setImmediate(resolve));
   }
 
-  #arm(timer: Violation, delayMs: number): void {
-    timer.timeout = setTimeout(() => this.#rang(timer), Math.min(Math.max(0, delayMs), TIMEOUT_MS_MAX));
+  #arm(timer: PendingTimer, delayMs: number): void {
+    timer.timeout = setTimeout(() => this.#onTimeout(timer), Math.min(Math.max(0, delayMs), TIMEOUT_MS_MAX));
   }
 
   /**
    * Fires the alarm, or re-arms it if it is not due yet. The system timer also counts stalls that our clock leaves out,
    * and it may fire a millisecond early.
    */
-  #rang(timer: Violation): void {
+  #onTimeout(timer: PendingTimer): void {
     const leftMs = timer.dueMs - this.now().elapsedMs;
     if (leftMs > 1) this.#arm(timer, leftMs);
     else this.#fire(timer);
@@ -142,7 +142,7 @@ export class TestTime implements Clock, Timer {
     return nextMs;
   }
 
-  #ring(): void {
+  #fireDueTimers(): void {
     if (this.#isStopped) return;
     const nowMs = this.now().elapsedMs;
     const due = [...this.#timers].filter(({ dueMs }) => dueMs <= nowMs).sort((a, b) => a.dueMs - b.dueMs);
@@ -154,7 +154,7 @@ export class TestTime implements Clock, Timer {
     }
   }
 
-  #fire(timer: Violation): void {
+  #fire(timer: PendingTimer): void {
     if (this.#isStopped) return;
     clearTimeout(timer.timeout);
     this.#timers.delete(timer);

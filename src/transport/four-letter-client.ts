@@ -9,7 +9,7 @@ import { dial } from "./dialer.ts";
  *
  * @throws the system's error (`ECONNREFUSED`, `ENOTFOUND`, …), or an Error with code `ETIMEDOUT`
  */
-export function askFourLetterWord(
+export function sendFourLetterWord(
   host: string,
   port: number,
   word: string,

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, inject, test } from "vitest";
-import { askFourLetterWord } from "../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../src/transport/four-letter-client.ts";
 import { environment, run } from "./support/run.ts";
 
 const { clone, nodes } = inject("place");
@@ -35,7 +35,7 @@ test("npm ci without development tools, on the newest Node: npm start serves, an
   try {
     await expect.poll(() => output, { timeout: 60_000 }).toMatch(/Ready: .*\n/);
     const port = Number(/127\.0\.0\.1:(\d+)/.exec(output)?.[1]);
-    expect(await askFourLetterWord("127.0.0.1", port, "srvr", 10_000)).toContain("Mode: standalone");
+    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 10_000)).toContain("Mode: standalone");
   } finally {
     // npm and the server that it started.
     process.kill(-server.pid!, "SIGINT");

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { installCached } from "../../scripts/install-cached.mjs";
-import { authority, secureServer } from "../support/security/secure-server.ts";
+import { testCa, secureServer } from "../support/security/secure-server.ts";
 import { TestCa } from "../support/security/test-ca.ts";
 import { run } from "./support/run.ts";
 import { Project } from "./support/stranger.ts";
@@ -29,8 +29,8 @@ beforeAll(async () => {
   project = await Project.create();
   await project.install(inject("place").tarball);
   await project.copy(join(import.meta.dirname, "programs/runtimes.mjs"), "runtimes.mjs");
-  await project.write("ca.pem", authority.pem);
-  await project.write("client.pem", authority.issue("client"));
+  await project.write("ca.pem", testCa.pem);
+  await project.write("client.pem", testCa.issue("client"));
   await project.write("other-ca.pem", new TestCa("Other CA").pem);
 });
 afterAll(() => project.remove());

@@ -1,9 +1,6 @@
 import { expect, test } from "vitest";
 import { parseSource, type SourceFile, sourceFiles } from "../support/repository/source-tree.ts";
 
-/** Names that two files still export. Rename the internal type and remove its name here; add none. */
-const KNOWN: readonly string[] = ["Vote"];
-
 /** The files of each type name that more than one file exports. */
 function sharedNames(files: readonly SourceFile[]): Record<string, string[]> {
   const paths = new Map<string, Set<string>>();
@@ -15,8 +12,7 @@ function sharedNames(files: readonly SourceFile[]): Record<string, string[]> {
 }
 
 test("no two files in src/ export types of the same name", () => {
-  const expected = Object.fromEntries(KNOWN.map((name) => [name, [expect.any(String), expect.any(String)]]));
-  expect(sharedNames(sourceFiles("src"))).toEqual(expected);
+  expect(sharedNames(sourceFiles("src"))).toEqual({});
 });
 
 test("the check finds a second declaration, but not a re-export", () => {

@@ -51,7 +51,7 @@ describe("the liveness checker", { timeout: 120_000 }, () => {
     await ScriptedCluster.run({ seed: 1 }, async (cluster) => {
       const { members, clock } = cluster;
       const shape = { ...shapeOf(1, 3, "plain"), observers: [], operator: "none" } as const;
-      const operator = new MemberOperator({ members, shape, say: () => {} });
+      const operator = new MemberOperator({ members, shape, logEvent: () => {} });
       for (const member of members) member.start();
       operator.finish();
       await clock.runUntil(operator.step(cluster.client().client, createPrng(1)));

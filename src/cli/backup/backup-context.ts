@@ -27,7 +27,7 @@ export interface BackupSystem {
   readonly rng: Rng;
   readonly variables?: Variables;
   /** Returns the user's answer. Undefined if there is no terminal. */
-  readonly ask: ((query: string) => Promise<string>) | undefined;
+  readonly prompt: ((query: string) => Promise<string>) | undefined;
 }
 
 /** Everything that one command works with. */

@@ -115,11 +115,11 @@ async function printChanges(current: Database, restored: Database, context: Back
   print(text, { creates, changes, deletes, endedSessions });
 }
 
-async function isConfirmed({ ask, warn }: BackupContext): Promise<boolean> {
-  if (ask === undefined)
+async function isConfirmed({ prompt, warn }: BackupContext): Promise<boolean> {
+  if (prompt === undefined)
     throw new BackupRejectedError("usage", "Nothing was changed. Without a terminal, add --yes to restore");
   warn("A restore replaces all data, including writes since this comparison, and deletes the servers' logs.");
-  return /^y(es)?$/i.test((await ask("Restore? [y/N] ")).trim());
+  return /^y(es)?$/i.test((await prompt("Restore? [y/N] ")).trim());
 }
 
 function unchanged({ print }: BackupContext, exitCode: number): number {

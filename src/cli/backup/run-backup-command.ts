@@ -87,6 +87,6 @@ export function thisMachine(variables: Variables): BackupSystem {
     disk: createNodeDisk(),
     clock: nodeClock,
     rng: nodeRng,
-    ask: terminalPrompt(),
+    prompt: terminalPrompt(),
   };
 }

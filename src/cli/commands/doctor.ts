@@ -19,7 +19,7 @@ import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessServers, tellBadInput } from "../server-access.ts";
+import { type AccessOptions, accessServers, reportBadInput } from "../server-access.ts";
 import { stepProgress } from "../step-progress.ts";
 
 /** The options of `menagerie doctor`. */
@@ -39,7 +39,7 @@ export function doctor(
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  return tellBadInput(output, async () => {
+  return reportBadInput(output, async () => {
     if (options.list) return listChecks(options, output);
     if (target === undefined) throw new BadInputError(TARGETS);
     const unknown = options.ignore.find((name) => !ALL_CHECKS.some(({ id }) => id === name));

@@ -7,7 +7,7 @@ import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { adminListOf } from "../frame/members.ts";
-import { accessServers, tellBadInput } from "../server-access.ts";
+import { accessServers, reportBadInput } from "../server-access.ts";
 
 const SERVING = ["leader", "follower", "observer", "standalone"];
 
@@ -17,7 +17,7 @@ export function ensembleStatus({
   variables,
   output,
 }: Invocation<AdminFlags & { json?: boolean }>): Promise<number> {
-  return tellBadInput(output, async () => {
+  return reportBadInput(output, async () => {
     const servers = serverOf(flags, variables);
     const admin = await adminListOf(servers, flags, variables);
     const access = accessServers(servers, { ...flags, admin }, variables);

@@ -17,7 +17,7 @@ import { CliError } from "../frame/cli-error.ts";
 import { adminListOf } from "../frame/members.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessServers, tellBadInput } from "../server-access.ts";
+import { type AccessOptions, accessServers, reportBadInput } from "../server-access.ts";
 
 /** The options of `menagerie migrate plan`. */
 export interface PlanOptions extends AccessOptions, Partial<Commands> {
@@ -43,7 +43,7 @@ export function migratePlan(
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  return tellBadInput(output, async () => {
+  return reportBadInput(output, async () => {
     // Only an explicit --admin is saved in the plan, because the reported addresses change as servers are replaced.
     const admin = await adminListOf(servers, options, variables);
     const { members, client } = accessServers(servers, { ...options, ...(admin && { admin }) }, variables);
@@ -75,7 +75,7 @@ export function migrateRun(
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  return tellBadInput(output, async () => {
+  return reportBadInput(output, async () => {
     const directory = new PlanDirectory(resolve(basename(path) === "plan.json" ? dirname(path) : path));
     const plan = await directory.readPlan();
     const problems = commandProblems(plan);

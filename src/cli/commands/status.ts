@@ -1,6 +1,6 @@
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import { askFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
+import { sendFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
 import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";
@@ -43,7 +43,7 @@ async function queryServer(
   { host, port, isSecure }: ClientPortAddress,
   environment: ScriptEnvironment,
 ): Promise<string> {
-  if (!isSecure) return askFourLetterWord(host, Number(port), "srvr", TIMEOUT_MS);
+  if (!isSecure) return sendFourLetterWord(host, Number(port), "srvr", TIMEOUT_MS);
   const { statusTls } = await import("../status-tls.ts");
   return queryOverTls({ host, port: Number(port), tls: statusTls(environment) }, "srvr", TIMEOUT_MS);
 }

@@ -4,7 +4,7 @@ import { createSampler } from "../../tools/top/sampler.ts";
 import { screenOf, type View } from "../../tools/top/screen.ts";
 import type { Output } from "../output.ts";
 import type { Variables } from "../script-environment.ts";
-import { type AccessOptions, accessServers, tellBadInput } from "../server-access.ts";
+import { type AccessOptions, accessServers, reportBadInput } from "../server-access.ts";
 
 /** The time between the two samples of a single screen. */
 const RATE_MS = 500;
@@ -24,7 +24,7 @@ export function top(
   variables: Variables,
   output: Output,
 ): Promise<number> {
-  return tellBadInput(output, async () => {
+  return reportBadInput(output, async () => {
     const { members, client } = accessServers(servers, options, variables);
     const takeSample = createSampler(members, client);
     if (

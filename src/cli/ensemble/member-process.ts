@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { askFourLetterWord } from "../../transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../transport/four-letter-client.ts";
 import { PARENT_VARIABLE } from "../parent-watch.ts";
 import type { LocalMember } from "./ensemble-directory.ts";
 
@@ -59,7 +59,7 @@ export class MemberProcess {
    */
   async role(): Promise<string | undefined> {
     try {
-      const answer = await askFourLetterWord("127.0.0.1", this.member.clientPort, "srvr", POLL_TIMEOUT_MS);
+      const answer = await sendFourLetterWord("127.0.0.1", this.member.clientPort, "srvr", POLL_TIMEOUT_MS);
       return /^Mode: (.+)$/m.exec(answer)?.[1];
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === "ETIMEDOUT" ? "does not answer" : undefined;

@@ -6,7 +6,7 @@ import { DiskError } from "../../base/ports.ts";
 import { ActorJournal } from "../../history/actor-journal.ts";
 import { Actors } from "../../history/actors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
-import { answer } from "../../history/queries/answer.ts";
+import { runQuery } from "../../history/queries/answer.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { CommandError } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";
@@ -41,7 +41,7 @@ export function queryFiles(options: FileFlags): QueryHistory {
       const journaled = await new ActorJournal(disk, directory.logDir).finder();
       const findActor: typeof journaled = async (session, zxid) =>
         audited.of(session) ?? journaled(session, zxid);
-      for await (const line of answer(query, {
+      for await (const line of runQuery(query, {
         machine,
         findActor,
         nowMs: Date.now(),

@@ -102,7 +102,7 @@ async function runRead(
   const dataBytesMax = name === "ls" || name === "tree" ? 0 : undefined;
   const path = checkPath(parsed.args[0] ?? "/");
   const client = await historicalClient(
-    { ask: "state", path, depth, dataBytesMax, at: momentOf(options.value("at")) },
+    { ask: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.value("at")) },
     context,
   );
   const out = (line: string) => (isJson ? undefined : console.out(line));
@@ -150,12 +150,12 @@ function misuse(name: HistoryCommandName, problem: string): CommandError {
 }
 
 function rangeOf(options: LongOptions): Pick<HistoryQuery, "from" | "to"> {
-  return { from: momentOf(options.value("from")), to: momentOf(options.value("to")) };
+  return { from: pointInTimeOf(options.value("from")), to: pointInTimeOf(options.value("to")) };
 }
 
 /** A time is read here, because the server may be in another time zone. */
-function momentOf(text: string | undefined): string | undefined {
+function pointInTimeOf(text: string | undefined): string | undefined {
   if (text === undefined || text === "now") return text;
-  const moment = parsePointInTime(text, Date.now());
-  return "zxid" in moment ? text : new Date(moment.timeMs).toISOString();
+  const point = parsePointInTime(text, Date.now());
+  return "zxid" in point ? text : new Date(point.timeMs).toISOString();
 }

@@ -24,7 +24,7 @@ export interface ShellControl {
   /** Removes what `-w` and `addWatch` have set on the path, and prints what was removed. */
   removeWatches(path: string, kind: WatchKind, isLocalAllowed: boolean): Promise<void>;
   /** Runs a command that queries znode history. It prints its own results. */
-  past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void>;
+  runHistoryQuery(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void>;
   /** Opens a second session, to another ensemble; the caller closes it. */
   openOther(connectString: string): Promise<OtherSession>;
 }

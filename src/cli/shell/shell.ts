@@ -286,7 +286,7 @@ export class Shell implements ShellControl {
       : lines;
   }
 
-  async past(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
+  async runHistoryQuery(name: HistoryCommandName, args: readonly string[], isJson: boolean): Promise<void> {
     const [{ runHistorical }, { queryServer }, { withOrigins }] = await Promise.all([
       import("../history/run-historical.ts"),
       import("../history/query-server.ts"),

@@ -61,13 +61,13 @@ export class FeedConnection {
   }
 
   /** Waits for a connection and requests a page. Rejects if `signal` is aborted first, or if the login fails. */
-  async ask(request: FeedRequest, signal: AbortSignal): Promise<FeedOutcome> {
+  async sendRequest(request: FeedRequest, signal: AbortSignal): Promise<FeedOutcome> {
     await this.client.when("connected", { signal });
     if (signal.aborted || !this.#send(encodeFeedRequest(request))) return "lost";
     return new Promise((resolve) => this.#waiting.set(request.feed, resolve));
   }
 
-  /** Like {@link ask}, for a page of a history result. */
+  /** Like {@link sendRequest}, for a page of a history result. */
   async requestHistory(request: HistoryRequest, signal: AbortSignal): Promise<HistoryOutcome> {
     await this.client.when("connected", { signal });
     if (signal.aborted || !this.#send(encodeHistoryRequest(request))) return "lost";

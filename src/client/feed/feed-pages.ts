@@ -18,7 +18,7 @@ export async function* feedPages(
   let rejections = 0;
   let pagesInARow = 0;
   while (!signal.aborted) {
-    const answer = await connection.ask({ ...request, from }, signal);
+    const answer = await connection.sendRequest({ ...request, from }, signal);
     if (answer instanceof ConnectionError) throw answer;
     if (answer === "lost" || answer instanceof Error) {
       pagesInARow = 0;

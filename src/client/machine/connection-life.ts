@@ -55,7 +55,7 @@ export class ConnectionLife {
   #isReadOnlyServer = false;
   #dialAtMs = 0;
   /** When the handshake was sent. */
-  #askedMs = 0;
+  #requestedMs = 0;
   #attemptEndsMs = 0;
   #closeEndsMs = Number.POSITIVE_INFINITY;
   /** Whether the client is to switch to another server as soon as no request is in flight. */
@@ -179,7 +179,7 @@ export class ConnectionLife {
 
   opened(nowMs: number): void {
     if (this.#phase !== "dialing") return;
-    this.#askedMs = nowMs;
+    this.#requestedMs = nowMs;
     this.#phase = "handshaking";
     // A session that began on a read-only server is known there only (client-protocol 8.4).
     const session = this.#hasSeenReadWrite ? this.session : undefined;
@@ -252,7 +252,7 @@ export class ConnectionLife {
     this.#isReadOnlyServer = isReadOnly;
     this.#hasSeenReadWrite ||= !isReadOnly;
     this.#liveness.start(session.timeoutMs, nowMs);
-    this.#flow.proof.start(session.timeoutMs, this.#askedMs);
+    this.#flow.proof.start(session.timeoutMs, this.#requestedMs);
     if (isNew) this.#flow.calls.deliver({ kind: "session" });
     if (this.#options.startSasl === undefined) {
       this.#serve(nowMs);

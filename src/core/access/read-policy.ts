@@ -1,6 +1,6 @@
 import type { ACL } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { AclAuthority } from "../auth/acl.ts";
+import type { AccessControl } from "../auth/acl.ts";
 import type { AuthId } from "../auth/auth-scheme.ts";
 import { Perms } from "../auth/perms.ts";
 import type { DataTree } from "../tree/data-tree.ts";
@@ -10,7 +10,7 @@ import { redactedBefore } from "./redactions.ts";
 
 /** The parts of the running server that access decisions depend on. */
 export interface AccessSource {
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly database: { readonly tree: DataTree };
 }
 
@@ -29,7 +29,7 @@ export class ReadPolicy {
 
   /** Whether this ACL grants the permission. */
   allows(acl: readonly ACL[] | null, perms: number = Perms.READ): boolean {
-    return this.#server().authority.allows(acl, perms, this.#ids);
+    return this.#server().accessControl.allows(acl, perms, this.#ids);
   }
 
   /** Whether the znode's present ACL grants the permission. That includes a znode that does not exist. */

@@ -54,7 +54,7 @@ function targetOf(marker: string): string {
   return marker.slice(PREFIX.length).replaceAll("%2F", "/").replaceAll("%25", "%");
 }
 
-function mayAdminister({ changes, authority, ids }: PrepareContext, path: string): boolean {
+function mayAdminister({ changes, accessControl, ids }: PrepareContext, path: string): boolean {
   // The walk goes down from the root, so that a long path of missing znodes costs only one lookup.
   let nearest = ROOT_PATH;
   for (const name of path === ROOT_PATH ? [] : path.slice(1).split("/")) {
@@ -62,5 +62,5 @@ function mayAdminister({ changes, authority, ids }: PrepareContext, path: string
     if (!changes.exists(next)) break;
     nearest = next;
   }
-  return authority.allows(changes.find(nearest)!.acl, Perms.ADMIN, ids);
+  return accessControl.allows(changes.find(nearest)!.acl, Perms.ADMIN, ids);
 }

@@ -13,7 +13,7 @@ const ACL_ENTRIES_MAX = 100_000;
 export type FixedAcl = { readonly acl: readonly ACL[] } | { readonly err: ErrorCode };
 
 /** Makes access decisions from ACLs (client-protocol 6.2, 6.3, 6.8). It does not depend on the tree. */
-export class AclAuthority {
+export class AccessControl {
   readonly #schemes = new Map<string, AuthScheme>();
   readonly #skipsAcl: boolean;
 

@@ -2,7 +2,7 @@ import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import type { PeerType } from "../quorum/membership.ts";
 import { quorumSystemOf } from "../quorum/quorum-system.ts";
 import { containsAllQuorums, type QuorumView, votersOf } from "../quorum/quorum-view.ts";
-import { agree, beats, type Candidate, NO_VOTE, type PeerState, type Vote } from "./vote.ts";
+import { agree, beats, type Candidate, NO_VOTE, type PeerState, type ElectionVote } from "./vote.ts";
 
 /** The state of this server at the start of an election. */
 export interface ElectionSelf {
@@ -21,7 +21,7 @@ export interface ElectionSelf {
  * The result of counting a vote. `proposal`: this server has changed its proposal and must broadcast it. `beaten`: the
  * vote is worse than the proposal, which the sender may not know yet. A Vote: the election is over.
  */
-export type RoundResult = "nothing" | "proposal" | "beaten" | Vote;
+export type RoundResult = "nothing" | "proposal" | "beaten" | ElectionVote;
 
 /**
  * Counts the votes during one search for a leader, which can span several rounds (quorum-protocol 2.2, 2.5). It
@@ -38,9 +38,9 @@ export class ElectionRound {
   #round: number;
   #proposal: Candidate;
   /** Votes of this round, by sender. */
-  readonly #votes = new Map<number, Vote>();
+  readonly #votes = new Map<number, ElectionVote>();
   /** Votes from any round of servers that already lead or follow. */
-  readonly #outside = new Map<number, Vote>();
+  readonly #outside = new Map<number, ElectionVote>();
   #isBacked = false;
 
   constructor(self: ElectionSelf, round: number, hasOracle = false) {
@@ -84,12 +84,12 @@ export class ElectionRound {
   }
 
   /** The vote that this server sends to the others. */
-  get vote(): Vote {
+  get vote(): ElectionVote {
     return { ...this.#proposal, electionEpoch: this.#round, version: 0, state: "looking" };
   }
 
   /** Counts a notification. `from` must be a voter. */
-  count(from: number, vote: Vote): RoundResult {
+  count(from: number, vote: ElectionVote): RoundResult {
     // The sender may not know that a proposed configuration makes it a voter. It can only repeat a vote that it has
     // received.
     if (vote.leader === NO_VOTE && vote.state === "looking") return "beaten";
@@ -98,16 +98,16 @@ export class ElectionRound {
   }
 
   /** Returns the result once the wait for a better vote is over. */
-  finish(): Vote {
+  finish(): ElectionVote {
     return this.#elect(this.vote);
   }
 
   /** The result when the oracle lets this server lead without a quorum. */
-  finishAlone(): Vote {
+  finishAlone(): ElectionVote {
     return this.#elect({ ...this.vote, ...this.#initial });
   }
 
-  #countLooking(from: number, vote: Vote): RoundResult {
+  #countLooking(from: number, vote: ElectionVote): RoundResult {
     if (vote.zxid === ZXID_NONE) return "nothing";
     if (this.#initial.zxid === ZXID_NONE && !this.#coversDamagedLog(vote)) return "nothing";
     // The others ignore an abstention and a vote for nobody, so they have not moved to this server's round.
@@ -137,13 +137,13 @@ export class ElectionRound {
     return result;
   }
 
-  #coversDamagedLog({ leader, zxid, peerEpoch }: Vote): boolean {
+  #coversDamagedLog({ leader, zxid, peerEpoch }: ElectionVote): boolean {
     const { sid, damagedLastZxid, currentEpoch, learnerType } = this.self;
     if (damagedLastZxid === undefined || leader === sid || learnerType !== "participant") return false;
     return peerEpoch >= currentEpoch && zxid >= damagedLastZxid;
   }
 
-  #countServing(from: number, vote: Vote): RoundResult {
+  #countServing(from: number, vote: ElectionVote): RoundResult {
     // The others may still follow this server's previous process, which had the data that this one lacks.
     if (vote.leader === this.self.sid && this.self.lastZxid === ZXID_NONE) return "nothing";
     if (vote.electionEpoch === this.#round) {
@@ -166,7 +166,7 @@ export class ElectionRound {
    * leader. Only the leader needs a quorum of a proposed configuration. If the proposal was dropped, a follower that
    * insisted on that quorum could never join.
    */
-  #isElected(votes: ReadonlyMap<number, Vote>, vote: Vote): boolean {
+  #isElected(votes: ReadonlyMap<number, ElectionVote>, vote: ElectionVote): boolean {
     const { committed } = this.self.view;
     const view = vote.leader === this.self.sid ? this.self.view : { committed, lastSeen: null };
     if (!this.#hasQuorum(votes, vote, view)) return false;
@@ -174,7 +174,7 @@ export class ElectionRound {
     return votes.get(vote.leader)?.state === "leading";
   }
 
-  #hasQuorum(votes: ReadonlyMap<number, Vote>, wanted: Vote, view: QuorumView = this.self.view): boolean {
+  #hasQuorum(votes: ReadonlyMap<number, ElectionVote>, wanted: ElectionVote, view: QuorumView = this.self.view): boolean {
     const backers = new Set<number>();
     for (const [sid, vote] of votes) if (agree(wanted, vote)) backers.add(sid);
     return containsAllQuorums(view, backers);
@@ -191,7 +191,7 @@ export class ElectionRound {
     this.#isBacked = this.#hasQuorum(this.#votes, this.vote);
   }
 
-  #elect({ leader, zxid, peerEpoch, electionEpoch }: Vote): Vote {
+  #elect({ leader, zxid, peerEpoch, electionEpoch }: ElectionVote): ElectionVote {
     return { leader, zxid, peerEpoch, electionEpoch, version: 0, state: this.#stateUnder(leader) };
   }
 

@@ -9,7 +9,7 @@ import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
 import { type ElectionReply, ElectionReplyLimit } from "./reply-limit.ts";
 import { describeSearch } from "./search-report.ts";
-import { beats, type Candidate, type PeerState, type Vote } from "./vote.ts";
+import { beats, type Candidate, type PeerState, type ElectionVote } from "./vote.ts";
 
 export interface ElectionOptions {
   readonly sid: number;
@@ -28,7 +28,7 @@ export interface ElectionOutput {
   /** Notifications to send. A newer one for the same peer replaces an unsent one. */
   readonly send: readonly { readonly to: number; readonly payload: Uint8Array }[];
   /** Set when the search is over. The election answers peers with this state from now on. */
-  readonly decided: { readonly state: PeerState; readonly vote: Vote } | undefined;
+  readonly decided: { readonly state: PeerState; readonly vote: ElectionVote } | undefined;
   /**
    * A newer committed configuration that a peer has reported (quorum-protocol 5.6). The caller must pass on the new
    * view, and restart the election if the members have changed.
@@ -69,7 +69,7 @@ export class FastLeaderElection {
   /** The search; null while this server has a leader. */
   #search: ElectionRound | null = null;
   /** The vote with which this server answers while it has a leader. */
-  #serving: Vote | undefined;
+  #serving: ElectionVote | undefined;
   /** Voters from which a notification has ever arrived. */
   readonly #known = new Set<number>();
   /** Known voters that have turned out to be unreachable during this search. */
@@ -83,7 +83,7 @@ export class FastLeaderElection {
   /** See {@link historyOf}. */
   readonly #histories = new Map<number, Candidate>();
   /** The last vote of each voter during this search, unless the voter has become unreachable since. */
-  readonly #heard = new Map<number, Vote>();
+  readonly #heard = new Map<number, ElectionVote>();
   /** Apache's logical clock. It keeps its value from one search to the next. */
   #round = 0;
   #intervalMs = 0;
@@ -121,7 +121,7 @@ export class FastLeaderElection {
    * From now on, answers looking peers with `vote`. It is called after an election, and after a reconfig that named a
    * leader without one.
    */
-  setServing(state: PeerState, vote: Vote): void {
+  setServing(state: PeerState, vote: ElectionVote): void {
     this.#endSearch();
     this.#serving = { ...vote, state };
   }
@@ -131,7 +131,7 @@ export class FastLeaderElection {
    * the last call is notified, because the reply that it got may be out of date. An observer would otherwise learn of
    * the leader only when it retries, which can take a minute.
    */
-  setEstablished(state: PeerState, vote: Vote): void {
+  setEstablished(state: PeerState, vote: ElectionVote): void {
     this.setServing(state, vote);
     this.#notifyServing(this.#lookingPeers, { ...vote, state });
     this.#lookingPeers.clear();
@@ -356,7 +356,7 @@ export class FastLeaderElection {
    * Ends the search. Unsent votes are replaced by the result, because a peer often still needs this server's vote to
    * complete its own quorum.
    */
-  #decide(search: ElectionRound, vote: Vote): void {
+  #decide(search: ElectionRound, vote: ElectionVote): void {
     this.#round = search.round;
     this.setServing(vote.state, vote);
     this.#decided = { state: vote.state, vote };
@@ -377,7 +377,7 @@ export class FastLeaderElection {
     this.#retryAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #notifyServing(peers: ReadonlySet<number>, vote: Vote): void {
+  #notifyServing(peers: ReadonlySet<number>, vote: ElectionVote): void {
     const self = this.#self;
     if (self === undefined || peers.size === 0) return;
     const voters = votersOf(self.view);
@@ -392,7 +392,7 @@ export class FastLeaderElection {
     this.#repeatAtMs = this.#retryAtMs = this.#finishAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #answer(to: number, query: Notification, vote: Vote, nowMs: number): void {
+  #answer(to: number, query: Notification, vote: ElectionVote, nowMs: number): void {
     const answer: ElectionReply = { to, query, vote };
     if (!this.#answers.allows(answer, nowMs)) return;
     this.#send.push({ to, payload: encodeNotification(vote, this.#config) });

@@ -1,10 +1,10 @@
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
-import { PEER_STATES, type Vote } from "./vote.ts";
+import { PEER_STATES, type ElectionVote } from "./vote.ts";
 
 /** An election message (quorum-protocol 2.1): the sender's vote, its state, and the configuration that it has. */
-export interface Notification extends Vote {
+export interface Notification extends ElectionVote {
   /** Text of the sender's committed configuration; null from senders that attach none. */
   readonly config: string | null;
 }
@@ -19,7 +19,7 @@ const BYTES_3_4_6 = 40;
 const CONFIG_OFFSET = 44;
 
 /** Encodes the payload of a frame, always in the newest format. */
-export function encodeNotification(vote: Omit<Vote, "version">, config: Uint8Array): Uint8Array {
+export function encodeNotification(vote: Omit<ElectionVote, "version">, config: Uint8Array): Uint8Array {
   const writer = new JuteWriter(CONFIG_OFFSET + config.length);
   writer.writeInt(PEER_STATES.indexOf(vote.state));
   writer.writeLong(vote.leader);

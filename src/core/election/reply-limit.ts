@@ -1,9 +1,9 @@
-import type { Vote } from "./vote.ts";
+import type { ElectionVote } from "./vote.ts";
 
 export interface ElectionReply {
   readonly to: number;
-  readonly query: Vote;
-  readonly vote: Vote;
+  readonly query: ElectionVote;
+  readonly vote: ElectionVote;
 }
 
 /** Limits the memory that servers outside of the configuration can use. No ensemble is this large. */
@@ -35,6 +35,6 @@ export class ElectionReplyLimit {
   }
 }
 
-function keyOf({ state, leader, zxid, electionEpoch, peerEpoch }: Vote): string {
+function keyOf({ state, leader, zxid, electionEpoch, peerEpoch }: ElectionVote): string {
   return `${state} ${leader} ${zxid} ${electionEpoch} ${peerEpoch}`;
 }

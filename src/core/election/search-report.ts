@@ -1,14 +1,14 @@
 import { ZXID_NONE, zxidToHex } from "../../protocol/zxid.ts";
 import { quorumSystemsOf } from "../quorum/quorum-view.ts";
 import type { ElectionRound } from "./election-round.ts";
-import { agree, NO_VOTE, type Vote } from "./vote.ts";
+import { agree, NO_VOTE, type ElectionVote } from "./vote.ts";
 
 /**
  * Explains to an operator why a search has found no leader: which quorums are missing, and how each voter has voted.
  *
  * @param heard the last vote of each voter that is not silent
  */
-export function describeSearch(search: ElectionRound, heard: ReadonlyMap<number, Vote>): string {
+export function describeSearch(search: ElectionRound, heard: ReadonlyMap<number, ElectionVote>): string {
   const { self, vote: own, voters } = search;
   const votes = new Map([...heard, [self.sid, own]]);
   const backers = new Set(
@@ -30,11 +30,11 @@ export function describeSearch(search: ElectionRound, heard: ReadonlyMap<number,
   ].join("; ");
 }
 
-function isCast({ leader, zxid }: Vote): boolean {
+function isCast({ leader, zxid }: ElectionVote): boolean {
   return leader !== NO_VOTE && zxid !== ZXID_NONE;
 }
 
-function describeVote(vote: Vote, voters: ReadonlySet<number>): string {
+function describeVote(vote: ElectionVote, voters: ReadonlySet<number>): string {
   const { state, leader, zxid, electionEpoch } = vote;
   if (state === "leading") return "leads";
   if (leader === NO_VOTE) return "is not a voter in its own configuration";

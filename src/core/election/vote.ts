@@ -9,7 +9,7 @@ export const PEER_STATES: readonly PeerState[] = ["looking", "following", "leadi
 export const NO_VOTE = -(2 ** 63);
 
 /** The leader that a server proposes or already follows. */
-export interface Vote {
+export interface ElectionVote {
   /** sid, or {@link NO_VOTE}. */
   readonly leader: number;
   /** Last zxid of `leader`. */
@@ -24,7 +24,7 @@ export interface Vote {
   readonly state: PeerState;
 }
 
-export type Candidate = Pick<Vote, "leader" | "zxid" | "peerEpoch">;
+export type Candidate = Pick<ElectionVote, "leader" | "zxid" | "peerEpoch">;
 
 /** Orders candidates by epoch, then zxid, then id. A server with weight 0 never wins (quorum-protocol 2.3). */
 export function beats(challenger: Candidate, holder: Candidate, weightOf: (sid: number) => number): boolean {
@@ -38,7 +38,7 @@ export function beats(challenger: Candidate, holder: Candidate, weightOf: (sid: 
  * Two votes count for the same leader (quorum-protocol 2.6). Members of a working ensemble may differ in zxid and
  * round, and those before 3.4.6 in the epoch too (ZOOKEEPER-1732, ZOOKEEPER-1805).
  */
-export function agree(a: Vote, b: Vote): boolean {
+export function agree(a: ElectionVote, b: ElectionVote): boolean {
   if (a.leader !== b.leader) return false;
   if (a.state !== "looking" && b.state !== "looking") {
     return a.version > 0 !== b.version > 0 || a.peerEpoch === b.peerEpoch;

@@ -8,7 +8,7 @@ import type { ConnectionOutcome } from "./operation.ts";
 export const auth = connectionOperation("auth", (context, reader) => {
   const packet = AuthPacket.read(reader);
   const scheme = packet.scheme ?? "";
-  const result = context.authority.scheme(scheme)?.authenticate(packet.auth, context.peer);
+  const result = context.accessControl.scheme(scheme)?.authenticate(packet.auth, context.peer);
   if (result?.outcome === "accepted") {
     if (mergeIds(context.ids, result.ids).length > CONNECTION_IDS_MAX) {
       return failed(scheme, `the connection has ${CONNECTION_IDS_MAX} identities, and cannot get more`);

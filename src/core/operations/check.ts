@@ -17,7 +17,7 @@ export function prepareCheck(
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
-  if (!context.authority.allows(node.acl, Perms.READ, context.ids)) return ErrorCode.NOAUTH;
+  if (!context.accessControl.allows(node.acl, Perms.READ, context.ids)) return ErrorCode.NOAUTH;
   if (!isExpectedVersion(version, node.version)) return ErrorCode.BADVERSION;
   return { type: OpCode.check, path, version: nextVersion(node.version) };
 }

@@ -57,12 +57,12 @@ export function prepareCreate(context: PrepareContext, create: CreateArguments):
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (create.path === null) return ErrorCode.MARSHALLINGERROR;
   if (!hasSlashAndNoNul(create.path)) return ErrorCode.BADARGUMENTS;
-  const fixed = context.authority.fixUp(create.acl, context.ids);
+  const fixed = context.accessControl.fixUp(create.acl, context.ids);
   if ("err" in fixed) return fixed.err;
   if (!context.budget.hasRoomForAcl(create.acl, fixed.acl)) return ErrorCode.INVALIDACL;
   const parent = context.changes.find(parentPath(create.path));
   if (parent === undefined) return ErrorCode.NONODE;
-  if (!context.authority.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;
+  if (!context.accessControl.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;
   const path = isSequentialFlags(flags) ? create.path + sequenceSuffix(parent.sequence) : create.path;
   if (validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
   if (context.changes.exists(path)) return ErrorCode.NODEEXISTS;

@@ -21,7 +21,7 @@ export function prepareDelete(
   if (!isDeletablePath(path) || isRedactionPath(path)) return ErrorCode.BADARGUMENTS;
   const parent = context.changes.find(parentOf(path)!);
   if (parent === undefined) return ErrorCode.NONODE;
-  if (!context.authority.allows(parent.acl, Perms.DELETE, context.ids)) return ErrorCode.NOAUTH;
+  if (!context.accessControl.allows(parent.acl, Perms.DELETE, context.ids)) return ErrorCode.NOAUTH;
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
   if (!isExpectedVersion(version, node.version)) return ErrorCode.BADVERSION;

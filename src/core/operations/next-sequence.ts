@@ -8,5 +8,5 @@ export function nextSequence(context: PrepareContext, parent: ChangeRecord, path
   const next = (parent.sequence + 1) | 0;
   const marked = markedCounter(path);
   if (marked === undefined || next < 0 || marked <= next) return next;
-  return context.authority.allows(parent.acl, Perms.ADMIN, context.ids) ? marked : next;
+  return context.accessControl.allows(parent.acl, Perms.ADMIN, context.ids) ? marked : next;
 }

@@ -5,7 +5,7 @@ import type { ReconfigRequest } from "../../protocol/records/proto.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { AclAuthority } from "../auth/acl.ts";
+import type { AccessControl } from "../auth/acl.ts";
 import type { AuthId, AuthPeer } from "../auth/auth-scheme.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { TxnGrowth } from "../memory/txn-growth.ts";
@@ -66,7 +66,7 @@ export type ServerOperation = QueuedOperation | ConnectionOperation;
 export interface ReadContext {
   readonly tree: DataTree;
   readonly watches: WatchManager;
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly connection: ConnectionId;
   readonly session: SessionId;
   /** Identities at the arrival of the request. */
@@ -106,7 +106,7 @@ export interface ReconfigHandler {
 export interface PrepareContext {
   readonly tree: DataTree;
   readonly changes: OutstandingChanges;
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly session: SessionId;
   readonly ids: readonly AuthId[];
   readonly zxid: Zxid;
@@ -132,7 +132,7 @@ export interface PrepareContext {
 
 /** What an operation on the connection may see. */
 export interface ConnectionContext {
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly peer: AuthPeer;
   /** Identities that the connection has already. */
   readonly ids: readonly AuthId[];

@@ -23,7 +23,7 @@ export const reconfig = writeOperation("reconfig", {
     if (typeof text !== "string") return text;
     const node = changes.find(CONFIG_PATH);
     if (node === undefined) return ErrorCode.NONODE;
-    if (!context.authority.allows(node.acl, Perms.WRITE, context.ids)) return ErrorCode.NOAUTH;
+    if (!context.accessControl.allows(node.acl, Perms.WRITE, context.ids)) return ErrorCode.NOAUTH;
     const data = new TextEncoder().encode(text);
     changes.change(node);
     node.data = data;

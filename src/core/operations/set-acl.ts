@@ -14,12 +14,12 @@ export const setACL = writeOperation("setACL", {
     const sessionErr = context.checkSession();
     if (sessionErr !== ErrorCode.OK) return sessionErr;
     if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
-    const fixed = context.authority.fixUp(acl, context.ids);
+    const fixed = context.accessControl.fixUp(acl, context.ids);
     if ("err" in fixed) return fixed.err;
     if (!context.budget.hasRoomForAcl(acl, fixed.acl)) return ErrorCode.INVALIDACL;
     const node = context.changes.find(path);
     if (node === undefined) return ErrorCode.NONODE;
-    if (!context.authority.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
+    if (!context.accessControl.allows(node.acl, Perms.ADMIN, context.ids)) return ErrorCode.NOAUTH;
     if (!isExpectedVersion(version, node.aversion)) return ErrorCode.BADVERSION;
     if (!context.growth.hasRoomForAcl(node, fixed.acl)) return TREE_FULL;
     const { changes } = context;

@@ -22,7 +22,7 @@ export function prepareSetData(
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
   const node = context.changes.find(path);
   if (node === undefined) return ErrorCode.NONODE;
-  if (!context.authority.allows(node.acl, Perms.WRITE, context.ids)) return ErrorCode.NOAUTH;
+  if (!context.accessControl.allows(node.acl, Perms.WRITE, context.ids)) return ErrorCode.NOAUTH;
   if (isRedactionPath(path)) {
     const markerErr = checkMarkerWrite(context, path, data, true);
     if (markerErr !== ErrorCode.OK) return markerErr;

@@ -1,6 +1,6 @@
 import type { ServerRole } from "./machine-options.ts";
 import type { StageClass } from "./stage.ts";
-import { Answer } from "./stages/answer.ts";
+import { Respond } from "./stages/answer.ts";
 import { Apply } from "./stages/apply.ts";
 import { AwaitEpoch } from "./stages/await-epoch.ts";
 import { AwaitTurn } from "./stages/await-turn.ts";
@@ -34,7 +34,7 @@ const LEARNER: readonly StageClass[] = [
   Forward, //        a write or a sync goes to the leader
   AwaitTurn, //      a write waits for the leader's commit, a read for the writes in front of it in its session
   Apply, //          the txn changes the tree, and watches fire
-  Answer, //         the read runs; the client gets its reply
+  Respond, //         the read runs; the client gets its reply
 ];
 
 /** The stages of each role, in order. */
@@ -48,7 +48,7 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
     Propose, //        the txn goes to the log, on a leader to its followers too
     AwaitTurn, //      a write waits until its txn is committed
     Apply,
-    Answer,
+    Respond,
   ],
   leader: [
     Limit,
@@ -62,7 +62,7 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
     Propose,
     AwaitTurn,
     Apply,
-    Answer,
+    Respond,
   ],
   follower: LEARNER,
   observer: LEARNER,
@@ -73,6 +73,6 @@ export const CHAINS: Readonly<Record<ServerRole, readonly StageClass[]>> = {
     RejectWrites, //   there is no leader who could order them
     Enqueue,
     AwaitTurn,
-    Answer,
+    Respond,
   ],
 };

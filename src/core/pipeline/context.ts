@@ -1,4 +1,4 @@
-import { AclAuthority } from "../auth/acl.ts";
+import { AccessControl } from "../auth/acl.ts";
 import { authSchemes } from "../auth/auth-schemes.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import { MemoryGuard } from "../memory/memory-guard.ts";
@@ -44,7 +44,7 @@ export class Context {
   /** Keeps the tree within the memory of all members. */
   readonly memory: MemoryGuard = new MemoryGuard(this);
   /** Checks identities against ACLs. */
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly sessions: SessionTracker;
   readonly queues = new SessionQueues();
   readonly connections: Connections;
@@ -62,7 +62,7 @@ export class Context {
 
   readonly replies: Replies;
   readonly connectAnswers: ConnectResponder;
-  readonly answerCounts: ReplyCounts;
+  readonly replyCounts: ReplyCounts;
   /** Turns changes of the tree into watch events. */
   readonly watchEvents: WatchEvents;
 
@@ -80,7 +80,7 @@ export class Context {
 
     this.database = database;
     database.budget.serves(database.tree);
-    this.authority = new AclAuthority(
+    this.accessControl = new AccessControl(
       authSchemes(server.auth, stats.counters, database.tree),
       server.auth.skipsAcl,
     );
@@ -94,7 +94,7 @@ export class Context {
     this.replies = new Replies(outbox, stats);
     this.watchEvents = new WatchEvents(
       database.tree,
-      this.authority,
+      this.accessControl,
       byId,
       this.replies,
       stats,
@@ -114,7 +114,7 @@ export class Context {
     this.connections = new Connections({
       byId,
       sessionlessTimeoutMs: server.sessionlessCnxnTimeoutMs,
-      authority: this.authority,
+      accessControl: this.accessControl,
       watches: this.watchEvents.watches,
       queues: this.queues,
       pressure: this.pressure,
@@ -124,7 +124,7 @@ export class Context {
     });
     const confirm = confirmOf(given);
     this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn);
-    this.answerCounts = new ReplyCounts(database, stats, turn);
+    this.replyCounts = new ReplyCounts(database, stats, turn);
     this.connectAnswers = new ConnectResponder({
       replies: this.replies,
       connections: this.connections,

@@ -73,7 +73,7 @@ export interface LeaderAccess {
   /** Sends a write or a sync to the leader. The request must own its frame (see `Request.keep`). */
   forward(request: Request): void;
   /** Asks the leader whether a session may be resumed here. The reply is delivered to `ServerMachine.revalidated`. */
-  askAbout(session: SessionId, timeoutMs: number): void;
+  revalidateSession(session: SessionId, timeoutMs: number): void;
   /** Reports the active sessions to the leader, and calls `confirmed` when the leader has received the report. */
   confirmSessions(confirmed: () => void): void;
 }

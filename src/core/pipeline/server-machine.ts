@@ -1,9 +1,9 @@
-import { InvariantViolation, invariant, unreachable } from "../../base/invariant.ts";
+import { InvariantError, invariant, unreachable } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { LoggedTxn } from "../../protocol/txn.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
-import type { AclAuthority } from "../auth/acl.ts";
+import type { AccessControl } from "../auth/acl.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
 import type { ConnectionOutput, Input, LogEntry, Ready } from "../ready.ts";
@@ -217,7 +217,7 @@ export class ServerMachine {
     for (const { queue } of makesTxns ? connections.byId.values() : []) {
       // From here on, a leader's writes are matched with the history like those that a learner has forwarded.
       for (const request of queue) {
-        request.askedBehind =
+        request.requestedAfter =
           request.entry === null ? broadcast.proposed : ((request.entry.zxid - 1) as Zxid);
         request.txn = request.entry = null;
         request.changeCount = 0;
@@ -274,8 +274,8 @@ export class ServerMachine {
     return this.#context.connections.silent;
   }
 
-  get authority(): AclAuthority {
-    return this.#context.authority;
+  get accessControl(): AccessControl {
+    return this.#context.accessControl;
   }
 
   get watches(): WatchManager {
@@ -319,5 +319,5 @@ export class ServerMachine {
 }
 
 function violated(message: string): never {
-  throw new InvariantViolation(message);
+  throw new InvariantError(message);
 }

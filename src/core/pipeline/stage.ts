@@ -1,4 +1,4 @@
-import { InvariantViolation } from "../../base/invariant.ts";
+import { InvariantError } from "../../base/invariant.ts";
 import type { Request } from "./connections/connection.ts";
 import type { Context } from "./context.ts";
 
@@ -22,6 +22,6 @@ export function connectStages(
 
 const END: Stage = {
   take(request) {
-    throw new InvariantViolation(`no stage has handled a request of type ${request.operation.type}`);
+    throw new InvariantError(`no stage has handled a request of type ${request.operation.type}`);
   },
 };

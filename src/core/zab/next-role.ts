@@ -1,10 +1,10 @@
-import type { PeerState, Vote } from "../election/vote.ts";
+import type { PeerState, ElectionVote } from "../election/vote.ts";
 import { type Membership, memberOf, peerTypeIn, sameQuorumAddresses } from "../quorum/membership.ts";
 
 /** The role that a member takes next, and the vote that names its leader. */
 export interface NextRole {
   readonly state: PeerState;
-  readonly vote: Vote;
+  readonly vote: ElectionVote;
 }
 
 /** What a member does when a configuration is committed. */
@@ -23,7 +23,7 @@ export type AfterReconfig =
  */
 export function afterReconfig(
   sid: number,
-  vote: Vote,
+  vote: ElectionVote,
   before: Membership,
   now: Membership,
   leader: number | undefined,
@@ -36,7 +36,7 @@ export function afterReconfig(
 }
 
 /** The role of member `sid` under the leader that `vote` names. */
-export function roleUnder(sid: number, vote: Vote, membership: Membership): NextRole {
+export function roleUnder(sid: number, vote: ElectionVote, membership: Membership): NextRole {
   return { state: stateUnder(vote.leader, sid, membership), vote };
 }
 

@@ -72,7 +72,7 @@ export class Oracle {
   }
 
   tick(): void {
-    if (this.#member.nowMs >= this.#queryAtMs) this.#ask();
+    if (this.#member.nowMs >= this.#queryAtMs) this.#sendQuery();
   }
 
   /** The host has read the file. */
@@ -123,7 +123,7 @@ export class Oracle {
   confirms(zxid: Zxid, systems: readonly QuorumSystem[], acked: ReadonlySet<number>): boolean {
     if (!this.isStandingIn || !this.#lacksOnlyPartner(systems, acked)) return false;
     if ((this.#granted?.durable ?? ZXID_ZERO) >= zxid) return true;
-    this.#ask();
+    this.#sendQuery();
     return false;
   }
 
@@ -136,7 +136,7 @@ export class Oracle {
   confirmsAfter(queries: number, sids: ReadonlySet<number>): boolean {
     if (!this.completes(sids)) return false;
     if (this.#granted!.number > queries) return true;
-    this.#ask();
+    this.#sendQuery();
     return false;
   }
 
@@ -161,7 +161,7 @@ export class Oracle {
     return systems.every((system) => isPair(system) || system.containsQuorum(sids));
   }
 
-  #ask(): void {
+  #sendQuery(): void {
     if (this.#unanswered !== undefined) return;
     const { nowMs, tickMs, durable, out } = this.#member;
     this.#queryAtMs = nowMs + tickMs / QUERIES_PER_TICK;

@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { PeerState, Vote } from "../election/vote.ts";
+import type { PeerState, ElectionVote } from "../election/vote.ts";
 import type { ServerStats } from "../pipeline/accounting/server-stats.ts";
 import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";
@@ -75,7 +75,7 @@ export class Peer {
   }
 
   /** The vote with which this server answers peers that look for a leader. */
-  get vote(): Vote | undefined {
+  get vote(): ElectionVote | undefined {
     return this.#roles.vote;
   }
 
@@ -146,7 +146,7 @@ export class Peer {
         this.#frame(input, now);
         break;
       case "closeConnection":
-        if (this.#unserved.take(input.connection)) context.outbox.refuse(input.connection);
+        if (this.#unserved.take(input.connection)) context.outbox.reject(input.connection);
         else this.#toClients(input, now);
         break;
       case "connectionClosed":
@@ -255,7 +255,7 @@ export class Peer {
     if (opened !== undefined) {
       const isWelcome = server === null ? hold.isActive : ensemble.holdTimeMs > 0 && this.#takesClients;
       if (!isWelcome) {
-        outbox.refuse(input.connection);
+        outbox.reject(input.connection);
         return;
       }
       this.#toClients(opened, now);
@@ -278,6 +278,6 @@ export class Peer {
     context.oracle?.tick();
     this.#roles.tick();
     this.#toClients({ kind: "tick" }, now);
-    for (const connection of this.#unserved.takeSilent(context.nowMs)) context.outbox.refuse(connection);
+    for (const connection of this.#unserved.takeSilent(context.nowMs)) context.outbox.reject(connection);
   }
 }

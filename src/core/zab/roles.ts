@@ -1,6 +1,6 @@
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import { type ElectionOutput, FastLeaderElection } from "../election/fast-leader-election.ts";
-import type { PeerState, Vote } from "../election/vote.ts";
+import type { PeerState, ElectionVote } from "../election/vote.ts";
 import { type Membership, sameMembers } from "../quorum/membership.ts";
 import type { Database } from "../tree/database.ts";
 import { BetweenRoles } from "./between-roles.ts";
@@ -37,7 +37,7 @@ export class Roles {
   #next: NextRole | undefined;
   /** Why the previous role ended. */
   #reason = "";
-  #vote: Vote | undefined;
+  #vote: ElectionVote | undefined;
   #readOnlyAtMs = NEVER;
   #reportAtMs = NEVER;
   /** When a leader that was named without an election must have agreed on an epoch with this member. */
@@ -72,7 +72,7 @@ export class Roles {
   }
 
   /** The vote that this server reports to peers that are looking for a leader. */
-  get vote(): Vote | undefined {
+  get vote(): ElectionVote | undefined {
     return this.#vote;
   }
 

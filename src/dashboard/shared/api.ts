@@ -6,7 +6,7 @@
 import type { ValuePreview } from "../../admin/value-preview.ts";
 import type {
   EnsembleTraffic,
-  MemberHistory,
+  MemberSamples,
   MemberSettings,
   Overview,
   SessionDetail,
@@ -130,7 +130,7 @@ export interface Answers extends TreeAnswers {
   signIn: { readonly token: string };
   signOut: null;
   overview: Overview;
-  metrics: { readonly time: number; readonly members: readonly MemberHistory[] };
+  metrics: { readonly time: number; readonly members: readonly MemberSamples[] };
   settings: readonly MemberSettings[];
   sessions: SessionList;
   session: SessionDetail | null;

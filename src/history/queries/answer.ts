@@ -16,7 +16,7 @@ import { focusOn } from "./txn-focus.ts";
 import { undoLines } from "./undo.ts";
 
 /** Where a query runs, and for whom. */
-export interface AnswerOptions {
+export interface QueryOptions {
   readonly machine: HistoryReader;
   /** Absent for a caller that reads the files directly, and so is not subject to ACLs. */
   readonly viewer?: Viewer | undefined;
@@ -31,7 +31,7 @@ export interface AnswerOptions {
 const COPIES = { changes: 1, state: 1, diff: 2, undo: 3 };
 
 /** Runs a history query. Every interface goes through this function. @throws HistoryError, DiskError */
-export async function* answer(given: HistoryQuery, options: AnswerOptions): AsyncGenerator<HistoryLine> {
+export async function* runQuery(given: HistoryQuery, options: QueryOptions): AsyncGenerator<HistoryLine> {
   const query = checkQuery(given);
   const { ask, path, dataBytesMax, depth = ask === "diff" || ask === "undo" ? -1 : 0 } = query;
   const { machine, viewer, findActor, nowMs, nextTurn, bytesMax = Infinity } = options;

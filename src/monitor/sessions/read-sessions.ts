@@ -2,7 +2,7 @@
  * Reads the connections, ephemerals and watches of a member. Each result is undefined if the member does not report it.
  */
 import { forEachPaced } from "../../base/pacing.ts";
-import { askCommand, askWord, hexOf, pairsOf } from "../commands.ts";
+import { queryCommand, queryFourLetterWord, hexOf, pairsOf } from "../commands.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
 
 /** A connection, with the field names of the admin command `connections`. */
@@ -24,13 +24,13 @@ export function readConnections(monitor: MemberMonitor): Promise<ConnectionRow[]
   return monitor.either(
     async () => {
       type Lists = Record<"connections" | "secure_connections", ConnectionRow[]>;
-      const lists = await askCommand<Lists>(monitor.member, "connections");
+      const lists = await queryCommand<Lists>(monitor.member, "connections");
       return [...lists.connections, ...lists.secure_connections].filter((row) => row.session_id !== "0");
     },
     async () => {
       const rows: ConnectionRow[] = [];
       await forEachPaced(
-        (await askWord(monitor.member, "cons")).matchAll(/^ \/?(\S+)\[\w+\]\((.*,sid=.*)\)/gm),
+        (await queryFourLetterWord(monitor.member, "cons")).matchAll(/^ \/?(\S+)\[\w+\]\((.*,sid=.*)\)/gm),
         (line) => {
           rows.push(rowOf(line[1]!, pairsOf(line[2]!.replaceAll(",", "\n"), "=")));
         },
@@ -66,13 +66,13 @@ function readPaths(monitor: MemberMonitor, word: string, field: string): Promise
   const paths: PathsBySession = new Map();
   return monitor.either(
     async () => {
-      const answer = await askCommand<Record<string, Record<string, string[]>>>(monitor.member, word);
+      const answer = await queryCommand<Record<string, Record<string, string[]>>>(monitor.member, word);
       await forEachPaced(Object.entries(answer[field]!), ([id, list]) => paths.set(hexOf(id), list));
       return paths;
     },
     async () => {
       let list: string[] = [];
-      await forEachPaced((await askWord(monitor.member, word)).split(/\r?\n/), (line) => {
+      await forEachPaced((await queryFourLetterWord(monitor.member, word)).split(/\r?\n/), (line) => {
         if (/^0x[0-9a-f]+:?$/.test(line)) paths.set(line.replace(":", ""), (list = []));
         else if (line.startsWith("\t/")) list.push(line.slice(1));
       });

@@ -16,7 +16,7 @@ export function authorizeCaller(
   caller: AdminCredential,
   permissions: number,
   path: string,
-  machine: Pick<ServerMachine, "authority" | "database">,
+  machine: Pick<ServerMachine, "accessControl" | "database">,
   counts: (entry: ACL) => boolean = () => true,
 ): AuthorizationResult {
   const ids = identitiesOf(caller, machine);
@@ -27,9 +27,9 @@ export function authorizeCaller(
 /** Authenticates the caller. The result is empty if that fails. */
 export function identitiesOf(
   caller: AdminCredential,
-  { authority }: Pick<ServerMachine, "authority">,
+  { accessControl }: Pick<ServerMachine, "accessControl">,
 ): readonly AuthId[] {
-  const scheme = authority.scheme(caller.scheme);
+  const scheme = accessControl.scheme(caller.scheme);
   if (scheme === undefined) return [];
   const credential = caller.credential === null ? null : Buffer.from(caller.credential, "utf8");
   const peer = { peerAddress: caller.remoteHost, certificate: caller.certificate };
@@ -42,14 +42,14 @@ export function hasPermissions(
   ids: readonly AuthId[],
   permissions: number,
   path: string,
-  { authority, database }: Pick<ServerMachine, "authority" | "database">,
+  { accessControl, database }: Pick<ServerMachine, "accessControl" | "database">,
   counts: (entry: ACL) => boolean = () => true,
 ): boolean {
   const node = database.tree.lookup(path);
   if (node === NO_NODE) return false;
   const acl = database.tree.acl(node).map((entry) => (counts(entry) ? entry : { ...entry, perms: 0 }));
   for (let bit = 1; bit <= permissions; bit <<= 1) {
-    if ((permissions & bit) !== 0 && !authority.allows(acl, bit, ids)) return false;
+    if ((permissions & bit) !== 0 && !accessControl.allows(acl, bit, ids)) return false;
   }
   return true;
 }
@@ -57,10 +57,10 @@ export function hasPermissions(
 /** Whether the caller has all permissions on `/` by name or as a super user, and not merely as `world:anyone`. */
 export function isNamedAdministrator(
   caller: AdminCredential,
-  machine: Pick<ServerMachine, "authority" | "database">,
+  machine: Pick<ServerMachine, "accessControl" | "database">,
 ): boolean {
   // With skipACL every check passes, so it proves nothing about the caller.
-  if (machine.authority.allows([{ perms: 0, id: { scheme: "world", id: "anyone" } }], Perms.READ, []))
+  if (machine.accessControl.allows([{ perms: 0, id: { scheme: "world", id: "anyone" } }], Perms.READ, []))
     return false;
   return authorizeCaller(caller, Perms.ALL, "/", machine, ({ id }) => id.scheme !== "world") === "authorized";
 }

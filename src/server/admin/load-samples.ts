@@ -1,4 +1,4 @@
-import { HISTORY_INTERVAL_MS, type HistorySample } from "../../admin/insights.ts";
+import { LOAD_SAMPLE_INTERVAL_MS, type LoadSample } from "../../admin/insights.ts";
 import type { Histogram } from "../../base/histogram.ts";
 import type { Clock, Timer } from "../../base/ports.ts";
 import type { Summary } from "../../base/summary.ts";
@@ -6,7 +6,7 @@ import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts
 import type { Timeline } from "../observability/timeline.ts";
 import { repeat } from "../repeat.ts";
 
-const SAMPLES_MAX = 3_600_000 / HISTORY_INTERVAL_MS;
+const SAMPLES_MAX = 3_600_000 / LOAD_SAMPLE_INTERVAL_MS;
 /** The period of the timer whose delay shows that the process did not run. */
 const BEAT_MS = 500;
 const PAUSE_EVENT_MS = 1_000;
@@ -26,7 +26,7 @@ export interface LoadSources {
   /** `fsync.warningthresholdms` */
   readonly slowSyncMs: number;
   readonly gauges: () => Pick<
-    HistorySample,
+    LoadSample,
     "connections" | "outstanding_requests" | "znodes" | "data_bytes" | "watches"
   >;
 }
@@ -38,7 +38,7 @@ export interface LoadSources {
 export class LoadSamples {
   readonly stop: () => void;
   readonly #sources: LoadSources;
-  readonly #samples: HistorySample[] = [];
+  readonly #samples: LoadSample[] = [];
   /** The histograms as they were at the last sample. */
   readonly #marks = new Map<Summary, Histogram>();
   #resets = 0;
@@ -54,7 +54,7 @@ export class LoadSamples {
   }
 
   /** Oldest first. */
-  get samples(): readonly HistorySample[] {
+  get samples(): readonly LoadSample[] {
     return this.#samples;
   }
 
@@ -64,7 +64,7 @@ export class LoadSamples {
     this.#pauseMaxMs = Math.max(this.#pauseMaxMs, pauseMs);
     if (pauseMs >= PAUSE_EVENT_MS)
       timeline.add("pause", "warn", `The server paused for at least ${pauseMs} ms`);
-    if (elapsedMs - this.#sampledAtMs >= HISTORY_INTERVAL_MS - BEAT_MS / 2)
+    if (elapsedMs - this.#sampledAtMs >= LOAD_SAMPLE_INTERVAL_MS - BEAT_MS / 2)
       this.#endInterval(elapsedMs, wallMs);
   }
 
@@ -82,7 +82,7 @@ export class LoadSamples {
     this.#pauseMaxMs = 0;
   }
 
-  #sample(time: number, seconds: number): HistorySample {
+  #sample(time: number, seconds: number): LoadSample {
     const { stats, syncs, gauges } = this.#sources;
     const reads = this.#addedTo(stats.readLatency);
     const writes = this.#addedTo(stats.updateLatency);

@@ -315,11 +315,11 @@ export class ServerView implements AdminView {
     session?: string,
   ): void {
     if (!this.#deps.config.audit.isEnabled) return;
-    const { authority } = this.#machine;
+    const { accessControl } = this.#machine;
     this.#deps.audit.operator({
       session,
       operation,
-      user: ids.map((id) => authority.userName(id)).join(",") || undefined,
+      user: ids.map((id) => accessControl.userName(id)).join(",") || undefined,
       ip: caller.address,
       result: isSuccess ? "success" : "failure",
       isEncrypted: caller.encryption === undefined ? undefined : true,

@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import { ADMIN_WORD } from "../../protocol/admin-location.ts";
 import type { CommandWords } from "../../transport/client-connection.ts";
 import type { AdminBeacon } from "./admin-beacon.ts";
-import type { AnswerCommand } from "./gateway.ts";
+import type { CommandHandler } from "./gateway.ts";
 
 const ADMIN_CODE = Buffer.from(ADMIN_WORD).readInt32BE();
 
@@ -25,7 +25,7 @@ export interface CommandAnswersOptions {
 /** Returns the functions with which the client port recognises and answers four-letter words. */
 export function commandAnswers(options: CommandAnswersOptions): {
   readonly words: CommandWords;
-  readonly answer: AnswerCommand;
+  readonly answer: CommandHandler;
 } {
   const { config, view, timer, log, count, beacon } = options;
   const whitelist = whitelistOf(config.admin.fourLetterWords, config.requests.hasReadOnlyMode);

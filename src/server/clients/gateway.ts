@@ -4,7 +4,7 @@ import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
 
 /** Answers a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
-export type AnswerCommand = (
+export type CommandHandler = (
   word: string,
   argument: Uint8Array,
   connection: ClientConnection,
@@ -15,7 +15,7 @@ export interface GatewayOptions {
   readonly step: (input: Input) => void;
   /** Whether the machine is busy, and has decided to stop reading from the connection. */
   readonly isPausing?: (connection: number) => boolean;
-  readonly answerCommand: AnswerCommand;
+  readonly answerCommand: CommandHandler;
   /** A client went away by itself; the server has not closed the connection. */
   readonly dropped: () => void;
 }

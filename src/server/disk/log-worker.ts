@@ -51,7 +51,7 @@ interface Commit {
   readonly lastZxid: Zxid;
   readonly records: number;
   readonly waitedMs: number;
-  readonly askedMs: number;
+  readonly requestedMs: number;
 }
 
 /**
@@ -136,12 +136,12 @@ export class LogWorker {
     this.#cancelDelay = undefined;
     const records = this.#held;
     if (records === 0 || this.#isFailed) return;
-    const askedMs = this.#options.clock.now().elapsedMs;
-    const waitedMs = askedMs - this.#heldSinceMs;
+    const requestedMs = this.#options.clock.now().elapsedMs;
+    const waitedMs = requestedMs - this.#heldSinceMs;
     this.#held = 0;
     this.#inFlight += records;
-    this.#lastFlushMs = askedMs;
-    this.#commits.push({ lastZxid: this.#lastAppended, records, waitedMs, askedMs });
+    this.#lastFlushMs = requestedMs;
+    this.#commits.push({ lastZxid: this.#lastAppended, records, waitedMs, requestedMs });
     this.#options.log.commit().then(
       (zxid) => this.#flushed(zxid),
       (error) => this.#fail(error),
@@ -159,7 +159,7 @@ export class LogWorker {
     this.#options.observe.flushed(
       records,
       first.waitedMs,
-      this.#options.clock.now().elapsedMs - first.askedMs,
+      this.#options.clock.now().elapsedMs - first.requestedMs,
     );
     this.#options.persisted(zxid);
     if (this.waiting === 0) this.#endDrain();

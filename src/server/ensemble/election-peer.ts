@@ -64,8 +64,8 @@ export class ElectionPeer {
   #hasRedialed = false;
   /** The link whose drain callback is pending. */
   #draining: NetLink | undefined;
-  /** Set during {@link NEW_LINK_GRACE_MS}. `askedAt` holds the addresses of a request that has been put off. */
-  #grace: { readonly cancel: () => void; askedAt?: readonly Endpoint[] } | undefined;
+  /** Set during {@link NEW_LINK_GRACE_MS}. `requestedAt` holds the addresses of a request that has been put off. */
+  #grace: { readonly cancel: () => void; requestedAt?: readonly Endpoint[] } | undefined;
   readonly #race: AddressRace;
   /** The warnings that were logged, so that a peer that is down causes one line and not one per notification. */
   readonly #problems = new Set<string>();
@@ -122,7 +122,7 @@ export class ElectionPeer {
   /** The peer, of smaller id, asks to be dialed. That means that it does not have the current link. */
   dialBack(addresses: readonly Endpoint[]): void {
     if (this.#grace !== undefined && this.#link !== undefined) {
-      this.#grace.askedAt = addresses;
+      this.#grace.requestedAt = addresses;
       return;
     }
     this.dropLink();
@@ -174,9 +174,9 @@ export class ElectionPeer {
   #beginGrace(): void {
     this.#endGrace();
     const cancel = this.#context.timer.after(NEW_LINK_GRACE_MS, () => {
-      const askedAt = this.#grace?.askedAt;
+      const requestedAt = this.#grace?.requestedAt;
       this.#grace = undefined;
-      if (askedAt !== undefined) this.dialBack(askedAt);
+      if (requestedAt !== undefined) this.dialBack(requestedAt);
     });
     this.#grace = { cancel };
   }

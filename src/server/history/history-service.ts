@@ -4,7 +4,7 @@ import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import { HistoryUnavailableError } from "../../history/history-errors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
-import { answer } from "../../history/queries/answer.ts";
+import { runQuery } from "../../history/queries/answer.ts";
 import {
   type ClosingLine,
   HistoryError,
@@ -87,7 +87,7 @@ export class HistoryService {
     const { ports, machine } = this.#context;
     // If the journal cannot be written, the result only lacks some names.
     await this.maintenance.saveWriters().catch(() => undefined);
-    yield* answer(query, {
+    yield* runQuery(query, {
       machine: this.reader,
       viewer: new ReadPolicy(machine, ids),
       findActor: await this.maintenance.journal.finder(),

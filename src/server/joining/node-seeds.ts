@@ -5,7 +5,7 @@ import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Config } from "../../config/config.ts";
 import type { JoiningConfig } from "../../config/config-joining.ts";
-import { askFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
+import { sendFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
 import type { SeedAccess } from "./join-context.ts";
 
 /** Reaches the seeds over TCP. Credentials are read for every connection, so they can be corrected or rotated. */
@@ -14,7 +14,7 @@ export function nodeSeeds(config: Config, disk: Disk): SeedAccess {
   return {
     async status(seed, timeoutMs) {
       const { host, port } = parseConnectString(seed).servers[0]!;
-      if (!joining.usesTls) return askFourLetterWord(host, port, "srvr", timeoutMs);
+      if (!joining.usesTls) return sendFourLetterWord(host, port, "srvr", timeoutMs);
       return queryOverTls({ host, port, tls: dialOptions(await tlsOf(config, disk)) }, "srvr", timeoutMs);
     },
     async connect(seeds, timeoutMs, signal) {

@@ -80,8 +80,8 @@ function zeroedSectors({ zeroed, lastZxid, logTail }: Recovered<unknown>): Damag
     `records after them. Txns up to ${zxidText(zeroed.after)} are readable.`;
   // A torn write is cut off before the next append, so zeros that a later file follows are certainly damage.
   if (zeroed.after !== lastZxid) return { finding, log };
-  const doubt =
+  const caveat =
     "A power failure can cause this, but so can a bad disk, so the later txns are not dropped before the other " +
     "servers have been queried.";
-  return { finding: `${finding} ${doubt}`, log, tornTail: logTail };
+  return { finding: `${finding} ${caveat}`, log, tornTail: logTail };
 }

@@ -58,7 +58,7 @@ class CreatePermissions {
 
   /** The parent's ACL is tried on a placeholder at the top of the missing subtree. */
   async belowPlanned({ acl, top }: Planned): Promise<boolean> {
-    const answer = await this.#ask(acl, [{ path: top, acl }, { path: childOf(top, "trial") }]);
+    const answer = await this.#probeCreate(acl, [{ path: top, acl }, { path: childOf(top, "trial") }]);
     // The placeholder fails if the undo has yet to restore the ACL above it. Then only the ACL's entries can decide.
     return answer ?? creatorsOf(acl).length > 0;
   }
@@ -73,13 +73,13 @@ class CreatePermissions {
           throw error;
         },
       );
-      this.#byParent.set(parent, (await this.#ask(acl, [{ path }])) ?? true);
+      this.#byParent.set(parent, (await this.#probeCreate(acl, [{ path }])) ?? true);
     }
     return this.#byParent.get(parent)!;
   }
 
   /** Whether `acl` permits the last of the creates. Undefined if they fail for another reason. */
-  async #ask(
+  async #probeCreate(
     acl: readonly string[] | undefined,
     creates: readonly { path: string; acl?: readonly string[] }[],
   ): Promise<boolean | undefined> {

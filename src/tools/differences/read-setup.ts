@@ -123,7 +123,7 @@ async function readAllStores(
       hosts: [],
       nowMs,
       chain: [],
-      authorities: [],
+      trustedCas: [],
     };
     const absent = [settings.keyStoreLocation, settings.trustStoreLocation].find(
       (at) => at && !existsSync(at),
@@ -144,7 +144,7 @@ async function readAllStores(
     try {
       const { cert = "", ca = [] } = await readStores(files, nowMs);
       const parse = (pem: string) => new X509Certificate(pem);
-      found.push({ ...stores, chain: pemBlocks(cert, "CERTIFICATE").map(parse), authorities: ca.map(parse) });
+      found.push({ ...stores, chain: pemBlocks(cert, "CERTIFICATE").map(parse), trustedCas: ca.map(parse) });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       found.push({ ...stores, error: error.message });

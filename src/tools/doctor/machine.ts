@@ -26,9 +26,9 @@ export function everybodyMay(right: "read" | "write", stats: Stats | undefined):
   return process.platform !== "win32" && ((stats?.mode ?? 0) & (right === "read" ? 0o004 : 0o002)) !== 0;
 }
 
-function unlessFailing<T>(ask: () => T): T | undefined {
+function unlessFailing<T>(read: () => T): T | undefined {
   try {
-    return ask();
+    return read();
   } catch {
     return undefined;
   }

@@ -53,11 +53,11 @@ export function lossLines(subject: string, losses: readonly Loss[]): string[] {
   const uncompared = Math.max(0, ...losses.map((loss) => loss.uncompared));
   const isUncertain = losses.some((loss) => loss.isUncertain);
   if (lost.length === 0 && !isUncertain) return [`${subject} loses no txn that was found in these files.`];
-  const doubt = `  ${uncompared > 0 ? count(uncompared) : "Txns"} older than its snapshot could not be compared, because its log lacks them.`;
+  const caveat = `  ${uncompared > 0 ? count(uncompared) : "Txns"} older than its snapshot could not be compared, because its log lacks them.`;
   return [
     lost.length === 0 ? `${subject} MAY LOSE txns:` : `${subject} LOSES:`,
     ...lost.flatMap(describeLoss),
-    ...(isUncertain ? [doubt] : []),
+    ...(isUncertain ? [caveat] : []),
   ];
 }
 

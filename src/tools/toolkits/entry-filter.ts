@@ -32,8 +32,8 @@ export class EntryFilter {
       );
     this.#prefix = path?.replace(/\/?$/, "/");
     this.#session = session === undefined ? undefined : Int64.fromHex(session);
-    this.from = momentOf("--from", from, nowMs);
-    this.to = momentOf("--to", to, nowMs);
+    this.from = pointInTimeOf("--from", from, nowMs);
+    this.to = pointInTimeOf("--to", to, nowMs);
     if (this.from && this.to && isLater(this.from, this.to))
       throw new ToolkitError(`--from ${from} is later than --to ${to}`, 2);
   }
@@ -60,7 +60,7 @@ export function isLater(a: PointInTime, b: PointInTime): boolean {
   return "timeMs" in a && "timeMs" in b && a.timeMs > b.timeMs;
 }
 
-function momentOf(option: string, text: string | undefined, nowMs: number): PointInTime | undefined {
+function pointInTimeOf(option: string, text: string | undefined, nowMs: number): PointInTime | undefined {
   try {
     return text === undefined ? undefined : parsePointInTime(text, nowMs);
   } catch (error) {

@@ -129,14 +129,14 @@ function leafCode(leaf: X509Certificate, { role, decrypts }: CertificateUse): st
 }
 
 function caCode(path: readonly X509Certificate[], at: number, { role }: CertificateUse): string | undefined {
-  const authority = path[at]!;
+  const issuer = path[at]!;
   // Version 1 has no extensions, so such a root cannot say that it is an authority.
   const isOldRoot =
-    at === path.length - 1 && certificateFields(authority).isVersion1 && isSelfIssued(authority);
-  if (!(authority.ca || isOldRoot) || !path[at - 1]!.checkIssued(authority)) return "INVALID_CA";
+    at === path.length - 1 && certificateFields(issuer).isVersion1 && isSelfIssued(issuer);
+  if (!(issuer.ca || isOldRoot) || !path[at - 1]!.checkIssued(issuer)) return "INVALID_CA";
   const below = path.slice(1, at).filter((each) => !isSelfIssued(each)).length;
-  if (below > pathLengthOf(authority)) return "PATH_LENGTH_EXCEEDED";
-  return allowsRole(authority, role) ? undefined : "INVALID_PURPOSE";
+  if (below > pathLengthOf(issuer)) return "PATH_LENGTH_EXCEEDED";
+  return allowsRole(issuer, role) ? undefined : "INVALID_PURPOSE";
 }
 
 /** Dates and revocation, which count for everything but the anchor. */
@@ -209,8 +209,8 @@ function allowsBit(certificate: X509Certificate, oid: string, bit: number): bool
   return bits === undefined || ((bits.content[1] ?? 0) & bit) !== 0;
 }
 
-function pathLengthOf(authority: X509Certificate): number {
-  const constraints = extensionOf(authority, BASIC_CONSTRAINTS);
+function pathLengthOf(issuer: X509Certificate): number {
+  const constraints = extensionOf(issuer, BASIC_CONSTRAINTS);
   const limit = constraints && childrenOf(constraints).find(({ tag }) => tag === INTEGER_TAG);
   return limit?.content.reduce((sum, byte) => sum * 256 + byte, 0) ?? Number.POSITIVE_INFINITY;
 }

@@ -12,8 +12,8 @@ export class Project {
   }
 
   static async create(): Promise<Project> {
-    const project = new Project(await realpath(await mkdtemp(join(tmpdir(), "menagerie-stranger-"))));
-    await project.write("package.json", '{ "name": "stranger", "version": "1.0.0" }\n');
+    const project = new Project(await realpath(await mkdtemp(join(tmpdir(), "menagerie-project-"))));
+    await project.write("package.json", '{ "name": "user-project", "version": "1.0.0" }\n');
     return project;
   }
 

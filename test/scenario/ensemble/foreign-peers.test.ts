@@ -59,7 +59,7 @@ function portsOf(id: number): { readonly quorum: number; readonly election: numb
 }
 
 /** What comes back until the other side closes. */
-async function say(port: number, bytes: Buffer): Promise<Buffer> {
+async function send(port: number, bytes: Buffer): Promise<Buffer> {
   const socket = dial(port, "127.0.0.1");
   sockets.push(socket);
   const answer: Buffer[] = [];
@@ -92,7 +92,7 @@ describe("F63: a peer with TLS or SASL at a plain port", () => {
       await ensemble.start(1, 2);
       const leader = await ensemble.untilServing();
       for (let times = 0; times < 3; times++) {
-        expect(await say(portsOf(leader).quorum, hello)).toEqual(Buffer.alloc(0));
+        expect(await send(portsOf(leader).quorum, hello)).toEqual(Buffer.alloc(0));
       }
       expect(warnings(leader)).toMatch(why);
       await expectService(1, 2);
@@ -109,7 +109,7 @@ describe("F63: a peer with TLS or SASL at a plain port", () => {
     await ensemble.untilServing();
     for (const id of [1, 2]) {
       const isTls = hello[0] === 0x16;
-      await say(portsOf(id).election, isTls ? hello : Buffer.concat([initialMessage(), hello]));
+      await send(portsOf(id).election, isTls ? hello : Buffer.concat([initialMessage(), hello]));
       expect(warnings(id)).toMatch(why);
     }
     await expectService(1, 2);

@@ -5,7 +5,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
@@ -115,7 +115,7 @@ it("creates, grows, shrinks and repairs an ensemble of processes without losing 
   // No ensemble is created while a seed is silent.
   await start(one, two);
   await one.says("only when every seed has answered that it is empty");
-  expect(await askFourLetterWord("127.0.0.1", one.port, "ruok", DEADLINE_MS)).toBe("imok");
+  expect(await sendFourLetterWord("127.0.0.1", one.port, "ruok", DEADLINE_MS)).toBe("imok");
   await start(three);
   await joined(one, two, three);
   await write("created");

@@ -4,7 +4,7 @@ import { afterAll, expect, it, onTestFinished } from "vitest";
 import { type Client, connect, parseAcl } from "../../../src/client/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
-import { authority, tlsAs } from "../../support/security/secure-server.ts";
+import { testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { removeServerProgram, serverProgram } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
@@ -137,13 +137,13 @@ it("a TLS client keeps its connection and the identity of its certificate", { ti
   const settings = {
     secureClientPort: "0",
     secureClientPortAddress: "127.0.0.1",
-    "ssl.keyStore.location": store("key.pem", authority.issue("server")),
-    "ssl.trustStore.location": store("ca.pem", authority.pem),
+    "ssl.keyStore.location": store("key.pem", testCa.issue("server")),
+    "ssl.trustStore.location": store("ca.pem", testCa.pem),
   };
   await Promise.all([ensemble.startWith(1, {}, settings), ensemble.startWith(2, {}, settings)]);
   await ensemble.until("server 1 follows", () => ensemble.roles()[1] === "follower");
   const address = `127.0.0.1:${ensemble.server(1).secureClientPort}`;
-  const options = { ...SESSION, tls: tlsAs(authority.issue("ann", { use: "client" })) };
+  const options = { ...SESSION, tls: tlsAs(testCa.issue("ann", { use: "client" })) };
   await using client = await connect(address, options);
   await client.create("/own", { acl: parseAcl("x509:CN=ann:cdrwa") });
   const states: string[] = [];

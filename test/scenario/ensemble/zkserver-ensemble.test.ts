@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
 import { connect } from "../../../src/client/connect.ts";
-import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
@@ -91,7 +91,7 @@ describe("the tutorial's three servers on one machine", () => {
       /\nIt is running, but does not serve: it waits for a quorum\. Start more of the other servers; .*\n$/,
     );
     const port = ports[others[1]! - 1]!;
-    expect(await askFourLetterWord("127.0.0.1", port, "srvr", 5000)).toBe(
+    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 5000)).toBe(
       "This ZooKeeper instance is not currently serving requests\n",
     );
     await zkServer("stop", `zk${others[1]}.cfg`);

@@ -21,7 +21,7 @@ import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts"
 const HOST = "127.0.0.1";
 const PAGE = readDocs("entrances.md");
 const secrets = new QuorumSecrets();
-const trusted = secrets.authority.issue("server");
+const trusted = secrets.testCa.issue("server");
 const foreign = new TestCa("Other").issue("stranger");
 let ensemble: InProcessEnsemble;
 let observerMasterPort: number;
@@ -31,7 +31,7 @@ function closedSettings(): Record<string, string> {
   const block = /```properties\n(.*?)\n```/s
     .exec(PAGE)![1]!
     .replaceAll("/etc/zookeeper/tls/keystore.pem", secrets.write(trusted))
-    .replaceAll("/etc/zookeeper/tls/truststore.pem", secrets.write(secrets.authority.pem))
+    .replaceAll("/etc/zookeeper/tls/truststore.pem", secrets.write(secrets.testCa.pem))
     .replace(/Port=\d+/g, "Port=0");
   return {
     ...Object.fromEntries(block.split(/\n+/).map((line) => line.split("="))),
@@ -146,7 +146,7 @@ function call(
 ): Promise<string> {
   const at = { host: HOST, port: port()! };
   const socket =
-    tls === undefined ? connectTcp(at) : connectTls({ ...at, ca: secrets.authority.pem, ...tls });
+    tls === undefined ? connectTcp(at) : connectTls({ ...at, ca: secrets.testCa.pem, ...tls });
   let received = "";
   socket.write(request);
   socket.on("data", (bytes: Buffer) => {

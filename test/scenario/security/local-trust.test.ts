@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
@@ -27,7 +27,7 @@ test("a restore through a tunnel never goes to another server that has the repor
   // On two machines both AdminServers would have one port number. Here the tunnel has to rewrite it.
   const tunnel = createServer({ allowHalfOpen: true }, (socket) =>
     socket.once("data", async (word) => {
-      const answer = await askFourLetterWord(
+      const answer = await sendFourLetterWord(
         "127.0.0.1",
         remote.server.clientPort!,
         `${word}`.slice(0, 4),

@@ -17,7 +17,7 @@ import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts"
 type Settings = Record<string, string>;
 
 const secrets = new QuorumSecrets();
-const bad = badKeyStores(secrets.authority);
+const bad = badKeyStores(secrets.testCa);
 const TLS = secrets.tls();
 const SASL = { ...SASL_REQUIRED, ...secrets.digest() };
 const EAGER = { "fastleader.minNotificationInterval": "10", "fastleader.maxNotificationInterval": "40" };
@@ -60,7 +60,7 @@ describe.each([1, 2])("server %i refuses the other, and both say why", (strict) 
   const revoking = {
     ...TLS,
     "ssl.quorum.crl": "true",
-    "ssl.quorum.crl.location": secrets.write(secrets.authority.revocationList([bad.revoked.pem])),
+    "ssl.quorum.crl.location": secrets.write(secrets.testCa.revocationList([bad.revoked.pem])),
   };
   type Case = [name: string, here: Settings, there: Settings, saidHere: string, saidThere: string];
   const cases: Case[] = [
@@ -96,7 +96,7 @@ it("refuses a valid certificate that belongs to another host than the server id"
   const ensemble = await start();
   const elsewhere = ensemble.member(2).line.replace("127.0.0.1", "[::1]");
   await ensemble.startWith(1, {}, { ...TLS, "server.2": elsewhere });
-  await ensemble.startWith(2, {}, secrets.tls(secrets.authority.issue("two", { hosts: ["127.0.0.1"] })));
+  await ensemble.startWith(2, {}, secrets.tls(secrets.testCa.issue("two", { hosts: ["127.0.0.1"] })));
   await warned(
     ensemble,
     1,
@@ -110,7 +110,7 @@ it("takes up a renewed certificate without a restart", async () => {
   const expired = secrets.tls(bad.expired.pem);
   const ensemble = await start(TLS, { ...expired, sslQuorumReloadCertFiles: "true" });
   await warned(ensemble, 1, "has expired");
-  writeFileSync(expired["ssl.quorum.keyStore.location"], secrets.authority.issue("renewed"));
+  writeFileSync(expired["ssl.quorum.keyStore.location"], secrets.testCa.issue("renewed"));
   expect(await ensemble.untilServing()).toBe(2);
 });
 
@@ -120,7 +120,7 @@ it("accepts certificates that have host names only", async () => {
     `server.${id}`,
     ensemble.member(id).line.replace("127.0.0.1", "localhost"),
   ]);
-  const named = secrets.tls(secrets.authority.issue("named", { hosts: ["localhost"] }));
+  const named = secrets.tls(secrets.testCa.issue("named", { hosts: ["localhost"] }));
   for (const id of [2, 1]) await ensemble.startWith(id, {}, { ...named, ...Object.fromEntries(lines) });
   expect(await ensemble.untilServing()).toBe(2);
 });

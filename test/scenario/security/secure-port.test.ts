@@ -6,12 +6,12 @@ import { status } from "../../../src/cli/commands/status.ts";
 import { parseCall, scriptEnvironment } from "../../../src/cli/script-environment.ts";
 import { connect, Perms } from "../../../src/client/index.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
-import { authority, firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
+import { testCa, firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
 import { badKeyStores } from "../../support/security/test-ca.ts";
 
-const alicePem = authority.issue("alice");
+const alicePem = testCa.issue("alice");
 const alice = tlsAs(alicePem);
-const bob = tlsAs(authority.issue("bob", { hosts: ["billing.apps.test"] }));
+const bob = tlsAs(testCa.issue("bob", { hosts: ["billing.apps.test"] }));
 const only = (id: string) => [{ perms: Perms.all, id: { scheme: "x509", id } }];
 
 describe("the secure port", () => {
@@ -50,7 +50,7 @@ describe("the secure port", () => {
     });
     await using asAlice = await connect(secure, { tls: alice });
     await using asBob = await connect(secure, { tls: bob });
-    await using asRoot = await connect(secure, { tls: tlsAs(authority.issue("root")) });
+    await using asRoot = await connect(secure, { tls: tlsAs(testCa.issue("root")) });
     await asAlice.create("/hers", { acl: only("CN=alice") });
     await asAlice.create("/his", { acl: only("billing") });
     await Promise.all([asAlice.get("/hers"), asBob.get("/his"), asRoot.get("/hers")]);
@@ -89,10 +89,10 @@ describe("the secure port", () => {
   });
 
   it("takes up a new revocation list without a restart, and keeps its connections", async () => {
-    const files = { "ssl.crl.location": authority.revocationList([]) };
+    const files = { "ssl.crl.location": testCa.revocationList([]) };
     const { secure, write, expectLine } = await secureServer({ "client.certReload": "true" }, files);
     await using before = await connect(secure, { tls: alice });
-    write("ssl.crl.location", authority.revocationList([alicePem]));
+    write("ssl.crl.location", testCa.revocationList([alicePem]));
     await expectLine(/reloaded the files of ssl/);
     expect(await firstFailure(secure, alice)).toContain("has been revoked");
     await before.get("/");
@@ -139,8 +139,8 @@ it("a unified port serves both kinds, and cons, stat and the audit log tell them
 });
 
 describe("each side says in one line why there is no connection", () => {
-  const bad = badKeyStores(authority);
-  const crl = authority.revocationList([bad.revoked.pem]);
+  const bad = badKeyStores(testCa);
+  const crl = testCa.revocationList([bad.revoked.pem]);
 
   it.each(Object.entries(bad))("the client's certificate: %s", async (_, { pem, words }) => {
     const { secure, lines, expectLine } = await secureServer(

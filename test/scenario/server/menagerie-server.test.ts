@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { Checkout, freePort } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
@@ -61,7 +61,7 @@ open ports: client localhost:${port} (this machine, plain, no authentication); a
 For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
 `,
     );
-    expect(await askFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");
+    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");
     expect(await isServed("127.0.0.2", port)).toBe(false);
     const answer = (await (await fetch(`http://127.0.0.1:${adminPort}/commands/ruok`)).json()) as {
       error: unknown;
@@ -136,7 +136,7 @@ test("port datadir ticktime maxcnxns is a server too", async () => {
   });
   await expect.poll(() => output, { timeout: 20_000 }).toContain("serving clients");
   const port = Number(/port=(\d+)/.exec(output)?.[1]);
-  const conf = await askFourLetterWord("127.0.0.1", port, "conf", 5000);
+  const conf = await sendFourLetterWord("127.0.0.1", port, "conf", 5000);
   expect(conf).toContain("tickTime=500\nmaxClientCnxns=7\nminSessionTimeout=1000\n");
 });
 
@@ -179,6 +179,6 @@ test("menagerie server start and stop are those of zkServer.sh", async () => {
       "-Dzookeeper.4lw.commands.whitelist=ruok",
     ]);
   expect((await run("start")).stdout).toBe("Starting zookeeper ... STARTED\n");
-  const answer = await askFourLetterWord("127.0.0.1", port, "ruok", 5000).finally(() => run("stop"));
+  const answer = await sendFourLetterWord("127.0.0.1", port, "ruok", 5000).finally(() => run("stop"));
   expect(answer).toBe("imok");
 });

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, watch, w
 import { createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
-import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { Changes } from "../../support/data/changes.ts";
 import { GrowingText } from "../../support/growing-text.ts";
 import { Checkout, freePort, type Outcome } from "../../support/repository/checkout.ts";
@@ -109,7 +109,7 @@ describe("start", () => {
       1,
       `Starting zookeeper ... already running as process ${pid()}.\n`,
     ]);
-    expect(await askFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");
+    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 5000)).toContain("Mode: standalone");
   });
 
   test("takes no notice of a pid file whose process has gone", async () => {
@@ -162,7 +162,7 @@ describe("start", () => {
     checkout.write("run", "a file");
     const { code, stdout } = await zkServerWith({ ZOOPIDFILE: checkout.path("run/server.pid") }, "start");
     expect([code, stdout]).toEqual([1, "Starting zookeeper ... FAILED TO WRITE PID\n"]);
-    await expect(askFourLetterWord("127.0.0.1", port, "srvr", 5000)).rejects.toThrow("ECONNREFUSED");
+    await expect(sendFourLetterWord("127.0.0.1", port, "srvr", 5000)).rejects.toThrow("ECONNREFUSED");
   });
 
   test("needs a configuration, and writes nothing without one", async () => {
@@ -279,7 +279,7 @@ describe("environment", () => {
     checkout.write("conf/zookeeper-env.sh", `ZOO_LOG_DIR=${checkout.path("log2")}\n`);
     checkout.write("conf/java.env", 'SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist=ruok -Xmx512m"\n');
     expect((await zkServer("start")).code).toBe(0);
-    expect(await askFourLetterWord("127.0.0.1", port, "ruok", 5000)).toBe("imok");
+    expect(await sendFourLetterWord("127.0.0.1", port, "ruok", 5000)).toBe("imok");
     const reported = "these JVM flags do not apply to this server and are ignored: -Xmx512m";
     await untilLogged("log2", reported);
   });
@@ -356,7 +356,7 @@ describe("other verbs", () => {
     const server = spawn("bash", ["-c", `exec ${stdout}`], { env: { PATH: process.env.PATH } });
     processes.push(server);
     await untilLogged("logs", "serving clients");
-    const answer = await askFourLetterWord("127.0.0.1", port, "srvr", 5000);
+    const answer = await sendFourLetterWord("127.0.0.1", port, "srvr", 5000);
     expect(answer).toContain("Mode: standalone");
   });
 

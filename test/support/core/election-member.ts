@@ -1,7 +1,7 @@
 import type { Log } from "../../../src/base/ports.ts";
 import type { ElectionSelf } from "../../../src/core/election/election-round.ts";
 import { FastLeaderElection } from "../../../src/core/election/fast-leader-election.ts";
-import type { PeerState, Vote } from "../../../src/core/election/vote.ts";
+import type { PeerState, ElectionVote } from "../../../src/core/election/vote.ts";
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { ElectionNetwork } from "../../../src/server/ensemble/election-network.ts";
@@ -19,7 +19,7 @@ export class ElectionMember {
   /** Whose notifications have come since the election began. */
   readonly #heard = new Set<number>();
   #cancelTick: (() => void) | undefined;
-  decided: { state: PeerState; vote: Vote } | undefined;
+  decided: { state: PeerState; vote: ElectionVote } | undefined;
   readonly lines: string[] = [];
 
   constructor(sid: number, committed: Membership, has: { lastZxid?: number; currentEpoch?: number } = {}) {
@@ -75,7 +75,7 @@ export class ElectionMember {
   }
 
   /** Begins an election; resolves with its result. */
-  async elect(): Promise<{ state: PeerState; vote: Vote }> {
+  async elect(): Promise<{ state: PeerState; vote: ElectionVote }> {
     this.decided = undefined;
     this.#heard.clear();
     this.#links.forget();

@@ -2,7 +2,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { ElectionSelf } from "../../../src/core/election/election-round.ts";
 import { FastLeaderElection } from "../../../src/core/election/fast-leader-election.ts";
-import type { PeerState, Vote } from "../../../src/core/election/vote.ts";
+import type { PeerState, ElectionVote } from "../../../src/core/election/vote.ts";
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import { containsAllQuorums } from "../../../src/core/quorum/quorum-view.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
@@ -29,7 +29,7 @@ export interface ElectionServer {
   isUp: boolean;
   state: PeerState;
   /** What it decided; undefined while it looks. */
-  vote: Vote | undefined;
+  vote: ElectionVote | undefined;
   /** Its leader has a quorum of followers, itself among them or leading. */
   isServing: boolean;
   sinceMs: number;

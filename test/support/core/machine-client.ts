@@ -132,7 +132,7 @@ export class MachineClient {
     );
   }
 
-  refuse(): this {
+  reject(): this {
     return this.accept({ timeOut: 0, sessionId: Int64.ZERO });
   }
 

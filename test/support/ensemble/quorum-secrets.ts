@@ -26,7 +26,7 @@ const DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule requir
 
 /** Temporary stores and JAAS files for the links between servers. */
 export class QuorumSecrets {
-  readonly authority = new TestCa();
+  readonly testCa = new TestCa();
   readonly #directory = temporaryDirectory("quorum-secrets");
   #count = 0;
 
@@ -38,11 +38,11 @@ export class QuorumSecrets {
   }
 
   /** The settings of a server that uses TLS only. */
-  tls(keyStore: string = this.authority.issue("server")) {
+  tls(keyStore: string = this.testCa.issue("server")) {
     return {
       sslQuorum: "true",
       "ssl.quorum.keyStore.location": this.write(keyStore),
-      "ssl.quorum.trustStore.location": this.write(this.authority.pem),
+      "ssl.quorum.trustStore.location": this.write(this.testCa.pem),
     };
   }
 

@@ -5,7 +5,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { dataFromJson } from "../../../src/cli/shell/output/data-text.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
-import { answer } from "../../../src/history/queries/answer.ts";
+import { runQuery } from "../../../src/history/queries/answer.ts";
 import type { HistoricalZnodeJson, HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
@@ -28,7 +28,7 @@ type View = Record<string, Plain>;
 export async function linesOf(machine: HistoryReader, query: HistoryQuery): Promise<HistoryLine[]> {
   const lines: HistoryLine[] = [];
   const options = { machine, findActor: async () => undefined, nowMs: 0, nextTurn: async () => {} };
-  for await (const line of answer(query, options)) lines.push(line);
+  for await (const line of runQuery(query, options)) lines.push(line);
   return lines;
 }
 

@@ -36,7 +36,7 @@ export function joinAs(
   last: number,
   type: number = PacketType.FOLLOWERINFO,
 ): Impostor {
-  return impostor.say(type, 0, learnerInfo(sid)).say(PacketType.ACKEPOCH, last, int(0));
+  return impostor.send(type, 0, learnerInfo(sid)).send(PacketType.ACKEPOCH, last, int(0));
 }
 
 /** Whom a server that looks for a leader wants to have, and why. */

@@ -16,13 +16,13 @@ export class Impostor {
     this.#cluster = cluster;
   }
 
-  say(type: number, zxid: number, data: Uint8Array | null = null): this {
+  send(type: number, zxid: number, data: Uint8Array | null = null): this {
     this.#deliver({ type, zxid: zxid as Zxid, data, authinfo: null });
     this.#cluster.settle();
     return this;
   }
 
-  /** As {@link say}, but all of it comes before the other side's disk or anybody else does anything. */
+  /** As {@link send}, but all of it comes before the other side's disk or anybody else does anything. */
   sendAtOnce(...packets: readonly (readonly [type: number, zxid: number, data?: Uint8Array])[]): this {
     for (const [type, zxid, data = null] of packets)
       this.#deliver({ type, zxid: zxid as Zxid, data, authinfo: null });

@@ -27,13 +27,13 @@ export function elect(cluster: PeerCluster, leaders: readonly Impostor[], round 
 
 /** LEADERINFO of an Apache. */
 export function lead(leader: Impostor, epoch: number): Impostor {
-  return leader.say(PacketType.LEADERINFO, makeZxid(epoch, 0), int(APACHE));
+  return leader.send(PacketType.LEADERINFO, makeZxid(epoch, 0), int(APACHE));
 }
 
 /** NEWLEADER and UPTODATE: the server serves. */
 export function endSync(leader: Impostor, epoch: number, config: string | null = null): Impostor {
   const data = config === null ? null : new TextEncoder().encode(config);
-  return leader.say(PacketType.NEWLEADER, makeZxid(epoch, 0), data).say(PacketType.UPTODATE, -1);
+  return leader.send(PacketType.NEWLEADER, makeZxid(epoch, 0), data).send(PacketType.UPTODATE, -1);
 }
 
 export interface LedByImpostor {
@@ -75,7 +75,7 @@ export function ledByImpostor(txns = 0): LedByImpostor {
   return {
     cluster,
     leader: () => links.at(-1)!,
-    informed: () => links.at(-1)!.say(PacketType.LEADERINFO, makeZxid(LED_EPOCH, 0), int(OURS)),
+    informed: () => links.at(-1)!.send(PacketType.LEADERINFO, makeZxid(LED_EPOCH, 0), int(OURS)),
     lost: () => {
       cluster.step(1, { kind: "linkDown", link: linkNumber(links.length), reason: "reset" });
       dialed();

@@ -43,7 +43,7 @@ export class PeerDisks {
     if (!this.#append(node, ready, ends) || !this.#storeEpochs(node, ready, ends)) return;
     if (!this.slow.has(sid))
       for (const { link, bytes } of ready.sendAfterPersist) {
-        if (ends({ kind: "claim", packet: packetOf(bytes) })) return;
+        if (ends({ kind: "sendAfterPersist", packet: packetOf(bytes) })) return;
         this.#network.sendBytes(node, link, bytes);
       }
     else this.#unsaid.set(sid, [...(this.#unsaid.get(sid) ?? []), ...ready.sendAfterPersist]);

@@ -151,8 +151,8 @@ export class PeerNetwork {
   }
 
   #impostorOn(node: PeerNode, link: LinkId): Impostor {
-    const say = (packet: QuorumPacket): void => this.#world.input(node, { kind: "packet", link, packet });
-    const impostor = new Impostor(say, this.#world);
+    const send = (packet: QuorumPacket): void => this.#world.input(node, { kind: "packet", link, packet });
+    const impostor = new Impostor(send, this.#world);
     this.#impostors.set(`${node.sid}/${link}`, impostor);
     return impostor;
   }

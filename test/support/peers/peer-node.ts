@@ -40,8 +40,8 @@ export type ServerStep =
   | { readonly kind: "log"; readonly zxid: Zxid }
   | { readonly kind: "accepted" | "current"; readonly epoch: number }
   | { readonly kind: "job"; readonly job: PeerReady["jobs"][number]["kind"] }
-  /** A packet that claims something of the disk leaves. */
-  | { readonly kind: "claim"; readonly packet: QuorumPacket };
+  /** A packet that had to wait for the disk is sent. */
+  | { readonly kind: "sendAfterPersist"; readonly packet: QuorumPacket };
 
 /** What the links and the disks of a cluster know of it. */
 export interface PeerWorld {

@@ -40,7 +40,7 @@ const ALGORITHMS: Readonly<Record<string, string>> = {
 export const EXPIRED = [-120, -30] as const;
 
 export const EXTENSIONS = {
-  authority: extension(19, der.sequence(der.TRUE), der.TRUE),
+  ca: extension(19, der.sequence(der.TRUE), der.TRUE),
   lastCa: extension(19, der.sequence(der.TRUE, der.integer(0)), der.TRUE),
   serverAuth: extension(37, der.sequence(der.oidValue("1.3.6.1.5.5.7.3.1"))),
   codeSigning: extension(37, der.sequence(der.oidValue("1.3.6.1.5.5.7.3.3"))),
@@ -89,6 +89,6 @@ export function build(commonName: string, spec: CertificateSpec = {}): Built {
 export function buildCa(commonName: string, spec: CertificateSpec = {}): Built {
   return build(commonName, {
     ...spec,
-    extensions: [EXTENSIONS.authority, ...(spec.extensions ?? [])],
+    extensions: [EXTENSIONS.ca, ...(spec.extensions ?? [])],
   });
 }

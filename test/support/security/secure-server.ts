@@ -5,18 +5,18 @@ import { expect, onTestFinished } from "vitest";
 import { connectLazily, type TlsOptions } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { startServer } from "../../../src/server/start-server.ts";
-import { askFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { until } from "../until.ts";
 import { TestCa } from "./test-ca.ts";
 
 const TIMEOUT_MS = 20_000;
 
 /** The authority that {@link secureServer} and {@link tlsAs} trust. */
-export const authority = new TestCa();
+export const testCa = new TestCa();
 
 /** The TLS options of a client with this key store, or without a certificate. */
 export function tlsAs(keyStore?: string): TlsOptions {
-  return { ca: authority.pem, ...(keyStore && { keyStore: Buffer.from(keyStore) }) };
+  return { ca: testCa.pem, ...(keyStore && { keyStore: Buffer.from(keyStore) }) };
 }
 
 /**
@@ -34,8 +34,8 @@ export async function secureServer(
     return join(dataDir, `${key}.pem`);
   };
   const stores = {
-    "ssl.keyStore.location": authority.issue("server"),
-    "ssl.trustStore.location": authority.pem,
+    "ssl.keyStore.location": testCa.issue("server"),
+    "ssl.trustStore.location": testCa.pem,
     ...files,
   };
   const paths = Object.fromEntries(
@@ -59,7 +59,7 @@ export async function secureServer(
     log: { debug() {}, info: note, warn: note, error: note, fatal: note },
   });
   onTestFinished(() => server.close());
-  const ask = (word: string) => askFourLetterWord("127.0.0.1", server.clientPort!, word, TIMEOUT_MS);
+  const ask = (word: string) => sendFourLetterWord("127.0.0.1", server.clientPort!, word, TIMEOUT_MS);
   const deadline = { timeout: TIMEOUT_MS, interval: 5 };
   return {
     server,

@@ -4,7 +4,7 @@ import { ADMIN_COMMANDS, COMMAND_NAMES } from "../../../src/admin/http/command-t
 import { Int64 } from "../../../src/protocol/int64.ts";
 import {
   CONNECTION_A,
-  CONNECTION_ASKING,
+  QUERYING_CONNECTION,
   FakeAdminView,
   FakeLog,
   nextTurn,
@@ -203,7 +203,7 @@ function body(fields: string, command: string): string {
 
 describe("every GET command of a standalone server", () => {
   it.each(Object.entries(STANDALONE))("%s", async (command, fields) => {
-    view.clients = [CONNECTION_A, { ...CONNECTION_ASKING, isSecure: true }];
+    view.clients = [CONNECTION_A, { ...QUERYING_CONNECTION, isSecure: true }];
     expect(await get(command)).toBe(body(fields, command));
   });
 

@@ -58,7 +58,7 @@ export const CONNECTION_A: ConnectionInfo = {
 };
 
 /** The requesting connection: it has no session, and its socket is only written to. */
-export const CONNECTION_ASKING: ConnectionInfo = {
+export const QUERYING_CONNECTION: ConnectionInfo = {
   ...CONNECTION_B,
   remotePort: 52208,
   interestOps: 0,
@@ -94,7 +94,7 @@ export class FakeAdminView implements AdminView {
   serving = true;
   state: ServerState = "standalone";
   quorumView: QuorumStatus | null = null;
-  clients: readonly ConnectionInfo[] = [CONNECTION_B, CONNECTION_ASKING, CONNECTION_A];
+  clients: readonly ConnectionInfo[] = [CONNECTION_B, QUERYING_CONNECTION, CONNECTION_A];
   /** The recorded calls, in order. */
   readonly calls: string[] = [];
   authorization: AuthorizationResult = "authorized";

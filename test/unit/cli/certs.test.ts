@@ -170,10 +170,10 @@ describe("menagerie certs renew", () => {
     // No certificate is valid for longer than the CA's.
     expect(old.validTo).toBe(oldCa.validTo);
     run("renew", ["authority"], { days: "300" });
-    const authority = new X509Certificate(read("alice", "truststore.pem"));
-    expect(Date.parse(authority.validTo)).toBe(NOW + 300 * DAY_MS);
+    const testCa = new X509Certificate(read("alice", "truststore.pem"));
+    expect(Date.parse(testCa.validTo)).toBe(NOW + 300 * DAY_MS);
     for (const certificate of [old, certificateOf("alice")]) {
-      for (const issuer of [oldCa, authority]) {
+      for (const issuer of [oldCa, testCa]) {
         expect(certificate.checkIssued(issuer)).toBe(true);
         expect(certificate.verify(issuer.publicKey)).toBe(true);
       }

@@ -3,7 +3,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, CREATOR_ACL, connect, op } from "../../../src/client/index.ts";
 import { TreeLoader } from "../../../src/core/tree/tree-loader.ts";
 import { parsePointInTime } from "../../../src/history/point-in-time.ts";
-import { answer } from "../../../src/history/queries/answer.ts";
+import { runQuery } from "../../../src/history/queries/answer.ts";
 import type { HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
 import { zx } from "../../support/data/storage.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
@@ -44,7 +44,7 @@ async function ask(files: HistoryFixture, query: HistoryQuery, bytesMax = Infini
   const nothing = async () => undefined;
   const options = { machine: files.machine(), findActor: nothing, nextTurn: nothing, nowMs: 0, bytesMax };
   const lines: HistoryLine[] = [];
-  for await (const line of answer(query, options)) if (line.type !== "note") lines.push(line);
+  for await (const line of runQuery(query, options)) if (line.type !== "note") lines.push(line);
   return lines;
 }
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { expect, it, onTestFinished } from "vitest";
-import { authority, secureServer } from "../../support/security/secure-server.ts";
+import { testCa, secureServer } from "../../support/security/secure-server.ts";
 
 const CONNECT = Buffer.from(
   `0000002d${"00".repeat(12)}00007530${"00".repeat(8)}00000010${"00".repeat(17)}`,
@@ -17,7 +17,7 @@ async function replyRecords(pieces: readonly Buffer[]): Promise<number[]> {
   const socket = connect({
     host: "127.0.0.1",
     port: server.secureClientPort!,
-    ca: authority.pem,
+    ca: testCa.pem,
   }).setNoDelay();
   onTestFinished(() => void socket.destroy());
   socket.write(CONNECT);

@@ -1,4 +1,4 @@
-import { HISTORY_INTERVAL_MS } from "../../insights.ts";
+import { LOAD_SAMPLE_INTERVAL_MS } from "../../insights.ts";
 import { type AdminCommand, type CommandRequest, reply } from "../command.ts";
 import type { JsonFields } from "../json.ts";
 
@@ -26,7 +26,7 @@ export const timeline = insight(async ({ insights }, after) => ({
 
 /** The samples with a time above `after`. */
 export const loadSamples = insight(({ insights }, after) => ({
-  interval_ms: HISTORY_INTERVAL_MS,
+  interval_ms: LOAD_SAMPLE_INTERVAL_MS,
   samples: insights.history().filter(({ time }) => time > after),
 }));
 

@@ -7,6 +7,6 @@ export function historicalCommand(name: HistoryCommandName): ShellCommand {
     options: LITERAL_ARGS,
     argsMin: 0,
     argsMax: Number.POSITIVE_INFINITY,
-    run: ({ args }, { shell, isJson }) => shell.past(name, args, isJson),
+    run: ({ args }, { shell, isJson }) => shell.runHistoryQuery(name, args, isJson),
   };
 }

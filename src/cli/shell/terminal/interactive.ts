@@ -48,7 +48,7 @@ class Terminal {
     this.#shell = new Shell({
       ...options,
       console: this.#console(),
-      prompt: (query) => this.#ask(query),
+      prompt: (query) => this.#promptFor(query),
     });
     this.#readline = createInterface({
       input: process.stdin,
@@ -116,7 +116,7 @@ class Terminal {
   }
 
   /** Prompts on behalf of the running command. Ctrl-C and the end of the input count as an empty answer. */
-  #ask(query: string): Promise<string> {
+  #promptFor(query: string): Promise<string> {
     const { signal } = this.#running!;
     if (this.#isOver || signal.aborted) return Promise.resolve("");
     return new Promise((resolve) => {

@@ -62,7 +62,7 @@ export function prepareBulkCheck(context: PrepareContext, check: Check): TxnBody
   if (sessionErr !== ErrorCode.OK) return sessionErr;
   if (check.path === null || validatePath(check.path) !== undefined) return ErrorCode.BADARGUMENTS;
   const node = context.changes.find(check.path);
-  if (node !== undefined && !context.authority.allows(node.acl, Perms.READ, context.ids))
+  if (node !== undefined && !context.accessControl.allows(node.acl, Perms.READ, context.ids))
     return ErrorCode.NOAUTH;
   const err = verdict(check, node && statOf(node));
   return err === ErrorCode.OK ? noEffect(check.path) : err;

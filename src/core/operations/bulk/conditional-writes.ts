@@ -24,7 +24,7 @@ export function prepareCreateIfNotExists(
   if (path === null || validatePath(path) !== undefined) return ErrorCode.BADARGUMENTS;
   const parent = context.changes.find(parentOf(path) ?? ROOT_PATH);
   if (parent === undefined) return ErrorCode.NONODE;
-  if (!context.authority.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;
+  if (!context.accessControl.allows(parent.acl, Perms.CREATE, context.ids)) return ErrorCode.NOAUTH;
   if (parent.isEphemeral) return ErrorCode.NOCHILDRENFOREPHEMERALS;
   if (!areKnownFlags(flags) || isSequentialFlags(flags) || isTtlFlags(flags)) return ErrorCode.BADARGUMENTS;
   if (context.changes.exists(path)) return noEffect(path);

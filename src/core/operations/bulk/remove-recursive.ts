@@ -31,7 +31,7 @@ export function prepareRemoveRecursive(
   const { changes } = context;
   const parent = changes.find(parentOf(path)!);
   if (parent === undefined) return noEffect(path);
-  if (!context.authority.allows(parent.acl, Perms.DELETE, context.ids)) return ErrorCode.NOAUTH;
+  if (!context.accessControl.allows(parent.acl, Perms.DELETE, context.ids)) return ErrorCode.NOAUTH;
   const top = changes.find(path);
   if (top === undefined) return noEffect(path);
   const subtree = collect(context, top, Math.min(limit >>> 0, context.budget.removalsLeft));
@@ -47,11 +47,11 @@ export function prepareRemoveRecursive(
 
 /** Lists the subtree level by level, as it will be once all outstanding txns are applied. */
 function collect(context: PrepareContext, top: ChangeRecord, countMax: number): ChangeRecord[] | ErrorCode {
-  const { authority, budget, changes, ids, tree } = context;
+  const { accessControl, budget, changes, ids, tree } = context;
   const members = [top];
   let pending: ReadonlyMap<TextKey, readonly ChangeRecord[]> | undefined;
   for (const parent of members) {
-    if (!authority.allows(parent.acl, Perms.DELETE, ids)) return ErrorCode.NOAUTH;
+    if (!accessControl.allows(parent.acl, Perms.DELETE, ids)) return ErrorCode.NOAUTH;
     const end = members.length + parent.numChildren;
     if (end > countMax || !budget.hasRoomForRemoval(parent.path)) return ErrorCode.NOTEMPTY;
     if (parent.numChildren === 0) continue;

@@ -5,7 +5,7 @@ import { OpCode } from "../../../protocol/opcode.ts";
 import { byOpcode } from "../../../protocol/operations/by-opcode.ts";
 import { CreateRequest, SetACLRequest } from "../../../protocol/records/proto.ts";
 import type { TxnBody } from "../../../protocol/txn.ts";
-import { type AclAuthority, aclToText, maskAcl } from "../../auth/acl.ts";
+import { type AccessControl, aclToText, maskAcl } from "../../auth/acl.ts";
 import { znodeTypeName } from "../../operations/create-flags.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
 import type { Outbox } from "../answers/outbox.ts";
@@ -17,10 +17,10 @@ const auditedOf = byOpcode(({ audit }) => audit);
 /** Creates the audit log's events for applied txns (operations 4.1). Reads are never audited. */
 export class AuditTrail {
   readonly #isEnabled: boolean;
-  readonly #ca: AclAuthority;
+  readonly #ca: AccessControl;
   readonly #outbox: Outbox;
 
-  constructor(isEnabled: boolean, ca: AclAuthority, outbox: Outbox) {
+  constructor(isEnabled: boolean, ca: AccessControl, outbox: Outbox) {
     this.#isEnabled = isEnabled;
     this.#ca = ca;
     this.#outbox = outbox;

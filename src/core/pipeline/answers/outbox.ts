@@ -79,7 +79,7 @@ export class Outbox {
   #drop(connection: Connection): void {
     connection.output = null;
     const completed = this.#completed.get(connection.id);
-    if (completed === undefined) this.refuse(connection.id);
+    if (completed === undefined) this.reject(connection.id);
     else completed.isClosing = true;
   }
 
@@ -111,7 +111,7 @@ export class Outbox {
   }
 
   /** Asks the host to close a connection that no server machine is handling. */
-  refuse(connection: ConnectionId): void {
+  reject(connection: ConnectionId): void {
     this.#rejected.push({ connection, bytes: EMPTY, isClosing: true, writer: null });
   }
 

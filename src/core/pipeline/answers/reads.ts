@@ -3,7 +3,7 @@ import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../../protocol/opcode.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
-import type { AclAuthority } from "../../auth/acl.ts";
+import type { AccessControl } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import type { Dialect } from "../../operations/bulk/dialect.ts";
@@ -23,7 +23,7 @@ import type { ServerOptions } from "../server-options.ts";
 export class Reads implements ReadContext {
   readonly tree: DataTree;
   readonly watches: WatchManager;
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly options: ServerOptions;
   readonly #context: Context;
   readonly #reader: JuteReader;
@@ -35,7 +35,7 @@ export class Reads implements ReadContext {
   constructor(context: Context) {
     this.tree = context.database.tree;
     this.watches = context.watchEvents.watches;
-    this.authority = context.authority;
+    this.accessControl = context.accessControl;
     this.options = context.options;
     this.#context = context;
     this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
@@ -71,7 +71,7 @@ export class Reads implements ReadContext {
 
   allows(node: NodeRef, perms: number): boolean {
     if (this.tree.aclId(node) === OPEN_ACL_ID) return true;
-    return this.authority.allows(this.tree.acl(node), perms, this.#request.ids);
+    return this.accessControl.allows(this.tree.acl(node), perms, this.#request.ids);
   }
 
   countRead(path: string, bytes: number): void {

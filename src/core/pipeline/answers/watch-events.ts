@@ -1,7 +1,7 @@
 import type { Summary } from "../../../base/summary.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
-import type { AclAuthority } from "../../auth/acl.ts";
+import type { AccessControl } from "../../auth/acl.ts";
 import { Perms } from "../../auth/perms.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { OPEN_ACL_ID } from "../../tree/acl-cache.ts";
@@ -20,7 +20,7 @@ import { type Replies, writeNotification } from "./replies.ts";
 export class WatchEvents implements ChangeSink {
   readonly watches: WatchManager;
   readonly #tree: DataTree;
-  readonly #ca: AclAuthority;
+  readonly #ca: AccessControl;
   readonly #connections: ReadonlyMap<ConnectionId, Connection>;
   readonly #replies: Replies;
   readonly #stats: ServerStats;
@@ -33,7 +33,7 @@ export class WatchEvents implements ChangeSink {
 
   constructor(
     tree: DataTree,
-    ca: AclAuthority,
+    ca: AccessControl,
     connections: ReadonlyMap<ConnectionId, Connection>,
     replies: Replies,
     stats: ServerStats,

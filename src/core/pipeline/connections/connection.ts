@@ -114,7 +114,7 @@ export class Request {
   forwardedFor: SessionId | undefined;
   receivedAtMs: number;
   /** On a learner: the last known proposal when the request was forwarded. The request's txn has a later zxid. */
-  askedBehind: Zxid = ZXID_ZERO;
+  requestedAfter: Zxid = ZXID_ZERO;
   /** Whether it waits for its txn or for the leader's reply to a sync. Later requests of its session wait too. */
   isPending = false;
   /** The queue that holds it, or null if it is answered immediately. */

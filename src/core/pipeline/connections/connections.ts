@@ -1,6 +1,6 @@
 import type { Fifo } from "../../../base/fifo.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import type { AclAuthority } from "../../auth/acl.ts";
+import type { AccessControl } from "../../auth/acl.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import type { ConnectionOpened } from "../../ready.ts";
@@ -18,7 +18,7 @@ import type { SessionQueues } from "./session-queues.ts";
 export interface ConnectionsDeps {
   readonly byId: Map<ConnectionId, Connection>;
   readonly sessionlessTimeoutMs: number;
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly watches: WatchManager;
   readonly queues: SessionQueues;
   readonly pressure: BackPressure;
@@ -44,9 +44,9 @@ export class Connections {
   }
 
   open(opened: ConnectionOpened): void {
-    const { authority, byId, sessionlessTimeoutMs, turn } = this.#parts;
+    const { accessControl, byId, sessionlessTimeoutMs, turn } = this.#parts;
     const connection = new Connection(opened, sessionlessTimeoutMs, turn.wallMs);
-    for (const scheme of authority.schemes()) {
+    for (const scheme of accessControl.schemes()) {
       connection.ids = mergeIds(connection.ids, scheme.idsAtAccept(connection));
     }
     byId.set(connection.id, connection);

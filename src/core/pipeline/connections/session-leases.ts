@@ -70,9 +70,9 @@ export class SessionLeases {
     else if (!session.isAwaitingBatch) this.#collect(session, nowMs);
   }
 
-  /** Starts the lease of a session whose client requested to resume it at `askedMs`. */
-  resumed(session: TrackedSession, askedMs: number): void {
-    session.confirmedMs = Math.max(session.confirmedMs, askedMs - session.timeoutMs * RESUME_CONTACT);
+  /** Starts the lease of a session whose client requested to resume it at `requestedMs`. */
+  resumed(session: TrackedSession, requestedMs: number): void {
+    session.confirmedMs = Math.max(session.confirmedMs, requestedMs - session.timeoutMs * RESUME_CONTACT);
     // The session's earlier activity may be overdue already, and would then set no deadline for the new connection.
     session.isAwaitingBatch = false;
     this.active(session);

@@ -15,7 +15,7 @@ import { LEASE, SLACK } from "../connections/session-leases.ts";
 import { Context } from "../context.ts";
 import type { MachineOptions } from "../machine-options.ts";
 import { isResultOf, LeaderCommits } from "../sources/leader-commits.ts";
-import { Answer } from "../stages/answer.ts";
+import { Respond } from "../stages/answer.ts";
 import { Apply } from "../stages/apply.ts";
 import { AwaitTurn } from "../stages/await-turn.ts";
 import { exportClients, importClients, type KeptClients } from "./client-state.ts";
@@ -211,7 +211,7 @@ function pipelineOf(options: MachineOptions, state: KeptClients): Pipeline {
   context.offersBulkWrites = state.offersBulkWrites;
   importClients(context, state);
   for (const { queue } of state.connections) for (const request of queue) context.pressure.accepted(request);
-  const turns = new AwaitTurn(context, new Apply(context, new Answer(context)));
+  const turns = new AwaitTurn(context, new Apply(context, new Respond(context)));
   return { context, commits: new LeaderCommits(context, turns) };
 }
 

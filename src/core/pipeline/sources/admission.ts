@@ -131,12 +131,12 @@ export class Admission {
 
   /** Handles auth and SASL packets immediately, bypassing all queues (client-protocol 6.5). */
   #onConnection(connection: Connection, xid: number, operation: ConnectionOperation): void {
-    const { authority, turn } = this.#context;
+    const { accessControl, turn } = this.#context;
     let outcome: ConnectionOutcome;
     try {
       outcome = operation.handle(
         {
-          authority,
+          accessControl,
           peer: connection,
           ids: connection.ids,
           logIn: (token) => this.#sasl.answer(connection, token, turn.wallMs),

@@ -25,7 +25,7 @@ interface Revalidation {
   /** The ConnectRequest, which the next role handles again if this one ends first. */
   readonly frame: Uint8Array;
   readonly timeoutMs: number;
-  readonly askedMs: number;
+  readonly requestedMs: number;
 }
 
 /** Handles ConnectRequests by creating a session, resuming one, or rejecting the client (client-protocol 2.2). */
@@ -68,7 +68,7 @@ export class Handshakes {
     }
     const rejection = this.#rejectionOf(request);
     if (rejection !== undefined) {
-      this.#refuseConnection(connection, rejection);
+      this.#rejectConnection(connection, rejection);
       return;
     }
     const timeoutMs = negotiateTimeout(request.timeOut, this.#timeouts);
@@ -109,7 +109,7 @@ export class Handshakes {
   }
 
   #create(connection: Connection, timeoutMs: number): void {
-    const { sessions, turn, stats, connectAnswers, answerCounts } = this.#context;
+    const { sessions, turn, stats, connectAnswers, replyCounts } = this.#context;
     const session = sessions.create(timeoutMs, this.#makesLocalSessions, turn.elapsedMs);
     this.#attach(connection, session);
     const request = ownRequest(turn, createSession, session, (body) => body.writeInt(timeoutMs));
@@ -122,7 +122,7 @@ export class Handshakes {
     }
     stats.countOperation(createSession);
     connectAnswers.opened(connection, session, "sessionCreated");
-    answerCounts.answered(request, connection, false);
+    replyCounts.answered(request, connection, false);
   }
 
   #renew(connection: Connection, request: ConnectRequest, frame: Uint8Array, timeoutMs: number): void {
@@ -132,26 +132,26 @@ export class Handshakes {
     // Check the password first. Apache closes the session's current connection before this check, which lets anyone who
     // knows a session id disconnect its client (client-protocol 15 #7).
     if (!isSessionPassword(sessionId, request.passwd)) {
-      this.#refuseSession(connection, sessionId, "wrong password");
+      this.#rejectSession(connection, sessionId, "wrong password");
       return;
     }
     const session = sessions.get(sessionId);
     if (this.#isReadOnly && session?.isLocal === false) {
-      this.#refuseConnection(connection, "its session can be continued only by a server with a quorum");
+      this.#rejectConnection(connection, "its session can be continued only by a server with a quorum");
       return;
     }
     const { leader, quorum } = this.#context.given;
     if (leader !== undefined && session?.isLocal !== true) {
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
-      leader.askAbout(sessionId, timeoutMs);
+      leader.revalidateSession(sessionId, timeoutMs);
       return;
     }
     if (session === undefined) {
-      this.#refuseSession(connection, sessionId, "the session is expired or unknown");
+      this.#rejectSession(connection, sessionId, "the session is expired or unknown");
       return;
     }
     if (!session.isLocal && !database.sessions.has(sessionId.key)) {
-      this.#refuseConnection(
+      this.#rejectConnection(
         connection,
         "its session is being upgraded to a global one, and the upgrade is not committed yet",
       );
@@ -169,8 +169,8 @@ export class Handshakes {
 
   /** Buffers the connection's frames until {@link revalidated} is called for its session. */
   #awaitRevalidation(connection: Connection, session: SessionId, frame: Uint8Array, timeoutMs: number): void {
-    const askedMs = this.#context.turn.elapsedMs;
-    const revalidation = { connection, frame: Buffer.from(frame), timeoutMs, askedMs };
+    const requestedMs = this.#context.turn.elapsedMs;
+    const revalidation = { connection, frame: Buffer.from(frame), timeoutMs, requestedMs };
     connection.phase = "connecting";
     const waiting = this.#revalidations.get(session.key);
     if (waiting === undefined) this.#revalidations.set(session.key, [revalidation]);
@@ -195,23 +195,23 @@ export class Handshakes {
     const next = waiting?.shift();
     if (waiting?.length === 0) this.#revalidations.delete(id.key);
     if (next === undefined || next.connection.phase !== "connecting") return;
-    const { connection, timeoutMs, askedMs } = next;
+    const { connection, timeoutMs, requestedMs } = next;
     if (!isValid) {
-      this.#refuseSession(connection, id, "the leader reports that the session is expired or unknown");
+      this.#rejectSession(connection, id, "the leader reports that the session is expired or unknown");
       return;
     }
     const { sessions, turn } = this.#context;
     // The session may not be tracked here yet, if it was created through another server a moment ago.
-    this.#continue(connection, sessions.trackGlobal(id, timeoutMs, turn.elapsedMs), timeoutMs, askedMs);
+    this.#continue(connection, sessions.trackGlobal(id, timeoutMs, turn.elapsedMs), timeoutMs, requestedMs);
   }
 
   /** Moves an existing session to `connection` and closes the session's previous connection. */
-  #continue(connection: Connection, session: TrackedSession, timeoutMs: number, askedMs: number): void {
+  #continue(connection: Connection, session: TrackedSession, timeoutMs: number, requestedMs: number): void {
     const { sessions, connections, connectAnswers, leases, queues, turn } = this.#context;
     const previous = connections.byId.get(session.connection);
     if (previous !== undefined) connections.close(previous);
     if (session.isClosing) {
-      this.#refuseSession(connection, session.id, "the session is being closed");
+      this.#rejectSession(connection, session.id, "the session is being closed");
       return;
     }
     session.timeoutMs = timeoutMs;
@@ -219,7 +219,7 @@ export class Handshakes {
     session.isMoveUnrecorded = !session.isLocal && this.#context.given.recordsMoves === true;
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
-    leases?.resumed(session, askedMs);
+    leases?.resumed(session, requestedMs);
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
     connectAnswers.opened(connection, session, "sessionRenewed");
@@ -232,14 +232,14 @@ export class Handshakes {
     this.#context.connections.touch(connection);
   }
 
-  #refuseSession(connection: Connection, session: SessionId, reason: string): void {
+  #rejectSession(connection: Connection, session: SessionId, reason: string): void {
     const { connections, connectAnswers, outbox } = this.#context;
     connectAnswers.refused(connection);
     outbox.event({ kind: "sessionRefused", session, connection: connection.id, reason });
     connections.close(connection);
   }
 
-  #refuseConnection(connection: Connection, reason: string): void {
+  #rejectConnection(connection: Connection, reason: string): void {
     const { connections, outbox } = this.#context;
     const { id, peerAddress } = connection;
     outbox.event({ kind: "connectionRefused", connection: id, peerAddress, reason });

@@ -60,7 +60,7 @@ export function isResultOf(request: Request, { header, body }: LoggedTxn): boole
   if (request.xid !== header.cxid || request.operation.kind !== "write") return false;
   // A txn proposed before the request was forwarded cannot be its result. The cxid can still match if another process
   // resumed the session and restarted the numbering.
-  if (header.zxid <= request.askedBehind) return false;
+  if (header.zxid <= request.requestedAfter) return false;
   const { type } = request.operation;
   // Compare the types too: the leader's own closeSession and our createSession for an upgrade both have cxid 0.
   if ((type === OpCode.createSession) !== (body.type === OpCode.createSession)) return false;

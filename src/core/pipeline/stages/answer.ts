@@ -10,7 +10,7 @@ import { readCost, writeCost } from "../fairness/request-cost.ts";
 import type { Stage } from "../stage.ts";
 
 /** The last stage of every chain: it executes reads and writes replies. */
-export class Answer implements Stage {
+export class Respond implements Stage {
   readonly #context: Context;
   readonly #reads: Reads;
   /** `ServerStats.watchEventsSent` after the previous txn. */
@@ -37,7 +37,7 @@ export class Answer implements Stage {
     else if (isRejected) this.#reject(request, connection);
     else if (operation.kind === "read") {
       this.#reads.run(request, connection, operation);
-      this.#context.answerCounts.answered(request, connection, false);
+      this.#context.replyCounts.answered(request, connection, false);
       if (this.#context.outbox.becameFull(connection)) this.#context.pressure.outputFull(connection);
     } else this.#closeLocal(request, connection);
     const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
@@ -70,7 +70,7 @@ export class Answer implements Stage {
     { header, body }: LoggedTxn,
     isRejected: boolean,
   ): void {
-    const { answerCounts, connectAnswers, connections, database, replies, sessions } = this.#context;
+    const { replyCounts, connectAnswers, connections, database, replies, sessions } = this.#context;
     const { operation, result } = request;
     if (operation.kind !== "write" || result === null) return;
     if (body.type === OpCode.createSession) {
@@ -89,24 +89,24 @@ export class Answer implements Stage {
         operation.respond(result, writer, body, request.frame.subarray(REQUEST_HEADER_BYTES));
       replies.end(connection, err);
     }
-    answerCounts.answered(request, connection, isRejected);
+    replyCounts.answered(request, connection, isRejected);
   }
 
   /** Replies to a request that an earlier stage rejected, with the error code in `request.rejection`. */
   #reject(request: Request, connection: Connection): void {
-    const { answerCounts, database, replies, stats } = this.#context;
+    const { replyCounts, database, replies, stats } = this.#context;
     const { rejection, xid } = request;
     replies.headerOnly(connection, xid, database.lastProcessedZxid, rejection);
     if (rejection === ErrorCode.THROTTLEDOP) stats.counters.throttled_ops++;
     // Apache's read-only server rejects writes before counting them, so they are not counted here either.
-    if (rejection !== ErrorCode.NOTREADONLY) answerCounts.answered(request, connection, true);
+    if (rejection !== ErrorCode.NOTREADONLY) replyCounts.answered(request, connection, true);
   }
 
   /** Closes a local session. This needs no txn, so the reply carries the last applied zxid. */
   #closeLocal(request: Request, connection: Connection): void {
-    const { answerCounts, database, replies } = this.#context;
+    const { replyCounts, database, replies } = this.#context;
     replies.headerOnly(connection, request.xid, database.lastProcessedZxid, ErrorCode.OK);
-    answerCounts.answered(request, connection, false);
+    replyCounts.answered(request, connection, false);
     if (request.session !== null) this.#context.endSession(request.session);
   }
 }

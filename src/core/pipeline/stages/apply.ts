@@ -1,5 +1,5 @@
 // Input: requests from `AwaitTurn`. A write arrives once its txn is committed and all earlier txns are applied.
-// Output: every request goes to `Answer`. First its txn, if any, changes the tree and fires watches
+// Output: every request goes to `Respond`. First its txn, if any, changes the tree and fires watches
 // (`answers/watch-events.ts`).
 import { invariant } from "../../../base/invariant.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
@@ -23,10 +23,10 @@ export class Apply implements Stage {
   readonly #keepsCommitted: boolean;
 
   constructor(context: Context, next: Stage) {
-    const { options, authority, outbox, role } = context;
+    const { options, accessControl, outbox, role } = context;
     this.#context = context;
     this.#next = next;
-    this.#audit = new AuditTrail(options.auditEnabled, authority, outbox);
+    this.#audit = new AuditTrail(options.auditEnabled, accessControl, outbox);
     this.#keepsCommitted = role !== "standalone";
   }
 
@@ -62,7 +62,7 @@ export class Apply implements Stage {
   #noteOwner({ owner, connection, txn }: Request, session: TrackedSession, { err, parts }: TxnResult): void {
     const isOwn = owner === OWNER_THIS_SERVER;
     if (err === ErrorCode.SESSIONMOVED) {
-      // `Answer` closes the connection for a client's own request, but the one of `RecordMove` has none.
+      // `Respond` closes the connection for a client's own request, but the one of `RecordMove` has none.
       const { connections } = this.#context;
       const current = isOwn && connection === null ? connections.byId.get(session.connection) : undefined;
       if (current !== undefined) connections.close(current);

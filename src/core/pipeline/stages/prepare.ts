@@ -9,7 +9,7 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import { shortLivedBuffer } from "../../../protocol/short-lived.ts";
 import { type TxnBody, writeTxn } from "../../../protocol/txn.ts";
 import { nextZxid, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
-import type { AclAuthority } from "../../auth/acl.ts";
+import type { AccessControl } from "../../auth/acl.ts";
 import type { AuthId } from "../../auth/auth-scheme.ts";
 import { TxnGrowth } from "../../memory/txn-growth.ts";
 import type { PrepareContext, ReconfigHandler, WriteOperation } from "../../operations/operation.ts";
@@ -32,7 +32,7 @@ const ENTRY_BYTES_EXTRA = 128;
 export class Prepare implements Stage, PrepareContext {
   readonly tree: DataTree;
   readonly changes: OutstandingChanges;
-  readonly authority: AclAuthority;
+  readonly accessControl: AccessControl;
   readonly isExtendedTypesEnabled: boolean;
   readonly isReconfigEnabled: boolean;
   readonly listsEphemeralsInCloseSession: boolean;
@@ -47,10 +47,10 @@ export class Prepare implements Stage, PrepareContext {
   #quotaPath: string | undefined;
 
   constructor(context: Context, next: Stage) {
-    const { authority, changes, database, given, options } = context;
+    const { accessControl, changes, database, given, options } = context;
     this.tree = database.tree;
     this.changes = changes;
-    this.authority = authority;
+    this.accessControl = accessControl;
     this.isExtendedTypesEnabled = options.hasExtendedTypes;
     this.isReconfigEnabled = options.allowsReconfig;
     this.listsEphemeralsInCloseSession = options.listsEphemeralsInCloseSession;

@@ -40,7 +40,7 @@ export class UpgradeSession implements Stage {
     // On a leader, `Prepare` reports EPHEMERALONLOCALSESSION in the proper order of checks, for each operation of a
     // multi. A learner forwards a multi rather than rejecting it, because an earlier operation may fail first.
     const isRejectedHere = !makesTxns && request.operation.type !== OpCode.multi;
-    if (decision === "refuse" && isRejectedHere) request.rejection = ErrorCode.EPHEMERALONLOCALSESSION;
+    if (decision === "reject" && isRejectedHere) request.rejection = ErrorCode.EPHEMERALONLOCALSESSION;
     if (decision !== "upgrade") return;
     sessions.upgrade(session, turn.elapsedMs);
     outbox.event({ kind: "sessionUpgraded", session: session.id });

@@ -1,4 +1,4 @@
-import { InvariantViolation, invariant } from "../../../base/invariant.ts";
+import { InvariantError, invariant } from "../../../base/invariant.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import type { Broadcast } from "./broadcast.ts";
 
@@ -25,7 +25,7 @@ export class Followed implements Broadcast {
   }
 
   propose(): never {
-    throw new InvariantViolation("a learner has made a txn of its own");
+    throw new InvariantError("a learner has made a txn of its own");
   }
 
   persisted(): void {}

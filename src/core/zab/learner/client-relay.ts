@@ -65,7 +65,7 @@ export class ClientRelay implements LeaderAccess {
   /** Sends a local client's write or sync to the leader. */
   forward(request: Request): void {
     const { frame, ids, operation } = request;
-    request.askedBehind = this.#proposals.last;
+    request.requestedAfter = this.#proposals.last;
     if (operation.type === OpCode.sync) this.#syncRequesters.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;
     this.#link.send(encodeClientRequest(request.sessionId, frame, authinfo));
@@ -78,7 +78,7 @@ export class ClientRelay implements LeaderAccess {
   }
 
   /** Asks the leader whether a session that a local client wants to resume is still valid. */
-  askAbout(session: SessionId, timeoutMs: number): void {
+  revalidateSession(session: SessionId, timeoutMs: number): void {
     const body = new JuteWriter(12);
     body.writeInt64(session);
     body.writeInt(timeoutMs);

@@ -45,7 +45,7 @@ export class ObserverMaster {
   readonly #sync: LearnerSync;
   readonly #learners: ServedLearners;
   /** The observers that are in the middle of a change of the epoch. */
-  readonly #changing = new Map<ServedLearner, "asked" | "accepted">();
+  readonly #changing = new Map<ServedLearner, "requested" | "accepted">();
   #epoch: number;
   #nextPingMs: number;
 
@@ -243,7 +243,7 @@ export class ObserverMaster {
       const comesAlong =
         learner.isOurs && learner.phase === "serving" && learner.followedEpoch === this.#epoch;
       if (comesAlong) {
-        this.#changing.set(learner, "asked");
+        this.#changing.set(learner, "requested");
         this.#context.out.sendDurable(learner.link, encodeLeaderInfo(epoch));
       } else this.#learners.close(learner, "the epoch is changing; it can join again afterwards");
     }
@@ -256,7 +256,7 @@ export class ObserverMaster {
   }
 
   #epochAccepted(learner: ServedLearner): void {
-    if (this.#changing.get(learner) !== "asked") throw new JuteError("an unexpected ACKEPOCH");
+    if (this.#changing.get(learner) !== "requested") throw new JuteError("an unexpected ACKEPOCH");
     this.#changing.set(learner, "accepted");
     if (!this.#isChangingEpoch) this.#sendNewLeader(learner);
   }

@@ -79,7 +79,7 @@ export class RecordFetcher {
     this.#states.set(from, stateOf(vote, request));
     if (hasNewRequest) {
       if (isNew) this.#idleTicks = this.#resumeTicks = 0;
-      this.#ask(from);
+      this.#requestRecords(from);
     }
     this.#heldVotes.set(from, vote);
     this.#releaseVotes();
@@ -101,10 +101,10 @@ export class RecordFetcher {
     const isPart =
       records.length === 0 && bytes.length > 0 && skip < this.#context.storage.storageFactory.recordBytesMax;
     this.#donors.set(from, isPart ? received : NO_BYTES);
-    if (isPart) this.#ask(from);
+    if (isPart) this.#requestRecords(from);
     if (this.#repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
     if (this.#repair.isReady) this.#links.step({ kind: "repairReady" });
-    else if (this.#wantedFrom(from) !== after) this.#ask(from);
+    else if (this.#wantedFrom(from) !== after) this.#requestRecords(from);
   }
 
   /** Other records are wanted from now on. */
@@ -136,7 +136,7 @@ export class RecordFetcher {
     return withRepairMessage(vote, { kind, after, skip, bytes });
   }
 
-  #ask(sid: number, after?: Zxid): void {
+  #requestRecords(sid: number, after?: Zxid): void {
     const vote = this.#ownVotes.get(sid);
     if (vote !== undefined) this.#links.notify(sid, this.#request(sid, vote, after));
   }
@@ -172,7 +172,7 @@ export class RecordFetcher {
     const isRetryDue = this.#idleTicks % ensemble.syncLimitTicks === 0;
     for (const sid of this.#ownVotes.keys()) {
       if (isRetryDue && this.#heard.get(sid) !== undefined) this.#rewind(sid);
-      this.#ask(sid, isRetryDue ? this.#wantedFrom(sid) : ZXID_NONE);
+      this.#requestRecords(sid, isRetryDue ? this.#wantedFrom(sid) : ZXID_NONE);
     }
     const isReminderDue = this.#idleTicks % Math.ceil(REMINDER_MS / sessions.tickTimeMs) === 0;
     if (isReminderDue || this.#idleTicks === ensemble.initLimitTicks) this.#repair.remind(this.#silent);

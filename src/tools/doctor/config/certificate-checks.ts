@@ -61,7 +61,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     remedy: "Add the CA to the trust stores, or the missing intermediate certificate to the key store.",
     find: (facts) =>
       facts.isForQuorum &&
-      facts.authorities.length > 0 &&
+      facts.trustedCas.length > 0 &&
       trustedIssuers(facts).length === 0 &&
       "No CA in the trust store has signed it.",
   },
@@ -120,13 +120,13 @@ function endText(certificate: X509Certificate): string {
 }
 
 /** The part of the chain whose dates and usage count: everything before the first certificate in the trust store. */
-function belowAnchor({ chain, authorities }: CertificateFacts): readonly X509Certificate[] {
-  const at = chain.findIndex((each) => authorities.some(({ raw }) => raw.equals(each.raw)));
+function belowAnchor({ chain, trustedCas }: CertificateFacts): readonly X509Certificate[] {
+  const at = chain.findIndex((each) => trustedCas.some(({ raw }) => raw.equals(each.raw)));
   return at < 0 ? chain : chain.slice(0, at);
 }
 
-function trustedIssuers({ chain, authorities }: CertificateFacts): X509Certificate[] {
-  return authorities.filter((ca) =>
+function trustedIssuers({ chain, trustedCas }: CertificateFacts): X509Certificate[] {
+  return trustedCas.filter((ca) =>
     chain.some((each) => each.raw.equals(ca.raw) || each.verify(ca.publicKey)),
   );
 }

@@ -8,7 +8,7 @@ import { unsupportedExtension } from "../../../transport/tls/chain-validation.ts
 import { certificateNames } from "../../../transport/tls/client-certificate.ts";
 import type { CertificateFacts } from "./read-certificates.ts";
 
-type StoreFacts = Pick<CertificateFacts, "chain" | "authorities" | "allowsWeakCertificates" | "nowMs">;
+type StoreFacts = Pick<CertificateFacts, "chain" | "trustedCas" | "allowsWeakCertificates" | "nowMs">;
 
 /** One sentence for each weakness in the server's own chain that makes this Node.js reject it. */
 export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts): string[] {
@@ -25,8 +25,8 @@ export function weakCertificates({ chain, allowsWeakCertificates }: StoreFacts):
 }
 
 /** One sentence for each trusted issuer of that chain that needs Java's rules, but has constraints that only OpenSSL checks. */
-export function constrainedCas({ chain, authorities, allowsWeakCertificates, nowMs }: StoreFacts): string[] {
-  return authorities.flatMap((each) => {
+export function constrainedCas({ chain, trustedCas, allowsWeakCertificates, nowMs }: StoreFacts): string[] {
+  return trustedCas.flatMap((each) => {
     const extension =
       chain.some((own) => own.verify(each.publicKey)) && each.ca ? unsupportedExtension(each) : undefined;
     if (extension === undefined) return [];
@@ -34,6 +34,6 @@ export function constrainedCas({ chain, authorities, allowsWeakCertificates, now
     if (allowsWeakCertificates) return [`${start}, and allowWeakCertificates is set.`];
     const isUsable = (other: X509Certificate) =>
       other.publicKey.equals(each.publicKey) && Date.parse(other.validTo) >= nowMs;
-    return authorities.some(isUsable) ? [] : [`${start}, and expired on ${each.validTo}.`];
+    return trustedCas.some(isUsable) ? [] : [`${start}, and expired on ${each.validTo}.`];
   });
 }

@@ -14,7 +14,7 @@ export interface CertificateFacts {
   readonly name: string;
   /** The server's own certificate, then its issuers. */
   readonly chain: readonly X509Certificate[];
-  readonly authorities: readonly X509Certificate[];
+  readonly trustedCas: readonly X509Certificate[];
   readonly allowsWeakCertificates: boolean;
   readonly isForQuorum: boolean;
   /** The hosts that the other members expect in the certificate. */
@@ -51,7 +51,7 @@ async function read(settings: TlsSettings, nowMs: number) {
       name: settings.keyStoreLocation,
       chain,
       allowsWeakCertificates,
-      authorities: ca.map(parse),
+      trustedCas: ca.map(parse),
       nowMs,
     };
   } catch (error) {

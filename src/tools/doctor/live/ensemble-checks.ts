@@ -244,6 +244,6 @@ function roleText({ name, role }: MemberStatus): string {
 
 /** One sentence for each server that tells the value, unless all of them agree. */
 function differences(servers: Servers, read: (server: ServerFacts) => string | undefined): string[] {
-  const told = servers.filter((server) => isServing(server) && read(server) !== undefined);
-  return new Set(told.map(read)).size > 1 ? told.map((server) => `${server.name} has ${read(server)}.`) : [];
+  const reporting = servers.filter((server) => isServing(server) && read(server) !== undefined);
+  return new Set(reporting.map(read)).size > 1 ? reporting.map((server) => `${server.name} has ${read(server)}.`) : [];
 }

@@ -1,6 +1,6 @@
 import { OptionReader } from "../../../config/option-reader.ts";
 import type { FileSettings } from "../../../config/settings.ts";
-import { askCommand, ignoreFailure } from "../../../monitor/commands.ts";
+import { queryCommand, ignoreFailure } from "../../../monitor/commands.ts";
 import type { Member } from "../../../monitor/member.ts";
 import { MemberMonitor } from "../../../monitor/member-monitor.ts";
 import { readSettings } from "../../../monitor/read-settings.ts";
@@ -35,7 +35,7 @@ export async function readDetails(member: Member): Promise<ServerDetails> {
     readPairs(monitor, "environment", "envi", "="),
     readConnections(monitor),
     isApache(state)
-      ? askCommand<object>(monitor.member, "system_properties").catch(ignoreFailure)
+      ? queryCommand<object>(monitor.member, "system_properties").catch(ignoreFailure)
       : undefined,
   ]);
   return {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { AclAuthority, aclToText, maskAcl } from "../../../../src/core/auth/acl.ts";
+import { AccessControl, aclToText, maskAcl } from "../../../../src/core/auth/acl.ts";
 import { mergeIds } from "../../../../src/core/auth/auth-scheme.ts";
 import { DigestScheme } from "../../../../src/core/auth/digest-scheme.ts";
 import { IpScheme } from "../../../../src/core/auth/ip-scheme.ts";
@@ -8,7 +8,7 @@ import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import type { ACL } from "../../../../src/protocol/records/data.ts";
 
 const schemes = [new IpScheme(), new DigestScheme({ algorithm: "SHA1", superDigest: undefined })];
-const ca = new AclAuthority(schemes, false);
+const ca = new AccessControl(schemes, false);
 const entry = (perms: number, scheme: string | null, id: string | null): ACL => ({
   perms,
   id: { scheme, id },
@@ -40,7 +40,7 @@ describe("permission checks (client-protocol 6.2)", () => {
 
   it("super users and skipACL pass every check", () => {
     expect(ca.allows([entry(0, "world", "anyone")], Perms.ADMIN, [SUPER])).toBe(true);
-    expect(new AclAuthority(schemes, true).allows([entry(0, "world", "anyone")], Perms.ADMIN, [])).toBe(true);
+    expect(new AccessControl(schemes, true).allows([entry(0, "world", "anyone")], Perms.ADMIN, [])).toBe(true);
   });
 });
 

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { ElectionSelf } from "../../../../src/core/election/election-round.ts";
 import { FastLeaderElection } from "../../../../src/core/election/fast-leader-election.ts";
 import { decodeNotification, encodeNotification } from "../../../../src/core/election/notification.ts";
-import { NO_VOTE, type Vote } from "../../../../src/core/election/vote.ts";
+import { NO_VOTE, type ElectionVote } from "../../../../src/core/election/vote.ts";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { ZXID_NONE, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { ElectionWorld } from "../../../support/core/election-world.ts";
@@ -37,7 +37,7 @@ function again(sid: number, over: Partial<ElectionSelf> = {}): void {
   );
 }
 
-const looking = (leader: number, over: Partial<Vote> = {}): Vote => ({
+const looking = (leader: number, over: Partial<ElectionVote> = {}): ElectionVote => ({
   state: "looking",
   leader,
   zxid: 10 as Zxid,
@@ -47,7 +47,7 @@ const looking = (leader: number, over: Partial<Vote> = {}): Vote => ({
   ...over,
 });
 
-function receive(from: number, vote: Vote, config = "version=0"): void {
+function receive(from: number, vote: ElectionVote, config = "version=0"): void {
   machine.receive(from, encodeNotification(vote, Buffer.from(config)), now);
 }
 

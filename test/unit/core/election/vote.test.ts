@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { agree, beats, NO_VOTE, type Vote } from "../../../../src/core/election/vote.ts";
+import { agree, beats, NO_VOTE, type ElectionVote } from "../../../../src/core/election/vote.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 
-const vote = (over: Partial<Vote> = {}): Vote => ({
+const vote = (over: Partial<ElectionVote> = {}): ElectionVote => ({
   leader: 2,
   zxid: 5 as Zxid,
   electionEpoch: 3,

@@ -165,7 +165,7 @@ it("a request that waits in the throttler continues when the leader has replied 
       role: "follower",
       leader: {
         forward: (request) => void forwarded.push(request),
-        askAbout: () => {},
+        revalidateSession: () => {},
         confirmSessions: (confirmed) => confirmed(),
       },
     },

@@ -101,7 +101,7 @@ describe("upgrade of local sessions", () => {
     const local = sessions.create(4000, true, 0);
     const global = sessions.create(4000, false, 0);
     expect(decideUpgrade(local, true, true)).toBe("upgrade");
-    expect(decideUpgrade(local, true, false)).toBe("refuse");
+    expect(decideUpgrade(local, true, false)).toBe("reject");
     expect(decideUpgrade(local, false, true)).toBe("none");
     expect(decideUpgrade(global, true, true)).toBe("none");
     expect(decideUpgrade(null, true, true)).toBe("none");

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { InvariantViolation } from "../../../../src/base/invariant.ts";
+import { InvariantError } from "../../../../src/base/invariant.ts";
 import { DoubleField, IntField, NodeRows } from "../../../../src/core/tree/node-rows.ts";
 
 describe("NodeRows", () => {
@@ -80,7 +80,7 @@ describe("NodeRows", () => {
     expect(rows.isInUse(row)).toBe(true);
     rows.free(row);
     expect(rows.isInUse(row)).toBe(false);
-    expect(() => rows.free(row)).toThrow(InvariantViolation);
+    expect(() => rows.free(row)).toThrow(InvariantError);
     expect(rows.count).toBe(0);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { InvariantViolation } from "../../../../src/base/invariant.ts";
+import { InvariantError } from "../../../../src/base/invariant.ts";
 import { PayloadArena } from "../../../../src/core/tree/payload-arena.ts";
 import {
   CLASS_COUNT,
@@ -97,6 +97,6 @@ describe("PayloadArena", () => {
     const arena = new PayloadArena();
     const ref = arena.store(filled(10_000, 1));
     arena.free(ref);
-    expect(() => arena.free(ref)).toThrow(InvariantViolation);
+    expect(() => arena.free(ref)).toThrow(InvariantError);
   });
 });

@@ -28,7 +28,7 @@ function refusedToCut() {
   });
   let elapsedMs = cluster.now.elapsedMs;
   const step = (input: PeerInput): void => peer.step(input, { ...cluster.now, elapsedMs });
-  const say = (type: number, zxid: Zxid, data: Uint8Array | null = null): void =>
+  const send = (type: number, zxid: Zxid, data: Uint8Array | null = null): void =>
     step({ kind: "packet", link: -1, packet: { type, zxid, data, authinfo: null } });
   step({ kind: "tick" });
   const vote = { leader: 2, zxid: 5 as Zxid, electionEpoch: 1, peerEpoch: 9, state: "looking" } as const;
@@ -37,18 +37,18 @@ function refusedToCut() {
   step({ kind: "tick" });
   peer.takeReady();
   step({ kind: "linkUp", link: -1 });
-  say(PacketType.LEADERINFO, makeZxid(9, 0), int(APACHE));
+  send(PacketType.LEADERINFO, makeZxid(9, 0), int(APACHE));
   peer.takeReady();
   step({ kind: "epochsStored", accepted: 9, current: undefined });
-  say(PacketType.TRUNC, 5 as Zxid);
+  send(PacketType.TRUNC, 5 as Zxid);
   expect(peer.takeReady().jobs).toEqual([{ kind: "truncate", zxid: 5 }]);
   step({ kind: "truncateRefused", reason: "no snapshot below" });
-  return { peer, step, say };
+  return { peer, step, send };
 }
 
 test("a packet on an abandoned link to the leader, in the turn before it closes, does not make the follower leave the leader", () => {
-  const { peer, say } = refusedToCut();
-  say(PacketType.PING, 5 as Zxid);
+  const { peer, send } = refusedToCut();
+  send(PacketType.PING, 5 as Zxid);
   expect(peer.state).toBe("following");
   const { closeLinks, dial } = peer.takeReady();
   expect(closeLinks).toEqual([-1]);
@@ -58,11 +58,11 @@ test("a packet on an abandoned link to the leader, in the turn before it closes,
 test("a follower leaves a leader that repeats an impossible TRUNC, because it would otherwise loop forever", () => {
   const { peer, step } = refusedToCut();
   expect(peer.takeReady().dial).toMatchObject([{ link: -2 }]);
-  const say = (type: number, zxid: Zxid, data: Uint8Array | null = null): void =>
+  const send = (type: number, zxid: Zxid, data: Uint8Array | null = null): void =>
     step({ kind: "packet", link: -2, packet: { type, zxid, data, authinfo: null } });
   step({ kind: "linkUp", link: -2 });
-  say(PacketType.LEADERINFO, makeZxid(9, 0), int(APACHE));
-  say(PacketType.TRUNC, 5 as Zxid);
+  send(PacketType.LEADERINFO, makeZxid(9, 0), int(APACHE));
+  send(PacketType.TRUNC, 5 as Zxid);
   expect(peer.state).toBe("looking");
   // There is no second "truncate" job. The state that was dropped for the first one is reloaded from disk.
   expect(peer.takeReady().jobs).toEqual([{ kind: "reload" }]);

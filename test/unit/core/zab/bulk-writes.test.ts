@@ -50,8 +50,8 @@ describe("bulk writes in an ensemble", () => {
       server: { hasLocalSessions: true, hasKeeperDiscovery: true },
     });
     const leader = leaders[0]!
-      .say(PacketType.LEADERINFO, makeZxid(9, 0), int(version))
-      .say(PacketType.DIFF, 0);
+      .send(PacketType.LEADERINFO, makeZxid(9, 0), int(version))
+      .send(PacketType.DIFF, 0);
     endSync(leader, 9);
     const client = cluster.connect(1);
     expect(offerOf(client)).toEqual(BULK_READS);
@@ -72,11 +72,11 @@ test("ClickHouse keeps its connection through an election that takes no bulk ope
   const { cluster, leaders } = followImpostor({
     server: { hasLocalSessions: true, hasKeeperDiscovery: true },
   });
-  endSync(lead(leaders[0]!, 9).say(PacketType.DIFF, 0), 9);
+  endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9);
   const client = cluster.connect(1);
   expect(zk.getData(client, "/keeper/feature_flags")).toBe(0);
   cluster.step(1, { kind: "linkDown", link: -1, reason: "reset" });
-  endSync(lead(elect(cluster, leaders, 10), 10).say(PacketType.DIFF, 0), 10);
+  endSync(lead(elect(cluster, leaders, 10), 10).send(PacketType.DIFF, 0), 10);
   expect(client.isClosed).toBe(false);
   expect(zk.exists(client, "/")).toBe(0);
 });

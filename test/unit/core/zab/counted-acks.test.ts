@@ -37,20 +37,20 @@ function returnBeforeCommit({ isDamaged = false, version = APACHE } = {}) {
   const cluster = new PeerCluster(membershipOf(3));
   const leaders = cluster.impersonate(2);
   cluster.start(1);
-  const first = endSync(lead(elect(cluster, leaders), EPOCH).say(DIFF, 0), EPOCH);
-  first.say(PROPOSAL, COMMITTED, createTxn(COMMITTED, "/committed")).say(COMMIT, COMMITTED);
-  first.say(PROPOSAL, ACKED, createTxn(ACKED, "/acked"));
+  const first = endSync(lead(elect(cluster, leaders), EPOCH).send(DIFF, 0), EPOCH);
+  first.send(PROPOSAL, COMMITTED, createTxn(COMMITTED, "/committed")).send(COMMIT, COMMITTED);
+  first.send(PROPOSAL, ACKED, createTxn(ACKED, "/acked"));
   expect(first.received.at(-1)).toMatchObject({ type: ACK, zxid: ACKED });
   cluster.kill(1);
   if (isDamaged) Object.assign(cluster.store(1), { isDamaged, log: [] });
   cluster.start(1);
   announceLeader(cluster);
-  const leader = leaders[1]!.say(LEADERINFO, START, int(version));
+  const leader = leaders[1]!.send(LEADERINFO, START, int(version));
   const sync = (type: number): void => {
-    leader.say(type, COMMITTED);
+    leader.send(type, COMMITTED);
     if (type === SNAP)
       cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(COMMITTED) });
-    leader.say(PROPOSAL, ACKED, createTxn(ACKED, "/acked")).say(NEWLEADER, START);
+    leader.send(PROPOSAL, ACKED, createTxn(ACKED, "/acked")).send(NEWLEADER, START);
   };
   return { cluster, leaders, leader, sync };
 }
@@ -65,7 +65,7 @@ describe("a follower that returns before the commit of a txn that it has acknowl
     sync(type);
     expect(logOf(cluster, 1)).toContain(ACKED);
     expect(endings(cluster, 1)).toContain("may still count its acknowledgement of 0x700000002");
-    endSync(lead(elect(cluster, leaders, 2), EPOCH).say(DIFF, ACKED), EPOCH);
+    endSync(lead(elect(cluster, leaders, 2), EPOCH).send(DIFF, ACKED), EPOCH);
     expect(cluster.peer(1).isServing).toBe(true);
   });
 
@@ -79,15 +79,15 @@ describe("a follower that returns before the commit of a txn that it has acknowl
   it("is repaired at that commit, without waiting for later proposals", () => {
     const { cluster, leader, sync } = returnBeforeCommit({ isDamaged: true });
     sync(SNAP);
-    leader.say(PROPOSAL, LATER, createTxn(LATER, "/later"));
+    leader.send(PROPOSAL, LATER, createTxn(LATER, "/later"));
     expect(leader.types).not.toContain(ACK);
-    leader.say(COMMIT, ACKED);
+    leader.send(COMMIT, ACKED);
     expect(cluster.store(1)).toMatchObject({ isDamaged: false, snapshot: { zxid: ACKED } });
     expect(leader.received.filter(({ type }) => type === ACK).map(({ zxid }) => zxid)).toEqual([
       START,
       LATER,
     ]);
-    leader.say(UPTODATE, -1);
+    leader.send(UPTODATE, -1);
     expect(hasNode(cluster, 1, "/acked")).toBe(true);
   });
 

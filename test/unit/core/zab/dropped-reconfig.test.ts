@@ -52,7 +52,7 @@ function followsUntil(
     cluster.step(2, { kind: "notification", from, payload });
   }
   cluster.until(() => accepted.length > 0);
-  act(accepted[0]!.say(LEADERINFO, makeZxid(9, 0), int(OURS)), cluster);
+  act(accepted[0]!.send(LEADERINFO, makeZxid(9, 0), int(OURS)), cluster);
   cluster.step(2, { kind: "linkDown", link: -1, reason: "reset" });
   cluster.start(1);
   untilServing(cluster, 1, 2);
@@ -62,7 +62,7 @@ function followsUntil(
 describe("no server completes a reconfig that is no longer, or never was, in the log (F46)", () => {
   test("its proposal arrived during an unfinished sync", () => {
     const cluster = followsUntil((leader) => {
-      leader.say(DIFF, 0).say(PROPOSAL, makeZxid(9, 1), reconfigAt(makeZxid(9, 1)));
+      leader.send(DIFF, 0).send(PROPOSAL, makeZxid(9, 1), reconfigAt(makeZxid(9, 1)));
     });
     expect(cluster.leader()).toBe(2);
     for (const sid of [1, 2]) {
@@ -76,7 +76,7 @@ describe("no server completes a reconfig that is no longer, or never was, in the
   test("a leader truncated it, and then disconnected", () => {
     const first = makeZxid(1, 1);
     const cluster = followsUntil(
-      (leader) => leader.say(TRUNC, first),
+      (leader) => leader.send(TRUNC, first),
       [errorTxn(first), reconfigAt(makeZxid(1, 2))],
     );
     expect(cluster.peer(2).lastZxid).toBe(first);
@@ -92,14 +92,14 @@ describe("no server completes a reconfig that is no longer, or never was, in the
     const last = makeZxid(8, 1);
     const cluster = followsUntil(
       (leader, cluster) => {
-        leader.say(SNAP, last);
+        leader.send(SNAP, last);
         cluster.step(2, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(last) });
         cluster.crashes = (sid, step) => {
           if (step.kind === "job" && step.job === "installSnapshot")
             cluster.step(sid, { kind: "linkDown", link: -1, reason: "reset" });
           return false;
         };
-        leader.say(NEWLEADER, makeZxid(9, 0), CONFIGURATION);
+        leader.send(NEWLEADER, makeZxid(9, 0), CONFIGURATION);
       },
       [errorTxn(makeZxid(1, 1)), reconfigAt(makeZxid(1, 2))],
     );
@@ -116,8 +116,8 @@ describe("no server completes a reconfig that is no longer, or never was, in the
     const zxid = makeZxid(8, 1);
     const cluster = followsUntil(
       (leader) => {
-        leader.say(DIFF, zxid).say(PROPOSAL, zxid, reconfigAt(zxid)).say(COMMIT, zxid);
-        leader.say(NEWLEADER, makeZxid(9, 0));
+        leader.send(DIFF, zxid).send(PROPOSAL, zxid, reconfigAt(zxid)).send(COMMIT, zxid);
+        leader.send(NEWLEADER, makeZxid(9, 0));
       },
       [],
       { allowsReconfig: false },

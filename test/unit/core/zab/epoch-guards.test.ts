@@ -54,7 +54,7 @@ test("a leader without an epoch yields to a looking voter only after leader.maxT
 
 test("a follower forwards no txns to an observer that has not acknowledged the epoch", () => {
   const cluster = servingCluster(3, 1, { ensemble: { observerMasterPort: 2191 } });
-  const observer = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4)).say(PacketType.ACK, 0);
+  const observer = cluster.intrude(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4)).send(PacketType.ACK, 0);
   expect([observer.isClosed, observer.types]).toEqual([true, [PacketType.LEADERINFO]]);
   expect(notices(cluster, 1)).toContain("where ACKEPOCH was expected");
 });
@@ -90,8 +90,8 @@ test.each([
   "a follower with a later %s is not truncated by a new leader, and does not establish it",
   (_, epoch, zxid) => {
     const cluster = electedLeader();
-    const follower = cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(epoch, 0), learnerInfo(1));
-    follower.say(PacketType.ACKEPOCH, zxid, int(epoch));
+    const follower = cluster.intrude(3).send(PacketType.FOLLOWERINFO, makeZxid(epoch, 0), learnerInfo(1));
+    follower.send(PacketType.ACKEPOCH, zxid, int(epoch));
     expect([follower.isClosed, follower.types]).toEqual([true, [PacketType.LEADERINFO]]);
     expect(notices(cluster, 3)).toContain("it is ahead of this leader");
     expect(cluster.store(3).current).toBe(0);
@@ -100,17 +100,17 @@ test.each([
 
 test("an ACK of an earlier NEWLEADER does not establish a leader", () => {
   const cluster = electedLeader();
-  const follower = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(0, 0));
+  const follower = joinAs(cluster.intrude(3), 1, 0).send(PacketType.ACK, makeZxid(0, 0));
   expect(cluster.peer(3).isServing).toBe(false);
-  follower.say(PacketType.ACK, makeZxid(1, 0));
+  follower.send(PacketType.ACK, makeZxid(1, 0));
   expect(cluster.peer(3).isServing).toBe(true);
 });
 
 test("a leader counts itself once its currentEpoch is stored, and its acceptedEpoch is not enough", () => {
   const cluster = electedLeader();
-  const follower = cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(1));
+  const follower = cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(1));
   cluster.slowEpochs.add(3);
-  follower.say(PacketType.ACKEPOCH, 0, int(0)).say(PacketType.ACK, makeZxid(1, 0));
+  follower.send(PacketType.ACKEPOCH, 0, int(0)).send(PacketType.ACK, makeZxid(1, 0));
   expect(cluster.peer(3).isServing).toBe(false);
   cluster.reportStored();
   expect(cluster.peer(3).isServing).toBe(true);
@@ -122,7 +122,7 @@ function servingFollower() {
     ensemble: { observerMasterPort: 2191 },
     server: { allowsReconfig: true },
   });
-  return { cluster, leader: endSync(lead(leaders[0]!, 9).say(PacketType.DIFF, 0), 9) };
+  return { cluster, leader: endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9) };
 }
 
 test.each([
@@ -131,7 +131,7 @@ test.each([
   ["the middle of an epoch", makeZxid(10, 1)],
 ])("a follower leaves a leader that moves to %s", (_, zxid) => {
   const { cluster, leader } = servingFollower();
-  leader.say(PacketType.LEADERINFO, zxid, int(OURS));
+  leader.send(PacketType.LEADERINFO, zxid, int(OURS));
   expect(endings(cluster, 1)).toMatch(/LEADERINFO of .* while serving/);
   expect(cluster.store(1)).toMatchObject({ accepted: 9, current: 9 });
 });
@@ -141,8 +141,8 @@ test("a follower logs a txn of the next epoch only when its disk has confirmed t
   lead(leader, 10);
   cluster.slowEpochs.add(1);
   leader
-    .say(PacketType.NEWLEADER, makeZxid(10, 0))
-    .say(PacketType.PROPOSAL, makeZxid(10, 1), errorTxn(makeZxid(10, 1)));
+    .send(PacketType.NEWLEADER, makeZxid(10, 0))
+    .send(PacketType.PROPOSAL, makeZxid(10, 1), errorTxn(makeZxid(10, 1)));
   expect(cluster.store(1).log).toEqual([]);
   cluster.reportStored();
   expect(cluster.store(1).log).toHaveLength(1);
@@ -151,20 +151,20 @@ test("a follower logs a txn of the next epoch only when its disk has confirmed t
 test("a follower admits no observer to an epoch that it is leaving", () => {
   const { cluster, leader } = servingFollower();
   lead(leader, 10);
-  const observer = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
+  const observer = cluster.intrude(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4));
   expect([observer.isClosed, observer.types]).toEqual([true, []]);
   expect(notices(cluster, 1)).toContain("the epoch is changing");
 });
 
 test("a follower lets an observer serve only after it has acknowledged this epoch's NEWLEADER", () => {
   const observer = joinAs(servingFollower().cluster.intrude(1), 4, 0, PacketType.OBSERVERINFO);
-  expect(observer.say(PacketType.ACK, makeZxid(8, 0)).types).not.toContain(PacketType.UPTODATE);
-  expect(observer.say(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);
+  expect(observer.send(PacketType.ACK, makeZxid(8, 0)).types).not.toContain(PacketType.UPTODATE);
+  expect(observer.send(PacketType.ACK, makeZxid(9, 0)).types).toContain(PacketType.UPTODATE);
 });
 
 test("a voter that has accepted a later epoch is not offered the leader's old one", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const voter = cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1));
+  const voter = cluster.intrude(3).send(PacketType.FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1));
   expect([voter.isClosed, voter.types, cluster.peer(3).currentEpoch]).toEqual([true, [], 8]);
 });

@@ -16,8 +16,8 @@ const COUNTER_MAX = 10;
 function follower(cluster: PeerCluster, sid: number): Impostor {
   return cluster
     .intrude(3)
-    .say(PacketType.FOLLOWERINFO, 0, learnerInfo(sid, OURS))
-    .say(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
+    .send(PacketType.FOLLOWERINFO, 0, learnerInfo(sid, OURS))
+    .send(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
 }
 
 function started(): PeerCluster {
@@ -53,7 +53,7 @@ describe("an epoch rollover without an election", () => {
 
   test("ACKs of a follower that has not acknowledged NEWLEADER of the new epoch commit nothing in it", () => {
     const cluster = started();
-    const slow = follower(cluster, 1).say(PacketType.ACK, makeZxid(1, 0));
+    const slow = follower(cluster, 1).send(PacketType.ACK, makeZxid(1, 0));
     expect(slow.types).toContain(PacketType.UPTODATE);
     const client = cluster.connect(3);
     // Servers 2 and 3 move to epoch 2. The request to the third server has not reached it.
@@ -63,13 +63,13 @@ describe("an epoch rollover without an election", () => {
     expect(cluster.peer(3).currentEpoch).toBe(2);
     cluster.kill(2);
     client.request(OpCode.create, zk.createBody("/a"));
-    slow.say(PacketType.ACK, makeZxid(2, 1)).say(PacketType.ACK, makeZxid(2, 2));
+    slow.send(PacketType.ACK, makeZxid(2, 1)).send(PacketType.ACK, makeZxid(2, 2));
     expect(client.frames).toHaveLength(0);
     const accepted = new JuteWriter();
     accepted.writeInt(1);
-    slow.say(PacketType.ACKEPOCH, makeZxid(1, COUNTER_MAX), accepted.take());
+    slow.send(PacketType.ACKEPOCH, makeZxid(1, COUNTER_MAX), accepted.take());
     expect(client.frames).toHaveLength(0);
-    slow.say(PacketType.ACK, makeZxid(2, 0));
+    slow.send(PacketType.ACK, makeZxid(2, 0));
     expect(client.reply().err).toBe(0);
   });
 });
@@ -82,9 +82,9 @@ describe("a follower that is being synchronised", () => {
     const client = cluster.connect(3);
     cluster.kill(2);
     client.request(OpCode.create, zk.createBody("/a"));
-    slow.say(PacketType.ACK, cluster.peer(3).lastZxid + 1);
+    slow.send(PacketType.ACK, cluster.peer(3).lastZxid + 1);
     expect(client.frames).toHaveLength(0);
-    slow.say(PacketType.ACK, makeZxid(1, 0));
+    slow.send(PacketType.ACK, makeZxid(1, 0));
     expect(client.reply().err).toBe(0);
     expect(slow.types.at(-1)).toBe(PacketType.COMMIT);
   });

@@ -26,72 +26,72 @@ function started(): PeerCluster {
 
 describe("a misbehaving learner: its link is closed with one log line that gives the reason, and nothing else happens", () => {
   const cases: [string, (impostor: Impostor) => void, RegExp][] = [
-    ["another first packet", (it) => it.say(PacketType.ACK, 0), /first packet has type 3/],
+    ["another first packet", (it) => it.send(PacketType.ACK, 0), /first packet has type 3/],
     [
       "a LearnerInfo of a wrong length",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, new Uint8Array(5)),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, new Uint8Array(5)),
       /8, 12 or 20 bytes/,
     ],
-    ["no server id", (it) => it.say(PacketType.FOLLOWERINFO, 0, null), /no server id/],
+    ["no server id", (it) => it.send(PacketType.FOLLOWERINFO, 0, null), /no server id/],
     [
       "a protocol before Zab 1.0",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(4).subarray(0, 8)),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(4).subarray(0, 8)),
       /before Zab 1.0/,
     ],
     [
       "the leader's own id",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(3)),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(3)),
       /two servers have the same myid/,
     ],
     [
       "a negative id",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(-9)),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(-9)),
       /server -9 is not in the configuration/,
     ],
     [
       "a configuration from the future",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(4, APACHE, 99)),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(4, APACHE, 99)),
       /ahead of ours/,
     ],
     [
       "an epoch out of range",
-      (it) => it.say(PacketType.FOLLOWERINFO, makeZxid(0x1f_ffff, 0), learnerInfo(4)),
+      (it) => it.send(PacketType.FOLLOWERINFO, makeZxid(0x1f_ffff, 0), learnerInfo(4)),
       /out of range/,
     ],
     [
       "an epoch so far ahead that few would be left",
-      (it) => it.say(PacketType.FOLLOWERINFO, makeZxid(65_538, 0), learnerInfo(4)),
+      (it) => it.send(PacketType.FOLLOWERINFO, makeZxid(65_538, 0), learnerInfo(4)),
       /accepted epoch 65538, more than 65536 above 1, .*menagerie recover/,
     ],
     [
       "something else than ACKEPOCH",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).say(PacketType.ACK, 0),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).send(PacketType.ACK, 0),
       /where ACKEPOCH was expected/,
     ],
-    ["an ACK of what was never proposed", (it) => join(it).say(PacketType.ACK, EPOCH + 77), /never proposed/],
+    ["an ACK of what was never proposed", (it) => join(it).send(PacketType.ACK, EPOCH + 77), /never proposed/],
     [
       "a malformed REQUEST",
-      (it) => join(it).say(PacketType.ACK, EPOCH).say(PacketType.REQUEST, -1, new Uint8Array(3)),
+      (it) => join(it).send(PacketType.ACK, EPOCH).send(PacketType.REQUEST, -1, new Uint8Array(3)),
       /needs/,
     ],
     [
       "a packet of a type that no learner sends",
-      (it) => join(it).say(PacketType.ACK, EPOCH).say(PacketType.NEWLEADER, EPOCH),
+      (it) => join(it).send(PacketType.ACK, EPOCH).send(PacketType.NEWLEADER, EPOCH),
       /packet of type 10, which no learner sends/,
     ],
     [
       "a REQUEST without data",
-      (it) => join(it).say(PacketType.ACK, EPOCH).say(PacketType.REQUEST, -1),
+      (it) => join(it).send(PacketType.ACK, EPOCH).send(PacketType.REQUEST, -1),
       /without the data/,
     ],
     [
       "the id of a server that is connected and responsive",
-      (it) => it.say(PacketType.FOLLOWERINFO, 0, learnerInfo(2)),
+      (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(2)),
       /server 2 is connected from .*, and answers: two servers have the same myid/,
     ],
     [
       "a REQUEST of a type that no learner forwards",
-      (it) => join(it).say(PacketType.ACK, EPOCH).say(PacketType.REQUEST, -1, request(OpCode.getData)),
+      (it) => join(it).send(PacketType.ACK, EPOCH).send(PacketType.REQUEST, -1, request(OpCode.getData)),
       /no learner forwards/,
     ],
   ];
@@ -112,13 +112,13 @@ describe("a misbehaving learner: its link is closed with one log line that gives
 test("a second server with the same id replaces the first only after the first has been silent for a tick", () => {
   const cluster = started();
   for (let tries = 0; tries < 5; tries++) {
-    expect(cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
+    expect(cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2)).isClosed).toBe(true);
     cluster.advance(500);
     expect(cluster.peer(2).isServing).toBe(true);
   }
   const isTaken: boolean[] = [];
   cluster.stall(2, 3500, () => {
-    const { isClosed } = cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
+    const { isClosed } = cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(2));
     isTaken.push(!isClosed);
   });
   // One tick after its last reply.
@@ -132,11 +132,11 @@ test.each([false, true])(
     const cluster = new PeerCluster(membershipOf(4), { server: { allowsReconfig } });
     startServing(cluster, 1, 2, 3);
     const nonMembers = Array.from({ length: 65 }, (_, at) =>
-      cluster.intrude(3).say(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
+      cluster.intrude(3).send(PacketType.OBSERVERINFO, 0, learnerInfo(100 + at)),
     );
     expect(nonMembers.map(({ isClosed }) => isClosed).lastIndexOf(false)).toBe(63);
     expect(notices(cluster, 3)).toMatch(/server 164 is not in the configuration, and neither are 64 others/);
-    expect(cluster.intrude(3).say(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
+    expect(cluster.intrude(3).send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).isClosed).toBe(false);
   },
 );
 
@@ -144,9 +144,9 @@ test("a non-member cannot make the leader consume epochs, whether or not it is e
   const cluster = new PeerCluster(membershipOf(3), { server: { allowsReconfig: true } });
   cluster.start(2, 3);
   cluster.until(() => cluster.peer(3).state === "leading");
-  cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(500, 0), learnerInfo(9));
+  cluster.intrude(3).send(PacketType.FOLLOWERINFO, makeZxid(500, 0), learnerInfo(9));
   untilServing(cluster, 2);
-  cluster.intrude(3).say(PacketType.FOLLOWERINFO, makeZxid(900, 0), learnerInfo(8));
+  cluster.intrude(3).send(PacketType.FOLLOWERINFO, makeZxid(900, 0), learnerInfo(8));
   cluster.advance(1000);
   expect([cluster.store(3).accepted, cluster.store(2).accepted]).toEqual([1, 1]);
   expect(cluster.peer(2).isServing).toBe(true);
@@ -160,7 +160,7 @@ test("a malformed notification closes the peer's election link", () => {
 });
 
 function join(impostor: Impostor): Impostor {
-  return impostor.say(PacketType.FOLLOWERINFO, EPOCH, learnerInfo(4)).say(PacketType.ACKEPOCH, 0, int(-1));
+  return impostor.send(PacketType.FOLLOWERINFO, EPOCH, learnerInfo(4)).send(PacketType.ACKEPOCH, 0, int(-1));
 }
 
 test("a COMMIT of a proposal from before NEWLEADER waits for UPTODATE, because Apache's followers fail on it (ZOOKEEPER-4394) (C7)", () => {
@@ -178,7 +178,7 @@ test("a COMMIT of a proposal from before NEWLEADER waits for UPTODATE, because A
   const other = cluster.connect(3);
   expect(client.reply().err).toBe(0);
   expect(follower.types.slice(before)).toEqual([PROPOSAL]);
-  follower.say(PacketType.ACK, EPOCH);
+  follower.send(PacketType.ACK, EPOCH);
   expect(follower.types.slice(before)).toEqual([PROPOSAL, UPTODATE, COMMIT, COMMIT]);
   expect(zk.create(other, "/b")).toBe(0);
   expect(follower.types.slice(before + 4)).toEqual([PROPOSAL, COMMIT]);
@@ -203,56 +203,56 @@ describe("a misbehaving leader: none of its state is adopted", () => {
 
   const info = (it: Impostor, epoch = 9) => lead(it, epoch);
   /** A leader that serves in its epoch, with no earlier history. */
-  const serve = (it: Impostor) => endSync(info(it).say(PacketType.DIFF, 0), 9);
+  const serve = (it: Impostor) => endSync(info(it).send(PacketType.DIFF, 0), 9);
   const propose = (it: Impostor, zxid: number, inside = zxid) =>
-    it.say(PacketType.PROPOSAL, zxid, errorTxn(inside));
+    it.send(PacketType.PROPOSAL, zxid, errorTxn(inside));
 
   const cases: [string, (it: Impostor) => void, RegExp][] = [
-    ["another first packet", (it) => it.say(PacketType.DIFF, 0), /first packet has type 13/],
-    ["a PING where the sync must begin", (it) => info(it).say(PacketType.PING, 0), /DIFF, TRUNC or SNAP/],
-    ["a gap at the start", (it) => propose(info(it).say(PacketType.DIFF, 7), 7), /something is missing/],
+    ["another first packet", (it) => it.send(PacketType.DIFF, 0), /first packet has type 13/],
+    ["a PING where the sync must begin", (it) => info(it).send(PacketType.PING, 0), /DIFF, TRUNC or SNAP/],
+    ["a gap at the start", (it) => propose(info(it).send(PacketType.DIFF, 7), 7), /something is missing/],
     [
       "a gap later on",
-      (it) => propose(propose(info(it).say(PacketType.DIFF, 7), 1), 3),
+      (it) => propose(propose(info(it).send(PacketType.DIFF, 7), 1), 3),
       /something is missing/,
     ],
-    ["a txn of another zxid inside", (it) => propose(info(it).say(PacketType.DIFF, 7), 1, 2), /holds txn/],
+    ["a txn of another zxid inside", (it) => propose(info(it).send(PacketType.DIFF, 7), 1, 2), /holds txn/],
     [
       "a commit of what was not proposed",
-      (it) => info(it).say(PacketType.DIFF, 7).say(PacketType.COMMIT, 1),
+      (it) => info(it).send(PacketType.DIFF, 7).send(PacketType.COMMIT, 1),
       /not proposed/,
     ],
     [
       "a proposal without data",
-      (it) => info(it).say(PacketType.DIFF, 7).say(PacketType.PROPOSAL, 1),
+      (it) => info(it).send(PacketType.DIFF, 7).send(PacketType.PROPOSAL, 1),
       /without the data/,
     ],
     [
       "a txn that cannot be decoded",
-      (it) => info(it).say(PacketType.DIFF, 7).say(PacketType.PROPOSAL, 1, new Uint8Array(33)),
+      (it) => info(it).send(PacketType.DIFF, 7).send(PacketType.PROPOSAL, 1, new Uint8Array(33)),
       /./,
     ],
     [
       "a packet during the sync that does not belong there",
-      (it) => info(it).say(PacketType.DIFF, 0).say(99, 0),
+      (it) => info(it).send(PacketType.DIFF, 0).send(99, 0),
       /packet of type 99 while syncing/,
     ],
     [
       "NEWLEADER of another epoch",
-      (it) => info(it).say(PacketType.DIFF, 0).say(PacketType.NEWLEADER, makeZxid(8, 0)),
+      (it) => info(it).send(PacketType.DIFF, 0).send(PacketType.NEWLEADER, makeZxid(8, 0)),
       /epoch 9 was accepted/,
     ],
     [
       "UPTODATE before NEWLEADER",
-      (it) => info(it).say(PacketType.DIFF, 0).say(PacketType.UPTODATE, -1),
+      (it) => info(it).send(PacketType.DIFF, 0).send(PacketType.UPTODATE, -1),
       /before NEWLEADER/,
     ],
     [
       "NEWLEADER with a malformed configuration",
       (it) =>
         info(it)
-          .say(PacketType.DIFF, 0)
-          .say(PacketType.NEWLEADER, makeZxid(9, 0), new TextEncoder().encode("rubbish=1")),
+          .send(PacketType.DIFF, 0)
+          .send(PacketType.NEWLEADER, makeZxid(9, 0), new TextEncoder().encode("rubbish=1")),
       /Unrecognised/,
     ],
   ];
@@ -292,11 +292,11 @@ describe("a misbehaving leader: none of its state is adopted", () => {
 
   test("F68: a PING before UPTODATE gets no reply, which would overtake the ACK of NEWLEADER that Apache's leaders wait for", () => {
     const { cluster, leader } = following();
-    info(leader).say(PacketType.DIFF, 0).say(PacketType.PING, 0);
-    leader.say(PacketType.NEWLEADER, makeZxid(9, 0)).say(PacketType.PING, 0);
+    info(leader).send(PacketType.DIFF, 0).send(PacketType.PING, 0);
+    leader.send(PacketType.NEWLEADER, makeZxid(9, 0)).send(PacketType.PING, 0);
     const joined = [PacketType.FOLLOWERINFO, PacketType.ACKEPOCH, PacketType.ACK];
     expect(leader.types).toEqual(joined);
-    leader.say(PacketType.UPTODATE, -1).say(PacketType.PING, makeZxid(9, 0));
+    leader.send(PacketType.UPTODATE, -1).send(PacketType.PING, makeZxid(9, 0));
     expect(leader.types.slice(joined.length).sort()).toEqual([PacketType.ACK, PacketType.PING]);
     expect(cluster.peer(1).isServing).toBe(true);
   });
@@ -306,8 +306,8 @@ describe("a misbehaving leader: none of its state is adopted", () => {
     ["a Menagerie leader gets one ACK for the proposals of a turn", OURS, [makeZxid(9, 0), 2]],
   ])("%s", (_, version, acknowledged) => {
     const { leader } = following();
-    leader.say(PacketType.LEADERINFO, makeZxid(9, 0), int(version)).say(PacketType.DIFF, 0);
-    propose(propose(leader, 1), 2).say(PacketType.NEWLEADER, makeZxid(9, 0));
+    leader.send(PacketType.LEADERINFO, makeZxid(9, 0), int(version)).send(PacketType.DIFF, 0);
+    propose(propose(leader, 1), 2).send(PacketType.NEWLEADER, makeZxid(9, 0));
     const acks = leader.received.filter(({ type }) => type === PacketType.ACK);
     expect(acks.map(({ zxid }) => zxid)).toEqual(acknowledged);
   });
@@ -318,7 +318,7 @@ describe("a misbehaving leader: none of its state is adopted", () => {
     expect(cluster.peer(1).isServing).toBe(true);
     const first = makeZxid(9, 1);
     propose(propose(leader, first), first + 1);
-    leader.say(PacketType.COMMIT, first + 1);
+    leader.send(PacketType.COMMIT, first + 1);
     expect(leader.isClosed).toBe(true);
     expect(cluster.store(1).log.map(({ zxid }) => zxid)).toEqual([first, first + 1]);
     expect(cluster.peer(1).lastZxid).toBe(first + 1);
@@ -327,7 +327,7 @@ describe("a misbehaving leader: none of its state is adopted", () => {
 
   test("txns that arrived during the installation of its snapshot are not logged once the role has ended", () => {
     const { cluster, leader } = following();
-    info(leader).say(PacketType.SNAP, 7);
+    info(leader).send(PacketType.SNAP, 7);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(7) });
     leader.sendAtOnce(
       [PacketType.NEWLEADER, makeZxid(9, 0)],
@@ -343,9 +343,9 @@ describe("a misbehaving leader: none of its state is adopted", () => {
     const { cluster, leader } = following();
     serve(leader);
     const first = makeZxid(10, 1);
-    propose(info(leader, 10), first).say(PacketType.COMMIT, first);
+    propose(info(leader, 10), first).send(PacketType.COMMIT, first);
     expect(cluster.store(1)).toMatchObject({ log: [], accepted: 10, current: 9 });
-    leader.say(PacketType.NEWLEADER, makeZxid(10, 0));
+    leader.send(PacketType.NEWLEADER, makeZxid(10, 0));
     expect(cluster.store(1)).toMatchObject({ accepted: 10, current: 10 });
     expect(cluster.store(1).log.map(({ zxid }) => zxid)).toEqual([first]);
     expect(cluster.peer(1).lastZxid).toBe(first);
@@ -365,7 +365,7 @@ describe("a misbehaving leader: none of its state is adopted", () => {
 
   test("a TRUNC to an unknown txn leads to a full sync, because the following txns start after that one", () => {
     const { cluster, leader, accepted } = following();
-    info(leader).say(PacketType.TRUNC, 5);
+    info(leader).send(PacketType.TRUNC, 5);
     expect(leader.isClosed).toBe(true);
     cluster.until(() => accepted.length > 1);
     info(accepted[1]!);

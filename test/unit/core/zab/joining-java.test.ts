@@ -44,10 +44,10 @@ describe("among Java servers", () => {
 
   test("C5: a follower acknowledges UPTODATE like NEWLEADER, echoes pings with its sessions, and each txn once, in order", () => {
     const { cluster, leaders } = followImpostor();
-    const leader = lead(leaders[0]!, 9).say(DIFF, 0).say(NEWLEADER, makeZxid(9, 0));
+    const leader = lead(leaders[0]!, 9).send(DIFF, 0).send(NEWLEADER, makeZxid(9, 0));
     const acks = () => leader.received.filter(({ type }) => type === ACK).map(({ zxid }) => zxid);
     expect(acks()).toEqual([makeZxid(9, 0)]);
-    leader.say(UPTODATE, -1);
+    leader.send(UPTODATE, -1);
     expect(acks()).toEqual([makeZxid(9, 0), makeZxid(9, 0)]);
     // A client's session is created by the leader, and touched by the client's requests.
     const client = cluster.open(1);
@@ -56,27 +56,27 @@ describe("among Java servers", () => {
     expect(request.type).toBe(REQUEST);
     const session = new JuteReader(request.data!).readInt64();
     const first = makeZxid(9, 1);
-    leader.say(PROPOSAL, first, sessionTxn(first, session)).say(COMMIT, first);
+    leader.send(PROPOSAL, first, sessionTxn(first, session)).send(COMMIT, first);
     expect(client.frames.shift()!.readInt32BE(4)).toBe(6_000);
-    leader.say(PING, first);
+    leader.send(PING, first);
     const echo = leader.received.at(-1)!;
     expect(echo).toMatchObject({ type: PING, zxid: first });
     const table = new JuteReader(echo.data!);
     expect([table.readInt64().key, table.readInt(), table.remaining]).toEqual([session.key, 6_000, 0]);
     // No client has sent anything since.
-    leader.say(PING, first);
+    leader.send(PING, first);
     expect(leader.received.at(-1)!.data).toHaveLength(0);
-    for (const zxid of range(first + 1, first + 3)) leader.say(PROPOSAL, zxid, createTxn(zxid, `/n${zxid}`));
+    for (const zxid of range(first + 1, first + 3)) leader.send(PROPOSAL, zxid, createTxn(zxid, `/n${zxid}`));
     expect(acks().slice(2)).toEqual(range(first, first + 3));
   });
 
   test("C5: no ACK of a txn before the disk has it", () => {
     const { cluster, leaders } = followImpostor();
-    const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
+    const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const before = leader.received.length;
     cluster.slowDisks.add(1);
     const zxid = makeZxid(9, 1);
-    leader.say(PROPOSAL, zxid, createTxn(zxid, "/a"));
+    leader.send(PROPOSAL, zxid, createTxn(zxid, "/a"));
     expect(leader.received.length).toBe(before);
     cluster.persist(1);
     expect(leader.received.at(-1)).toMatchObject({ type: ACK, zxid });
@@ -86,17 +86,17 @@ describe("among Java servers", () => {
     const cluster = servingCluster(4);
     cluster.kill(1);
     const info = learnerInfo(1).subarray(0, 12);
-    const follower = cluster.intrude(4).say(FOLLOWERINFO, 0, info).say(ACKEPOCH, 0, int(0));
+    const follower = cluster.intrude(4).send(FOLLOWERINFO, 0, info).send(ACKEPOCH, 0, int(0));
     expect(follower.types.slice(0, 3)).toEqual([LEADERINFO, DIFF, NEWLEADER]);
-    follower.say(ACK, makeZxid(1, 0)).say(ACK, makeZxid(1, 0));
+    follower.send(ACK, makeZxid(1, 0)).send(ACK, makeZxid(1, 0));
     expect(zk.create(cluster.connect(4), "/a")).toBe(0);
     const { lastZxid } = cluster.peer(4);
-    for (const zxid of [makeZxid(1, 0), lastZxid, lastZxid - 1]) follower.say(ACK, zxid);
+    for (const zxid of [makeZxid(1, 0), lastZxid, lastZxid - 1]) follower.send(ACK, zxid);
     expect(follower.isClosed).toBe(false);
     const before = follower.types.filter((type) => type === PING).length;
     for (let halfTicks = 0; halfTicks < 6; halfTicks++) {
       cluster.advance(1_000);
-      follower.say(PING, 0);
+      follower.send(PING, 0);
     }
     expect(follower.types.filter((type) => type === PING).length - before).toBe(6);
   });
@@ -108,7 +108,7 @@ describe("among Java servers", () => {
     const follower = joinAs(cluster.intrude(4), 1, 0);
     cluster.slowDisks.add(2).add(3);
     for (const path of ["/a", "/b"]) client.request(OpCode.create, zk.createBody(path));
-    follower.say(ACK, makeZxid(1, 0));
+    follower.send(ACK, makeZxid(1, 0));
     cluster.slowDisks.clear();
     for (const sid of [2, 3]) cluster.persist(sid);
     for (const path of ["/c", "/d"]) client.request(OpCode.create, zk.createBody(path));
@@ -154,14 +154,14 @@ describe("among Java servers", () => {
 
   test("C13: a follower logs the bytes of a PROPOSAL unchanged, and sends the same bytes on", () => {
     const { cluster, leaders } = followImpostor();
-    const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
+    const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const zxid = makeZxid(9, 1);
     // With unknown trailing bytes after the body, which are not a digest that we know.
     const bytes = encodeTxn({
       ...decodeTxn(createTxn(zxid, "/a")),
       digest: { version: 99, treeDigest: new Int64(1, 2) },
     });
-    leader.say(PROPOSAL, zxid, bytes).say(COMMIT, zxid);
+    leader.send(PROPOSAL, zxid, bytes).send(COMMIT, zxid);
     expect(Buffer.from(cluster.store(1).log[0]!.bytes).equals(bytes)).toBe(true);
     expect(hasNode(cluster, 1, "/a")).toBe(true);
   });
@@ -182,17 +182,17 @@ describe("invalid packets from a leader, sent to a Menagerie follower instead of
     lead(leader!, 7);
     expect(leader!.received.at(-1)).toMatchObject({ type: ACKEPOCH, zxid: 0 });
     expect(cluster.store(1)).toMatchObject({ accepted: 7, current: 0 });
-    endSync(leader!.say(DIFF, 0), 7);
+    endSync(leader!.send(DIFF, 0), 7);
     expect(leader!.received.slice(-2)).toMatchObject([
       { type: ACK, zxid: makeZxid(7, 0) },
       { type: ACK, zxid: makeZxid(7, 0) },
     ]);
     expect(cluster.store(1)).toMatchObject({ accepted: 7, current: 7 });
     const zxid = makeZxid(7, 1);
-    leader!.say(PROPOSAL, zxid, createTxn(zxid, "/a"));
+    leader!.send(PROPOSAL, zxid, createTxn(zxid, "/a"));
     expect(leader!.received.at(-1)).toMatchObject({ type: ACK, zxid });
     expect(hasNode(cluster, 1, "/a")).toBe(false);
-    leader!.say(COMMIT, zxid).say(42, 0);
+    leader!.send(COMMIT, zxid).send(42, 0);
     expect(hasNode(cluster, 1, "/a")).toBe(true);
     expect(leader!.isClosed).toBe(false);
     expect(cluster.peer(1).isServing).toBe(true);
@@ -200,18 +200,18 @@ describe("invalid packets from a leader, sent to a Menagerie follower instead of
 
   test("9.1: where a Java follower exits or continues with a gap, ours closes the link and starts an election", () => {
     const cases: [string, (leader: ReturnType<typeof lead>) => void][] = [
-      ["a PING as first sync packet (exit 13)", (it) => it.say(PING, 0)],
+      ["a PING as first sync packet (exit 13)", (it) => it.send(PING, 0)],
       [
         "COMMIT of the second pending proposal (exit 12)",
-        (it) => twoProposed(it).say(COMMIT, makeZxid(7, 2)),
+        (it) => twoProposed(it).send(COMMIT, makeZxid(7, 2)),
       ],
       [
         "COMMIT with nothing pending (a warning)",
-        (it) => endSync(it.say(DIFF, 0), 7).say(COMMIT, makeZxid(7, 1)),
+        (it) => endSync(it.send(DIFF, 0), 7).send(COMMIT, makeZxid(7, 1)),
       ],
       [
         "a first proposal with counter 2 (taken)",
-        (it) => endSync(it.say(DIFF, 0), 7).say(PROPOSAL, makeZxid(7, 2), createTxn(makeZxid(7, 2), "/a")),
+        (it) => endSync(it.send(DIFF, 0), 7).send(PROPOSAL, makeZxid(7, 2), createTxn(makeZxid(7, 2), "/a")),
       ],
     ];
     for (const [what, act] of cases) {
@@ -229,20 +229,20 @@ describe("invalid packets from a leader, sent to a Menagerie follower instead of
   test("9.1: a TRUNC to a zxid reached by SNAP removes the record after it (a Java follower keeps it)", () => {
     const { cluster, leaders } = followImpostor();
     const at = makeZxid(6, 9);
-    const first = lead(leaders[0]!, 7).say(SNAP, at);
+    const first = lead(leaders[0]!, 7).send(SNAP, at);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(at) });
     const zxid = makeZxid(7, 1);
-    endSync(first, 7).say(PROPOSAL, zxid, createTxn(zxid, "/a"));
-    first.say(COMMIT, zxid + 7);
-    endSync(lead(elect(cluster, leaders, 2), 8).say(TRUNC, at), 8);
+    endSync(first, 7).send(PROPOSAL, zxid, createTxn(zxid, "/a"));
+    first.send(COMMIT, zxid + 7);
+    endSync(lead(elect(cluster, leaders, 2), 8).send(TRUNC, at), 8);
     expect(logOf(cluster, 1)).toEqual([]);
     expect(cluster.peer(1).lastZxid).toBe(at);
   });
 });
 
 function twoProposed(leader: ReturnType<typeof lead>): ReturnType<typeof lead> {
-  endSync(leader.say(DIFF, 0), 7);
+  endSync(leader.send(DIFF, 0), 7);
   for (const zxid of [makeZxid(7, 1), makeZxid(7, 2)])
-    leader.say(PROPOSAL, zxid, createTxn(zxid, `/n${zxid}`));
+    leader.send(PROPOSAL, zxid, createTxn(zxid, `/n${zxid}`));
   return leader;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
-import type { Vote } from "../../../../src/core/election/vote.ts";
+import type { ElectionVote } from "../../../../src/core/election/vote.ts";
 import { afterReconfig } from "../../../../src/core/zab/next-role.ts";
 import type { PeerOptions } from "../../../../src/core/zab/peer-options.ts";
 import { SearchDelay } from "../../../../src/core/zab/search-delay.ts";
@@ -11,7 +11,7 @@ test.each([
   [2, "leading"],
   [3, "observing"],
 ])("when a reconfig demotes leader 3 and names server 2, server %i is %s", (sid, state) => {
-  const outcome = afterReconfig(sid, { leader: 3 } as Vote, membershipOf(3), membershipOf(2, 1), 2);
+  const outcome = afterReconfig(sid, { leader: 3 } as ElectionVote, membershipOf(3), membershipOf(2, 1), 2);
   expect(outcome).toMatchObject({ kind: "change", next: { state, vote: { leader: 2 } } });
 });
 
@@ -28,7 +28,7 @@ test("a configuration from NEWLEADER needs an election only if the leader has le
   const addresses = [{ host: "elsewhere", quorumPort: 2888, electionPort: 3888 }];
   const moved = { ...before, servers: before.servers.with(2, { ...before.servers[2]!, addresses }) };
   const outcomes = [membershipOf(4), membershipOf(2), moved].map(
-    (now) => afterReconfig(1, { leader: 3 } as Vote, before, now, undefined).kind,
+    (now) => afterReconfig(1, { leader: 3 } as ElectionVote, before, now, undefined).kind,
   );
   expect(outcomes).toEqual(["goOn", "elect", "elect"]);
 });

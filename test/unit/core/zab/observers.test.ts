@@ -49,8 +49,8 @@ describe("observers with observer masters", () => {
         server: { allowsReconfig },
         ensemble: { observerMasterPort: 2191 },
       });
-      const known = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4));
-      const outsider = cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(9));
+      const known = cluster.intrude(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4));
+      const outsider = cluster.intrude(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(9));
       expect([known.isClosed, outsider.isClosed]).toEqual([false, !allowsReconfig]);
       expect(/server 9 is not in the configuration/.test(notices(cluster, 1))).toBe(!allowsReconfig);
     },
@@ -86,10 +86,10 @@ describe("observers that are synchronised concurrently", () => {
       expect(notices(cluster, host)).toContain(limit);
     }
     // An observer that has acknowledged frees a slot for the next one of its kind.
-    old.say(ACK, makeZxid(1, 0));
+    old.send(ACK, makeZxid(1, 0));
     expect(join(6, lastZxid).isClosed).toBe(true);
     expect(join(6, OLD).types.slice(0, 2)).toEqual([LEADERINFO, SNAP]);
-    current.say(ACK, makeZxid(1, 0));
+    current.send(ACK, makeZxid(1, 0));
     expect(join(7, lastZxid).types).toEqual([LEADERINFO, DIFF, NEWLEADER]);
   });
 });
@@ -148,7 +148,7 @@ describe("a follower that acts as an observer master", () => {
 
   test("forwards a reconfig with its designated leader, and any other txn without", () => {
     const cluster = servingCluster(3, 1, { ensemble, server: RECONFIG_OPEN });
-    const observer = joinAs(cluster.intrude(1), 9, 0, PacketType.OBSERVERINFO).say(
+    const observer = joinAs(cluster.intrude(1), 9, 0, PacketType.OBSERVERINFO).send(
       PacketType.ACK,
       makeZxid(1, 0),
     );
@@ -160,9 +160,9 @@ describe("a follower that acts as an observer master", () => {
     const cluster = new PeerCluster(membershipOf(3, 3), { ensemble });
     startServing(cluster, 1, 2, 3);
     const observers = [
-      cluster.intrude(1).say(PacketType.OBSERVERINFO, 0, learnerInfo(4)),
+      cluster.intrude(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4)),
       joinAs(cluster.intrude(1), 5, 0, PacketType.OBSERVERINFO),
-      joinAs(cluster.intrude(1), 6, 0, PacketType.OBSERVERINFO).say(PacketType.ACK, makeZxid(1, 0)),
+      joinAs(cluster.intrude(1), 6, 0, PacketType.OBSERVERINFO).send(PacketType.ACK, makeZxid(1, 0)),
     ];
     cluster.advance((ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS);
     expect(observers.map(({ isClosed }) => isClosed)).toEqual([false, false, true]);

@@ -144,13 +144,13 @@ test("a leader whose quorum port moves hands over to another voter", () => {
 test("a leader that leaves proposes nothing later, and names a voter that has all proposals", () => {
   const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
   startServing(cluster, 2, 3);
-  const ahead = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(1, 0));
+  const ahead = joinAs(cluster.intrude(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
   const [operator, writer] = [cluster.connect(3), cluster.connect(3)];
   reconfig(operator, { leavingServers: "3" });
   cluster.hold(2, 3);
   writer.request(OpCode.create, zk.createBody("/later"));
   const last = ahead.received.at(-1)!.zxid;
-  ahead.say(PacketType.ACK, last);
+  ahead.send(PacketType.ACK, last);
   const { data, zxid } = ahead.received.find(({ type }) => type === PacketType.COMMITANDACTIVATE)!;
   expect([zxid, cluster.store(2).log.at(-1)!.zxid]).toEqual([last, last]);
   expect(Buffer.from(data!).readBigInt64BE()).toBe(2n);
@@ -168,8 +168,8 @@ test("the configuration in Apache's NEWLEADER is not treated as committed while 
   const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
   const version = makeZxid(9, 1);
   const text = formatMembership({ ...membershipOf(3), version });
-  const leader = lead(leaders[0]!, 9).say(PacketType.DIFF, 0);
-  endSync(leader.say(PacketType.PROPOSAL, version, reconfigTxn(version, text)), 9, text);
+  const leader = lead(leaders[0]!, 9).send(PacketType.DIFF, 0);
+  endSync(leader.send(PacketType.PROPOSAL, version, reconfigTxn(version, text)), 9, text);
   expect(cluster.peer(1).isServing).toBe(true);
   expect(cluster.peer(1).view).toMatchObject({ committed: { version: 0 }, lastSeen: { version } });
 });
@@ -177,9 +177,9 @@ test("the configuration in Apache's NEWLEADER is not treated as committed while 
 test("a follower records the configuration in NEWLEADER as proposed, and commits it at UPTODATE", () => {
   const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
   const version = makeZxid(9, 0);
-  const leader = lead(leaders[0]!, 9).say(PacketType.DIFF, 0);
-  leader.say(PacketType.NEWLEADER, version, bytes(formatMembership({ ...membershipOf(3), version })));
+  const leader = lead(leaders[0]!, 9).send(PacketType.DIFF, 0);
+  leader.send(PacketType.NEWLEADER, version, bytes(formatMembership({ ...membershipOf(3), version })));
   expect(cluster.peer(1).view).toMatchObject({ committed: { version: 0 }, lastSeen: { version } });
-  leader.say(PacketType.UPTODATE, -1);
+  leader.send(PacketType.UPTODATE, -1);
   expect(cluster.peer(1).view).toMatchObject({ committed: { version }, lastSeen: null });
 });

@@ -137,8 +137,8 @@ describe("a restore is rejected", () => {
     cluster.kill(1);
     cluster
       .intrude(3)
-      .say(PacketType.FOLLOWERINFO, 0, learnerInfo(1))
-      .say(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
+      .send(PacketType.FOLLOWERINFO, 0, learnerInfo(1))
+      .send(PacketType.ACKEPOCH, cluster.peer(3).lastZxid, int(-1));
     expect(blocker(cluster, 3)).toContain("Server 1 runs Apache ZooKeeper");
   });
 });

@@ -190,14 +190,14 @@ test.each([1, 5])(
 test("a probe that an older observer master forwards gets its reply in order, and a follower's own probe immediately", () => {
   const cluster = servingCluster(3);
   cluster.kill(1);
-  const follower = joinAs(cluster.intrude(3), 1, 0).say(PacketType.ACK, makeZxid(1, 0));
+  const follower = joinAs(cluster.intrude(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
   const writer = cluster.connect(3);
   cluster.slowDisks.add(2);
   writer.request(OpCode.create, zk.createBody("/slow"));
   const answers = (): number => follower.types.filter((type) => type === PacketType.REVALIDATE).length;
-  follower.say(PacketType.REVALIDATE, -1, QuorumPacket.decode(encodeProbe(4)).data);
+  follower.send(PacketType.REVALIDATE, -1, QuorumPacket.decode(encodeProbe(4)).data);
   expect(answers(), notices(cluster, 3)).toBe(0);
-  follower.say(PacketType.REVALIDATE, -1, QuorumPacket.decode(encodeProbe(1)).data);
+  follower.send(PacketType.REVALIDATE, -1, QuorumPacket.decode(encodeProbe(1)).data);
   expect(answers()).toBe(1);
   cluster.persist(2);
   expect(answers()).toBe(2);

@@ -27,7 +27,7 @@ test("a sync that waits for a commit gets its reply although another follower is
 
 test("a learner waits beyond initLimit for a snapshot as long as bytes of it arrive", () => {
   const { cluster, leaders } = followImpostor();
-  const leader = lead(leaders[0]!, 9).say(PacketType.SNAP, 7);
+  const leader = lead(leaders[0]!, 9).send(PacketType.SNAP, 7);
   for (let slice = 0; slice < 3; slice++) {
     cluster.step(1, { kind: "linkProgress", link: -1 });
     cluster.advance(ALMOST_INIT_LIMIT_MS);

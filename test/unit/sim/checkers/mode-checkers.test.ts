@@ -14,8 +14,8 @@ import { FakeFacts, txn, z } from "./bad-history.ts";
 const OWN = new Int64(0, 7).key;
 
 function greeted(server: number, greeting: Partial<Greeting> & { readonly session: string }): Observation {
-  const asked = { session: undefined, allowsReadOnly: true };
-  return { kind: "greeted", server, client: "c1", greeting: { asked, isReadOnly: false, ...greeting } };
+  const requested = { session: undefined, allowsReadOnly: true };
+  return { kind: "greeted", server, client: "c1", greeting: { requested, isReadOnly: false, ...greeting } };
 }
 
 function replied(server: number, reply: Partial<SeenReply>): Observation {
@@ -73,7 +73,7 @@ describe("read-only", () => {
     const uninvited = {
       session: "r",
       isReadOnly: true,
-      asked: { session: undefined, allowsReadOnly: false },
+      requested: { session: undefined, allowsReadOnly: false },
     };
     expect(checker.see(greeted(1, uninvited), facts)).toMatch(/did not ask/);
     checker.see(readOnly(), facts);
@@ -118,7 +118,7 @@ describe("local-sessions", () => {
     const facts = new FakeFacts();
     const checker = new LocalSessions("upgrading");
     const again = (server: number) =>
-      greeted(server, { session: OWN, asked: { session: OWN, allowsReadOnly: false } });
+      greeted(server, { session: OWN, requested: { session: OWN, allowsReadOnly: false } });
     expect(checker.see(greeted(1, { session: OWN }), facts)).toBeUndefined();
     expect(checker.see(again(1), facts)).toBeUndefined();
     expect(checker.see(again(2), facts)).toMatch(/made by server 1/);

@@ -21,15 +21,15 @@ import {
 } from "../../../support/security/certificate-builder.ts";
 import { badKeyStores, TestCa, validDays } from "../../../support/security/test-ca.ts";
 
-const authority = new TestCa();
-const good = authority.issue("good");
-const bad = badKeyStores(authority);
-const crl = authority.revocationList([bad.revoked.pem]);
+const testCa = new TestCa();
+const good = testCa.issue("good");
+const bad = badKeyStores(testCa);
+const crl = testCa.revocationList([bad.revoked.pem]);
 const ADDRESSES: Record<string, string[]> = { "here.test": ["127.0.0.1"], "there.test": ["192.0.2.1"] };
 
 /** An endpoint whose files, name resolution and timeouts the test controls. */
 async function side(settings: Partial<TlsSettings> = {}, given: Record<string, string | Buffer> = {}) {
-  const files: Record<string, string | Buffer> = { key: good, trust: authority.pem, crl, ...given };
+  const files: Record<string, string | Buffer> = { key: good, trust: testCa.pem, crl, ...given };
   const lines: string[] = [];
   const note = (_: object, line: string) => void lines.push(line);
   const timeouts = new Map<() => void, number>();
@@ -91,7 +91,7 @@ describe("certificates", () => {
   const strict = { crlLocation: "crl", verifiesClientName: true };
 
   it("identify each side to the other", async () => {
-    const met = await meet(await side(strict), await side(strict, { key: authority.issue("dialer") }));
+    const met = await meet(await side(strict), await side(strict, { key: testCa.issue("dialer") }));
     expect(met.atServer).toMatch(/^ok CN=dialer TLSv1.3/);
     expect(met.atClient).toMatch(/^ok CN=good TLSv1.3/);
   });
@@ -120,9 +120,9 @@ describe("certificates", () => {
     const stolen = await side({}, { key: bad.revoked.pem });
     const der = Buffer.from(crl.replace(/-----.*-----/g, ""), "base64");
     expect((await meet(await side(strict, { crl: der }), stolen)).atServer).toContain("revoked");
-    const inStore = await side({ checksCrl: true }, { trust: authority.pem + crl });
+    const inStore = await side({ checksCrl: true }, { trust: testCa.pem + crl });
     expect((await meet(inStore, stolen)).atServer).toContain("revoked");
-    const outdated = await side(strict, { crl: authority.revocationList([], validDays(-2, -1)) });
+    const outdated = await side(strict, { crl: testCa.revocationList([], validDays(-2, -1)) });
     expect((await meet(outdated, await side())).atServer).toContain("the revocation list has expired");
   });
 
@@ -132,12 +132,12 @@ describe("certificates", () => {
     ["*.test", ["there.test", "here.test"], /^ok/],
     ["*.test", ["there.test"], /another host/],
   ])("checks a connecting peer named %s by forward lookups (known: %j)", async (host, known, expected) => {
-    const client = await side({}, { key: authority.issue("peer", { hosts: [host] }) });
+    const client = await side({}, { key: testCa.issue("peer", { hosts: [host] }) });
     expect((await meet(await side(strict), client, "localhost", known)).atServer).toMatch(expected);
   });
 
   it("matches a dialed address with a name only when allowReverseDnsLookup is set", async () => {
-    const server = await side({}, { key: authority.issue("peer", { hosts: ["here.test"] }) });
+    const server = await side({}, { key: testCa.issue("peer", { hosts: ["here.test"] }) });
     expect((await meet(server, await side(), "127.0.0.1")).atClient).toContain("another host");
     expect((await meet(server, await side({ allowsReverseDns: true }), "127.0.0.1")).atClient).toMatch(/^ok/);
   });
@@ -280,7 +280,7 @@ describe("Java's trust rules", () => {
         socket: outer.dialed,
         key: store,
         cert: store,
-        ca: authority.pem,
+        ca: testCa.pem,
         servername: "localhost",
       }).on("error", () => {});
       expect(await outcome((observer) => server.endpoint.accept(inner.accepted, observer))).toMatch(
@@ -316,7 +316,7 @@ describe("Java's trust rules", () => {
       socket: outer.dialed,
       key: store,
       cert: store,
-      ca: authority.pem,
+      ca: testCa.pem,
       servername: "localhost",
     }).on("error", () => outer.dialed.destroy());
     expect(await outcome((observer) => server.endpoint.accept(inner.accepted, observer))).toMatch(expected);
@@ -393,7 +393,7 @@ describe("settings", () => {
     };
     expect(await subjectAfter(undefined)).toBe("CN=good");
     expect(await subjectAfter(good.slice(0, 300))).toBe("CN=good");
-    expect(await subjectAfter(authority.issue("new"))).toBe("CN=new");
+    expect(await subjectAfter(testCa.issue("new"))).toBe("CN=new");
     expect(server.lines).toEqual(
       [/cannot be read/, /no certificate/, /^reloaded/].map((line) => expect.stringMatching(line)),
     );

@@ -7,7 +7,7 @@ import { sequence, writeAsn1 } from "../../../../src/transport/tls/stores/asn1-w
 import { expiryWarnings, readStores } from "../../../../src/transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../../../src/transport/tls/tls-material.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
-import { authority, firstFailure, secureServer, tlsAs } from "../../../support/security/secure-server.ts";
+import { testCa, firstFailure, secureServer, tlsAs } from "../../../support/security/secure-server.ts";
 import { TestCa, validDays } from "../../../support/security/test-ca.ts";
 
 // The leak is in native memory, which a test cannot measure reliably. So this watches the call that causes it.
@@ -16,7 +16,7 @@ it("accepts and rejects peers without the call that leaks their certificate chai
   onTestFinished(() => leakingCall.mockRestore());
   const { secure } = await secureServer({ "ssl.clientAuth": "want" });
 
-  await using alice = await connect(secure, { tls: tlsAs(authority.issue("alice")) });
+  await using alice = await connect(secure, { tls: tlsAs(testCa.issue("alice")) });
   await using nobody = await connect(secure, { tls: tlsAs() });
   const rejection = await firstFailure(secure, tlsAs(new TestCa("Other").issue("alice")));
 
@@ -28,7 +28,7 @@ it("accepts and rejects peers without the call that leaks their certificate chai
 
 it("names an expired certificate without a subject by its alternative names", () => {
   const SUBJECT_AT = 5;
-  const certificate = readAsn1(new X509Certificate(authority.issue("old", validDays(-3, -1))).raw);
+  const certificate = readAsn1(new X509Certificate(testCa.issue("old", validDays(-3, -1))).raw);
   partsOf(partsOf(certificate)[0])[SUBJECT_AT] = sequence();
   const cert = new X509Certificate(writeAsn1(certificate)).toString();
 
@@ -39,13 +39,13 @@ it("names an expired certificate without a subject by its alternative names", ()
 
 it.each([" ", ""])("reads a PEM file whose line endings have become %j", async (lineEnd) => {
   const read = (text: string) => readStores({ keyStore: { name: "a.pem", bytes: Buffer.from(text) } });
-  const pem = authority.issue("server");
+  const pem = testCa.issue("server");
 
   expect(await read(pem.replaceAll("\n", lineEnd))).toEqual(await read(pem));
 });
 
 it("warns of a trust store whose last certificate is truncated", async () => {
-  const cut = authority.pem + new TestCa("Next").pem.slice(0, 200);
+  const cut = testCa.pem + new TestCa("Next").pem.slice(0, 200);
   const { lines } = await secureServer({}, { "ssl.trustStore.location": cut });
 
   expect(lines.filter((line) => line.includes("is cut off"))).toEqual([

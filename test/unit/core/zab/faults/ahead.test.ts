@@ -47,16 +47,16 @@ describe("F69: an Apache server that is ahead connects before a quorum has the l
 
   /** An Apache server with txns that no other server has. */
   function joinAhead(cluster: PeerCluster, sid: number, type: number = FOLLOWERINFO): Impostor {
-    const learner = cluster.intrude(5).say(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
-    return learner.say(ACKEPOCH, AHEAD, int(1));
+    const learner = cluster.intrude(5).send(type, makeZxid(1, 0), learnerInfo(sid, APACHE));
+    return learner.send(ACKEPOCH, AHEAD, int(1));
   }
 
   /** Menagerie servers that lack the leader's last txn. The epoch is chosen once 1 and 2 have connected. */
   function followers(cluster: PeerCluster): Impostor[] {
     const both = [1, 2].map((sid) =>
-      cluster.intrude(5).say(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
+      cluster.intrude(5).send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(sid, OURS)),
     );
-    for (const follower of both) follower.say(ACKEPOCH, LAST - 1, int(1));
+    for (const follower of both) follower.send(ACKEPOCH, LAST - 1, int(1));
     expect(both.map(({ types }) => types.slice(0, 2))).toEqual([
       [LEADERINFO, DIFF],
       [LEADERINFO, DIFF],
@@ -64,7 +64,7 @@ describe("F69: an Apache server that is ahead connects before a quorum has the l
     return both;
   }
 
-  const acknowledge = (learner: Impostor) => learner.say(ACK, makeZxid(2, 0));
+  const acknowledge = (learner: Impostor) => learner.send(ACK, makeZxid(2, 0));
 
   it("F69: it waits until a quorum has that history, counting itself", () => {
     const cluster = leading();

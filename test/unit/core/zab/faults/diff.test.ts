@@ -91,7 +91,7 @@ function nameOf(step: ServerStep): string {
       return `log ${step.zxid}`;
     case "job":
       return `job ${step.job}`;
-    case "claim":
+    case "sendAfterPersist":
       return `claim ${step.packet.type}`;
     default:
       return `${step.kind} ${step.epoch}`;
@@ -134,10 +134,10 @@ describe("F19: a PROPOSAL before NEWLEADER (ZOOKEEPER-4394)", () => {
     ["after UPTODATE", [newLeader, upToDate, commit]],
   ])("F19: whose COMMIT arrives %s is logged, acknowledged and applied once", (name, rest) => {
     const { cluster, leader, informed } = ledByImpostor();
-    informed().say(DIFF, 0);
-    leader().say(PROPOSAL, first, errorTxn(first)).say(COMMIT, first);
-    leader().say(PROPOSAL, second, errorTxn(second));
-    for (const [type, zxid] of rest) leader().say(type, zxid);
+    informed().send(DIFF, 0);
+    leader().send(PROPOSAL, first, errorTxn(first)).send(COMMIT, first);
+    leader().send(PROPOSAL, second, errorTxn(second));
+    for (const [type, zxid] of rest) leader().send(type, zxid);
     expect(leader().isClosed).toBe(false);
     expect(cluster.peer(1).isServing).toBe(true);
     expect(logOf(cluster, 1)).toEqual([first, second]);
@@ -158,19 +158,19 @@ describe("F20: ACKs other than the ACK of NEWLEADER (ZOOKEEPER-4685)", () => {
   ])("F20: one %s does not count, and the correct one after it does", (_, wrong) => {
     const cluster = lagging();
     // The test impersonates the third server.
-    cluster.crashes = (sid, step) => sid === 3 && step.kind === "claim";
+    cluster.crashes = (sid, step) => sid === 3 && step.kind === "sendAfterPersist";
     cluster.start(2, 3);
     cluster.until(() => isDown(cluster, 3));
     expect(cluster.peer(2).state).toBe("leading");
     const learner = cluster
       .intrude(2)
-      .say(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, OURS))
-      .say(ACKEPOCH, makeZxid(2, 1), int(1));
+      .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, OURS))
+      .send(ACKEPOCH, makeZxid(2, 1), int(1));
     expect(learner.types.at(-1)).toBe(NEWLEADER);
-    learner.say(ACK, wrong);
+    learner.send(ACK, wrong);
     expect(learner.isClosed).toBe(false);
     expect(cluster.peer(2).isServing).toBe(false);
-    learner.say(ACK, makeZxid(3, 0));
+    learner.send(ACK, makeZxid(3, 0));
     expect(cluster.peer(2).isServing).toBe(true);
     expect(learner.types.at(-1)).toBe(UPTODATE);
   });

@@ -33,7 +33,7 @@ describe("F12: a leader that only a minority connects to", () => {
 
   it("F12: steps down when initLimit has passed, and has accepted no epoch", () => {
     const cluster = elected();
-    const follower = cluster.intrude(5).say(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1, OURS));
+    const follower = cluster.intrude(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(1, OURS));
     cluster.advance(INIT_LIMIT_MS - 1000);
     expect(cluster.peer(5).state).toBe("leading");
     cluster.advance(1001);
@@ -46,7 +46,7 @@ describe("F12: a leader that only a minority connects to", () => {
   it("F12: has accepted the epoch if a quorum connected, and steps down without their ACKEPOCHs", () => {
     const cluster = elected();
     const followers = [1, 2].map((sid) =>
-      cluster.intrude(5).say(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(sid, OURS)),
+      cluster.intrude(5).send(FOLLOWERINFO, makeZxid(7, 0), learnerInfo(sid, OURS)),
     );
     expect(followers.map(({ types }) => types)).toEqual([[LEADERINFO], [LEADERINFO]]);
     cluster.advance(INIT_LIMIT_MS + 1);
@@ -62,7 +62,7 @@ describe("F13: a leader that crashes between its acceptedEpoch and LEADERINFO", 
     cluster.kill(1, 2, 3);
     let isArmed = true;
     cluster.crashes = (sid, step) => {
-      const isReported = sid === 3 && step.kind === "claim" && step.packet.type === LEADERINFO;
+      const isReported = sid === 3 && step.kind === "sendAfterPersist" && step.packet.type === LEADERINFO;
       return isReported && isArmed;
     };
     cluster.start(1, 2, 3);
@@ -110,7 +110,7 @@ it("F14: a follower that crashed between acceptedEpoch and ACKEPOCH replies -1, 
   };
   let isArmed = true;
   cluster.crashes = (sid, step) =>
-    isArmed && sid === 1 && step.kind === "claim" && step.packet.type === ACKEPOCH;
+    isArmed && sid === 1 && step.kind === "sendAfterPersist" && step.packet.type === ACKEPOCH;
   cluster.start(1, 2, 3, 4, 5);
   cluster.until(() => cluster.nodes.get(1)!.peer === undefined);
   isArmed = false;
@@ -130,12 +130,12 @@ it("F14: its -1 does not count towards the quorum that has to accept the epoch",
   voteFor(cluster, 3, 3, 1, 2);
   cluster.until(() => cluster.peer(3).state === "leading");
   const [first, second] = [1, 2].map((sid) =>
-    cluster.intrude(3).say(FOLLOWERINFO, makeZxid(0, 0), learnerInfo(sid, OURS)),
+    cluster.intrude(3).send(FOLLOWERINFO, makeZxid(0, 0), learnerInfo(sid, OURS)),
   );
-  first!.say(ACKEPOCH, 0, int(-1));
+  first!.send(ACKEPOCH, 0, int(-1));
   expect(first!.types).toEqual([LEADERINFO]);
   expect(cluster.store(3)).toMatchObject({ accepted: 1, current: 0 });
-  second!.say(ACKEPOCH, 0, int(0));
+  second!.send(ACKEPOCH, 0, int(0));
   // Once a quorum has accepted the epoch, both are synced.
   expect([first, second].map((learner) => learner!.types)).toEqual([
     [LEADERINFO, DIFF, NEWLEADER],

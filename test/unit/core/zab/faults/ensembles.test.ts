@@ -20,7 +20,7 @@ describe("fault scenarios (quorum-protocol 8.3): zxid counter exhaustion", () =>
   test("F40: with an Apache follower the leader steps down, and the next epoch continues in the same log", () => {
     const cluster = servingCluster(3, 0, { ensemble: { counterMax: 5 } });
     cluster.kill(1);
-    const apache = joinAs(cluster.intrude(3), 1, 0).say(ACK, makeZxid(1, 0));
+    const apache = joinAs(cluster.intrude(3), 1, 0).send(ACK, makeZxid(1, 0));
     expect(apache.types.at(-1)).toBe(UPTODATE);
     const client = cluster.connect(2);
     while (counterOf(cluster.peer(3).lastZxid) < 5) zk.create(client, `/n${cluster.peer(3).lastZxid}`);
@@ -44,14 +44,14 @@ describe("fault scenarios (quorum-protocol 8.3): a server that cannot follow", (
     // With an Apache observer in the ensemble, the epoch cannot change without an election.
     const cluster = servingCluster(3, 1);
     cluster.kill(1, 4);
-    const apache = joinAs(cluster.intrude(3), 4, 0, PacketType.OBSERVERINFO).say(ACK, makeZxid(1, 0));
+    const apache = joinAs(cluster.intrude(3), 4, 0, PacketType.OBSERVERINFO).send(ACK, makeZxid(1, 0));
     expect(apache.types.at(-1)).toBe(UPTODATE);
     const client = cluster.connect(2);
     cluster.store(1).accepted = 7;
     cluster.start(1);
     for (let seconds = 0; seconds < 30; seconds++) {
       cluster.advance(1_000);
-      apache.say(PacketType.PING, 0);
+      apache.send(PacketType.PING, 0);
       client.request(OpCode.ping, undefined, -2);
     }
     expect(cluster.peer(1).isServing).toBe(false);
@@ -117,14 +117,14 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
 
   test("F56: a digest mismatch is counted, and the server continues", () => {
     const { cluster, leaders } = followImpostor({ survivesMismatches: true });
-    const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
+    const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const first = makeZxid(9, 1);
     const wrong = encodeTxn({
       ...decodeTxn(createTxn(first, "/a")),
       digest: { version: 2, treeDigest: new Int64(1, 2) },
     });
-    leader.say(PROPOSAL, first, wrong).say(COMMIT, first);
-    leader.say(PROPOSAL, first + 1, createTxn(first + 1, "/b")).say(COMMIT, first + 1);
+    leader.send(PROPOSAL, first, wrong).send(COMMIT, first);
+    leader.send(PROPOSAL, first + 1, createTxn(first + 1, "/b")).send(COMMIT, first + 1);
     expect(cluster.digestMismatches).toEqual([{ sid: 1, zxid: first }]);
     expect(leader.isClosed).toBe(false);
     expect(cluster.peer(1).isServing).toBe(true);

@@ -81,7 +81,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
     cluster.slowDisks.clear();
     for (const sid of [1, 2]) cluster.persist(sid);
     cluster.finishSnapshots(3);
-    observer.say(ACK, makeZxid(1, 0));
+    observer.send(ACK, makeZxid(1, 0));
     expect(zk.create(cluster.connect(2), "/d")).toBe(0);
     const first = mode === "DIFF" ? makeZxid(1, 1) : before + 1;
     expect(committedIn(observer.received)).toEqual(logOf(cluster, 3).filter((zxid) => zxid >= first));
@@ -205,10 +205,10 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       }
       cluster.until(() => leaders.length > 0);
       const zxid = makeZxid(8, 1);
-      const leader = lead(leaders[0]!, 9).say(PacketType.DIFF, zxid);
-      leader.say(PacketType.PROPOSAL, zxid, createTxn(zxid, "/a")).say(PacketType.COMMIT, zxid);
+      const leader = lead(leaders[0]!, 9).send(PacketType.DIFF, zxid);
+      leader.send(PacketType.PROPOSAL, zxid, createTxn(zxid, "/a")).send(PacketType.COMMIT, zxid);
       const config = new TextEncoder().encode(configOf(3, 0, zxid));
-      leader.say(PacketType.NEWLEADER, makeZxid(9, 0), config);
+      leader.send(PacketType.NEWLEADER, makeZxid(9, 0), config);
       expect(leader.received.at(-1)).toMatchObject({ type: PacketType.ACK, zxid: makeZxid(9, 0) });
       // This acknowledgement lets the leader serve, and the power may fail at any time.
       cluster.kill(3);

@@ -89,16 +89,16 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
   test("F47: if COMMITANDACTIVATE is lost with the link, NEWLEADER and UPTODATE on the next link deliver the configuration", () => {
     const { cluster, leaders } = followImpostor({ server: RECONFIG_OPEN });
     const old = cluster.peer(1).view.committed.version;
-    const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
+    const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const zxid = makeZxid(9, 1);
     const next = { ...membershipOf(2, 1), version: zxid };
-    leader.say(PROPOSAL, zxid, reconfigTxn(zxid, formatMembership(next)));
+    leader.send(PROPOSAL, zxid, reconfigTxn(zxid, formatMembership(next)));
     expect(cluster.peer(1).view.committed.version).toBe(old);
     expect(cluster.peer(1).view.lastSeen?.version).toBe(zxid);
     // It is committed, but this server does not receive the commit.
-    leader.say(COMMIT, zxid + 1);
+    leader.send(COMMIT, zxid + 1);
     expect(leader.isClosed).toBe(true);
-    const second = lead(elect(cluster, leaders, 2), 10).say(DIFF, zxid);
+    const second = lead(elect(cluster, leaders, 2), 10).send(DIFF, zxid);
     endSync(second, 10, formatMembership(next));
     expect(cluster.peer(1).isServing).toBe(true);
     expectVersion(cluster, zxid, 1);

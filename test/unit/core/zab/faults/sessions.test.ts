@@ -170,27 +170,27 @@ describe("fault scenarios (quorum-protocol 8.3): sessions while servers fail and
 
   test("F42: nor at a follower of an Apache leader, which replies immediately", () => {
     const { cluster, leaders } = followImpostor();
-    const leader = endSync(lead(leaders[0]!, 9).say(PacketType.DIFF, 0), 9);
+    const leader = endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9);
     const sessionId = Int64.fromBigInt(77n);
     const propose = (zxid: Zxid, cxid: number, body: TxnBody): void => {
       const header = { clientId: sessionId, cxid, zxid, time: 1, type: body.type };
-      leader.say(PacketType.PROPOSAL, zxid, encodeTxn({ header, body, digest: undefined }));
+      leader.send(PacketType.PROPOSAL, zxid, encodeTxn({ header, body, digest: undefined }));
     };
     const [first, second, third] = [1, 2, 3].map((counter) => makeZxid(9, counter)) as [Zxid, Zxid, Zxid];
     propose(first, 0, { type: OpCode.createSession, timeOut: TIMEOUT_MS });
-    leader.say(PacketType.COMMIT, first);
+    leader.send(PacketType.COMMIT, first);
     propose(second, 1, { ...CREATE, path: "/before" });
     const after = reconnect(cluster, 1, { sessionId, password: sessionPassword(sessionId) });
     const { data } = leader.received.at(-1)!;
-    leader.say(PacketType.REVALIDATE, -1, Uint8Array.from([...data!.subarray(0, 8), 1]));
+    leader.send(PacketType.REVALIDATE, -1, Uint8Array.from([...data!.subarray(0, 8), 1]));
     expect(timeoutIn(after)).toBe(TIMEOUT_MS);
     after.flush();
     after.request(OpCode.create, zk.createBody("/after"), 1);
-    leader.say(PacketType.COMMIT, second);
+    leader.send(PacketType.COMMIT, second);
     expect(hasNode(cluster, 1, "/before")).toBe(true);
     expect(after.frames).toEqual([]);
     propose(third, 1, { ...CREATE, path: "/after" });
-    leader.say(PacketType.COMMIT, third);
+    leader.send(PacketType.COMMIT, third);
     expect(after.reply()).toMatchObject({ xid: 1, zxid: third, err: 0 });
   });
 

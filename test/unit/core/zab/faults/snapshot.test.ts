@@ -58,7 +58,7 @@ function diskOf(cluster: PeerCluster) {
 it("F22: a complete snapshot does not count before its NEWLEADER: the next sync starts at the disk's zxid (ZOOKEEPER-3642)", () => {
   const { cluster, leader, informed, lost } = ledByImpostor(3);
   const onDisk = makeZxid(1, 3);
-  informed().say(SNAP, makeZxid(8, 7));
+  informed().send(SNAP, makeZxid(8, 7));
   cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(makeZxid(8, 7)) });
   expect(cluster.peer(1).lastZxid).toBe(makeZxid(8, 7));
   lost();
@@ -66,8 +66,8 @@ it("F22: a complete snapshot does not count before its NEWLEADER: the next sync 
   expect(leader().received.at(-1)).toMatchObject({ type: ACKEPOCH, zxid: onDisk });
   expect(logOf(cluster, 1)).toEqual([1, 2, 3].map((counter) => makeZxid(1, counter)));
   const next = makeZxid(2, 1);
-  leader().say(DIFF, next).say(PROPOSAL, next, errorTxn(next)).say(COMMIT, next);
-  leader().say(NEWLEADER, makeZxid(LED_EPOCH, 0)).say(UPTODATE, -1);
+  leader().send(DIFF, next).send(PROPOSAL, next, errorTxn(next)).send(COMMIT, next);
+  leader().send(NEWLEADER, makeZxid(LED_EPOCH, 0)).send(UPTODATE, -1);
   expect(leader().received.at(-1)).toMatchObject({ type: ACK, zxid: makeZxid(LED_EPOCH, 0) });
   expect(logOf(cluster, 1).at(-1)).toBe(next);
   expect(cluster.store(1).snapshot).toBeUndefined();

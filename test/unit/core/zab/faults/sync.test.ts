@@ -45,10 +45,10 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 
   test("F39: a gap in the leader's txns is rejected, and nothing after it is logged", () => {
     const { cluster, leaders } = followImpostor();
-    const leader = lead(leaders[0]!, 9).say(DIFF, makeZxid(8, 3));
+    const leader = lead(leaders[0]!, 9).send(DIFF, makeZxid(8, 3));
     for (const counter of [1, 3]) {
       const zxid = makeZxid(8, counter);
-      leader.say(PROPOSAL, zxid, createTxn(zxid, `/n${counter}`)).say(COMMIT, zxid);
+      leader.send(PROPOSAL, zxid, createTxn(zxid, `/n${counter}`)).send(COMMIT, zxid);
     }
     expect(leader.isClosed).toBe(true);
     expect(endings(cluster, 1)).toMatch(/does not follow .*something is missing/);
@@ -66,10 +66,10 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     expect(follower.types.slice(-8)).toEqual([DIFF, ...synced.flatMap(() => [PROPOSAL, COMMIT]), NEWLEADER]);
     // As observed with 3.8.0 (quorum-protocol 3.5): ACK 1:0, UPTODATE, ACK 1:0, and then one ACK per txn.
     const newLeader = makeZxid(1, 0);
-    follower.say(ACK, newLeader).say(ACK, newLeader);
+    follower.send(ACK, newLeader).send(ACK, newLeader);
     expect(follower.types.at(-1)).toBe(UPTODATE);
     const sent = follower.received.length;
-    for (const zxid of synced) follower.say(ACK, zxid);
+    for (const zxid of synced) follower.send(ACK, zxid);
     expect(follower.isClosed).toBe(false);
     expect(follower.received.length).toBe(sent);
     // It counts for the next txn, which needs all three of server 2, server 4 and this follower.
@@ -78,7 +78,7 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
     const other = cluster.open(4);
     other.connect();
     expect(other.timeoutMs).toBe(0);
-    follower.say(ACK, before + 4);
+    follower.send(ACK, before + 4);
     expect(other.frames).toHaveLength(0);
     cluster.persist(2);
     expect(other.frames).toHaveLength(1);
@@ -86,14 +86,14 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 
   test("F61: the immediate ACKs of a non-voting follower commit nothing (C6)", () => {
     const cluster = servingCluster(3, 0, { server: { allowsReconfig: true } });
-    const outsider = joinAs(cluster.intrude(3), 9, 0).say(ACK, makeZxid(1, 0));
+    const outsider = joinAs(cluster.intrude(3), 9, 0).send(ACK, makeZxid(1, 0));
     expect(outsider.types.at(-1)).toBe(UPTODATE);
     cluster.slowDisks.add(1).add(2);
     const client = cluster.open(3);
     client.connect();
     const zxid = makeZxid(1, 1);
     expect(outsider.received.at(-1)).toMatchObject({ type: PROPOSAL, zxid });
-    outsider.say(ACK, zxid);
+    outsider.send(ACK, zxid);
     cluster.advance(2_000);
     expect(client.frames).toHaveLength(0);
     expect(outsider.types).not.toContain(COMMIT);
@@ -105,17 +105,17 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
   test("F64: a txn that was logged after a SNAP and then truncated is neither in the log nor in memory", () => {
     const { cluster, leaders } = followImpostor();
     const at = makeZxid(8, 7);
-    const first = lead(leaders[0]!, 9).say(SNAP, at);
+    const first = lead(leaders[0]!, 9).send(SNAP, at);
     cluster.step(1, { kind: "snapshotReceived", link: -1, database: cluster.databaseAt(at) });
     const uncommitted = makeZxid(9, 1);
-    endSync(first, 9).say(PROPOSAL, uncommitted, createTxn(uncommitted, "/ghost"));
+    endSync(first, 9).send(PROPOSAL, uncommitted, createTxn(uncommitted, "/ghost"));
     expect(logOf(cluster, 1)).toEqual([uncommitted]);
     // The leader is lost; the next one never had the txn.
-    first.say(COMMIT, uncommitted + 5);
+    first.send(COMMIT, uncommitted + 5);
     const second = elect(cluster, leaders, 2);
     lead(second, 10);
     expect(second.received.at(-1)).toMatchObject({ type: PacketType.ACKEPOCH, zxid: uncommitted });
-    endSync(second.say(TRUNC, at), 10);
+    endSync(second.send(TRUNC, at), 10);
     expect(cluster.peer(1).isServing).toBe(true);
     expect(cluster.store(1)).toMatchObject({ log: [], current: 10, snapshot: { zxid: at } });
     expect(cluster.peer(1).lastZxid).toBe(at);
@@ -170,14 +170,14 @@ describe("fault scenarios (quorum-protocol 8.3): what a sync must not leave behi
 describe("fault scenario F68 (quorum-protocol 8.3): unexpected packets", () => {
   test("F68: an unknown packet type is ignored after the sync, and the link stays open (C14)", () => {
     const { cluster, leaders } = followImpostor();
-    const leader = endSync(lead(leaders[0]!, 9).say(DIFF, 0), 9);
+    const leader = endSync(lead(leaders[0]!, 9).send(DIFF, 0), 9);
     const before = leader.received.length;
-    leader.say(42, 0).say(77, makeZxid(9, 1), new Uint8Array(100));
+    leader.send(42, 0).send(77, makeZxid(9, 1), new Uint8Array(100));
     expect(leader.isClosed).toBe(false);
     expect(leader.received.length).toBe(before);
     expect(notices(cluster, 1)).toMatch(/packet of type 42: ignored/);
     const zxid = makeZxid(9, 1);
-    leader.say(PROPOSAL, zxid, createTxn(zxid, "/a")).say(COMMIT, zxid);
+    leader.send(PROPOSAL, zxid, createTxn(zxid, "/a")).send(COMMIT, zxid);
     expect(hasNode(cluster, 1, "/a")).toBe(true);
   });
 

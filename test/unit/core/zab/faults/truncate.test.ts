@@ -17,7 +17,7 @@ describe("F25: a crash during log truncation", () => {
   const points: readonly [string, (step: ServerStep) => boolean, boolean][] = [
     ["before the truncation", ({ kind }) => kind === "job", false],
     ["between the truncation and currentEpoch", ({ kind }) => kind === "current", true],
-    ["before the ACK", (step) => step.kind === "claim" && step.packet.type === PacketType.ACK, true],
+    ["before the ACK", (step) => step.kind === "sendAfterPersist" && step.packet.type === PacketType.ACK, true],
   ];
   it.each(points)(
     "F25: %s leaves either the truncated or the complete log, and the server rejoins",
@@ -41,14 +41,14 @@ it("F26: txns after a TRUNC that were not acknowledged with NEWLEADER are not in
   const { cluster, leader, informed, lost } = ledByImpostor(5);
   const cut = makeZxid(1, 3);
   const next = makeZxid(2, 1);
-  informed().say(TRUNC, cut).say(PROPOSAL, next, errorTxn(next)).say(COMMIT, next);
+  informed().send(TRUNC, cut).send(PROPOSAL, next, errorTxn(next)).send(COMMIT, next);
   expect(leader().isClosed).toBe(false);
   lost();
   expect(cluster.peer(1).lastZxid).toBe(cut);
   informed();
   expect(leader().received.at(-1)).toMatchObject({ type: ACKEPOCH, zxid: cut });
-  leader().say(DIFF, next).say(PROPOSAL, next, errorTxn(next)).say(COMMIT, next);
-  leader().say(NEWLEADER, makeZxid(LED_EPOCH, 0));
+  leader().send(DIFF, next).send(PROPOSAL, next, errorTxn(next)).send(COMMIT, next);
+  leader().send(NEWLEADER, makeZxid(LED_EPOCH, 0));
   expect(logOf(cluster, 1)).toEqual([1, 2, 3].map((counter) => makeZxid(1, counter)).concat(next));
 });
 
@@ -82,8 +82,8 @@ describe("F28: an old leader with txns of epoch 1 that no other server has, whil
     write(cluster, 3, "/of-epoch-3");
     const learner = cluster
       .intrude(3)
-      .say(FOLLOWERINFO, makeZxid(2, 0), learnerInfo(1, protocolVersion))
-      .say(ACKEPOCH, makeZxid(2, 1), int(2));
+      .send(FOLLOWERINFO, makeZxid(2, 0), learnerInfo(1, protocolVersion))
+      .send(ACKEPOCH, makeZxid(2, 1), int(2));
     const to = packet === TRUNC ? last : cluster.peer(3).lastZxid;
     expect(learner.received[1]).toMatchObject({ type: packet, zxid: to });
   });
@@ -104,8 +104,8 @@ it.each([
     const lost = logOf(cluster, 3).at(-1)!;
     const learner = cluster
       .intrude(2)
-      .say(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, version))
-      .say(ACKEPOCH, lost, int(1));
+      .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(3, version))
+      .send(ACKEPOCH, lost, int(1));
     const zxid = epoch === 0 ? lost - 1 : makeZxid(epoch, 0);
     expect(learner.received[1]).toMatchObject({ type: packet, zxid });
     expect(learner.types.at(-1)).toBe(NEWLEADER);
@@ -124,8 +124,8 @@ it("an Apache follower that reconnects with its leader's uncommitted proposal is
   const proposed = logOf(cluster, 3).at(-1)!;
   const learner = cluster
     .intrude(3)
-    .say(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(1, 0x10000))
-    .say(ACKEPOCH, proposed, int(-1));
+    .send(FOLLOWERINFO, makeZxid(1, 0), learnerInfo(1, 0x10000))
+    .send(ACKEPOCH, proposed, int(-1));
   expect(learner.received[1]).toMatchObject({ type: TRUNC, zxid: proposed - 1 });
   expect(learner.received[2]).toMatchObject({ type: PROPOSAL, zxid: proposed });
 });
