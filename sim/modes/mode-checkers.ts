@@ -1,8 +1,8 @@
-import { ClientOrder } from "../checkers/client-order.ts";
-import { LocalSessions } from "../checkers/local-sessions.ts";
-import { Logins } from "../checkers/logins.ts";
-import { Phantoms } from "../checkers/phantoms.ts";
-import { ReadOnly } from "../checkers/read-only.ts";
+import { ClientOrder } from "../checkers/clients/client-order.ts";
+import { LocalSessions } from "../checkers/clients/local-sessions.ts";
+import { Logins } from "../checkers/clients/logins.ts";
+import { Phantoms } from "../checkers/clients/phantoms.ts";
+import { ReadOnly } from "../checkers/clients/read-only.ts";
 import { Steady } from "../checkers/steady.ts";
 import type { Checker } from "../observe/observation.ts";
 import type { Mode } from "./mode.ts";

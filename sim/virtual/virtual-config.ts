@@ -1,5 +1,5 @@
 import type { Config } from "../../src/config/config.ts";
-import { resolveConfig } from "../../src/config/resolve-config.ts";
+import { resolveConfig } from "../../src/config/resolve/resolve-config.ts";
 import { parseJvmFlags, readSettings, type Setting } from "../../src/config/settings.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { firstLine } from "../base/decode-text.ts";
 import { ConfigError } from "../config/config-error.ts";
 import { readFileOnDisk } from "../config/load.ts";
-import { NO_DATA_DIR } from "../config/resolve-config.ts";
+import { NO_DATA_DIR } from "../config/resolve/resolve-config.ts";
 import { makeDirectory } from "../storage/node-directory.ts";
 import type { ScriptEnvironment } from "./script-environment.ts";
 import { dataDirectoriesOf } from "./static-config.ts";

@@ -5,7 +5,7 @@ import { ConfigError } from "./config-error.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { fullPath } from "./full-path.ts";
 import { givenSettings } from "./given-settings.ts";
-import { type ConfigSources, resolveConfig } from "./resolve-config.ts";
+import { type ConfigSources, resolveConfig } from "./resolve/resolve-config.ts";
 import { type FileSettings, parseJvmFlags, readSettings, type Setting } from "./settings.ts";
 import { isCasuallyRelative, pathWarning } from "./value-warnings.ts";
 

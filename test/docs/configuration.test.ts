@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { loadConfig } from "../../src/config/load.ts";
-import { resolveConfig } from "../../src/config/resolve-config.ts";
+import { resolveConfig } from "../../src/config/resolve/resolve-config.ts";
 import { allOptions } from "../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../src/config/settings.ts";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Config } from "../../src/config/config.ts";
-import { resolveConfig } from "../../src/config/resolve-config.ts";
+import { resolveConfig } from "../../src/config/resolve/resolve-config.ts";
 import { parseJvmFlags, readSettings } from "../../src/config/settings.ts";
 import { formatMembership, parseMembershipText } from "../../src/core/quorum/membership-text.ts";
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";

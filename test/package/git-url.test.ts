@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { environment, run } from "./support/run.ts";
-import { Project } from "./support/stranger.ts";
+import { Project } from "./support/project.ts";
 
 const { clone, nodes, tarball } = inject("place");
 const place = { node: nodes.newest };

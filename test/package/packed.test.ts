@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { run } from "./support/run.ts";
-import { Project } from "./support/stranger.ts";
+import { Project } from "./support/project.ts";
 
 const { nodes, tarball, tools } = inject("place");
 const ROOT = join(import.meta.dirname, "../..");

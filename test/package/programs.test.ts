@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { startTestServer, type TestServer } from "../../src/testing/index.ts";
 import { EXAMPLES } from "../support/repository/examples.ts";
 import { run } from "./support/run.ts";
-import { Project } from "./support/stranger.ts";
+import { Project } from "./support/project.ts";
 
 const { nodes, tarball } = inject("place");
 const ROOT = join(import.meta.dirname, "../..");

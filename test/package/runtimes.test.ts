@@ -4,7 +4,7 @@ import { installCached } from "../../scripts/install-cached.mjs";
 import { testCa, secureServer } from "../support/security/secure-server.ts";
 import { TestCa } from "../support/security/test-ca.ts";
 import { run } from "./support/run.ts";
-import { Project } from "./support/stranger.ts";
+import { Project } from "./support/project.ts";
 
 const { platform, arch } = process;
 const SUFFIX = platform === "win32" ? ".exe" : "";

@@ -5,7 +5,7 @@ import { JaasSyntaxError, parseJaas } from "../../../src/config/jaas.ts";
 import { defaultRealmIn } from "../../../src/config/kerberos-realm.ts";
 import { PasswordFileError, parsePasswordFile, withPassword } from "../../../src/config/password-file.ts";
 import { PropertiesSyntaxError, parseProperties } from "../../../src/config/properties.ts";
-import { resolveConfig } from "../../../src/config/resolve-config.ts";
+import { resolveConfig } from "../../../src/config/resolve/resolve-config.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../../src/config/settings.ts";
 import { ImportError, parseExport } from "../../../src/subtree/export-format.ts";

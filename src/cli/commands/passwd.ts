@@ -19,7 +19,7 @@ import {
   withoutPassword,
   withPassword,
 } from "../../config/password-file.ts";
-import { hashed } from "../../config/resolve-login.ts";
+import { hashed } from "../../config/resolve/resolve-login.ts";
 import { SaslScheme } from "../../core/auth/sasl-scheme.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import type { Output } from "../output.ts";

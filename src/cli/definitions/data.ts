@@ -127,7 +127,7 @@ const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean
   examples: ["menagerie watch -R /services --json", "menagerie watch /ready --count 1"],
   async run(invocation) {
     const { runShellCommand, withSession } = await import("../data/session.ts");
-    const command = (await import("../shell/commands/watch.ts")).watch;
+    const command = (await import("../shell/commands/watches/watch.ts")).watch;
     const { recursive, data, count } = invocation.flags;
     const options = { "1": !recursive, d: data, n: count };
     return withSession(invocation, (context) => runShellCommand(command, invocation.args, options, context));

@@ -6,7 +6,7 @@ import { DiskError } from "../../base/ports.ts";
 import { ActorJournal } from "../../history/actor-journal.ts";
 import { Actors } from "../../history/actors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
-import { runQuery } from "../../history/queries/answer.ts";
+import { runQuery } from "../../history/queries/run-query.ts";
 import { logNames, snapshotNames } from "../../storage/directory/file-names.ts";
 import { CommandError } from "../shell/command-error.ts";
 import { stepProgress } from "../step-progress.ts";

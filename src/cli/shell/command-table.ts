@@ -33,7 +33,7 @@ export const COMMANDS: readonly CommandRow[] = [
   row(
     "addWatch",
     "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE",
-    async () => (await import("./commands/add-watch.ts")).addWatch,
+    async () => (await import("./commands/watches/add-watch.ts")).addWatch,
   ),
   {
     ...row("addauth", "scheme auth", async () => (await import("./commands/add-auth.ts")).addAuth),
@@ -49,7 +49,7 @@ export const COMMANDS: readonly CommandRow[] = [
   ),
   row("delete", "[-v version] path", async () => (await import("./commands/delete.ts")).remove),
   row("deleteall", "path [-b batch size]", async () => (await import("./commands/delete-all.ts")).deleteAll),
-  row("delquota", "[-n|-b|-N|-B] path", async () => (await import("./commands/del-quota.ts")).delQuota),
+  row("delquota", "[-n|-b|-N|-B] path", async () => (await import("./commands/quota/del-quota.ts")).delQuota),
   control("exit", "", async () => (await import("./commands/quit.ts")).quit),
   {
     ...row("get", "[-s] [-w] [-b] [-x] path", async () => (await import("./commands/get.ts")).get),
@@ -63,16 +63,16 @@ export const COMMANDS: readonly CommandRow[] = [
   ),
   row("getEphemerals", "path", async () => (await import("./commands/get-ephemerals.ts")).getEphemerals),
   control("history", "", async () => (await import("./commands/history.ts")).history),
-  row("listquota", "path", async () => (await import("./commands/list-quota.ts")).listQuota),
+  row("listquota", "path", async () => (await import("./commands/quota/list-quota.ts")).listQuota),
   row("ls", "[-s] [-w] [-R] path", async () => (await import("./commands/ls.ts")).ls),
-  control("printwatches", "on|off", async () => (await import("./commands/print-watches.ts")).printWatches),
+  control("printwatches", "on|off", async () => (await import("./commands/watches/print-watches.ts")).printWatches),
   control("quit", "", async () => (await import("./commands/quit.ts")).quit),
   row("reconfig", RECONFIG, async () => (await import("./commands/reconfig.ts")).reconfig),
   control("redo", "cmdno", async () => (await import("./commands/redo.ts")).redo),
   row(
     "removewatches",
     "path [-c|-d|-a] [-l]",
-    async () => (await import("./commands/remove-watches.ts")).removeWatches,
+    async () => (await import("./commands/watches/remove-watches.ts")).removeWatches,
   ),
   {
     ...row("set", "path data [-s] [-v version] [-b]", async () => (await import("./commands/set.ts")).set),
@@ -83,7 +83,7 @@ export const COMMANDS: readonly CommandRow[] = [
     "[-s] [-v version] [-R] path acl",
     async () => (await import("./commands/set-acl.ts")).setAcl,
   ),
-  row("setquota", "-n|-b|-N|-B val path", async () => (await import("./commands/set-quota.ts")).setQuota),
+  row("setquota", "-n|-b|-N|-B val path", async () => (await import("./commands/quota/set-quota.ts")).setQuota),
   row("stat", "[-w] path", async () => (await import("./commands/stat.ts")).stat),
   row("sync", "path", async () => (await import("./commands/sync.ts")).sync),
   row("version", "", async () => (await import("./commands/version.ts")).version),
@@ -105,7 +105,7 @@ export const COMMANDS: readonly CommandRow[] = [
   ours("redact", "path", async () => (await import("./commands/redact.ts")).redact),
   ours("tree", "[-L levels] [-s] path", async () => (await import("./commands/tree.ts")).tree),
   historicalRow("undo"),
-  ours("watch", "[-1] [-d] [-n count] path", async () => (await import("./commands/watch.ts")).watch),
+  ours("watch", "[-1] [-d] [-n count] path", async () => (await import("./commands/watches/watch.ts")).watch),
 ];
 
 function row(name: string, usage: string, load: CommandRow["load"]): CommandRow {

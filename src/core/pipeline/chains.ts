@@ -1,6 +1,6 @@
 import type { ServerRole } from "./machine-options.ts";
 import type { StageClass } from "./stage.ts";
-import { Respond } from "./stages/answer.ts";
+import { Respond } from "./stages/respond.ts";
 import { Apply } from "./stages/apply.ts";
 import { AwaitEpoch } from "./stages/await-epoch.ts";
 import { AwaitTurn } from "./stages/await-turn.ts";

@@ -1,5 +1,5 @@
 import type { Config } from "../../config/config.ts";
-import { isAnyAddress } from "../../config/resolve-client-ports.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import type { ClientEndpoint, PortRules } from "../../core/access/admission-policy.ts";
 
 export type { ClientEndpoint };

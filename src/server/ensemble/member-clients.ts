@@ -1,6 +1,6 @@
 import type { ServerState } from "../../admin/admin-view.ts";
 import type { Instant } from "../../base/ports.ts";
-import { isAnyAddress } from "../../config/resolve-client-ports.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { type Membership, memberOf } from "../../core/quorum/membership.ts";
 import type { Input } from "../../core/ready.ts";

@@ -4,7 +4,7 @@ import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import { HistoryUnavailableError } from "../../history/history-errors.ts";
 import { HistoryReader } from "../../history/history-reader.ts";
-import { runQuery } from "../../history/queries/answer.ts";
+import { runQuery } from "../../history/queries/run-query.ts";
 import {
   type ClosingLine,
   HistoryError,

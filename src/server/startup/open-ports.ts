@@ -1,6 +1,6 @@
 import type { Config } from "../../config/config.ts";
 import type { TlsStoresConfig } from "../../config/config-security.ts";
-import { isAnyAddress } from "../../config/resolve-client-ports.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 import { endpointText } from "../../transport/endpoint-text.ts";
 

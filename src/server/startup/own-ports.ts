@@ -1,6 +1,6 @@
 import type { Config } from "../../config/config.ts";
 import { metricsPorts } from "../../config/metrics-ports.ts";
-import { isAnyAddress } from "../../config/resolve-client-ports.ts";
+import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
 
 /** A port that the server is configured to open. */

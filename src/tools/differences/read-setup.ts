@@ -9,7 +9,7 @@ import { readTlsStores } from "../../config/jvm-tls.ts";
 import { loadSettings, readFileOnDisk } from "../../config/load.ts";
 import type { LoginSection } from "../../config/login-section.ts";
 import { OptionReader } from "../../config/option-reader.ts";
-import { readJaasSection } from "../../config/resolve-login.ts";
+import { readJaasSection } from "../../config/resolve/resolve-login.ts";
 import { schema } from "../../config/schema.ts";
 import { splitFlags } from "../../config/settings.ts";
 import { visibleProperties } from "../../config/system-properties.ts";

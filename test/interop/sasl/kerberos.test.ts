@@ -1,7 +1,7 @@
 import { copyFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { CREATOR_ACL, connect } from "../../../src/client/index.ts";
-import { hashed } from "../../../src/config/resolve-login.ts";
+import { hashed } from "../../../src/config/resolve/resolve-login.ts";
 import { type Subject, startSubject } from "../../support/servers/apache.ts";
 import { until } from "../../support/until.ts";
 import { type Kdc, shiftedClock, startKdc } from "../support/kdc.ts";

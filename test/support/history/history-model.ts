@@ -5,7 +5,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { dataFromJson } from "../../../src/cli/shell/output/data-text.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
-import { runQuery } from "../../../src/history/queries/answer.ts";
+import { runQuery } from "../../../src/history/queries/run-query.ts";
 import type { HistoricalZnodeJson, HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { decodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";

@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Secret } from "../../../src/base/secret.ts";
 import { type PasswdOptions, passwd } from "../../../src/cli/commands/passwd.ts";
 import { promptNewPassword } from "../../../src/cli/password-prompt.ts";
-import { hashed } from "../../../src/config/resolve-login.ts";
+import { hashed } from "../../../src/config/resolve/resolve-login.ts";
 
 let directory: string;
 beforeAll(() => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Config } from "../../../src/config/config.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
-import { hashed } from "../../../src/config/resolve-login.ts";
+import { hashed } from "../../../src/config/resolve/resolve-login.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 
 const JAAS = `Server {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Config } from "../../../src/config/config.ts";
 import type { ConfigProblem } from "../../../src/config/config-error.ts";
-import { resolveConfig } from "../../../src/config/resolve-config.ts";
+import { resolveConfig } from "../../../src/config/resolve/resolve-config.ts";
 import { allOptions } from "../../../src/config/schema.ts";
 import { parseJvmFlags, readSettings } from "../../../src/config/settings.ts";
 

@@ -3,7 +3,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, CREATOR_ACL, connect, op } from "../../../src/client/index.ts";
 import { TreeLoader } from "../../../src/core/tree/tree-loader.ts";
 import { parsePointInTime } from "../../../src/history/point-in-time.ts";
-import { runQuery } from "../../../src/history/queries/answer.ts";
+import { runQuery } from "../../../src/history/queries/run-query.ts";
 import type { HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
 import { zx } from "../../support/data/storage.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";

@@ -15,7 +15,7 @@ import { LEASE, SLACK } from "../connections/session-leases.ts";
 import { Context } from "../context.ts";
 import type { MachineOptions } from "../machine-options.ts";
 import { isResultOf, LeaderCommits } from "../sources/leader-commits.ts";
-import { Respond } from "../stages/answer.ts";
+import { Respond } from "../stages/respond.ts";
 import { Apply } from "../stages/apply.ts";
 import { AwaitTurn } from "../stages/await-turn.ts";
 import { exportClients, importClients, type KeptClients } from "./client-state.ts";

@@ -1,4 +1,4 @@
-import { isAnyAddress } from "../../../config/resolve-client-ports.ts";
+import { isAnyAddress } from "../../../config/resolve/resolve-client-ports.ts";
 import type { Members, ServerSpec } from "../../../core/quorum/membership.ts";
 import { quorumSystemOf } from "../../../core/quorum/quorum-system.ts";
 import type { Check } from "../check.ts";

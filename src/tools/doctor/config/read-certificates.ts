@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Config } from "../../../config/config.ts";
-import { isAnyAddress } from "../../../config/resolve-client-ports.ts";
+import { isAnyAddress } from "../../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../../core/quorum/membership.ts";
 import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
 import { readStores, StoreError } from "../../../transport/tls/stores/read-store.ts";

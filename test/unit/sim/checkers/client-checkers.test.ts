@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { Expiry } from "../../../../sim/checkers/expiry.ts";
-import { LinearizableSync } from "../../../../sim/checkers/linearizable-sync.ts";
-import { OwnWrites } from "../../../../sim/checkers/own-writes.ts";
-import { SessionOrder } from "../../../../sim/checkers/session-order.ts";
-import { WatchOrder } from "../../../../sim/checkers/watch-order.ts";
+import { Expiry } from "../../../../sim/checkers/clients/expiry.ts";
+import { LinearizableSync } from "../../../../sim/checkers/clients/linearizable-sync.ts";
+import { OwnWrites } from "../../../../sim/checkers/clients/own-writes.ts";
+import { SessionOrder } from "../../../../sim/checkers/clients/session-order.ts";
+import { WatchOrder } from "../../../../sim/checkers/clients/watch-order.ts";
 import type { Observation } from "../../../../sim/observe/observation.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { ExactlyOnce } from "../../../../sim/checkers/exactly-once.ts";
-import { RequestOrder } from "../../../../sim/checkers/request-order.ts";
-import { SessionSafety } from "../../../../sim/checkers/session-safety.ts";
+import { ExactlyOnce } from "../../../../sim/checkers/clients/exactly-once.ts";
+import { RequestOrder } from "../../../../sim/checkers/clients/request-order.ts";
+import { SessionSafety } from "../../../../sim/checkers/clients/session-safety.ts";
 import type { SeenReply } from "../../../../sim/observe/client-exchange.ts";
 import type { Observation } from "../../../../sim/observe/observation.ts";
 import type { SeenNotification } from "../../../../sim/observe/quorum-stream.ts";

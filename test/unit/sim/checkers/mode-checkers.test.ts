@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { ClientOrder } from "../../../../sim/checkers/client-order.ts";
-import { LocalSessions } from "../../../../sim/checkers/local-sessions.ts";
-import { Phantoms } from "../../../../sim/checkers/phantoms.ts";
-import { ReadOnly } from "../../../../sim/checkers/read-only.ts";
+import { ClientOrder } from "../../../../sim/checkers/clients/client-order.ts";
+import { LocalSessions } from "../../../../sim/checkers/clients/local-sessions.ts";
+import { Phantoms } from "../../../../sim/checkers/clients/phantoms.ts";
+import { ReadOnly } from "../../../../sim/checkers/clients/read-only.ts";
 import { Steady } from "../../../../sim/checkers/steady.ts";
 import type { Greeting, SeenReply } from "../../../../sim/observe/client-exchange.ts";
 import type { Observation } from "../../../../sim/observe/observation.ts";

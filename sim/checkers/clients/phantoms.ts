@@ -1,4 +1,4 @@
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
 
 /**
  * S21, L5: after a quiet period longer than the session timeout, every session and ephemeral belongs to a live client.

@@ -1,14 +1,14 @@
-import { MembershipError, type ServerSpec } from "../core/quorum/membership.ts";
-import { formatServerLine, parseServerLine } from "../core/quorum/server-line.ts";
-import type { JoiningConfig } from "./config-joining.ts";
-import { fullPath } from "./full-path.ts";
-import type { ValuesOf } from "./option.ts";
-import { isEnsembleKey, type OptionReader } from "./option-reader.ts";
+import { MembershipError, type ServerSpec } from "../../core/quorum/membership.ts";
+import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
+import type { JoiningConfig } from "../config-joining.ts";
+import { fullPath } from "../full-path.ts";
+import type { ValuesOf } from "../option.ts";
+import { isEnsembleKey, type OptionReader } from "../option-reader.ts";
 import { isAnyAddress } from "./resolve-client-ports.ts";
 import type { EnsembleSources, ServerId } from "./resolve-ensemble.ts";
-import type { joiningOptions } from "./schema/joining-options.ts";
-import { schema } from "./schema.ts";
-import { type FileSettings, readSettings } from "./settings.ts";
+import type { joiningOptions } from "../schema/joining-options.ts";
+import { schema } from "../schema.ts";
+import { type FileSettings, readSettings } from "../settings.ts";
 
 /** The file in `dataDir` that takes the place of zoo.cfg for the ensemble lines of a server with `member.seeds`. */
 const MEMBERS_FILE = "members.cfg";

@@ -1,6 +1,6 @@
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** S22: a session's writes are applied in the order in which they were sent, and the session reads its own writes. */
 export class OwnWrites implements Checker {

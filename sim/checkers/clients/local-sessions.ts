@@ -1,10 +1,10 @@
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { decodeTxn } from "../../src/protocol/txn.ts";
-import type { SessionKind } from "../modes/mode.ts";
-import type { Greeting } from "../observe/client-exchange.ts";
-import { typeOfTxn } from "../observe/membership-txn.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { decodeTxn } from "../../../src/protocol/txn.ts";
+import type { SessionKind } from "../../modes/mode.ts";
+import type { Greeting } from "../../observe/client-exchange.ts";
+import { typeOfTxn } from "../../observe/membership-txn.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 interface Home {
   readonly server: number;

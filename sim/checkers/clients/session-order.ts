@@ -1,6 +1,6 @@
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Checker, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** S22: the zxids in a session's replies never decrease, whichever server replies. */
 export class SessionOrder implements Checker {

@@ -1,8 +1,8 @@
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { decodeTxn, type TxnBody } from "../../src/protocol/txn.ts";
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { decodeTxn, type TxnBody } from "../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Checker, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** A point in a session's order: no earlier request may take effect after `zxid`. */
 interface Mark {

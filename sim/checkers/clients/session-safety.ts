@@ -1,10 +1,10 @@
-import { PacketType } from "../../src/core/zab/packets.ts";
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { decodeTxn } from "../../src/protocol/txn.ts";
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import { typeOfTxn } from "../observe/membership-txn.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { PacketType } from "../../../src/core/zab/packets.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { decodeTxn } from "../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import { typeOfTxn } from "../../observe/membership-txn.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 const LOOKING = 0;
 

@@ -1,23 +1,23 @@
-import { parseDecimal } from "../base/decimal.ts";
-import { decodeText, firstLine, lineCount } from "../base/decode-text.ts";
-import type { ServerSpec } from "../core/quorum/membership.ts";
-import type { ClientsConfig, Config, ConfigNotice, SessionsConfig } from "./config.ts";
-import { ConfigError, type ConfigProblem, inFile } from "./config-error.ts";
-import type { LogConfig } from "./config-operator.ts";
-import { deepFreeze } from "./deep-freeze.ts";
-import { fullPath } from "./full-path.ts";
-import { noticesAboutInactiveOptions } from "./inactive-options.ts";
-import { JVM_TLS_PROPERTIES, readTlsStores } from "./jvm-tls.ts";
-import { noticesAboutKeys, noticesAboutNoEffect } from "./key-notices.ts";
-import { OptionReader } from "./option-reader.ts";
+import { parseDecimal } from "../../base/decimal.ts";
+import { decodeText, firstLine, lineCount } from "../../base/decode-text.ts";
+import type { ServerSpec } from "../../core/quorum/membership.ts";
+import type { ClientsConfig, Config, ConfigNotice, SessionsConfig } from "../config.ts";
+import { ConfigError, type ConfigProblem, inFile } from "../config-error.ts";
+import type { LogConfig } from "../config-operator.ts";
+import { deepFreeze } from "../deep-freeze.ts";
+import { fullPath } from "../full-path.ts";
+import { noticesAboutInactiveOptions } from "../inactive-options.ts";
+import { JVM_TLS_PROPERTIES, readTlsStores } from "../jvm-tls.ts";
+import { noticesAboutKeys, noticesAboutNoEffect } from "../key-notices.ts";
+import { OptionReader } from "../option-reader.ts";
 import { resolveAuth } from "./resolve-auth.ts";
 import { resolveClientPorts } from "./resolve-client-ports.ts";
 import { resolveEnsemble, type ServerId } from "./resolve-ensemble.ts";
 import { resolveJoining } from "./resolve-joining.ts";
 import { resolveQuorumSecurity } from "./resolve-quorum-security.ts";
-import { schema } from "./schema.ts";
-import type { FileSettings, JvmFlags } from "./settings.ts";
-import { systemProperties, visibleProperties } from "./system-properties.ts";
+import { schema } from "../schema.ts";
+import type { FileSettings, JvmFlags } from "../settings.ts";
+import { systemProperties, visibleProperties } from "../system-properties.ts";
 
 /** The inputs from which a configuration is resolved. */
 export interface ConfigSources {

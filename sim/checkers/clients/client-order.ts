@@ -1,6 +1,6 @@
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /**
  * client-protocol 8.2: a client never sees an older version of a znode than it has already read, even on another server

@@ -1,9 +1,9 @@
-import type { GapEvent, WatchEvent } from "../../../client/types.ts";
-import { zxidToHex } from "../../../protocol/zxid.ts";
-import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import { dataJson, dataText } from "../output/data-text.ts";
-import { checkPath } from "../parsing/path-check.ts";
+import type { GapEvent, WatchEvent } from "../../../../client/types.ts";
+import { zxidToHex } from "../../../../protocol/zxid.ts";
+import type { CommandContext, ShellCommand } from "../../command.ts";
+import { CommandError } from "../../command-error.ts";
+import { dataJson, dataText } from "../../output/data-text.ts";
+import { checkPath } from "../../parsing/path-check.ts";
 
 /**
  * `watch [-1] [-d] [-n count] path`: prints every change of a subtree as it happens, until Ctrl-C or `count` changes.

@@ -1,7 +1,7 @@
-import { decodeTxn, type TxnBody } from "../../src/protocol/txn.ts";
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { decodeTxn, type TxnBody } from "../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 interface Written {
   readonly client: string;

@@ -1,8 +1,8 @@
-import { NO_QUOTA, parseQuota } from "../../../protocol/quota-text.ts";
-import { limitsPath, limitsText, removeQuota } from "../../../subtree/quota.ts";
-import type { ShellCommand } from "../command.ts";
-import { checkPath } from "../parsing/path-check.ts";
-import { QUOTA_FIELDS, quotaOptions } from "../parsing/quota-options.ts";
+import { NO_QUOTA, parseQuota } from "../../../../protocol/quota-text.ts";
+import { limitsPath, limitsText, removeQuota } from "../../../../subtree/quota.ts";
+import type { ShellCommand } from "../../command.ts";
+import { checkPath } from "../../parsing/path-check.ts";
+import { QUOTA_FIELDS, quotaOptions } from "../../parsing/quota-options.ts";
 
 /**
  * `delquota [-n|-b|-N|-B] path`: removes one limit. Without an option it removes the whole quota, including parent

@@ -1,6 +1,6 @@
-import { OpCode } from "../../src/protocol/opcode.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** S28: a server that replies to a sync has applied every write that was acknowledged before the sync was sent. */
 export class LinearizableSync implements Checker {

@@ -1,4 +1,4 @@
-import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
+import { LITERAL_ARGS, type ShellCommand } from "../../command.ts";
 
 /** `printwatches [on|off]`: shows or sets whether events are printed. Any word but `on` means off. */
 export const printWatches: ShellCommand = {

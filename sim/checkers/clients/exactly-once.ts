@@ -1,10 +1,10 @@
-import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { decodeTxn } from "../../src/protocol/txn.ts";
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { SeenReply } from "../observe/client-exchange.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { ErrorCode } from "../../../src/protocol/error-code.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { decodeTxn } from "../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { SeenReply } from "../../observe/client-exchange.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** The writes of the simulated clients that always produce a txn, unless their own server rejects them. */
 const WRITES: ReadonlySet<number> = new Set([

@@ -1,4 +1,4 @@
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
 
 /** S21: every ephemeral has a session, and none outlives it. */
 export class Sessions implements Checker {

@@ -1,7 +1,7 @@
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { decodeTxn } from "../../src/protocol/txn.ts";
-import type { Checker, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { decodeTxn } from "../../../src/protocol/txn.ts";
+import type { Checker, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** quorum-protocol 3.12: the session of a connected client does not expire. Checked only while there are no faults. */
 export class Expiry implements Checker {

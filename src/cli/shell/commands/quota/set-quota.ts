@@ -1,5 +1,5 @@
-import { QUOTA_PATH } from "../../../protocol/path.ts";
-import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../protocol/quota-text.ts";
+import { QUOTA_PATH } from "../../../../protocol/path.ts";
+import { NO_QUOTA, parseQuota, type QuotaNumbers } from "../../../../protocol/quota-text.ts";
 import {
   createQuota,
   limitsPath,
@@ -7,13 +7,13 @@ import {
   quotaAbove,
   quotaBelow,
   statsPath,
-} from "../../../subtree/quota.ts";
-import type { CommandContext, ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import type { ParsedArgs } from "../parsing/option-parser.ts";
-import { checkPath } from "../parsing/path-check.ts";
-import { QUOTA_FIELDS, quotaOptions } from "../parsing/quota-options.ts";
-import type { ShellClient } from "../session/shell-client.ts";
+} from "../../../../subtree/quota.ts";
+import type { CommandContext, ShellCommand } from "../../command.ts";
+import { CommandError } from "../../command-error.ts";
+import type { ParsedArgs } from "../../parsing/option-parser.ts";
+import { checkPath } from "../../parsing/path-check.ts";
+import { QUOTA_FIELDS, quotaOptions } from "../../parsing/quota-options.ts";
+import type { ShellClient } from "../../session/shell-client.ts";
 
 /** `setquota -n|-b|-N|-B val path`: sets one quota limit for a subtree and keeps the other limits. */
 export const setQuota: ShellCommand = {

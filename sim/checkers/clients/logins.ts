@@ -1,5 +1,5 @@
-import { CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
-import type { Checker, Observation } from "../observe/observation.ts";
+import { CLIENT_WITH_WRONG_PASSWORD } from "../../features/sasl.ts";
+import type { Checker, Observation } from "../../observe/observation.ts";
 
 /**
  * quorum-protocol 1.8: a server with a wrong password fails every login, so it sends neither notifications nor quorum

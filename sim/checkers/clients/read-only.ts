@@ -1,11 +1,11 @@
-import { BULK_WRITES } from "../../src/protocol/bulk-discovery.ts";
-import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { decodeTxn } from "../../src/protocol/txn.ts";
-import { counterOf, type Zxid } from "../../src/protocol/zxid.ts";
-import type { Greeting, SeenReply } from "../observe/client-exchange.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import { BULK_WRITES } from "../../../src/protocol/bulk-discovery.ts";
+import { ErrorCode } from "../../../src/protocol/error-code.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { decodeTxn } from "../../../src/protocol/txn.ts";
+import { counterOf, type Zxid } from "../../../src/protocol/zxid.ts";
+import type { Greeting, SeenReply } from "../../observe/client-exchange.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** Operations that need a quorum. */
 const WRITES: ReadonlySet<number> = new Set([

@@ -1,7 +1,7 @@
-import type { WatchMode } from "../../../client/call-options.ts";
-import type { ShellCommand } from "../command.ts";
-import { CommandError } from "../command-error.ts";
-import { checkPath } from "../parsing/path-check.ts";
+import type { WatchMode } from "../../../../client/call-options.ts";
+import type { ShellCommand } from "../../command.ts";
+import { CommandError } from "../../command-error.ts";
+import { checkPath } from "../../parsing/path-check.ts";
 
 const MODES: Readonly<Record<string, WatchMode>> = {
   PERSISTENT: "persistent",

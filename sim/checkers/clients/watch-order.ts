@@ -1,6 +1,6 @@
-import type { Zxid } from "../../src/protocol/zxid.ts";
-import type { Checker, Facts, Observation } from "../observe/observation.ts";
-import { show } from "../observe/txn-history.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Checker, Facts, Observation } from "../../observe/observation.ts";
+import { show } from "../../observe/txn-history.ts";
 
 /** A client receives the watch event for a change before any read shows that change. */
 export class WatchOrder implements Checker {
