@@ -1,7 +1,7 @@
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
-import { describeTree } from "./recovered-state.ts";
 import { orphanIn } from "./clients/sessions.ts";
+import { describeTree } from "./recovered-state.ts";
 
 /**
  * S20, S21: after the faults, every server has exactly the znodes, stats, ACLs and sessions that result from the

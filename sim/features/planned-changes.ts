@@ -22,7 +22,10 @@ export class PlannedChanges implements Feature {
       return;
     }
     const successor = rng.below(2) === 0 ? pick(members, rng)!.sid : undefined;
-    logEvent("OPERATOR", `${member.host} is asked to transfer the leadership to ${successor ?? "any follower"}`);
+    logEvent(
+      "OPERATOR",
+      `${member.host} is asked to transfer the leadership to ${successor ?? "any follower"}`,
+    );
     void member.transferLeadership(successor)?.then(({ outcome }) => count(`transfers ${outcome}`));
   }
 

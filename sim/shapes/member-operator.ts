@@ -134,7 +134,9 @@ export class MemberOperator {
     this.#count(wasLeader ? "left while it led" : "left");
     member.isWanted = false;
     const goesOn = rng.below(3) === 0;
-    this.#options.logEvent(`${member.host} is no longer a member${goesOn ? ", and goes on" : ": it is stopped"}`);
+    this.#options.logEvent(
+      `${member.host} is no longer a member${goesOn ? ", and goes on" : ": it is stopped"}`,
+    );
     if (!goesOn) member.kill();
   }
 

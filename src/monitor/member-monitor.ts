@@ -1,7 +1,7 @@
 import { type DiskSpace, LOAD_SAMPLE_INTERVAL_MS, type TimelineEvent } from "../admin/insights.ts";
 import { shared } from "../base/pacing.ts";
 import { wallMs } from "../base/real-time.ts";
-import { queryCommand, queryFourLetterWord, ignoreFailure, pairsOf } from "./commands.ts";
+import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import type { Member } from "./member.ts";
 import { inferredEvents, type Observation, reachabilityEvents, sampleBetween } from "./observations.ts";
 import { type Reading, readByCommands, readByFourLetterWords } from "./read-status.ts";

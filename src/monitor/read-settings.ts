@@ -1,5 +1,5 @@
 import type { Insights, SettingInfo } from "../admin/insights.ts";
-import { queryCommand, queryFourLetterWord, ignoreFailure, isNotServing, pairsOf } from "./commands.ts";
+import { ignoreFailure, isNotServing, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import type { Member } from "./member.ts";
 import type { MemberMonitor } from "./member-monitor.ts";
 import type { MemberSettings, ReportedSetting } from "./types.ts";

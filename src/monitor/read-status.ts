@@ -1,11 +1,11 @@
 import {
-  queryCommand,
-  queryFourLetterWord,
   FourLetterWordRejectedError,
   hexOf,
   ignoreFailure,
   isNotServing,
   pairsOf,
+  queryCommand,
+  queryFourLetterWord,
 } from "./commands.ts";
 import type { Member } from "./member.ts";
 import type { MemberRole, MemberStatus } from "./types.ts";

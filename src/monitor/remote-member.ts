@@ -1,7 +1,7 @@
 import { fetchCommand } from "../admin/http/admin-client.ts";
 import { dialOptions } from "../client/connect.ts";
 import { type ConnectOptions, formatAddress, type ServerAddress } from "../client/index.ts";
-import { sendFourLetterWord, queryOverTls } from "../transport/four-letter-client.ts";
+import { queryOverTls, sendFourLetterWord } from "../transport/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import type { Member } from "./member.ts";
 

@@ -1,6 +1,6 @@
 import { type Membership, MembershipError } from "../core/quorum/membership.ts";
 import { parseMembershipText } from "../core/quorum/membership-text.ts";
-import { queryCommand, queryFourLetterWord, ignoreFailure, pairsOf } from "./commands.ts";
+import { ignoreFailure, pairsOf, queryCommand, queryFourLetterWord } from "./commands.ts";
 import { isServing } from "./health-rules.ts";
 import type { Member } from "./member.ts";
 import { MemberMonitor } from "./member-monitor.ts";

@@ -5,8 +5,8 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { environment, run } from "./support/run.ts";
 import { Project } from "./support/project.ts";
+import { environment, run } from "./support/run.ts";
 
 const { clone, nodes, tarball } = inject("place");
 const place = { node: nodes.newest };

@@ -3,8 +3,8 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
-import { run } from "./support/run.ts";
 import { Project } from "./support/project.ts";
+import { run } from "./support/run.ts";
 
 const { nodes, tarball, tools } = inject("place");
 const ROOT = join(import.meta.dirname, "../..");

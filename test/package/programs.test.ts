@@ -4,8 +4,8 @@ import { build, transform } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { startTestServer, type TestServer } from "../../src/testing/index.ts";
 import { EXAMPLES } from "../support/repository/examples.ts";
-import { run } from "./support/run.ts";
 import { Project } from "./support/project.ts";
+import { run } from "./support/run.ts";
 
 const { nodes, tarball } = inject("place");
 const ROOT = join(import.meta.dirname, "../..");

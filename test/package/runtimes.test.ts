@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { installCached } from "../../scripts/install-cached.mjs";
-import { testCa, secureServer } from "../support/security/secure-server.ts";
+import { secureServer, testCa } from "../support/security/secure-server.ts";
 import { TestCa } from "../support/security/test-ca.ts";
-import { run } from "./support/run.ts";
 import { Project } from "./support/project.ts";
+import { run } from "./support/run.ts";
 
 const { platform, arch } = process;
 const SUFFIX = platform === "win32" ? ".exe" : "";

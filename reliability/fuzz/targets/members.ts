@@ -42,7 +42,7 @@ function packetsIn(input: Buffer): QuorumPacket[] {
 }
 
 function say(peer: Impostor, input: Buffer): void {
-  for (const { type, zxid, data } of packetsIn(input)) if (!peer.isClosed) peer.say(type, zxid, data);
+  for (const { type, zxid, data } of packetsIn(input)) if (!peer.isClosed) peer.send(type, zxid, data);
 }
 
 /** What a follower reads from its leader. */

@@ -1,6 +1,6 @@
 import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { ConfigError } from "../../config/config-error.ts";
-import { sendFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
+import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-client.ts";
 import { type ClientPortAddress, locateClientPort } from "../client-port.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../pid-file.ts";
 import { runningServerOf } from "../running-server.ts";

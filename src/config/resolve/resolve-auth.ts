@@ -2,10 +2,10 @@ import { ConfigError } from "../config-error.ts";
 import type { AuthConfig, AuthSchemeName, SaslLoginConfig } from "../config-security.ts";
 import { jaasFilePath } from "../java-properties.ts";
 import type { OptionReader } from "../option-reader.ts";
-import { type LoginOptions, type ReadFile, resolveLogin } from "./resolve-login.ts";
 import { AUTH_PROVIDER_PREFIX } from "../schema/auth-options.ts";
 import { schema } from "../schema.ts";
 import type { FileSettings } from "../settings.ts";
+import { type LoginOptions, type ReadFile, resolveLogin } from "./resolve-login.ts";
 
 const APACHE_PROVIDERS: Readonly<Record<string, AuthSchemeName>> = {
   IPAuthenticationProvider: "ip",

@@ -10,14 +10,14 @@ import { noticesAboutInactiveOptions } from "../inactive-options.ts";
 import { JVM_TLS_PROPERTIES, readTlsStores } from "../jvm-tls.ts";
 import { noticesAboutKeys, noticesAboutNoEffect } from "../key-notices.ts";
 import { OptionReader } from "../option-reader.ts";
+import { schema } from "../schema.ts";
+import type { FileSettings, JvmFlags } from "../settings.ts";
+import { systemProperties, visibleProperties } from "../system-properties.ts";
 import { resolveAuth } from "./resolve-auth.ts";
 import { resolveClientPorts } from "./resolve-client-ports.ts";
 import { resolveEnsemble, type ServerId } from "./resolve-ensemble.ts";
 import { resolveJoining } from "./resolve-joining.ts";
 import { resolveQuorumSecurity } from "./resolve-quorum-security.ts";
-import { schema } from "../schema.ts";
-import type { FileSettings, JvmFlags } from "../settings.ts";
-import { systemProperties, visibleProperties } from "../system-properties.ts";
 
 /** The inputs from which a configuration is resolved. */
 export interface ConfigSources {

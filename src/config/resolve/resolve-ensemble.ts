@@ -1,5 +1,10 @@
 import type { MembershipRules } from "../../core/quorum/build-membership.ts";
-import { type Membership, type PeerType, parseVersion, type ServerSpec } from "../../core/quorum/membership.ts";
+import {
+  type Membership,
+  type PeerType,
+  parseVersion,
+  type ServerSpec,
+} from "../../core/quorum/membership.ts";
 import { sharedAddress } from "../../core/quorum/shared-address.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import type { EnsembleSettings } from "../config-ensemble.ts";
@@ -8,9 +13,9 @@ import { fullPath } from "../full-path.ts";
 import { noticesAboutDuplicates } from "../key-notices.ts";
 import { readMembership, versionOfFileName } from "../membership.ts";
 import { isEnsembleKey, type OptionReader } from "../option-reader.ts";
-import { NO_QUORUM_LOGINS } from "./resolve-quorum-security.ts";
 import { schema } from "../schema.ts";
 import { type FileSettings, readSettings, type Setting } from "../settings.ts";
+import { NO_QUORUM_LOGINS } from "./resolve-quorum-security.ts";
 
 /** The number in `myid`. It is `none` without that file, and `invalid` if a problem with the file was reported. */
 export type ServerId = number | "none" | "invalid";

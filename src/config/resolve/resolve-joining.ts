@@ -4,11 +4,11 @@ import type { JoiningConfig } from "../config-joining.ts";
 import { fullPath } from "../full-path.ts";
 import type { ValuesOf } from "../option.ts";
 import { isEnsembleKey, type OptionReader } from "../option-reader.ts";
-import { isAnyAddress } from "./resolve-client-ports.ts";
-import type { EnsembleSources, ServerId } from "./resolve-ensemble.ts";
 import type { joiningOptions } from "../schema/joining-options.ts";
 import { schema } from "../schema.ts";
 import { type FileSettings, readSettings } from "../settings.ts";
+import { isAnyAddress } from "./resolve-client-ports.ts";
+import type { EnsembleSources, ServerId } from "./resolve-ensemble.ts";
 
 /** The file in `dataDir` that takes the place of zoo.cfg for the ensemble lines of a server with `member.seeds`. */
 const MEMBERS_FILE = "members.cfg";

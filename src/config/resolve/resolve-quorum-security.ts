@@ -3,8 +3,8 @@ import type { QuorumSaslConfig, QuorumSaslLogins } from "../config-ensemble.ts";
 import { ConfigError } from "../config-error.ts";
 import type { LoginSection } from "../login-section.ts";
 import type { OptionReader } from "../option-reader.ts";
-import { type ReadFile, readJaasSection } from "./resolve-login.ts";
 import type { JvmFlags } from "../settings.ts";
+import { type ReadFile, readJaasSection } from "./resolve-login.ts";
 
 /** A JAAS file may refer to the system properties in `flags`. */
 interface JaasSources {

@@ -2,7 +2,7 @@ import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import type { PeerType } from "../quorum/membership.ts";
 import { quorumSystemOf } from "../quorum/quorum-system.ts";
 import { containsAllQuorums, type QuorumView, votersOf } from "../quorum/quorum-view.ts";
-import { agree, beats, type Candidate, NO_VOTE, type PeerState, type ElectionVote } from "./vote.ts";
+import { agree, beats, type Candidate, type ElectionVote, NO_VOTE, type PeerState } from "./vote.ts";
 
 /** The state of this server at the start of an election. */
 export interface ElectionSelf {
@@ -174,7 +174,11 @@ export class ElectionRound {
     return votes.get(vote.leader)?.state === "leading";
   }
 
-  #hasQuorum(votes: ReadonlyMap<number, ElectionVote>, wanted: ElectionVote, view: QuorumView = this.self.view): boolean {
+  #hasQuorum(
+    votes: ReadonlyMap<number, ElectionVote>,
+    wanted: ElectionVote,
+    view: QuorumView = this.self.view,
+  ): boolean {
     const backers = new Set<number>();
     for (const [sid, vote] of votes) if (agree(wanted, vote)) backers.add(sid);
     return containsAllQuorums(view, backers);

@@ -9,7 +9,7 @@ import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
 import { type ElectionReply, ElectionReplyLimit } from "./reply-limit.ts";
 import { describeSearch } from "./search-report.ts";
-import { beats, type Candidate, type PeerState, type ElectionVote } from "./vote.ts";
+import { beats, type Candidate, type ElectionVote, type PeerState } from "./vote.ts";
 
 export interface ElectionOptions {
   readonly sid: number;

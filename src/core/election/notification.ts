@@ -1,7 +1,7 @@
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
-import { PEER_STATES, type ElectionVote } from "./vote.ts";
+import { type ElectionVote, PEER_STATES } from "./vote.ts";
 
 /** An election message (quorum-protocol 2.1): the sender's vote, its state, and the configuration that it has. */
 export interface Notification extends ElectionVote {

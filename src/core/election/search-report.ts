@@ -1,7 +1,7 @@
 import { ZXID_NONE, zxidToHex } from "../../protocol/zxid.ts";
 import { quorumSystemsOf } from "../quorum/quorum-view.ts";
 import type { ElectionRound } from "./election-round.ts";
-import { agree, NO_VOTE, type ElectionVote } from "./vote.ts";
+import { agree, type ElectionVote, NO_VOTE } from "./vote.ts";
 
 /**
  * Explains to an operator why a search has found no leader: which quorums are missing, and how each voter has voted.

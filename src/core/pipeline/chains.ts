@@ -1,6 +1,5 @@
 import type { ServerRole } from "./machine-options.ts";
 import type { StageClass } from "./stage.ts";
-import { Respond } from "./stages/respond.ts";
 import { Apply } from "./stages/apply.ts";
 import { AwaitEpoch } from "./stages/await-epoch.ts";
 import { AwaitTurn } from "./stages/await-turn.ts";
@@ -13,6 +12,7 @@ import { Prepare } from "./stages/prepare.ts";
 import { Propose } from "./stages/propose.ts";
 import { RecordMove } from "./stages/record-move.ts";
 import { RejectWrites } from "./stages/reject-writes.ts";
+import { Respond } from "./stages/respond.ts";
 import { Throttle } from "./stages/throttle.ts";
 import { UpgradeSession } from "./stages/upgrade-session.ts";
 

@@ -1,4 +1,4 @@
-import type { PeerState, ElectionVote } from "../election/vote.ts";
+import type { ElectionVote, PeerState } from "../election/vote.ts";
 import { type Membership, memberOf, peerTypeIn, sameQuorumAddresses } from "../quorum/membership.ts";
 
 /** The role that a member takes next, and the vote that names its leader. */

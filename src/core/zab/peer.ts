@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { PeerState, ElectionVote } from "../election/vote.ts";
+import type { ElectionVote, PeerState } from "../election/vote.ts";
 import type { ServerStats } from "../pipeline/accounting/server-stats.ts";
 import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";

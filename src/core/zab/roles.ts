@@ -1,6 +1,6 @@
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import { type ElectionOutput, FastLeaderElection } from "../election/fast-leader-election.ts";
-import type { PeerState, ElectionVote } from "../election/vote.ts";
+import type { ElectionVote, PeerState } from "../election/vote.ts";
 import { type Membership, sameMembers } from "../quorum/membership.ts";
 import type { Database } from "../tree/database.ts";
 import { BetweenRoles } from "./between-roles.ts";

@@ -2,7 +2,7 @@
  * Reads the connections, ephemerals and watches of a member. Each result is undefined if the member does not report it.
  */
 import { forEachPaced } from "../../base/pacing.ts";
-import { queryCommand, queryFourLetterWord, hexOf, pairsOf } from "../commands.ts";
+import { hexOf, pairsOf, queryCommand, queryFourLetterWord } from "../commands.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
 
 /** A connection, with the field names of the admin command `connections`. */

@@ -5,7 +5,7 @@ import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Config } from "../../config/config.ts";
 import type { JoiningConfig } from "../../config/config-joining.ts";
-import { sendFourLetterWord, queryOverTls } from "../../transport/four-letter-client.ts";
+import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-client.ts";
 import type { SeedAccess } from "./join-context.ts";
 
 /** Reaches the seeds over TCP. Credentials are read for every connection, so they can be corrected or rotated. */

@@ -131,8 +131,7 @@ function leafCode(leaf: X509Certificate, { role, decrypts }: CertificateUse): st
 function caCode(path: readonly X509Certificate[], at: number, { role }: CertificateUse): string | undefined {
   const issuer = path[at]!;
   // Version 1 has no extensions, so such a root cannot say that it is an authority.
-  const isOldRoot =
-    at === path.length - 1 && certificateFields(issuer).isVersion1 && isSelfIssued(issuer);
+  const isOldRoot = at === path.length - 1 && certificateFields(issuer).isVersion1 && isSelfIssued(issuer);
   if (!(issuer.ca || isOldRoot) || !path[at - 1]!.checkIssued(issuer)) return "INVALID_CA";
   const below = path.slice(1, at).filter((each) => !isSelfIssued(each)).length;
   if (below > pathLengthOf(issuer)) return "PATH_LENGTH_EXCEEDED";

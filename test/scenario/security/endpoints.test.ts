@@ -145,8 +145,7 @@ function call(
   tls?: ConnectionOptions,
 ): Promise<string> {
   const at = { host: HOST, port: port()! };
-  const socket =
-    tls === undefined ? connectTcp(at) : connectTls({ ...at, ca: secrets.testCa.pem, ...tls });
+  const socket = tls === undefined ? connectTcp(at) : connectTls({ ...at, ca: secrets.testCa.pem, ...tls });
   let received = "";
   socket.write(request);
   socket.on("data", (bytes: Buffer) => {

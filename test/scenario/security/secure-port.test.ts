@@ -6,7 +6,7 @@ import { status } from "../../../src/cli/commands/status.ts";
 import { parseCall, scriptEnvironment } from "../../../src/cli/script-environment.ts";
 import { connect, Perms } from "../../../src/client/index.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
-import { testCa, firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
+import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { badKeyStores } from "../../support/security/test-ca.ts";
 
 const alicePem = testCa.issue("alice");

@@ -14,7 +14,7 @@ export function commandsOf(disk: Disk, admin: string) {
       disk,
       rng,
       clock: nodeClock,
-      ask: answer === undefined ? undefined : async () => answer,
+      prompt: answer === undefined ? undefined : async () => answer,
     };
     const all = { location: "/backups", admin, auth: ["super:super-s3cr3t"], ...flags };
     const code = await runBackupCommand(verb, all, { out: write, err: write }, system);

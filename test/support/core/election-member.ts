@@ -1,7 +1,7 @@
 import type { Log } from "../../../src/base/ports.ts";
 import type { ElectionSelf } from "../../../src/core/election/election-round.ts";
 import { FastLeaderElection } from "../../../src/core/election/fast-leader-election.ts";
-import type { PeerState, ElectionVote } from "../../../src/core/election/vote.ts";
+import type { ElectionVote, PeerState } from "../../../src/core/election/vote.ts";
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { ElectionNetwork } from "../../../src/server/ensemble/election-network.ts";

@@ -2,7 +2,7 @@ import type { Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { ElectionSelf } from "../../../src/core/election/election-round.ts";
 import { FastLeaderElection } from "../../../src/core/election/fast-leader-election.ts";
-import type { PeerState, ElectionVote } from "../../../src/core/election/vote.ts";
+import type { ElectionVote, PeerState } from "../../../src/core/election/vote.ts";
 import type { Membership } from "../../../src/core/quorum/membership.ts";
 import { containsAllQuorums } from "../../../src/core/quorum/quorum-view.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";

@@ -132,7 +132,7 @@ export class MachineClient {
     );
   }
 
-  reject(): this {
+  refuse(): this {
     return this.accept({ timeOut: 0, sessionId: Int64.ZERO });
   }
 

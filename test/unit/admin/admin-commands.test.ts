@@ -4,10 +4,10 @@ import { ADMIN_COMMANDS, COMMAND_NAMES } from "../../../src/admin/http/command-t
 import { Int64 } from "../../../src/protocol/int64.ts";
 import {
   CONNECTION_A,
-  QUERYING_CONNECTION,
   FakeAdminView,
   FakeLog,
   nextTurn,
+  QUERYING_CONNECTION,
   quorumView,
   unusedServices,
   VERSION,

@@ -30,7 +30,7 @@ async function values(zk: Client): Promise<unknown[]> {
 
 test("a query uses the history request and not the change feed", async () => {
   const { zk } = await setUp();
-  const feedRequests = vi.spyOn(FeedConnection.prototype, "ask");
+  const feedRequests = vi.spyOn(FeedConnection.prototype, "sendRequest");
   expect(await values(zk)).toEqual([DATA, "short"]);
   expect(feedRequests).not.toHaveBeenCalled();
 });

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { expect, it, onTestFinished } from "vitest";
-import { testCa, secureServer } from "../../support/security/secure-server.ts";
+import { secureServer, testCa } from "../../support/security/secure-server.ts";
 
 const CONNECT = Buffer.from(
   `0000002d${"00".repeat(12)}00007530${"00".repeat(8)}00000010${"00".repeat(17)}`,

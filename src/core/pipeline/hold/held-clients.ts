@@ -15,9 +15,9 @@ import { LEASE, SLACK } from "../connections/session-leases.ts";
 import { Context } from "../context.ts";
 import type { MachineOptions } from "../machine-options.ts";
 import { isResultOf, LeaderCommits } from "../sources/leader-commits.ts";
-import { Respond } from "../stages/respond.ts";
 import { Apply } from "../stages/apply.ts";
 import { AwaitTurn } from "../stages/await-turn.ts";
+import { Respond } from "../stages/respond.ts";
 import { exportClients, importClients, type KeptClients } from "./client-state.ts";
 
 // These two are fractions of the session's timeout.

@@ -245,5 +245,7 @@ function roleText({ name, role }: MemberStatus): string {
 /** One sentence for each server that tells the value, unless all of them agree. */
 function differences(servers: Servers, read: (server: ServerFacts) => string | undefined): string[] {
   const reporting = servers.filter((server) => isServing(server) && read(server) !== undefined);
-  return new Set(reporting.map(read)).size > 1 ? reporting.map((server) => `${server.name} has ${read(server)}.`) : [];
+  return new Set(reporting.map(read)).size > 1
+    ? reporting.map((server) => `${server.name} has ${read(server)}.`)
+    : [];
 }

@@ -1,6 +1,6 @@
 import { OptionReader } from "../../../config/option-reader.ts";
 import type { FileSettings } from "../../../config/settings.ts";
-import { queryCommand, ignoreFailure } from "../../../monitor/commands.ts";
+import { ignoreFailure, queryCommand } from "../../../monitor/commands.ts";
 import type { Member } from "../../../monitor/member.ts";
 import { MemberMonitor } from "../../../monitor/member-monitor.ts";
 import { readSettings } from "../../../monitor/read-settings.ts";

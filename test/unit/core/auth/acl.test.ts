@@ -40,7 +40,9 @@ describe("permission checks (client-protocol 6.2)", () => {
 
   it("super users and skipACL pass every check", () => {
     expect(ca.allows([entry(0, "world", "anyone")], Perms.ADMIN, [SUPER])).toBe(true);
-    expect(new AccessControl(schemes, true).allows([entry(0, "world", "anyone")], Perms.ADMIN, [])).toBe(true);
+    expect(new AccessControl(schemes, true).allows([entry(0, "world", "anyone")], Perms.ADMIN, [])).toBe(
+      true,
+    );
   });
 });
 

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { ElectionSelf } from "../../../../src/core/election/election-round.ts";
 import { FastLeaderElection } from "../../../../src/core/election/fast-leader-election.ts";
 import { decodeNotification, encodeNotification } from "../../../../src/core/election/notification.ts";
-import { NO_VOTE, type ElectionVote } from "../../../../src/core/election/vote.ts";
+import { type ElectionVote, NO_VOTE } from "../../../../src/core/election/vote.ts";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { ZXID_NONE, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { ElectionWorld } from "../../../support/core/election-world.ts";

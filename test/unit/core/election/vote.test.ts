@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { agree, beats, NO_VOTE, type ElectionVote } from "../../../../src/core/election/vote.ts";
+import { agree, beats, type ElectionVote, NO_VOTE } from "../../../../src/core/election/vote.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 
 const vote = (over: Partial<ElectionVote> = {}): ElectionVote => ({

@@ -54,7 +54,10 @@ test("a leader without an epoch yields to a looking voter only after leader.maxT
 
 test("a follower forwards no txns to an observer that has not acknowledged the epoch", () => {
   const cluster = servingCluster(3, 1, { ensemble: { observerMasterPort: 2191 } });
-  const observer = cluster.intrude(1).send(PacketType.OBSERVERINFO, 0, learnerInfo(4)).send(PacketType.ACK, 0);
+  const observer = cluster
+    .intrude(1)
+    .send(PacketType.OBSERVERINFO, 0, learnerInfo(4))
+    .send(PacketType.ACK, 0);
   expect([observer.isClosed, observer.types]).toEqual([true, [PacketType.LEADERINFO]]);
   expect(notices(cluster, 1)).toContain("where ACKEPOCH was expected");
 });

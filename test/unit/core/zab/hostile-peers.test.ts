@@ -68,7 +68,11 @@ describe("a misbehaving learner: its link is closed with one log line that gives
       (it) => it.send(PacketType.FOLLOWERINFO, 0, learnerInfo(4)).send(PacketType.ACK, 0),
       /where ACKEPOCH was expected/,
     ],
-    ["an ACK of what was never proposed", (it) => join(it).send(PacketType.ACK, EPOCH + 77), /never proposed/],
+    [
+      "an ACK of what was never proposed",
+      (it) => join(it).send(PacketType.ACK, EPOCH + 77),
+      /never proposed/,
+    ],
     [
       "a malformed REQUEST",
       (it) => join(it).send(PacketType.ACK, EPOCH).send(PacketType.REQUEST, -1, new Uint8Array(3)),

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { AcknowledgedWrites } from "../../../../sim/checkers/clients/acknowledged-writes.ts";
+import { Sessions } from "../../../../sim/checkers/clients/sessions.ts";
 import { Digest } from "../../../../sim/checkers/digest.ts";
 import { SameTrees } from "../../../../sim/checkers/same-trees.ts";
-import { Sessions } from "../../../../sim/checkers/clients/sessions.ts";
 import type { Observation } from "../../../../sim/observe/observation.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";

@@ -7,7 +7,7 @@ import { sequence, writeAsn1 } from "../../../../src/transport/tls/stores/asn1-w
 import { expiryWarnings, readStores } from "../../../../src/transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../../../src/transport/tls/tls-material.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
-import { testCa, firstFailure, secureServer, tlsAs } from "../../../support/security/secure-server.ts";
+import { firstFailure, secureServer, testCa, tlsAs } from "../../../support/security/secure-server.ts";
 import { TestCa, validDays } from "../../../support/security/test-ca.ts";
 
 // The leak is in native memory, which a test cannot measure reliably. So this watches the call that causes it.

@@ -17,7 +17,11 @@ describe("F25: a crash during log truncation", () => {
   const points: readonly [string, (step: ServerStep) => boolean, boolean][] = [
     ["before the truncation", ({ kind }) => kind === "job", false],
     ["between the truncation and currentEpoch", ({ kind }) => kind === "current", true],
-    ["before the ACK", (step) => step.kind === "sendAfterPersist" && step.packet.type === PacketType.ACK, true],
+    [
+      "before the ACK",
+      (step) => step.kind === "sendAfterPersist" && step.packet.type === PacketType.ACK,
+      true,
+    ],
   ];
   it.each(points)(
     "F25: %s leaves either the truncated or the complete log, and the server rejoins",
