@@ -8,13 +8,13 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { parseArgs } from "node:util";
 import { CompilerState, Extractor, ExtractorConfig } from "@microsoft/api-extractor";
+import { Command } from "commander";
 import { createPatch } from "diff";
 
 const ROOT = join(import.meta.dirname, "..");
 const MANIFEST = join(ROOT, "package.json");
-const { check } = parseArgs({ options: { check: { type: "boolean" } } }).values;
+const { check } = new Command("api-report").option("--check", "compare instead of writing").parse().opts();
 
 const entryPoints = Object.values(JSON.parse(readFileSync(MANIFEST, "utf8")).exports)
   .filter((entry) => entry.require !== undefined)

@@ -12,7 +12,6 @@ import {
   recoverySelection,
   run,
   selectedBugs,
-  USAGE,
   values,
 } from "./run/run-options.ts";
 import { SeedRange } from "./run/seed-range.ts";
@@ -29,7 +28,7 @@ function commandOf(seeds: string): string {
     values.faults === "20" ? "" : ` --faults ${values.faults}`,
     values.mode === undefined ? "" : ` --mode ${values.mode}`,
     values.foreign ? " --foreign" : "",
-    values["log-dir"] ? " --log-dir" : "",
+    values.logDir ? " --log-dir" : "",
     values.memory ? " --memory" : "",
     values.rest ? " --rest" : "",
     values.outcomes ? " --outcomes" : "",
@@ -111,14 +110,10 @@ async function runOne(seed: number): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  if (values.help) {
-    console.log(USAGE);
-    return 0;
-  }
-  if (values["update-seeds"])
+  if (values.updateSeeds)
     return (await updateSeeds(selectedBugs(), process.cwd(), console.log)) === 0 ? 0 : 1;
   if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
-  if (values["self-join"]) {
+  if (values.selfJoin) {
     if (values.seed === undefined) return await runJoiningSeeds(number("from"), number("seeds"));
     return await runJoiningSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
   }

@@ -1,5 +1,5 @@
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
+import { Command } from "commander";
 import { KNOWN_BUGS, type KnownBug, PLANTED_BUGS } from "../bugs/planted-bugs.ts";
 import { MATRIX_CASES } from "../damage/matrix.ts";
 import type { ScriptedClusterOptions } from "../damage/scripted-cluster.ts";
@@ -7,33 +7,6 @@ import { MODE_NAMES, type ModeName } from "../modes/mode.ts";
 import type { Selection } from "../recovery/recovery-command.ts";
 import { SHAPE_NAMES, type ShapeName } from "../shapes/shape.ts";
 import { type EnsembleRun, runEnsemble } from "./ensemble-run.ts";
-
-/** What `--help` prints. */
-export const USAGE = `npm run sim -- [options]
-  --seed N       one run with a readable trace
-  --seeds N      runs of N seeds, from --from (default 1) on; default 100
-  --from N       the first seed of --seeds; after Ctrl-C the summary says where to resume
-  --jobs N       threads that run seeds of --seeds side by side, default one per processor
-  --servers N    voting servers: 3 (default) or 5
-  --shape NAME   how the ensemble is set up, instead of the seed's choice: ${SHAPE_NAMES.join(", ")}
-  --faults S     seconds of faults, default 20
-  --mode NAME    instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}
-  --foreign      leaders take all learners for servers of Apache
-  --log-dir      servers keep their logs in a dataLogDir of their own
-  --rest         servers put snapshots off, as with snapshot.minInterval
-  --memory       servers have a small treeMemoryLimit, and a client fills and empties the tree
-  --bug NAME     with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}
-  --bug all      each of them at its known seed, or else at the first of --seeds seeds at which a checker fails
-  --update-seeds replaces the known seeds that no longer detect their bugs, in the sources; with --bug, only that one
-  --outcomes     only checkers of what clients and histories show, not of each step that leads there
-  --matrix       all ${MATRIX_CASES} ways to damage four log entries on three servers; --seed varies damage and timing
-  --case N       only this case of --matrix, from 0 to ${MATRIX_CASES - 1}, with a readable trace
-  --recovery     all combinations of wiped, copied, older, damaged and absent members; --seed varies ids and timing
-  --case NAME    only this case of --recovery, such as torn,lagging,wiped/late, with a readable trace
-  --only REGEX   only the cases of --recovery whose names match
-  --every N      only every Nth case of --recovery
-  --self-join    servers with member.seeds create an ensemble, grow, shrink and lose disks; with --seed or --seeds
-  --quiet        --seed without its trace`;
 
 /** The checkers of outcomes that a user would notice or that cannot be repaired. */
 const OUTCOMES: ReadonlySet<string> = new Set([
@@ -62,34 +35,80 @@ const OUTCOMES: ReadonlySet<string> = new Set([
   "log-agreement",
 ]);
 
+interface SimOptions {
+  readonly seed?: string;
+  readonly seeds: string;
+  readonly from: string;
+  readonly jobs: string;
+  readonly servers: string;
+  readonly shape?: string;
+  readonly faults: string;
+  readonly mode?: string;
+  readonly foreign?: true;
+  readonly logDir?: true;
+  readonly rest?: true;
+  readonly memory?: true;
+  readonly bug?: string;
+  readonly updateSeeds?: true;
+  readonly outcomes?: true;
+  readonly matrix?: true;
+  readonly recovery?: true;
+  readonly case?: string;
+  readonly only?: string;
+  readonly every: string;
+  readonly selfJoin?: true;
+  readonly quiet?: true;
+}
+
 /** The parsed command-line options. */
-export const { values } = parseArgs({
-  options: {
-    seed: { type: "string" },
-    seeds: { type: "string", default: "100" },
-    from: { type: "string", default: "1" },
-    jobs: { type: "string", default: String(availableParallelism()) },
-    servers: { type: "string", default: "3" },
-    faults: { type: "string", default: "20" },
-    shape: { type: "string" },
-    mode: { type: "string" },
-    bug: { type: "string" },
-    matrix: { type: "boolean", default: false },
-    recovery: { type: "boolean", default: false },
-    "self-join": { type: "boolean", default: false },
-    only: { type: "string", default: "" },
-    every: { type: "string", default: "1" },
-    case: { type: "string" },
-    foreign: { type: "boolean", default: false },
-    "log-dir": { type: "boolean", default: false },
-    memory: { type: "boolean", default: false },
-    rest: { type: "boolean", default: false },
-    outcomes: { type: "boolean", default: false },
-    "update-seeds": { type: "boolean", default: false },
-    quiet: { type: "boolean", default: false },
-    help: { type: "boolean", short: "h", default: false },
-  },
-});
+export const values: SimOptions = new Command("npm run sim --")
+  .option("--seed <n>", "one run with a readable trace")
+  .option("--seeds <n>", "runs of this many seeds, starting at --from", "100")
+  .option("--from <n>", "the first seed of --seeds; after Ctrl-C the summary shows where to resume", "1")
+  .option("--jobs <n>", "threads that run seeds of --seeds side by side", String(availableParallelism()))
+  .option("--servers <n>", "voting servers: 3 or 5", "3")
+  .option(
+    "--shape <name>",
+    `how the ensemble is set up, instead of the seed's choice: ${SHAPE_NAMES.join(", ")}`,
+  )
+  .option("--faults <seconds>", "seconds of faults", "20")
+  .option("--mode <name>", `instead of the one that the seed chooses: ${MODE_NAMES.join(", ")}`)
+  .option("--foreign", "leaders treat all learners as Apache servers")
+  .option("--log-dir", "servers keep their logs in a dataLogDir of their own")
+  .option("--rest", "servers delay snapshots, as with snapshot.minInterval")
+  .option("--memory", "servers have a small treeMemoryLimit, and a client fills and empties the tree")
+  .option(
+    "--bug <name>",
+    `with a planted bug: ${[...PLANTED_BUGS.keys()].join(", ")}. "all" runs each at its known seed, or else at ` +
+      "the first of --seeds seeds at which a checker fails",
+  )
+  .option(
+    "--update-seeds",
+    "replaces the known seeds that no longer detect their bugs, in the sources; with --bug, only that one",
+  )
+  .option("--outcomes", "only checkers of what clients and histories show, not of each step that leads there")
+  .option(
+    "--matrix",
+    `all ${MATRIX_CASES} ways to damage four log entries on three servers; --seed varies damage and timing`,
+  )
+  .option(
+    "--recovery",
+    "all combinations of wiped, copied, older, damaged and absent members; --seed varies ids and timing",
+  )
+  .option(
+    "--case <case>",
+    `one case with a readable trace: 0 to ${MATRIX_CASES - 1} for --matrix, or a name such as ` +
+      "torn,lagging,wiped/late for --recovery",
+  )
+  .option("--only <regex>", "only the cases of --recovery whose names match")
+  .option("--every <n>", "only every nth case of --recovery", "1")
+  .option(
+    "--self-join",
+    "servers with member.seeds create an ensemble, grow, shrink and lose disks; with --seed or --seeds",
+  )
+  .option("--quiet", "--seed without its trace")
+  .parse()
+  .opts<SimOptions>();
 
 /** Returns an option as a positive integer, and throws if it is not one. */
 export function number(name: "seed" | "seeds" | "from" | "jobs" | "servers" | "faults" | "every"): number {
@@ -132,7 +151,7 @@ export function matrixCase(): number | undefined {
 
 /** The cases of `--recovery` to run. */
 export function recoverySelection(): Selection {
-  return { name: values.case, only: new RegExp(values.only), every: number("every") };
+  return { name: values.case, only: new RegExp(values.only ?? ""), every: number("every") };
 }
 
 /** The options that apply to `--matrix` and `--recovery`. */
@@ -151,10 +170,10 @@ export async function run(seed: number, isTraced: boolean, bug = values.bug): Pr
     servers: number("servers"),
     ...(values.shape === undefined ? {} : { shape: shapeNamed(values.shape) }),
     faultsMs: number("faults") * 1000,
-    isForeign: values.foreign,
-    hasLogDirectory: values["log-dir"],
-    hasSnapshotInterval: values.rest,
-    hasMemoryLimit: values.memory,
+    isForeign: values.foreign === true,
+    hasLogDirectory: values.logDir === true,
+    hasSnapshotInterval: values.rest === true,
+    hasMemoryLimit: values.memory === true,
     ...(values.outcomes ? { checks: (name: string) => OUTCOMES.has(name) } : {}),
     ...(values.mode === undefined ? {} : { mode: modeNamed(values.mode) }),
     ...(bug === undefined ? {} : { bug: bugOf(bug) }),
