@@ -1,7 +1,7 @@
 import { LOAD_SAMPLE_INTERVAL_MS } from "../../src/admin/insights.ts";
 import type { Sample } from "../../src/monitor/types.ts";
 
-/** Members take their samples at different moments. This many empty slots behind a sample are not yet an outage. */
+/** Members take their samples at different times. This many empty slots after a sample are not yet an outage. */
 const BRIDGED_SLOTS = 2;
 
 /** Evenly spaced times that end at `now`. All charts and members share them. */

@@ -1,6 +1,6 @@
 /**
- * What a server knows about itself beyond Apache's admin commands. These types are the JSON answers of the commands
- * `timeline`, `history`, `settings` and `members`, which is why their fields are in snake case.
+ * What a server knows about itself beyond Apache's admin commands. These types are the JSON responses of the commands
+ * `timeline`, `load_samples`, `settings` and `members`, which is why their fields are in snake case.
  */
 
 import type { TopTraffic } from "./top-traffic.ts";
@@ -93,7 +93,7 @@ export type MemberLocation = {
   readonly admin_url: string | null;
 };
 
-/** The source of these answers. */
+/** The source of these responses. */
 export interface Insights {
   /** The recent events, oldest first. */
   timeline(): readonly TimelineEvent[];
@@ -101,7 +101,7 @@ export interface Insights {
   /** The samples of the last hour, oldest first. */
   history(): readonly LoadSample[];
   settings(): readonly SettingInfo[];
-  /** What the server said about its configuration when it started. */
+  /** The server's notices about its configuration at startup. */
   notices(): readonly { readonly level: string; readonly key: string | null; readonly message: string }[];
   /** Empty on a standalone server. */
   members(): readonly MemberLocation[];
@@ -109,5 +109,5 @@ export interface Insights {
   topTraffic(limit: number): TopTraffic;
 }
 
-/** The time between two samples of the history. */
+/** The time between two load samples. */
 export const LOAD_SAMPLE_INTERVAL_MS = 5_000;

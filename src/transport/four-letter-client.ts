@@ -4,8 +4,8 @@ import type { DialOptions } from "./dial-options.ts";
 import { dial } from "./dialer.ts";
 
 /**
- * Sends one four-letter word and resolves with the whole answer, as UTF-8. Connecting and each pause between two pieces
- * of the answer may take `timeoutMs`.
+ * Sends one four-letter word and resolves with the whole response, as UTF-8. Connecting and each pause between two
+ * pieces of the response may take `timeoutMs`.
  *
  * @throws the system's error (`ECONNREFUSED`, `ENOTFOUND`, …), or an Error with code `ETIMEDOUT`
  */
@@ -31,7 +31,7 @@ export function sendFourLetterWord(
 
 /**
  * The same over TLS. The whole exchange may take `timeoutMs`.
- * @throws Error that says why there is no answer
+ * @throws Error that says why there is no response
  */
 export function queryOverTls(to: DialOptions, word: string, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {

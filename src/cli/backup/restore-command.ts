@@ -13,7 +13,7 @@ import { zxidText } from "../../protocol/zxid.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";
 
-/** How many changes of each kind are listed before the question. */
+/** How many changes of each kind are listed before the confirmation prompt. */
 const LISTED_MAX = 20;
 const ZNODES_PER_TURN = 4096;
 const BEFORE_THE_START =

@@ -18,7 +18,7 @@ const tlsNote = (port: string, problem: string): string[] => [
   " ",
 ];
 
-/** `zkServer.sh status`: asks the server on the configured client port for its mode. */
+/** `zkServer.sh status`: queries the server on the configured client port for its mode. */
 export const status: ServerVerb = async ({ environment, output }) => {
   const { lines, found } = locateClientPort(environment.configFile);
   for (const line of lines) output.out(`${line}\n`);
@@ -38,7 +38,7 @@ export const status: ServerVerb = async ({ environment, output }) => {
   return 1;
 };
 
-/** The server's answer to `srvr`. Rejects when there is none. */
+/** The server's response to `srvr`. Rejects when there is none. */
 async function queryServer(
   { host, port, isSecure }: ClientPortAddress,
   environment: ScriptEnvironment,
@@ -48,7 +48,7 @@ async function queryServer(
   return queryOverTls({ host, port: Number(port), tls: statusTls(environment) }, "srvr", TIMEOUT_MS);
 }
 
-/** Says why there is no mode to report. Apache's script always says that the server is probably not running. */
+/** Explains why there is no mode to report. Apache's script always says that the server is probably not running. */
 async function explain(
   answer: string | undefined,
   { host, port, isSecure }: ClientPortAddress,

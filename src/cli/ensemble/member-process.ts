@@ -54,8 +54,8 @@ export class MemberProcess {
   }
 
   /**
-   * Returns the mode that `srvr` reports (`leader`, `follower`, …), or undefined if the server is not serving. It asks
-   * the client port, so it also works for a server that was restarted manually.
+   * Returns the mode that `srvr` reports (`leader`, `follower`, …), or undefined if the server is not serving. It
+   * queries the client port, so it also works for a server that was restarted manually.
    */
   async role(): Promise<string | undefined> {
     try {

@@ -21,7 +21,7 @@ export interface FileFlags {
   readonly auditLog?: readonly string[] | undefined;
 }
 
-/** Answers questions from a data directory. It takes no lock and writes nothing there, so a server may be running. */
+/** Runs queries on a data directory. It takes no lock and writes nothing there, so a server may be running. */
 export function queryFiles(options: FileFlags): QueryHistory {
   return async function* (query) {
     const bar = await stepProgress();

@@ -20,10 +20,10 @@ import { HISTORY_COMMANDS, type HistoryCommandName } from "./usage.ts";
 const NO_ORIGIN =
   "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
 
-/** The commands that read the present too. */
+/** The commands that also read the current tree. */
 export const READS = { get, ls, tree, export: exportTree };
 
-/** Runs a command about the past, for the shell and for the program alike. @throws CommandError, or a client error */
+/** Runs a historical command, for both the shell and `menagerie`. @throws CommandError, or a client error */
 export async function runHistorical(
   name: HistoryCommandName,
   args: readonly string[],
@@ -90,7 +90,7 @@ async function runRead(
   const { console, isJson, paint, signal } = context;
   const command = READS[name];
   const options = takeLongOptions(args, ["at"]);
-  // The past cannot be watched.
+  // Historical states cannot be watched.
   const rows = command.options.rows.filter((row) => row.name !== "w");
   const parsed = parse(name, options, [command.argsMin, command.argsMax], rows);
   const depth = {

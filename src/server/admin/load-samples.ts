@@ -13,7 +13,7 @@ const PAUSE_EVENT_MS = 1_000;
 /** A storm is at least this many handshakes in one interval, and at least half of all connections. */
 const STORM_HANDSHAKES_MIN = 100;
 
-/** Where the history takes its numbers from. */
+/** The sources of the load samples. */
 export interface LoadSources {
   readonly clock: Clock;
   readonly timer: Timer;
@@ -21,7 +21,7 @@ export interface LoadSources {
   readonly stats: ServerStats;
   /** How often an operator has reset `stats`. */
   readonly resets: () => number;
-  /** The durations of the log's syncs. The history resets them after each sample. */
+  /** The durations of the log's syncs. They are reset after each sample. */
   readonly syncs: Summary;
   /** `fsync.warningthresholdms` */
   readonly slowSyncMs: number;
@@ -32,7 +32,7 @@ export interface LoadSources {
 }
 
 /**
- * Keeps the load of the last hour, and reports pauses, slow disks and reconnect storms to the time line. It takes
+ * Keeps the load of the last hour, and reports pauses, slow disks and reconnect storms to the timeline. It takes
  * differences of numbers that the server counts anyway, so it adds no work to a request.
  */
 export class LoadSamples {

@@ -18,7 +18,7 @@ export interface CommandAnswersOptions {
   readonly view: AdminView;
   readonly timer: Timer;
   readonly log: Log;
-  /** Counts a word that was received on a connection, or a part of its answer that was sent. */
+  /** Counts a four-letter word that was received on a connection, or a part of its response that was sent. */
   readonly count: (connection: number, packets: "packetsReceived" | "packetsSent") => void;
 }
 

@@ -97,7 +97,7 @@ export class Gateway implements ClientHandler {
     if (!this.#isPaused) this.#connections.get(connection)?.resumeReading();
   }
 
-  /** Tells the machine when the client has taken what was sent. */
+  /** Notifies the machine when the client has received what was sent. */
   reportTaken(id: number): void {
     const connection = this.#connections.get(id);
     connection?.whenTaken(() => this.#options.step({ kind: "outputTaken", connection: id }));
@@ -113,7 +113,7 @@ export class Gateway implements ClientHandler {
     this.#options.step({ kind: "endSession", session });
   }
 
-  /** Stops reading from all connections for good, even if the machine has room for more requests. */
+  /** Permanently stops reading from all connections, even if the machine has room for more requests. */
   pauseAll(): void {
     this.#isPaused = true;
     for (const connection of this.#connections.values()) connection.pauseReading();

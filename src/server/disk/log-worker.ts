@@ -66,7 +66,7 @@ export class LogWorker {
   #lastFlushMs: number;
   #cancelDelay: (() => void) | undefined;
   #inFlight = 0;
-  /** The commits that were asked of the log and are not durable yet, oldest first. */
+  /** The commits that were requested from the log and are not durable yet, oldest first. */
   readonly #commits = new Fifo<Commit>();
   #lastAppended = 0 as Zxid;
   #bytesSinceRoll = 0;

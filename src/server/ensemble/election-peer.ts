@@ -8,16 +8,16 @@ import { AddressRace } from "./address-race.ts";
 const HELD_BACK_BYTES = 64 * 1024;
 
 /**
- * After so many unanswered notifications the link is replaced. A live peer always sends an answer or its own vote.
+ * After this many unanswered notifications the link is replaced. A live peer always sends a reply or its own vote.
  * Without this limit, TCP would need a quarter of an hour to detect a link that died without a reset.
  */
 const UNANSWERED_MAX = 4;
 
-/** A server that refuses this one just closes the link. After so many connections without an answer, that is logged. */
+/** A server that rejects this one just closes the link. After this many connections without a reply, that is logged. */
 const UNANSWERED_DIALS_MAX = 6;
 
 /**
- * With TLS or SASL, the peer gets a link later than its dialer does, and goes on asking for one meanwhile. If each of
+ * With TLS or SASL, the peer gets a link later than its dialer does, and keeps requesting one meanwhile. If each of
  * those requests replaced the link, no vote would ever arrive. So a new link is kept for this long, or until it is
  * used.
  */

@@ -2,14 +2,14 @@ import { lookup } from "node:dns/promises";
 import { type Stats, type StatsFs, statfsSync, statSync } from "node:fs";
 import { wallMs } from "../../base/real-time.ts";
 
-/** What the doctor asks of the machine besides the contents of files. Tests use it to stage a full disk. */
+/** What the doctor queries from the machine besides the contents of files. Tests use it to simulate a full disk. */
 export interface HostMachine {
   nowMs(): number;
   /** Undefined if the path cannot be reached. */
   stat(path: string): Stats | undefined;
   volume(path: string): StatsFs | undefined;
   resolves(host: string): Promise<boolean>;
-  /** Is told what the doctor does next, to show progress. */
+  /** Called with the doctor's next step, to show progress. */
   onStep?(step: string): void;
 }
 

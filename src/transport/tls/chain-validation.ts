@@ -130,7 +130,7 @@ function leafCode(leaf: X509Certificate, { role, decrypts }: CertificateUse): st
 
 function caCode(path: readonly X509Certificate[], at: number, { role }: CertificateUse): string | undefined {
   const issuer = path[at]!;
-  // Version 1 has no extensions, so such a root cannot say that it is an authority.
+  // Version 1 has no extensions, so such a root cannot declare that it is a CA.
   const isOldRoot = at === path.length - 1 && certificateFields(issuer).isVersion1 && isSelfIssued(issuer);
   if (!(issuer.ca || isOldRoot) || !path[at - 1]!.checkIssued(issuer)) return "INVALID_CA";
   const below = path.slice(1, at).filter((each) => !isSelfIssued(each)).length;
@@ -152,7 +152,7 @@ function statusCode(
   return revocationCode(certificate, issuer, revocationLists, nowMs);
 }
 
-/** An intermediate authority in the trust store stays subject to the list of its own issuer. */
+/** An intermediate CA in the trust store stays subject to the list of its own issuer. */
 function anchorCode(anchor: X509Certificate, { revocationLists }: Trust): string | undefined {
   return revocationLists.some((list) => list.covers(anchor) && list.lists(anchor))
     ? "CERT_REVOKED"

@@ -11,7 +11,7 @@ import type { ExchangeLinks, RepairContext } from "./repair-context.ts";
 import { encodeReadable, type RepairMessage, readableIn, withRepairMessage } from "./repair-wire.ts";
 import { mayResume, type SuspectedLoss, type VoterState } from "./resume-rule.ts";
 
-/** After so many ticks without progress, the member stops waiting for single records. */
+/** After this many ticks without progress, the member stops waiting for single records. */
 const FETCH_TICKS = 2;
 /** The interval between reminders in the log that the member is still waiting. */
 const REMINDER_MS = 60_000;
@@ -29,7 +29,7 @@ interface RepairProgress {
   remind(silent: readonly number[]): void;
 }
 
-/** Asks the other members for the records that this one has lost, and tells the machine when a repair is ready. */
+/** Requests the records that this member has lost from the others, and notifies the machine when a repair is ready. */
 export class RecordFetcher {
   readonly #context: RepairContext;
   readonly #links: ExchangeLinks;
@@ -38,14 +38,14 @@ export class RecordFetcher {
   readonly #heard = new Map<number, Zxid | undefined>();
   /** The state of each member that is running, as its last notification shows it. */
   readonly #states = new Map<number, VoterState>();
-  /** The members that have answered, each with the start of a record that is too large for one answer. */
+  /** The members that have replied, each with the start of a record that is too large for one reply. */
   readonly #donors = new Map<number, Buffer>();
   /** Votes that the machine gets later. With them it would find the leader and fetch a whole snapshot at once. */
   readonly #heldVotes = new Map<number, NotificationReceived>();
   /** The machine's current notification to each member, to be repeated with a new request. */
   readonly #ownVotes = new Map<number, Uint8Array>();
   #idleTicks = 0;
-  /** For how many ticks the member has been allowed to go on with the data that it has. */
+  /** For how many ticks the member has been allowed to continue with the data that it has. */
   #resumeTicks = 0;
   #cancelTick: (() => void) | undefined;
 
@@ -71,7 +71,7 @@ export class RecordFetcher {
   /** Handles a member's vote, which comes with a request if that member is damaged too. */
   notified(vote: NotificationReceived, request: RepairMessage | undefined): void {
     const { from } = vote;
-    // A member that has just appeared or has mended its own log may have more to lend.
+    // A member that has just appeared or has repaired its own log may have more records to supply.
     const isNew = !this.#heard.has(from) || (request === undefined && this.#heard.get(from) !== undefined);
     const hasNewRequest = isNewRequest(this.#heard, from, request);
     if (request === undefined && this.#heard.get(from) !== undefined) this.#rewind(from);
@@ -117,7 +117,7 @@ export class RecordFetcher {
     this.#cancelTick?.();
   }
 
-  /** A lender that was damaged may now have records that it skipped before. */
+  /** A donor that was damaged may now have records that it skipped before. */
   #rewind(sid: number): void {
     this.#repair.filling?.donors.rewind(sid);
     this.#donors.delete(sid);

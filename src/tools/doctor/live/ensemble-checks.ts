@@ -242,7 +242,7 @@ function roleText({ name, role }: MemberStatus): string {
   return `${name} is ${role === "looking" ? "looking for a leader" : role}.`;
 }
 
-/** One sentence for each server that tells the value, unless all of them agree. */
+/** One sentence for each server that reports the value, unless all of them agree. */
 function differences(servers: Servers, read: (server: ServerFacts) => string | undefined): string[] {
   const reporting = servers.filter((server) => isServing(server) && read(server) !== undefined);
   return new Set(reporting.map(read)).size > 1

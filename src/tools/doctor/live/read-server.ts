@@ -16,7 +16,7 @@ import { type OptionValues, optionValues } from "../config/option-values.ts";
 
 const JVM_PROPERTY = /^(com\.sun\.management\.jmxremote\.port$|java\.security\.)/;
 
-/** All that a server tells about itself. What it does not tell is empty or undefined. */
+/** All that a server reports about itself. What it does not report is empty or undefined. */
 export interface ServerDetails extends ServerReport {
   readonly settings: FileSettings;
   readonly options: OptionValues;
@@ -52,7 +52,7 @@ async function settingsOf(monitor: MemberMonitor): Promise<FileSettings> {
   const { settings } = await readSettings(monitor);
   return new Map(
     settings.flatMap(({ key, value }) => {
-      // Servers tell the peer type as a number and a closed port as -1, neither of which is valid in a file.
+      // Servers report the peer type as a number and a closed port as -1, neither of which is valid in a file.
       if (value === null || value === "***" || key === "peerType" || (/Port$/.test(key) && value === "-1"))
         return [];
       return [[key, { key, value, origin: { kind: "entry" } }] as const];
