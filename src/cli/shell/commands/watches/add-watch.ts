@@ -8,7 +8,7 @@ const MODES: Readonly<Record<string, WatchMode>> = {
   PERSISTENT_RECURSIVE: "persistent-recursive",
 };
 
-/** For commands of the shell itself, whose arguments are never options. */
+/** `addWatch [-m mode] path`: adds a persistent watch. The znode need not exist. */
 export const addWatch: ShellCommand = {
   options: { rows: [{ name: "m", description: "mode", hasValue: true }] },
   argsMin: 1,
