@@ -5,7 +5,7 @@ import { decodeTxn } from "../protocol/txn.ts";
 import { follows, nextZxid, type Zxid, zxidText } from "../protocol/zxid.ts";
 import { EpochFiles } from "../storage/directory/epoch-files.ts";
 import { type LogName, logNames, pathIn } from "../storage/directory/file-names.ts";
-import { COMMITTED, decodeSafetyRecord } from "../storage/directory/safety-record.ts";
+import { COMMITTED, recordedCommit } from "../storage/directory/safety-record.ts";
 import { filesFrom, LogFileReader } from "../storage/log/log-reader.ts";
 import { type ReplayOptions, replayLog } from "../storage/recovery/log-replay.ts";
 import { findingOf } from "../storage/recovery/recovery-rejections.ts";
@@ -155,13 +155,6 @@ function missingEnd(
   if (newestLog !== undefined && isLater(newestLog.zxid) && !follows(last, newestLog.zxid))
     return `${end}, and the txns from there to ${newestLog.name} are missing.`;
   return undefined;
-}
-
-/** The last txn that an ensemble member has recorded as committed, if it has. */
-async function recordedCommit(disk: Disk, snapDir: string): Promise<Zxid | undefined> {
-  const path = pathIn(snapDir, COMMITTED);
-  if ((await disk.size(path)) === undefined) return undefined;
-  return decodeSafetyRecord(await disk.readFile(path))?.readZxid();
 }
 
 function missingCommits(

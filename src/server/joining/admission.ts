@@ -62,7 +62,7 @@ class Admission {
     this.#context = new JoinContext(config, ports, ports.signal);
     this.#ports = ports;
     this.#files = files;
-    this.#hasData = contents === "data";
+    this.#hasData = contents === "data" || contents === "snapshots";
     this.#isNew = contents === "nothing";
   }
 

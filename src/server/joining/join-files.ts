@@ -13,10 +13,14 @@ import {
   pathIn,
   snapshotNames,
 } from "../../storage/directory/file-names.ts";
+import { recordedCommit } from "../../storage/directory/safety-record.ts";
 import { MembershipFiles } from "../ensemble/membership-files.ts";
 
-/** `data`: a history, which may be damaged. `traces`: no history, but signs of having been a member. */
-export type DiskContents = "data" | "traces" | "nothing";
+/**
+ * `data`: a history, which may be damaged. `snapshots`: a history whose whole log is lost, as with the disk of
+ * `dataLogDir`. `traces`: no history, but signs of having been a member.
+ */
+export type DiskContents = "data" | "snapshots" | "traces" | "nothing";
 
 /** The files that a server reads and writes before it joins. Each write is durable before the next begins. */
 export class JoinFiles {
@@ -35,7 +39,14 @@ export class JoinFiles {
     const hasLogs = logNames(await this.#disk.list(this.#directory.logDir)).length > 0;
     const hasEpoch = names.includes("currentEpoch");
     // A member that has lost only its snapshots is repaired as decision 44 describes.
-    if (snapshotNames(names).length + installNames(names).length > 0 || (hasLogs && hasEpoch)) return "data";
+    if (hasLogs && hasEpoch) return "data";
+    const snapshots = [...snapshotNames(names), ...installNames(names)];
+    if (snapshots.length > 0) {
+      const committed = hasLogs ? undefined : await recordedCommit(this.#disk, this.#directory.snapDir);
+      return committed !== undefined && snapshots.every(({ zxid }) => zxid < committed)
+        ? "snapshots"
+        : "data";
+    }
     const hasJoined = names.includes(AWAITING_LEADER) || this.#config.ensemble.membership!.version > 0;
     return hasLogs || hasEpoch || hasJoined ? "traces" : "nothing";
   }

@@ -1,8 +1,11 @@
 // The framing of an ensemble member's safety files (decision 44): a format number, the fields, and a checksum.
 import { Buffer } from "node:buffer";
+import type { Disk } from "../../base/ports.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import { adlerOf } from "../checksum.ts";
+import { pathIn } from "./file-names.ts";
 
 /** The file with the zxid of a txn that the member knows to be committed. */
 export const COMMITTED = "safety.committed";
@@ -25,4 +28,11 @@ export function decodeSafetyRecord(file: Uint8Array): JuteReader | undefined {
   const body = bytes.subarray(0, -CHECKSUM_BYTES);
   const isIntact = body.length > 4 && adlerOf(body) === bytes.readUInt32BE(body.length);
   return isIntact && body.readInt32BE(0) === FORMAT ? new JuteReader(body.subarray(4)) : undefined;
+}
+
+/** The last txn that an ensemble member has recorded as committed, if it has. */
+export async function recordedCommit(disk: Disk, snapDir: string): Promise<Zxid | undefined> {
+  const path = pathIn(snapDir, COMMITTED);
+  if ((await disk.size(path)) === undefined) return undefined;
+  return decodeSafetyRecord(await disk.readFile(path))?.readZxid();
 }

@@ -9,6 +9,8 @@ import { connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { startServer } from "../../../src/server/start-server.ts";
+import { recordedCommit } from "../../../src/storage/directory/safety-record.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
@@ -105,6 +107,49 @@ it("keeps a server without a credential out until an operator adds and promotes 
 
   // A second machine cannot take an id that is in use.
   await start("twin", entries(2, await ports())).says("which is not member.address");
+}, 120_000);
+
+it("keeps a member that has lost only its dataLogDir from electing one that lacks a write", async () => {
+  const { start, file } = stage();
+  const bases = [await ports(), await ports(), await ports()];
+  const logDir = (id: number): string => dirname(file(`log${id}/empty`, ""));
+  const member = (id: number) =>
+    start(`server${id}`, {
+      ...SUPER,
+      dataLogDir: logDir(id),
+      "member.seeds": bases.map((port) => `127.0.0.1:${port}`).join(),
+      "member.bootstrapUntil": "2999-01-01T00:00:00Z",
+      "member.id": String(id),
+      "member.address": line(bases[id - 1]!),
+      "member.authFile": file("login", LOGIN),
+    });
+  const stop = async ({ server }: ReturnType<typeof member>) => (await server).close();
+  const session = (id: number) => connect(`127.0.0.1:${bases[id - 1]}`, { connectDeadlineMs: DEADLINE_MS });
+  const [one, two, three] = [member(1), member(2), member(3)];
+  await Promise.all([one, two, three].map(({ says }) => says("has joined")));
+  await stop(three);
+  const writer = await session(1);
+  await writer.create("/acknowledged");
+  const { czxid } = (await writer.exists("/acknowledged").finally(() => writer.close()))!;
+  await until(
+    "server 1 has recorded the commit",
+    async () => ((await recordedCommit(createNodeDisk(), join(one.dataDir, "version-2"))) ?? 0) >= czxid,
+    DEADLINE_MS,
+  );
+  await Promise.all([stop(one), stop(two)]);
+  rmSync(logDir(1), { recursive: true });
+
+  member(3);
+  const returned = member(1);
+  const outcome = await Promise.race([
+    returned.server.then(() => "started"),
+    returned.says("may have lost acknowledged writes").then(() => "waits"),
+  ]);
+  expect(outcome).toBe("waits");
+  member(2);
+  await returned.says("has joined");
+  await using reader = await session(1);
+  expect(await reader.exists("/acknowledged")).not.toBeNull();
 }, 120_000);
 
 it("joins an ensemble that accepts only TLS and SASL", async () => {
