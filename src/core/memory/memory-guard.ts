@@ -68,22 +68,25 @@ export class MemoryGuard {
     const bytes = footprintOf(memory);
     let limitBytes = database.budget.treeBytesMax();
     let cause = "treeMemoryLimit";
-    const lower = (fullness: number, what: string): void => {
-      if (bytes / fullness >= limitBytes) return;
-      limitBytes = Math.floor(bytes / fullness);
+    const lower = (toBytes: number, what: string): void => {
+      if (toBytes >= limitBytes) return;
+      limitBytes = Math.floor(toBytes);
       cause = what;
     };
     if (limitBytes !== UNLIMITED) {
       const heapFullness = memory.heapBytes / database.budget.heapBytesMax;
-      if (heapFullness > PARTIAL_FULLNESS_MIN) lower(heapFullness, "the JavaScript heap (ZK_SERVER_HEAP)");
+      if (heapFullness > PARTIAL_FULLNESS_MIN)
+        lower(bytes / heapFullness, "the JavaScript heap (ZK_SERVER_HEAP)");
       if (memory.structureFullness > PARTIAL_FULLNESS_MIN)
-        lower(memory.structureFullness, "a fixed limit of the tree");
+        lower(bytes / memory.structureFullness, "a fixed limit of the tree");
     }
+    // Free slots are a fixed amount. As a ratio, they would leave a tree that was just emptied almost no room.
+    const freeBytes = bytes - memory.usedBytes;
     for (const [sid, { capacityBytes, reportedMs }] of this.#members) {
       if (turn.elapsedMs - reportedMs > MEMBER_LIMIT_MS) this.#members.delete(sid);
-      else lower(memory.usedBytes / capacityBytes, `the memory of server ${sid}`);
+      else lower(capacityBytes + freeBytes, `the memory of server ${sid}`);
     }
-    return { bytes, limitBytes, capacityBytes: (limitBytes * memory.usedBytes) / bytes, cause };
+    return { bytes, limitBytes, capacityBytes: limitBytes - freeBytes, cause };
   }
 
   /** Records the {@link MemoryReading.capacityBytes} of a learner. */

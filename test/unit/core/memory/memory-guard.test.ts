@@ -153,6 +153,22 @@ it("applies a member's lower limit until its report is stale", () => {
   expect(zk.create(harness.connect(), "/more", { data: KIB })).toBe(OK);
 });
 
+it("the free slots of a member limit the leader's tree by no more than their size", () => {
+  const limit = 30_000_000;
+  const [member, leader] = [start(limit), start(limit)];
+  const data = new Uint8Array(8000);
+  for (let i = 0; i < 1280; i++) zk.create(member.client, `/a${i}`, { data });
+  // One znode is left in each slab. The leader has restarted since, so it has the same znodes and no free slots.
+  for (let i = 0; i < 1280; i++) {
+    if (i % 32 > 0) zk.delete(member.client, `/a${i}`);
+    else zk.create(leader.client, `/a${i}`, { data });
+  }
+  const { bytes, capacityBytes } = member.guard.read();
+  leader.guard.memberReported(2, capacityBytes);
+  const large = new Uint8Array(1_000_000);
+  expect(leader.fill("/b", large)).toBe(Math.floor((limit - bytes) / large.length));
+});
+
 it("the committed log evicts old txns above its size limit, and keeps the newest", () => {
   const log = new CommittedLog(10, 2500);
   for (let zxid = 1; zxid <= 25; zxid++) log.appendOwned(zxid as Zxid, KIB, (zxid - 1) as Zxid);
